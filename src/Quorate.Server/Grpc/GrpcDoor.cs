@@ -68,6 +68,7 @@ internal sealed class GrpcDoor : IAsyncDisposable
         services.AddSingleton(new ElectionService(floor, calls));
         services.AddSingleton(new ClusterService(floor, calls));
         services.AddSingleton(new MaintenanceService(floor, calls));
+        services.AddSingleton(new AuthService(calls));
         services.AddSingleton(new WatchService(floor, calls, time, options.Limits));
         services.AddSingleton(NewHealth());
         _services = services.BuildServiceProvider();
@@ -82,6 +83,7 @@ internal sealed class GrpcDoor : IAsyncDisposable
             endpoints.MapGrpcService<WatchService>();
             endpoints.MapGrpcService<ClusterService>();
             endpoints.MapGrpcService<MaintenanceService>();
+            endpoints.MapGrpcService<AuthService>();
             endpoints.MapGrpcService<LockService>();
             endpoints.MapGrpcService<ElectionService>();
             endpoints.MapGrpcService<HealthServiceImpl>();
@@ -98,7 +100,7 @@ internal sealed class GrpcDoor : IAsyncDisposable
         .. new[]
         {
             KV.Descriptor, Lease.Descriptor, Watch.Descriptor, Cluster.Descriptor, Maintenance.Descriptor,
-            Protocol.Lock.Descriptor, Election.Descriptor, Health.Descriptor,
+            Auth.Descriptor, Protocol.Lock.Descriptor, Election.Descriptor, Health.Descriptor,
         }.Select(static service => $"/{service.FullName}/"),
     ];
 
@@ -142,6 +144,7 @@ internal sealed class GrpcDoor : IAsyncDisposable
         Watch.BindService(handlers, services.GetRequiredService<WatchService>());
         Cluster.BindService(handlers, services.GetRequiredService<ClusterService>());
         Maintenance.BindService(handlers, services.GetRequiredService<MaintenanceService>());
+        Auth.BindService(handlers, services.GetRequiredService<AuthService>());
         Protocol.Lock.BindService(handlers, services.GetRequiredService<LockService>());
         Election.BindService(handlers, services.GetRequiredService<ElectionService>());
         return handlers;
