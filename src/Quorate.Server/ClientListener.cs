@@ -18,7 +18,7 @@ namespace Quorate.Server;
 
 /// <summary>
 /// Kestrel on the client URLs, with the doors as its whole application: no host, no middleware, nothing between the
-/// parsed request and <see cref="HttpApi"/> or <see cref="GrpcDoor"/>. One port speaks HTTP/1.1 and HTTP/2.
+/// parsed request and the <see cref="Entrance"/>. One port speaks HTTP/1.1 and HTTP/2.
 /// </summary>
 internal sealed class ClientListener : IHttpApplication<HttpContext>, IDisposable
 {
@@ -36,9 +36,8 @@ internal sealed class ClientListener : IHttpApplication<HttpContext>, IDisposabl
 
     private readonly KestrelServerOptions _settings = new() { AddServerHeader = false };
     private readonly KestrelServer _kestrel;
-    private readonly ServerOptions _options;
-    private readonly HttpApi _api;
-    private readonly GrpcDoor _grpc;
+    private readonly IReadOnlyList<string> _urls;
+    private readonly RequestDelegate _answer;
     private readonly StrayMembers _strays;
     private readonly TaskCompletionSource _allAnswered = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
@@ -47,12 +46,12 @@ internal sealed class ClientListener : IHttpApplication<HttpContext>, IDisposabl
 
     /// <summary>Sets Kestrel up; nothing is looked up or bound before <see cref="StartAsync"/>.</summary>
     public ClientListener(
-        ServerOptions options, HttpApi api, GrpcDoor grpc, StrayMembers strays, ILoggerFactory loggers)
+        IReadOnlyList<string> urls, RequestDelegate answer, ServerOptions options, StrayMembers strays,
+        ILoggerFactory loggers)
     {
-        _options = options;
+        _urls = urls;
         _strays = strays;
-        _api = api;
-        _grpc = grpc;
+        _answer = answer;
         Limit(_settings.Limits, options);
 
         // Without TLS a request still says which scheme its client thinks of.
@@ -74,7 +73,7 @@ internal sealed class ClientListener : IHttpApplication<HttpContext>, IDisposabl
     /// <exception cref="IOException">An address cannot be bound; the message names it.</exception>
     public async Task StartAsync(CancellationToken cancellationToken)
     {
-        foreach (var url in _options.ListenClientUrls)
+        foreach (var url in _urls)
         {
             Listen(url);
         }
@@ -86,7 +85,7 @@ internal sealed class ClientListener : IHttpApplication<HttpContext>, IDisposabl
         catch (SocketException fault)
         {
             // Kestrel itself explains only a port in use.
-            throw ListenUrl.CannotBind(string.Join(", ", _options.ListenClientUrls), fault);
+            throw ListenUrl.CannotBind(string.Join(", ", _urls), fault);
         }
     }
 
@@ -118,19 +117,14 @@ internal sealed class ClientListener : IHttpApplication<HttpContext>, IDisposabl
     /// <inheritdoc/>
     public Task ProcessRequestAsync(HttpContext context)
     {
-        if (GrpcDoor.IsSpokenBy(context.Request))
-        {
-            return _grpc.HandleAsync(context);
-        }
-
         // A connection of HTTP/1.1 is for one answer, and nobody may take for ever to read it.
-        if (context.Features.Get<IHttpMinResponseDataRateFeature>() is { } rate
-            && HttpProtocol.IsHttp11(context.Request.Protocol))
+        if (HttpProtocol.IsHttp11(context.Request.Protocol)
+            && context.Features.Get<IHttpMinResponseDataRateFeature>() is { } rate)
         {
             rate.MinDataRate = SlowestReader;
         }
 
-        return _api.HandleAsync(context);
+        return _answer(context);
     }
 
     /// <inheritdoc/>
@@ -158,6 +152,7 @@ internal sealed class ClientListener : IHttpApplication<HttpContext>, IDisposabl
     private static void Limit(KestrelServerLimits limits, ServerOptions options)
     {
         limits.MaxConcurrentConnections = options.ConnectionsMax;
+        limits.MaxConcurrentUpgradedConnections = options.ConnectionsMax;
         limits.MaxRequestLineSize = RequestLineBytesMax;
 
         // The API counts bodies itself, so that its refusal can say which limit it was.

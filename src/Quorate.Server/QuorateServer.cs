@@ -26,7 +26,7 @@ public sealed class QuorateServer : INodeControl, IAsyncDisposable
     private readonly ILogger _logger;
     private readonly ServerMetrics _metrics;
     private readonly ServiceFloor _floor;
-    private readonly HttpApi _api;
+    private readonly Entrance _entrance;
     private readonly GrpcDoor _grpc;
     private readonly ClientListener? _listener;
     private readonly NodeProcess _node;
@@ -47,11 +47,12 @@ public sealed class QuorateServer : INodeControl, IAsyncDisposable
         _node = node;
         var services = new HttpApiServices(TimeProvider.System, _metrics, _logger);
         _floor = new ServiceFloor(node.Host, options, settings, TimeProvider.System, this);
-        _api = new HttpApi(_floor, options, settings, services, MustStop);
+        var api = new HttpApi(_floor, options, settings, services, MustStop);
         _grpc = new GrpcDoor(_floor, options, TimeProvider.System, _metrics, MustStop, loggers);
+        _entrance = new Entrance(options.Web, api, _grpc);
+        var strays = new StrayMembers(settings, TimeProvider.System, _logger);
         _listener = options.ListenClientUrls.Count > 0
-            ? new ClientListener(
-                options, _api, _grpc, new StrayMembers(settings, TimeProvider.System, _logger), loggers)
+            ? new ClientListener(options.ListenClientUrls, _entrance.HandleAsync, options, strays, loggers)
             : null;
         Stopped = WatchAsync();
     }
@@ -134,7 +135,7 @@ public sealed class QuorateServer : INodeControl, IAsyncDisposable
     public Task HandleAsync(HttpContext http)
     {
         ArgumentNullException.ThrowIfNull(http);
-        return GrpcDoor.IsSpokenBy(http.Request) ? _grpc.HandleForHostAsync(http) : _api.HandleAsync(http);
+        return GrpcDoor.IsSpokenBy(http.Request) ? _grpc.HandleForHostAsync(http) : _entrance.HandleAsync(http);
     }
 
     /// <summary>

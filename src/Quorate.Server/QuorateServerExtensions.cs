@@ -7,8 +7,6 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Quorate.Node;
-using Quorate.Server.Grpc;
-using Quorate.Server.Http;
 
 namespace Quorate.Server;
 
@@ -41,7 +39,7 @@ public static class QuorateServerExtensions
     {
         ArgumentNullException.ThrowIfNull(endpoints);
         var node = endpoints.ServiceProvider.GetRequiredService<EmbeddedNode>();
-        foreach (var path in RouteTable.Beginnings.Concat(GrpcDoor.Beginnings))
+        foreach (var path in Entrance.Beginnings)
         {
             endpoints.Map(path.EndsWith('/') ? path + "{**rest}" : path, (RequestDelegate)node.HandleAsync);
         }

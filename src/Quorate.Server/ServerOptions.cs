@@ -15,6 +15,9 @@ public sealed class ServerOptions
     /// <summary>Lets requests from anywhere reshape the cluster, not only those from loopback and members.</summary>
     public bool InsecureAdmin { get; init; }
 
+    /// <summary>The JSON gateway, and the rules for browsers.</summary>
+    public WebAccess Web { get; init; } = new();
+
     /// <summary>Whose habits the HTTP API keeps.</summary>
     public Compat Compat { get; init; }
 

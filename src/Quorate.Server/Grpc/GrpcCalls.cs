@@ -27,8 +27,8 @@ internal sealed class GrpcCalls(ServiceFloor floor, TimeProvider time)
         {
             Wait = limit,
             Level = level,
-            Principal = context is InProcessContext
-                ? Principal.InProcess
+            Principal = context is InProcessContext inProcess
+                ? inProcess.Principal
                 : new Principal(context.GetHttpContext().Connection.RemoteIpAddress, IsWebPage: false)
                 {
                     IsEtcdClient = true,

@@ -9,6 +9,7 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Quorate.Protocol;
+using Quorate.Server.Grpc.Gateway;
 using Quorate.Server.Grpc.InProcess;
 using Quorate.Server.Grpc.Ranges;
 using Quorate.Server.Service;
@@ -27,6 +28,7 @@ internal sealed class GrpcDoor : IAsyncDisposable
 
     private readonly ServiceProvider _services;
     private readonly RequestDelegate _pipeline;
+    private readonly Lazy<JsonGateway> _gateway;
 
     /// <summary>Builds the services over the service floor.</summary>
     /// <param name="floor">What can be asked.</param>
@@ -72,7 +74,10 @@ internal sealed class GrpcDoor : IAsyncDisposable
         services.AddSingleton(new WatchService(floor, calls, time, options.Limits));
         services.AddSingleton(NewHealth());
         _services = services.BuildServiceProvider();
-        InProcess = new InProcessCalls(HandlersOf(_services, edge));
+        var handlers = HandlersOf(_services, new InProcessHandlers(edge));
+        InProcess = new InProcessCalls(handlers);
+        _gateway = new Lazy<JsonGateway>(() => new JsonGateway(
+            HandlersOf(_services, new GatewayMethods(handlers)), options.Limits.RequestBytes + OverheadBytes, loggers));
 
         var app = new ApplicationBuilder(_services);
         app.UseRouting();
@@ -93,6 +98,9 @@ internal sealed class GrpcDoor : IAsyncDisposable
 
     /// <summary>The same services for callers in this process.</summary>
     public CallInvoker InProcess { get; }
+
+    /// <summary>The same services in JSON; made for the first caller.</summary>
+    public JsonGateway Gateway => _gateway.Value;
 
     /// <summary>Where the paths of its services begin, for a host that routes by itself.</summary>
     public static IEnumerable<string> Beginnings { get; } =
@@ -136,9 +144,9 @@ internal sealed class GrpcDoor : IAsyncDisposable
     /// <inheritdoc/>
     public ValueTask DisposeAsync() => _services.DisposeAsync();
 
-    private static InProcessHandlers HandlersOf(IServiceProvider services, GrpcEdge edge)
+    private static T HandlersOf<T>(IServiceProvider services, T handlers)
+        where T : ServiceBinderBase
     {
-        var handlers = new InProcessHandlers(edge);
         KV.BindService(handlers, services.GetRequiredService<KvService>());
         Lease.BindService(handlers, services.GetRequiredService<LeaseService>());
         Watch.BindService(handlers, services.GetRequiredService<WatchService>());

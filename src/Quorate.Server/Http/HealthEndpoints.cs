@@ -38,10 +38,12 @@ internal sealed class HealthEndpoints(HealthCalls health, Responder responder)
     {
         var buffer = responder.Rent();
         buffer.Json.WriteStartObject();
+        buffer.Json.WriteString("etcdserver"u8, ProductVersion.Etcd);
+        buffer.Json.WriteString("etcdcluster"u8, health.HasElected ? ProductVersion.Etcd : "not_decided");
+        buffer.Json.WriteString("storage"u8, ProductVersion.Etcd);
         buffer.Json.WriteString("quorate"u8, ProductVersion.Text);
-        buffer.Json.WriteString("etcdserver"u8, ProductVersion.Text);
-        buffer.Json.WriteString("etcdcluster"u8, health.HasElected ? ProductVersion.Text : "not_decided");
         buffer.Json.WriteEndObject();
+        http.Response.Headers.Server = $"quorate/{ProductVersion.Text}";
         return responder.SendAsync(http.Response, buffer);
     }
 

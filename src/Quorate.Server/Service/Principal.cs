@@ -9,7 +9,7 @@ internal sealed record Principal(IPAddress? Address, bool IsWebPage)
 {
     /// <summary>
     /// It speaks etcd's API: there, as long as there are no users, whoever reaches the port may do everything. Web
-    /// pages cannot speak it.
+    /// pages never count as such.
     /// </summary>
     public bool IsEtcdClient { get; init; }
 

@@ -34,7 +34,9 @@ internal sealed class ApiUnderTest : INodeControl, IAsyncDisposable
         Api = new HttpApi(Floor, options, settings, services, Faults.Add);
         var strays = new StrayMembers(settings, TimeProvider.System, NullLogger.Instance);
         Grpc = new GrpcDoor(Floor, options, TimeProvider.System, _metrics, Faults.Add, NullLoggerFactory.Instance);
-        _listener = new ClientListener(options, Api, Grpc, strays, NullLoggerFactory.Instance);
+        _listener = new ClientListener(
+            options.ListenClientUrls, new Entrance(options.Web, Api, Grpc).HandleAsync, options, strays,
+            NullLoggerFactory.Instance);
         Client = new HttpClient(new SocketsHttpHandler { AllowAutoRedirect = false, UseProxy = false });
     }
 

@@ -50,7 +50,7 @@ internal sealed class InProcessCalls(InProcessHandlers handlers) : CallInvoker
     /// <inheritdoc/>
     public override AsyncClientStreamingCall<TRequest, TResponse> AsyncClientStreamingCall<TRequest, TResponse>(
         Method<TRequest, TResponse> method, string? host, CallOptions options) =>
-        throw InProcessHandlers.Missing(method);
+        throw InProcessHandlers.Missing(method.FullName);
 
     private static async Task<TResponse> AnswerAsync<TRequest, TResponse>(
         UnaryServerMethod<TRequest, TResponse> handler, TRequest request, InProcessContext context)

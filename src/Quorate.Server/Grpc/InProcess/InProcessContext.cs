@@ -1,4 +1,6 @@
 using Grpc.Core;
+using Quorate.Server.Service;
+using CallOptions = Grpc.Core.CallOptions;
 
 namespace Quorate.Server.Grpc.InProcess;
 
@@ -27,6 +29,9 @@ internal sealed class InProcessContext : ServerCallContext
             CancellationTokenCore = _ends.Token;
         }
     }
+
+    /// <summary>Who asks: the program around the node, or a caller of the gateway.</summary>
+    public Principal Principal { get; init; } = Principal.InProcess;
 
     /// <summary>How much time the caller gives it.</summary>
     public TimeSpan Left => _options.Deadline is not { } deadline || deadline == DateTime.MaxValue
@@ -69,7 +74,7 @@ internal sealed class InProcessContext : ServerCallContext
         var told = exception switch
         {
             RpcException refused => refused,
-            TimeoutException => new RpcException(new Status(StatusCode.DeadlineExceeded, "")),
+            TimeoutException => new RpcException(new Status(StatusCode.DeadlineExceeded, "context deadline exceeded")),
             OperationCanceledException => new RpcException(new Status(StatusCode.Cancelled, "the call was cancelled")),
             _ => new RpcException(new Status(StatusCode.Unknown, $"the handler failed: {exception.Message}")),
         };

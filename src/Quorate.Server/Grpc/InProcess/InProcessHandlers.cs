@@ -8,12 +8,12 @@ internal sealed class InProcessHandlers(GrpcEdge edge) : ServiceBinderBase
     private readonly Dictionary<string, Delegate> _all = new(StringComparer.Ordinal);
 
     /// <summary>What a caller of a method that no service has is told.</summary>
-    public static RpcException Missing(IMethod method) =>
-        new(new Status(StatusCode.Unimplemented, $"there is no method {method.FullName} here"));
+    public static RpcException Missing(string method) =>
+        new(new Status(StatusCode.Unimplemented, $"there is no method {method} here"));
 
     /// <summary>The handler of a method.</summary>
     public T Find<T>(IMethod method)
-        where T : Delegate => _all.GetValueOrDefault(method.FullName) as T ?? throw Missing(method);
+        where T : Delegate => _all.GetValueOrDefault(method.FullName) as T ?? throw Missing(method.FullName);
 
     /// <inheritdoc/>
     public override void AddMethod<TRequest, TResponse>(

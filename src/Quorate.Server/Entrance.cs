@@ -1,0 +1,87 @@
+using Microsoft.AspNetCore.Http;
+using Quorate.Server.Grpc;
+using Quorate.Server.Grpc.Gateway;
+using Quorate.Server.Http;
+
+namespace Quorate.Server;
+
+/// <summary>Leads a request to its door, after the rules for browsers: host names and origins.</summary>
+internal sealed class Entrance(WebAccess access, HttpApi api, GrpcDoor grpc)
+{
+    private readonly bool _takesAnyHost = access.Hosts.Contains(WebAccess.Any);
+    private readonly bool _takesAnyOrigin = access.Origins.Contains(WebAccess.Any);
+
+    /// <summary>Where the paths of all doors begin, for a host that routes by itself.</summary>
+    public static IEnumerable<string> Beginnings =>
+        [.. RouteTable.Beginnings, .. GrpcDoor.Beginnings, JsonGateway.Beginning, JsonGateway.OldBeginning];
+
+    /// <summary>Answers a request of a client.</summary>
+    public Task HandleAsync(HttpContext http)
+    {
+        var request = http.Request;
+        if (GrpcDoor.IsSpokenBy(request))
+        {
+            return grpc.HandleAsync(http);
+        }
+
+        if (!_takesAnyHost && !request.IsHttps && !IsListed(access.Hosts, HostOf(request).Trim('[', ']')))
+        {
+            return PlainText.SendAsync(
+                http.Response, StatusCodes.Status421MisdirectedRequest,
+                $"The Host header was unrecognized: add \"{HostOf(request)}\" to --host-whitelist if it is a name of "
+                + "this node. The list guards against \"DNS Rebinding\" attacks (CVE-2018-5702).");
+        }
+
+        var isOriginAllowed = TryAllowOrigin(http);
+        var isForGateway = access.HasGateway && JsonGateway.IsMeantBy(request);
+        if ((isOriginAllowed || isForGateway) && HttpMethods.IsOptions(request.Method))
+        {
+            // The headers are the whole answer to a preflight.
+            return Task.CompletedTask;
+        }
+
+        if (!isForGateway)
+        {
+            return api.HandleAsync(http);
+        }
+
+        // Browsers open a WebSocket, and send a plain POST, without asking first.
+        return isOriginAllowed || !IsFromElsewhere(request)
+            ? grpc.Gateway.HandleAsync(http)
+            : PlainText.SendAsync(
+                http.Response, StatusCodes.Status403Forbidden,
+                $"Pages of {request.Headers.Origin} may not call this node; --cors names those that may.");
+    }
+
+    private static bool IsListed(IReadOnlyList<string> list, string text) =>
+        list.Contains(text, StringComparer.OrdinalIgnoreCase);
+
+    // As it was sent: the request's own property decodes international names, and throws for malformed ones.
+    private static string HostOf(HttpRequest request) => new HostString(request.Headers.Host.ToString()).Host;
+
+    // Libraries for WebSockets name an origin too: the host that they call, or localhost.
+    private static bool IsFromElsewhere(HttpRequest request) => request.Headers.Origin.Count > 0
+        && !(Uri.TryCreate(request.Headers.Origin, UriKind.Absolute, out var origin)
+            && (origin.IsLoopback || origin.Host.Equals(HostOf(request), StringComparison.OrdinalIgnoreCase)));
+
+    private bool TryAllowOrigin(HttpContext http)
+    {
+        if (access.Origins.Count == 0)
+        {
+            return false;
+        }
+
+        var origin = _takesAnyOrigin ? WebAccess.Any : http.Request.Headers.Origin.ToString();
+        var headers = http.Response.Headers;
+        headers.Vary = "Origin";
+        if (!IsListed(access.Origins, origin))
+        {
+            return false;
+        }
+
+        headers.AccessControlAllowOrigin = origin;
+        headers.AccessControlAllowMethods = "POST, GET, OPTIONS, PUT, DELETE";
+        headers.AccessControlAllowHeaders = "accept, content-type, authorization";
+        return true;
+    }
+}

@@ -1,0 +1,75 @@
+using System.Globalization;
+using Grpc.Core;
+using Microsoft.AspNetCore.Http;
+using Microsoft.Net.Http.Headers;
+using Quorate.Server.Grpc.InProcess;
+using Quorate.Server.Service;
+using CallOptions = Grpc.Core.CallOptions;
+
+namespace Quorate.Server.Grpc.Gateway;
+
+/// <summary>Makes of the headers of a request what a call over gRPC has: caller, metadata and deadline.</summary>
+internal static class GatewayHeaders
+{
+    /// <summary>A page cannot set headers on a WebSocket: it offers this protocol, and then its token.</summary>
+    public const string Bearer = "Bearer";
+
+    private const string Authorization = "authorization";
+
+    // A timer cannot be set for much longer; a longer limit is none.
+    private static readonly TimeSpan TimeoutMax = TimeSpan.FromDays(24);
+
+    private static readonly (string Header, string Key)[] PassedOn =
+    [
+        (HeaderNames.Authorization, Authorization),
+        (HeaderNames.TraceParent, HeaderNames.TraceParent),
+        ($"Grpc-Metadata-{GrpcEdge.WantsLeader}", GrpcEdge.WantsLeader),
+    ];
+
+    /// <summary>The call that a request begins.</summary>
+    public static InProcessContext ContextOf(HttpContext http, string method, CancellationToken callerGone)
+    {
+        var headers = http.Request.Headers;
+        var metadata = new Metadata();
+        foreach (var (header, key) in PassedOn)
+        {
+            if (headers.TryGetValue(header, out var value))
+            {
+                metadata.Add(key, value.ToString());
+            }
+        }
+
+        if (headers.GetCommaSeparatedValues(HeaderNames.SecWebSocketProtocol) is [Bearer, var token])
+        {
+            metadata.Add(Authorization, token);
+        }
+
+        var deadline = DateTime.UtcNow + ReadTimeout(headers.GrpcTimeout.ToString());
+        var isWebPage = headers.ContainsKey(HeaderNames.Origin);
+        return new InProcessContext(method, new CallOptions(metadata, deadline, callerGone), isStream: true)
+        {
+            Principal = new Principal(http.Connection.RemoteIpAddress, isWebPage) { IsEtcdClient = !isWebPage },
+        };
+    }
+
+    // Digits and a unit, as in 500m. What is not of this form is ignored, as it is over gRPC.
+    private static TimeSpan? ReadTimeout(ReadOnlySpan<char> text)
+    {
+        if (text.IsEmpty || !uint.TryParse(text[..^1], NumberStyles.None, CultureInfo.InvariantCulture, out var count))
+        {
+            return null;
+        }
+
+        double? unit = text[^1] switch
+        {
+            'H' => 3600,
+            'M' => 60,
+            'S' => 1,
+            'm' => 1e-3,
+            'u' => 1e-6,
+            'n' => 1e-9,
+            _ => null,
+        };
+        return count * unit is { } seconds && seconds < TimeoutMax.TotalSeconds ? TimeSpan.FromSeconds(seconds) : null;
+    }
+}
