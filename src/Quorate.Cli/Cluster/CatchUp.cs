@@ -1,5 +1,6 @@
 using Quorate.Cli.Commands;
 using Quorate.Cli.Http;
+using Quorate.Cli.Progress;
 
 namespace Quorate.Cli.Cluster;
 
@@ -10,9 +11,8 @@ namespace Quorate.Cli.Cluster;
 internal sealed class CatchUp(ClientCall call)
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(250);
-    private readonly CatchUpEstimate _estimate = new();
-    private readonly CatchUpView _view = new(call);
     private readonly long _started = call.Surroundings.Time.GetTimestamp();
+    private long _lagBytesMax;
 
     private TimeSpan Now => call.Surroundings.Time.GetElapsedTime(_started);
 
@@ -22,36 +22,31 @@ internal sealed class CatchUp(ClientCall call)
     public async Task<MemberList> AwaitAsync(
         string id, string? leaving, TimeSpan limit, CancellationToken cancellationToken)
     {
-        try
+        using var progress = new ProgressDisplay(call.Surroundings);
+        while (true)
         {
-            while (true)
+            if (await LookAsync(id, leaving, progress, cancellationToken) is { } done)
             {
-                if (await LookAsync(id, leaving, cancellationToken) is { } done)
-                {
-                    return done;
-                }
-
-                if (Now >= limit)
-                {
-                    throw new NodeException(
-                        NodeFault.Timeout,
-                        $"{id} is in, and has not caught up within {SpanText.Rounded(limit)}; it goes on, and votes by "
-                        + "itself then: `quorate member list` shows how far it is")
-                    {
-                        OutcomeIsUnknown = true,
-                    };
-                }
-
-                await Task.Delay(Pause, call.Surroundings.Time, cancellationToken);
+                return done;
             }
-        }
-        finally
-        {
-            _view.End();
+
+            if (Now >= limit)
+            {
+                throw new NodeException(
+                    NodeFault.Timeout,
+                    $"{id} is in, and has not caught up within {SpanText.Rounded(limit)}; it goes on, and votes by "
+                    + "itself then: `quorate member list` shows how far it is")
+                {
+                    OutcomeIsUnknown = true,
+                };
+            }
+
+            await Task.Delay(Pause, call.Surroundings.Time, cancellationToken);
         }
     }
 
-    private async Task<MemberList?> LookAsync(string id, string? leaving, CancellationToken cancellationToken)
+    private async Task<MemberList?> LookAsync(
+        string id, string? leaving, ProgressDisplay progress, CancellationToken cancellationToken)
     {
         MemberList list;
         try
@@ -60,7 +55,7 @@ internal sealed class CatchUp(ClientCall call)
         }
         catch (NodeException e) when (e.Fault != NodeFault.Refused)
         {
-            _view.Show($"{id}: waiting: {e.Message}", Now);
+            progress.Say($"{id}: waiting: {e.Message}");
             return null;
         }
 
@@ -73,7 +68,7 @@ internal sealed class CatchUp(ClientCall call)
             return list;
         }
 
-        _view.Show(Words(await WithProgressAsync(list, member, cancellationToken)), Now);
+        Show(await WithProgressAsync(list, member, cancellationToken), progress);
         return null;
     }
 
@@ -98,15 +93,18 @@ internal sealed class CatchUp(ClientCall call)
         }
     }
 
-    private string Words(ClusterMember member)
+    // The whole is the greatest lag that was seen: the log grows while the member catches up.
+    private void Show(ClusterMember member, ProgressDisplay progress)
     {
-        var text = $"{member.Called} ({member.State})";
-        if (member is not { LagBytes: { } bytes, LagEntries: { } entries })
+        var title = $"{member.Called} ({member.State})";
+        _lagBytesMax = Math.Max(_lagBytesMax, member.LagBytes ?? 0);
+        if (member.LagBytes is { } lag && _lagBytesMax > 0)
         {
-            return $"{text}: catching up";
+            progress.Report(title, _lagBytesMax - lag, _lagBytesMax);
         }
-
-        var left = _estimate.Observe(bytes, Now) is { } time ? $", about {SpanText.Rounded(time)} left" : "";
-        return $"{text}: {SizeText.Of(bytes)} and {entries} entries to go, {member.Percent} %{left}";
+        else
+        {
+            progress.Say($"{title}: catching up");
+        }
     }
 }

@@ -10,41 +10,6 @@ public sealed class CatchUpTests
     private const string Url = "http://127.0.0.1:32380";
     private const string Added = "Member 00000000000000c3 added to cluster 0000000000000001000000000000000a\n";
 
-    [Fact]
-    public void Time_left_follows_from_two_looks()
-    {
-        var estimate = new CatchUpEstimate();
-
-        Assert.Null(estimate.Observe(4000, TimeSpan.FromSeconds(10)));
-        Assert.Equal(TimeSpan.FromSeconds(6), estimate.Observe(3000, TimeSpan.FromSeconds(12)));
-        Assert.Equal(TimeSpan.FromSeconds(1), estimate.Observe(1500, TimeSpan.FromSeconds(13)));
-        Assert.Equal(TimeSpan.Zero, estimate.Observe(0, TimeSpan.FromSeconds(14)));
-    }
-
-    [Fact]
-    public void Looks_in_quick_succession_keep_what_was_found()
-    {
-        var estimate = new CatchUpEstimate();
-
-        Assert.Null(estimate.Observe(4000, TimeSpan.FromSeconds(10)));
-        Assert.Null(estimate.Observe(1, TimeSpan.FromSeconds(10.9)));
-        Assert.Equal(TimeSpan.FromSeconds(3), estimate.Observe(3000, TimeSpan.FromSeconds(11)));
-        Assert.Equal(TimeSpan.FromSeconds(3), estimate.Observe(1000, TimeSpan.FromSeconds(11.5)));
-    }
-
-    [Fact]
-    public void Time_left_is_not_known_while_nothing_becomes_less()
-    {
-        var estimate = new CatchUpEstimate();
-
-        Assert.Null(estimate.Observe(1000, TimeSpan.FromSeconds(1)));
-        Assert.Null(estimate.Observe(1000, TimeSpan.FromSeconds(2)));
-        Assert.Null(estimate.Observe(2000, TimeSpan.FromSeconds(3)));
-        Assert.NotNull(estimate.Observe(1000, TimeSpan.FromSeconds(4)));
-        Assert.Null(estimate.Observe(long.MaxValue, TimeSpan.FromSeconds(5)));
-        Assert.Null(estimate.Observe(long.MaxValue - 4096, TimeSpan.FromSeconds(6)));
-    }
-
     [Theory]
     [InlineData(0.2, "1s")]
     [InlineData(59.1, "1m")]
@@ -72,7 +37,7 @@ public sealed class CatchUpTests
 
         Assert.Equal((0, Added), (run.ExitCode, run.Out));
         Assert.Equal(3, node.Seen.Count(request => request.Target == "/members"));
-        Assert.StartsWith("n3 (learner): 3 MiB and 21 entries to go, 50 %\n", run.Error);
+        Assert.StartsWith("n3 (learner): 0 % of 3 MiB\n", run.Error);
     }
 
     [Fact]
@@ -84,9 +49,9 @@ public sealed class CatchUpTests
 
         var run = await AddAsync(node, terminal: true);
 
-        Assert.Equal(
-            (0, $"{Added}\rn3 (learner): 3 MiB and 21 entries to go, 50 %\u001b[K\nn3 has caught up and votes\n", ""),
-            (run.ExitCode, run.Out, run.Error));
+        Assert.Equal((0, ""), (run.ExitCode, run.Error));
+        Assert.Contains("\rn3 (learner): [-------------------] 0 % of 3 MiB", run.Out);
+        Assert.Equal($"{Added}n3 has caught up and votes\n", TerminalScreen.Of(run.Out));
     }
 
     [Fact]
@@ -115,7 +80,7 @@ public sealed class CatchUpTests
         var run = await AddAsync(node);
 
         Assert.Equal(0, run.ExitCode);
-        Assert.StartsWith("n3 (learner): 3 MiB and 21 entries to go, 50 %\n", run.Error);
+        Assert.StartsWith("n3 (learner): 0 % of 3 MiB\n", run.Error);
     }
 
     [Fact]
