@@ -29,4 +29,28 @@ public enum ApplyError : byte
 
     /// <summary>There is a lease of that id already.</summary>
     LeaseExists = 8,
+
+    /// <summary>Something that a transaction has read has changed since.</summary>
+    Conflict = 9,
+
+    /// <summary>The revision that a transaction has read is compacted: nobody can say what has changed.</summary>
+    BaseCompacted = 10,
+
+    /// <summary>A condition of a commit does not hold.</summary>
+    ConditionFailed = 11,
+
+    /// <summary>A key that is adjusted holds other than 8 bytes.</summary>
+    NotACounter = 12,
+
+    /// <summary>The request id belongs to another command.</summary>
+    RequestIdReused = 13,
+
+    /// <summary>Another transaction has reserved a key; the same command may be done a little later.</summary>
+    Reserved = 14,
+
+    /// <summary>A transaction has pinned a revision that the compaction would give up.</summary>
+    Pinned = 15,
+
+    /// <summary>There are as many pins, or reservations, as there may be.</summary>
+    TooManyClaims = 16,
 }

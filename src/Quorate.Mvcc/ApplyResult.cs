@@ -23,6 +23,18 @@ public readonly struct ApplyResult
     /// <summary>The outcome of a transaction; null for any other command.</summary>
     public TxnResult? Txn { get; init; }
 
+    /// <summary>With <see cref="ApplyError.Conflict"/>: what broke the reads.</summary>
+    public Conflict? Conflict { get; init; }
+
+    /// <summary>Where a pin or a reservation stood in the way: the claims of that moment.</summary>
+    public ClaimTable? Claims { get; init; }
+
+    /// <summary>
+    /// The request id was known, and nothing was done. Error, revision and the count of deleted keys are those of the
+    /// first time; nothing else is told.
+    /// </summary>
+    public bool IsReplayed { get; init; }
+
     /// <inheritdoc/>
     public override string ToString() =>
         Error == ApplyError.None ? $"revision {Revision}" : $"{Error} at revision {Revision}";

@@ -17,6 +17,14 @@ public static class ErrorTexts
         ApplyError.KeyNotFound => "etcdserver: key not found",
         ApplyError.NoSpace => NoSpace,
         ApplyError.TooManyMembers => "the table of members is full",
+        ApplyError.Conflict => "quorate: conflict",
+        ApplyError.BaseCompacted => "quorate: base compacted",
+        ApplyError.ConditionFailed => "quorate: condition failed",
+        ApplyError.NotACounter => "quorate: not a counter",
+        ApplyError.RequestIdReused => "quorate: request id reused",
+        ApplyError.Reserved => "quorate: range reserved",
+        ApplyError.Pinned => "quorate: revision pinned",
+        ApplyError.TooManyClaims => "quorate: too many claims",
         _ => "the command's bytes break the format",
     };
 

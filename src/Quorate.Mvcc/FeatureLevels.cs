@@ -7,5 +7,5 @@ namespace Quorate.Mvcc;
 public static class FeatureLevels
 {
     /// <summary>The highest level that this build knows.</summary>
-    public const uint Current = 2;
+    public const uint Current = 3;
 }

@@ -8,6 +8,10 @@ public static class KeyRange
     /// <summary>The range end that means "all keys from the key on".</summary>
     public static ReadOnlyMemory<byte> FromKey => FromKeyEnd;
 
+    /// <summary>The order of keys.</summary>
+    public static IComparer<ReadOnlyMemory<byte>> Order { get; } =
+        Comparer<ReadOnlyMemory<byte>>.Create(static (one, other) => one.Span.SequenceCompareTo(other.Span));
+
     /// <summary>The range end that takes in all keys that begin with <paramref name="prefix"/>.</summary>
     public static byte[] PrefixEnd(ReadOnlySpan<byte> prefix)
     {

@@ -37,6 +37,12 @@ public sealed class ReadView : IDisposable
     /// <summary>The replicated leases at that entry.</summary>
     public LeaseTable Leases => Root.Tables.Leases;
 
+    /// <summary>The replicated request ids at that entry.</summary>
+    public SessionTable Sessions => Root.Tables.Sessions;
+
+    /// <summary>The replicated pins and reservations at that entry.</summary>
+    public ClaimTable Claims => Root.Tables.Claims;
+
     /// <summary>Sizes at that entry.</summary>
     public StateMachineStats Stats => Root.Stats;
 
@@ -51,7 +57,7 @@ public sealed class ReadView : IDisposable
 
     internal IRecordChunks Chunks => _board.Log.Chunks;
 
-    private KvReader Reader => new(_board.Index, Root.IndexRoot);
+    internal KvReader Reader => new(_board.Index, Root.IndexRoot);
 
     /// <summary>Reads one key at the view's revision.</summary>
     public unsafe bool TryGet(ReadOnlySpan<byte> key, out KeyValue kv)
@@ -102,6 +108,33 @@ public sealed class ReadView : IDisposable
 
         var responses = Array.ConvertAll(ranges, range => new RangeOperationResult(Range(range.Query)));
         return new ApplyResult { Revision = root.Revision, Txn = new TxnResult(succeeded, responses) };
+    }
+
+    /// <summary>Judges the reads of a transaction as its commit would, if that were the next entry.</summary>
+    /// <param name="since">The revision that it has read.</param>
+    /// <param name="reads">What it has read.</param>
+    public ApplyResult Check(Revision since, IReadOnlyList<KeySpan> reads)
+    {
+        ArgumentNullException.ThrowIfNull(reads);
+        var finder = new ConflictFinder(Reader, Root.Records, Revision, CompactRevision);
+        return finder.Judge(since, reads) with { Revision = Revision };
+    }
+
+    /// <summary>The keys that hang on some leases, in order. Looks at all keys, unless no lease is named.</summary>
+    public unsafe IReadOnlyList<byte[]> FindLeased(IEnumerable<long> leases)
+    {
+        var (reader, wanted, found) = (Reader, new SortedSet<long>(leases), new List<byte[]>());
+        var (cursor, end) = reader.Seek([0], KeyRange.FromKey.Span);
+        for (; wanted.Count > 0 && !cursor.IsAt(end); cursor.MoveNext())
+        {
+            var record = reader.VersionAt(cursor.Value, KvReader.Newest);
+            if (record is not null && record->Lease != 0 && wanted.Contains(record->Lease))
+            {
+                found.Add(Record.Key(record).ToArray());
+            }
+        }
+
+        return found;
     }
 
     /// <summary>Reads what was changed from a revision on, in order, until the sink ends it.</summary>

@@ -9,7 +9,7 @@ internal sealed class ReplicatedTables
 
     /// <summary>The tables of this build, empty. A table that is added is added here.</summary>
     public static IReadOnlyList<ReplicatedTable> All { get; } =
-        [MemberTable.Empty, AlarmTable.Empty, LeaseTable.Empty];
+        [MemberTable.Empty, AlarmTable.Empty, LeaseTable.Empty, SessionTable.Empty, ClaimTable.Empty];
 
     public int Count => _tables.Length;
 
@@ -23,6 +23,12 @@ internal sealed class ReplicatedTables
 
     /// <summary>The replicated leases: the third.</summary>
     public LeaseTable Leases => (LeaseTable)_tables[2];
+
+    /// <summary>The replicated request ids: the fourth.</summary>
+    public SessionTable Sessions => (SessionTable)_tables[3];
+
+    /// <summary>The replicated pins and reservations: the fifth.</summary>
+    public ClaimTable Claims => (ClaimTable)_tables[4];
 
     /// <summary>All of them, empty, and those that a test adds as a later build would.</summary>
     public static ReplicatedTables Empty(StateMachineOptions options) => new([.. All, .. options.LaterTables]);

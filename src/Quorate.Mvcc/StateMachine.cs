@@ -55,6 +55,9 @@ public sealed class StateMachine : IDisposable
     /// <summary>The replicated members.</summary>
     public MemberTable Members => _board.Current.Members;
 
+    /// <summary>The replicated pins and reservations.</summary>
+    public ClaimTable Claims => _board.Current.Tables.Claims;
+
     /// <summary>The feature level in force: what may stand in the log. It rises through it, never falls.</summary>
     public uint FeatureLevel => _board.Current.FeatureLevel;
 
@@ -92,11 +95,17 @@ public sealed class StateMachine : IDisposable
             StoreInvariant.Holds(
                 entry.Id.Index == _batch.Applied.Index + 1 && entry.Id.Term >= _batch.Applied.Term,
                 "entries are applied in the order of the log, none twice and none left out");
+            var before = _batch.Revision;
             var result = _applier.Apply(entry);
             if (_applier.Compacted != Revision.None)
             {
                 _table.GiveUp(_applier.Compacted);
                 _compactor.Note(_applier.Compacted, NextBatch);
+            }
+
+            if (_applier.CommitLabel is { } label)
+            {
+                sink.CommitJudged(label, result, hasWritten: result.Revision != before);
             }
 
             if (entry.WantsResult)
@@ -115,6 +124,12 @@ public sealed class StateMachine : IDisposable
     /// </summary>
     public bool Allows(ReadOnlySpan<byte> encodedCommand)
     {
+        // A member of an earlier level would apply such a command twice.
+        if (CommandHead.NamesRequest(encodedCommand) && FeatureLevel < SessionTable.Empty.Level)
+        {
+            return false;
+        }
+
         if (encodedCommand.Length < CommandFormat.HeadBytes || encodedCommand[1] <= CommandFormat.LastOfFirstLevel)
         {
             return true;

@@ -14,6 +14,8 @@ public static class StoreCost
     {
         PutCommand put => Record.BytesOf(put.Key.Length, put.Value.Length),
         TxnCommand txn => Math.Max(Of(txn.Success), Of(txn.Failure)),
+        CommitCommand commit => commit.Puts.Sum(Of)
+            + commit.Adjusts.Sum(static adjust => (long)Record.BytesOf(adjust.Key.Length, sizeof(long))),
         LeaseGrantCommand => LeaseBytes,
         _ => 0,
     };

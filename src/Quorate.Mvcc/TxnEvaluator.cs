@@ -58,6 +58,7 @@ internal sealed class TxnEvaluator(WriteBatch batch, bool wantsResult)
         {
             var error = operation switch
             {
+                _ when ofPuts && IsReserved(operation) => ApplyError.Reserved,
                 TxnOperation.Put put when ofPuts => PutApplier.JudgeInTxn(batch, PutReader.Of(put.Command)),
                 TxnOperation.Range range when !ofPuts => Before.JudgeRevision(range.Query.Revision),
                 TxnOperation.Txn nested => Judge(nested.Command, ofPuts),
@@ -71,6 +72,14 @@ internal sealed class TxnEvaluator(WriteBatch batch, bool wantsResult)
 
         return ApplyError.None;
     }
+
+    private bool IsReserved(TxnOperation operation) => operation switch
+    {
+        TxnOperation.Put { Command: var put } => batch.Tables.Claims.IsReserved(put.Key.Span, []),
+        TxnOperation.DeleteRange { Command: var delete } =>
+            batch.Tables.Claims.IsReserved(delete.Key.Span, delete.RangeEnd.Span),
+        _ => false,
+    };
 
     private TxnResult? Run(TxnCommand txn)
     {

@@ -26,7 +26,7 @@ public sealed class FeatureLevelTests
 
         var stopped = Assert.Throws<UnknownCommandException>(store.Flush);
 
-        Assert.Contains("feature level 3; this node knows level 2", stopped.Message, StringComparison.Ordinal);
+        Assert.Contains("feature level 4; this node knows level 3", stopped.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -84,7 +84,7 @@ public sealed class FeatureLevelTests
         var loading = Assert.Throws<StateFormatException>(() => StoreDriver.Load(bytes));
         var receiving = Assert.Throws<StateFormatException>(() => new StateInspector(Tiny).Feed(bytes));
 
-        Assert.Contains("feature level 3; this node knows level 2", loading.Message, StringComparison.Ordinal);
+        Assert.Contains("feature level 4; this node knows level 3", loading.Message, StringComparison.Ordinal);
         Assert.Equal(loading.Message, receiving.Message);
     }
 

@@ -20,6 +20,15 @@ public sealed class FixtureTests
         ["lease-renew"] = new LeaseRenewCommand(7),
         ["lease-revoke"] = new LeaseRevokeCommand(7, RenewedAt: 42),
         ["feature-level"] = new FeatureLevelCommand(1),
+        ["commit"] = new CommitCommand
+        {
+            Base = new Revision(42), TransactionId = 9, Label = "move", Reads = [new(Bytes("a"), Bytes("b"))],
+            Conditions = [new(Bytes("c"), default, CompareTarget.Version, CompareRelation.Greater, Number: 3)],
+            Removes = [new(Bytes("r"))], Puts = [new(Bytes("k"), Bytes("v"), 7)], Adjusts = [new(Bytes("n"), -1)],
+        },
+        ["claim"] = new ClaimCommand(9, Revision.None, 2000, "move", [new(Bytes("a"), Bytes("b"))]),
+        ["release"] = new ReleaseCommand(9, GrantedAt: 42),
+        ["forget"] = new ForgetCommand(42),
         ["txn"] = new TxnCommand(
             [new TxnCompare(Bytes("k"), default, CompareTarget.Version, CompareRelation.Greater, Number: 3)],
             [new TxnOperation.Put(new PutCommand(Bytes("k"), Bytes("v")))],
@@ -70,7 +79,7 @@ public sealed class FixtureTests
         next.Apply(new FeatureLevelCommand(NextLevelTable.NextLevel));
         next.Gather(CommittedKind.Command, NextLevelTable.Add(5));
         next.Flush();
-        HexFile.Demand("next-level-state", "a state at feature level 3", SnapshotOf(next.State), Sources());
+        HexFile.Demand("next-level-state", "a state at feature level 4", SnapshotOf(next.State), Sources());
         HexFile.Demand("next-level-command", "a command of kind 200", NextLevelTable.Add(5), Sources());
 
         using var store = new StoreDriver();
@@ -78,7 +87,7 @@ public sealed class FixtureTests
 
         Assert.Contains("kind 200", Assert.Throws<UnknownCommandException>(store.Flush).Message);
         Assert.Contains(
-            "feature level 3",
+            "feature level 4",
             Assert.Throws<StateFormatException>(() => Load(HexFile.Read("next-level-state"))).Message);
     }
 

@@ -51,6 +51,67 @@ public sealed record TxnCommand(
     private static bool IsRange(TxnOperation operation) => operation is TxnOperation.Range;
 }
 
+/// <summary>
+/// Ends an optimistic transaction: if nothing that it has read has changed since, and its conditions hold, its removes,
+/// then its puts, then its adjusts are done in one revision.
+/// </summary>
+public sealed record CommitCommand : Command
+{
+    /// <summary>The revision that it has read; without reads it does not matter.</summary>
+    public Revision Base { get; init; }
+
+    /// <summary>Whose claims it may write into, and ends; 0 is nobody.</summary>
+    public ulong TransactionId { get; init; }
+
+    /// <summary>Its name where conflicts are shown.</summary>
+    public string Label { get; init; } = "";
+
+    /// <summary>What it has read, absent keys and gaps included.</summary>
+    public IReadOnlyList<KeySpan> Reads { get; init; } = [];
+
+    /// <summary>What must hold of the state before it.</summary>
+    public IReadOnlyList<TxnCompare> Conditions { get; init; } = [];
+
+    /// <summary>What it deletes.</summary>
+    public IReadOnlyList<KeySpan> Removes { get; init; } = [];
+
+    /// <summary>What it writes: keys, values and leases, without options. Of two for one key the later wins.</summary>
+    public IReadOnlyList<PutCommand> Puts { get; init; } = [];
+
+    /// <summary>What it adds to counters.</summary>
+    public IReadOnlyList<Adjustment> Adjusts { get; init; } = [];
+
+    internal IEnumerable<KeySpan> WrittenSpans() => Removes
+        .Concat(Puts.Select(static put => new KeySpan(put.Key)))
+        .Concat(Adjusts.Select(static adjust => new KeySpan(adjust.Key)));
+
+    internal IEnumerable<KeySpan> TouchedSpans() => WrittenSpans()
+        .Concat(Reads)
+        .Concat(Conditions.Select(static condition => new KeySpan(condition.Key, condition.RangeEnd)));
+}
+
+/// <summary>For a limited time, reserves spans against other writers, or pins a revision against compaction.</summary>
+/// <param name="TransactionId">For whom; not 0.</param>
+/// <param name="Revision">What the transaction reads; none is the revision at which the command is applied.</param>
+/// <param name="TimeToLiveMs">After how long a leader ends the claim.</param>
+/// <param name="Label">The transaction's name.</param>
+/// <param name="Spans">What is reserved; none for a pin.</param>
+public sealed record ClaimCommand(
+    ulong TransactionId, Revision Revision, long TimeToLiveMs, string Label, IReadOnlyList<KeySpan> Spans) : Command
+{
+    /// <summary>Whether it pins, and does not reserve.</summary>
+    public bool IsPin => Spans.Count == 0;
+}
+
+/// <summary>Ends the claims of a transaction.</summary>
+/// <param name="TransactionId">Whose.</param>
+/// <param name="GrantedAt">Only the one that was granted at this log index; 0 for all.</param>
+public sealed record ReleaseCommand(ulong TransactionId, ulong GrantedAt = 0) : Command;
+
+/// <summary>Forgets old request ids.</summary>
+/// <param name="UpTo">The log index of the last one.</param>
+public sealed record ForgetCommand(ulong UpTo) : Command;
+
 /// <summary>Gives up the history below a revision; the revision itself stays readable.</summary>
 /// <param name="Revision">
 /// The revision; null is the one at which the command is applied. 0 gives up nothing, and is taken only as the first.

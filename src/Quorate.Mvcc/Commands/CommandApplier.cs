@@ -11,13 +11,18 @@ internal sealed class CommandApplier(WriteBatch batch)
     /// <summary>The compaction that the entry brought, or none.</summary>
     public Revision Compacted { get; private set; }
 
+    /// <summary>The label of the commit that the entry was; null for any other entry.</summary>
+    public string? CommitLabel { get; private set; }
+
     public ApplyResult Apply(in CommittedEntry entry)
     {
         Compacted = Revision.None;
+        CommitLabel = null;
         batch.BeginEntry(entry);
         var result = entry.Kind switch
         {
             CommittedKind.Noop => default,
+            CommittedKind.Command when CommandHead.NamesRequest(entry.Payload.Span) => ApplyOnce(entry),
             CommittedKind.Command => ApplyCommand(entry),
             CommittedKind.ConfigChange => ApplyConfig(entry),
             _ => throw new UnknownCommandException($"The entry {entry.Id} has kind {(byte)entry.Kind}, "
@@ -25,7 +30,41 @@ internal sealed class CommandApplier(WriteBatch batch)
         };
         batch.HashEffect((ulong)result.Error);
         batch.EndEntry(entry);
-        return result with { Revision = batch.Revision };
+        return result with
+        {
+            Revision = result.IsReplayed ? result.Revision : batch.Revision,
+            Claims = result.Error is ApplyError.Reserved or ApplyError.Pinned ? batch.Tables.Claims : null,
+        };
+    }
+
+    private ApplyResult ApplyOnce(in CommittedEntry entry)
+    {
+        var headBytes = CommandHead.TryRead(entry.Payload.Span, out var head, out var kind);
+        if (headBytes == 0 || batch.FeatureLevel < batch.Tables.Sessions.Level)
+        {
+            return ApplyCommand(entry);
+        }
+
+        var fingerprint = new StateHash(kind);
+        fingerprint.Add(entry.Payload.Span[headBytes..]);
+        var request = new SessionTable.Row(new UInt128(head.Request, head.Session), fingerprint.Value, entry.Id.Index);
+        batch.HashEffect(head.Session);
+        batch.HashEffect(head.Request);
+        if (batch.Tables.Sessions.Replay(request) is { } answer)
+        {
+            return answer;
+        }
+
+        // Refusals are remembered too, or a copy that was delayed could do what the client was told is not done. But a
+        // commit that has lost loses again by itself, and a write that met a reservation is meant to come again.
+        var result = ApplyCommand(entry);
+        if (result.Error is not (ApplyError.Conflict or ApplyError.BaseCompacted or ApplyError.Reserved))
+        {
+            batch.Replace(batch.Tables.Sessions.With(
+                request with { Error = result.Error, Revision = batch.VisibleRevision, Deleted = result.Deleted }));
+        }
+
+        return result;
     }
 
     private ApplyResult ApplyCommand(in CommittedEntry entry)
@@ -41,7 +80,7 @@ internal sealed class CommandApplier(WriteBatch batch)
         var headBytes = CommandHead.TryRead(payload, out _, out var kind);
         if (headBytes > 0 && kind > CommandFormat.LastOfFirstLevel)
         {
-            return ApplyToTable(kind, payload[headBytes..], entry.Id.Index);
+            return ApplyToTable(kind, entry.Payload[headBytes..], entry.Id.Index);
         }
 
         if (!CommandCodec.TryRead(entry.Payload, out var command, out _))
@@ -71,7 +110,9 @@ internal sealed class CommandApplier(WriteBatch batch)
 
     private ApplyResult ApplyPut(in PutReader put, bool wantsResult)
     {
-        var error = batch.Tables.Alarms.StopsPuts ? ApplyError.NoSpace : PutApplier.Judge(batch, put);
+        var error = batch.Tables.Alarms.StopsPuts ? ApplyError.NoSpace
+            : batch.Tables.Claims.IsReserved(put.Key, []) ? ApplyError.Reserved
+            : PutApplier.Judge(batch, put);
         return error == ApplyError.None
             ? new ApplyResult { PrevKvs = PutApplier.Put(batch, put, wantsResult) }
             : new ApplyResult { Error = error, PrevKvs = [] };
@@ -79,6 +120,11 @@ internal sealed class CommandApplier(WriteBatch batch)
 
     private ApplyResult ApplyDeleteRange(DeleteRangeCommand delete, bool wantsResult)
     {
+        if (batch.Tables.Claims.IsReserved(delete.Key.Span, delete.RangeEnd.Span))
+        {
+            return new ApplyResult { Error = ApplyError.Reserved };
+        }
+
         var before = delete.PrevKv && wantsResult ? new List<KeyValue>() : null;
         var deleted = batch.DeleteRange(delete.Key.Span, delete.RangeEnd.Span, before);
         return new ApplyResult { Deleted = deleted, PrevKvs = before ?? [] };
@@ -109,6 +155,11 @@ internal sealed class CommandApplier(WriteBatch batch)
             return ApplyError.FutureRevision;
         }
 
+        if (batch.Tables.Claims.OldestPin is { } pin && revision > pin.Revision)
+        {
+            return ApplyError.Pinned;
+        }
+
         batch.CompactRevision = revision;
         batch.HashEffect((ulong)revision.Value);
         Compacted = revision;
@@ -134,8 +185,9 @@ internal sealed class CommandApplier(WriteBatch batch)
 
     // A command of a table that came with a later feature level. It is proposed only when that level is in force, so a
     // node that meets one below it has an older build than the one that proposed it.
-    private ApplyResult ApplyToTable(byte kind, ReadOnlySpan<byte> body, ulong index)
+    private ApplyResult ApplyToTable(byte kind, ReadOnlyMemory<byte> bytes, ulong index)
     {
+        var body = bytes.Span;
         var at = batch.Tables.FindAppliedBy(kind);
         if (at < 0 || batch.Tables[at].Level > batch.FeatureLevel)
         {
@@ -147,6 +199,13 @@ internal sealed class CommandApplier(WriteBatch batch)
         if (batch.Tables[at] is LeaseTable)
         {
             return LeaseApplier.Apply(batch, kind, body, index);
+        }
+
+        if (batch.Tables[at] is ClaimTable)
+        {
+            var command = new CommandReader(bytes).ReadWhole(kind);
+            CommitLabel = (command as CommitCommand)?.Label;
+            return TransactionApplier.Apply(batch, command, index);
         }
 
         batch.Replace(at, batch.Tables[at].Apply(body, out var error));

@@ -40,10 +40,13 @@ public static class CommandCodec
     }
 
     /// <summary>The command as bytes of its own.</summary>
-    public static byte[] ToBytes(Command command)
+    public static byte[] ToBytes(Command command) => ToBytes(command, default);
+
+    /// <summary>The same with a head that names who asked, and by which request.</summary>
+    public static byte[] ToBytes(Command command, in CommandHead head)
     {
-        var bytes = new byte[EncodedLength(command)];
-        Write(command, bytes.AsSpan());
+        var bytes = new byte[EncodedLength(command, head)];
+        Write(command, head, bytes.AsSpan());
         return bytes;
     }
 

@@ -32,6 +32,9 @@ public enum CommandFaultCode : byte
 
     /// <summary>An operation of a transaction says nothing.</summary>
     NoOperation = 10,
+
+    /// <summary>A commit or a claim breaks a rule, which the message names.</summary>
+    InvalidTransaction = 11,
 }
 
 /// <summary>A command that must not be proposed, and why.</summary>

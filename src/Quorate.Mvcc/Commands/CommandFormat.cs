@@ -27,6 +27,10 @@ internal static class CommandFormat
     public const byte LeaseGrant = 9;
     public const byte LeaseRenew = 10;
     public const byte LeaseRevoke = 11;
+    public const byte Commit = 12;
+    public const byte Claim = 13;
+    public const byte Release = 14;
+    public const byte Forget = 15;
 
     public const byte IgnoreValueFlag = 1;
     public const byte IgnoreLeaseFlag = 2;
@@ -43,6 +47,11 @@ internal static class CommandFormat
     public const int CompareFixedBytes = 1 + 1 + 8 + 4 + 4 + 4;
     public const int OperationFixedBytes = 1 + 4;
     public const int RangeFixedBytes = 3 + (6 * 8) + 4 + 4;
+    public const int SpanFixedBytes = 4 + 4;
+    public const int CommitFixedBytes = 8 + 8 + 2 + (5 * 4);
+    public const int CommitPutFixedBytes = 4 + 4 + 8;
+    public const int AdjustFixedBytes = 4 + 8;
+    public const int ClaimFixedBytes = 8 + 8 + 8 + 2 + 4;
     public const int CompactBytes = 8;
 
     /// <summary>In a compact: the revision at which it is applied. Other negative ones are compacted.</summary>

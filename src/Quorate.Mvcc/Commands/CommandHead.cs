@@ -15,6 +15,10 @@ public readonly record struct CommandHead(
         + (Principal is null ? 0 : sizeof(ushort) + Encoding.UTF8.GetByteCount(Principal) + sizeof(ulong))
         + (Session == 0 ? 0 : 2 * sizeof(ulong));
 
+    /// <summary>Whether the head that a payload begins with has a request id.</summary>
+    internal static bool NamesRequest(ReadOnlySpan<byte> source) =>
+        source.Length >= CommandFormat.HeadBytes && (source[2] & CommandFormat.RequestFlag) != 0;
+
     /// <summary>Reads the head that a payload begins with.</summary>
     /// <returns>Its length, or 0 when it is cut or breaks the format.</returns>
     /// <exception cref="UnknownCommandException">The version or a flag is not known here.</exception>

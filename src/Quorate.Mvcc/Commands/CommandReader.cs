@@ -8,7 +8,7 @@ namespace Quorate.Mvcc;
 /// <see cref="Error"/> keeps the first reason. Lengths and counts are checked against the bytes that are there
 /// before anything is allocated.
 /// </summary>
-internal struct CommandReader(ReadOnlyMemory<byte> source)
+internal partial struct CommandReader(ReadOnlyMemory<byte> source)
 {
     private static readonly UTF8Encoding StrictUtf8 =
         new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
@@ -37,17 +37,17 @@ internal struct CommandReader(ReadOnlyMemory<byte> source)
     }
 
     /// <summary>Reads the body of a member publish that fills the source exactly.</summary>
-    public MemberPublishCommand? ReadMemberPublish()
-    {
-        var publish = ReadPublish();
-        return Error is null && _rest.IsEmpty ? publish : null;
-    }
+    public MemberPublishCommand? ReadMemberPublish() => ReadWhole(CommandFormat.MemberPublish) as MemberPublishCommand;
 
     private Command ReadBody(byte kind) => kind switch
     {
         CommandFormat.Put => ReadPut(),
         CommandFormat.DeleteRange => ReadDeleteRange(),
         CommandFormat.Txn => ReadTxn(depth: 1),
+        CommandFormat.Commit => ReadCommit(),
+        CommandFormat.Claim => ReadClaim(),
+        CommandFormat.Release => new ReleaseCommand((ulong)Int64(), (ulong)Int64()),
+        CommandFormat.Forget => new ForgetCommand((ulong)Int64()),
         CommandFormat.Compact => ReadCompact(),
         CommandFormat.MemberPublish => ReadPublish(),
         CommandFormat.FeatureLevel => new FeatureLevelCommand(UInt32()),

@@ -6,7 +6,7 @@ namespace Quorate.Mvcc;
 /// Judges a command before it is proposed, so that nothing that is committed can surprise apply. Pure: needs no
 /// state.
 /// </summary>
-public static class CommandValidator
+public static partial class CommandValidator
 {
     private static readonly CommandFault KeyMissing = new(
         CommandFaultCode.KeyMissing, "etcdserver: key is not provided");
@@ -27,6 +27,9 @@ public static class CommandValidator
         {
             PutCommand put => JudgePut(put),
             DeleteRangeCommand delete => JudgeKey(delete.Key),
+            CommitCommand commit => JudgeCommit(commit, bounds),
+            ClaimCommand claim => JudgeClaim(claim),
+            ReleaseCommand or ForgetCommand => null,
             TxnCommand txn => JudgeTxn(txn, bounds.TxnOperationsMax, depth: 1) ?? TxnKeyPaths.Judge(txn),
             CompactCommand or AlarmCommand => null,
             LeaseGrantCommand or LeaseRenewCommand or LeaseRevokeCommand => null,

@@ -4,7 +4,7 @@ using System.Text;
 namespace Quorate.Mvcc;
 
 /// <summary>Writes one command into a span that is large enough; see docs/format/commands.md.</summary>
-internal ref struct CommandWriter(Span<byte> target)
+internal ref partial struct CommandWriter(Span<byte> target)
 {
     private Span<byte> _rest = target;
 
@@ -15,6 +15,10 @@ internal ref struct CommandWriter(Span<byte> target)
         PutCommand put => CommandFormat.PutFixedBytes + put.Key.Length + put.Value.Length,
         DeleteRangeCommand delete => CommandFormat.DeleteRangeFixedBytes + delete.Key.Length + delete.RangeEnd.Length,
         TxnCommand txn => TxnLength(txn),
+        CommitCommand commit => CommitLength(commit),
+        ClaimCommand claim => ClaimLength(claim),
+        ReleaseCommand => 2 * sizeof(ulong),
+        ForgetCommand => sizeof(ulong),
         CompactCommand => CommandFormat.CompactBytes,
         MemberPublishCommand publish => PublishLength(publish),
         FeatureLevelCommand => CommandFormat.FeatureLevelBytes,
@@ -37,6 +41,19 @@ internal ref struct CommandWriter(Span<byte> target)
                 break;
             case TxnCommand txn:
                 WriteTxn(txn);
+                break;
+            case CommitCommand commit:
+                WriteCommit(commit);
+                break;
+            case ClaimCommand claim:
+                WriteClaim(claim);
+                break;
+            case ReleaseCommand release:
+                Int64((long)release.TransactionId);
+                Int64((long)release.GrantedAt);
+                break;
+            case ForgetCommand forget:
+                Int64((long)forget.UpTo);
                 break;
             case CompactCommand compact:
                 Int64(compact.Revision is { } revision
@@ -73,6 +90,10 @@ internal ref struct CommandWriter(Span<byte> target)
         PutCommand => CommandFormat.Put,
         DeleteRangeCommand => CommandFormat.DeleteRange,
         TxnCommand => CommandFormat.Txn,
+        CommitCommand => CommandFormat.Commit,
+        ClaimCommand => CommandFormat.Claim,
+        ReleaseCommand => CommandFormat.Release,
+        ForgetCommand => CommandFormat.Forget,
         CompactCommand => CommandFormat.Compact,
         MemberPublishCommand => CommandFormat.MemberPublish,
         AlarmCommand => CommandFormat.Alarm,
@@ -87,12 +108,14 @@ internal ref struct CommandWriter(Span<byte> target)
         var length = CommandFormat.TxnFixedBytes;
         foreach (var compare in txn.Compares)
         {
-            length = checked(length + CommandFormat.CompareFixedBytes
-                + compare.Key.Length + compare.RangeEnd.Length + compare.Value.Length);
+            length = checked(length + CompareLength(compare));
         }
 
         return checked(length + OperationsLength(txn.Success) + OperationsLength(txn.Failure));
     }
+
+    private static int CompareLength(TxnCompare compare) =>
+        checked(CommandFormat.CompareFixedBytes + compare.Key.Length + compare.RangeEnd.Length + compare.Value.Length);
 
     private static int OperationsLength(IReadOnlyList<TxnOperation> operations)
     {

@@ -36,6 +36,17 @@ internal struct MetaRow
     /// <summary>Whether all fields were read.</summary>
     public readonly bool IsWhole => _seen == FieldCount;
 
+    /// <summary>The fields of a published state.</summary>
+    public static MetaRow Of(StoreRoot root) => new()
+    {
+        Applied = root.Applied,
+        Revision = root.Revision,
+        CompactRevision = root.CompactRevision,
+        Hash = root.Hash,
+        FeatureLevel = root.FeatureLevel,
+        Limits = root.Limits,
+    };
+
     /// <summary>The length of a row, its tag included.</summary>
     public static int LengthOf(int row) => sizeof(ushort) + ValueBytes[row + 1];
 

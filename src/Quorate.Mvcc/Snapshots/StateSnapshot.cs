@@ -87,15 +87,7 @@ public sealed class StateSnapshot : IDisposable
         var root = _view.Root;
         _writer.Begin(target);
         _writer.BeginTable(target, StateFormat.Meta, StateFormat.MetaVersion);
-        var meta = new MetaRow
-        {
-            Applied = root.Applied,
-            Revision = root.Revision,
-            CompactRevision = root.CompactRevision,
-            Hash = root.Hash,
-            FeatureLevel = root.FeatureLevel,
-            Limits = root.Limits,
-        };
+        var meta = MetaRow.Of(root);
         for (var at = 0; at < MetaRow.Count; at++)
         {
             var row = StateWriter.Row(target, MetaRow.LengthOf(at), out var body);

@@ -16,6 +16,9 @@ internal readonly unsafe struct KvReader(KeyIndex index, nint root)
         return value == 0 ? null : VersionAt(value, revision);
     }
 
+    /// <summary>The latest change of the key that a leaf's value leads to, a tombstone too.</summary>
+    public Record* LatestAt(ulong value) => index.RecordOf(value);
+
     /// <summary>The version at a revision that a leaf's value leads to, or null.</summary>
     public Record* VersionAt(ulong value, long revision)
     {

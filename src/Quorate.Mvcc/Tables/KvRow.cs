@@ -18,4 +18,16 @@ internal readonly ref struct KvRow
     public ReadOnlySpan<byte> Key { get; init; }
 
     public ReadOnlySpan<byte> Value { get; init; }
+
+    public static unsafe KvRow Of(Record* record) => new()
+    {
+        ModRevision = record->ModRevision,
+        SubRevision = record->SubRevision,
+        IsTombstone = record->IsTombstone,
+        CreateRevision = record->CreateRevision,
+        Version = record->Version,
+        Lease = record->Lease,
+        Key = Record.Key(record),
+        Value = Record.Value(record),
+    };
 }

@@ -39,6 +39,8 @@ internal sealed unsafe class WriteBatch(KvTable table, StateMachineOptions optio
 
     public KvReader Reader => new(table.Index, table.Index.Root);
 
+    public ConflictFinder Conflicts => new(Reader, table.Log.Sequence, Revision, CompactRevision);
+
     /// <summary>Takes over the state a snapshot has, but for the keys.</summary>
     public void Restore(in MetaRow meta, ReplicatedTables tables)
     {
@@ -59,6 +61,12 @@ internal sealed unsafe class WriteBatch(KvTable table, StateMachineOptions optio
 
     /// <summary>Replaces the replicated leases.</summary>
     public void Replace(LeaseTable leases) => Replace(at: 2, leases);
+
+    /// <summary>Replaces the replicated request ids.</summary>
+    public void Replace(SessionTable sessions) => Replace(at: 3, sessions);
+
+    /// <summary>Replaces the replicated pins and reservations.</summary>
+    public void Replace(ClaimTable claims) => Replace(at: 4, claims);
 
     /// <summary>The keys that hang on a lease, in their order.</summary>
     public byte[][] KeysOf(long lease) => table.Leased.Of(lease);
@@ -109,13 +117,23 @@ internal sealed unsafe class WriteBatch(KvTable table, StateMachineOptions optio
             return 1;
         }
 
+        return DeleteUpTo(Revision.Next, key, rangeEnd, prevKvs);
+    }
+
+    /// <summary>Deletes the keys of a range with an end, but not those that this entry has written.</summary>
+    public long DeleteUnwritten(ReadOnlySpan<byte> key, ReadOnlySpan<byte> rangeEnd) =>
+        DeleteUpTo(Revision, key, rangeEnd, prevKvs: null);
+
+    private long DeleteUpTo(
+        Revision newest, ReadOnlySpan<byte> key, ReadOnlySpan<byte> rangeEnd, List<KeyValue>? prevKvs)
+    {
         // Gathered first: deleting changes the tree under the cursor. Records do not move within a batch.
         var found = new List<nint>();
         var deleted = 0L;
         do
         {
             found.Clear();
-            Gather(key, rangeEnd, found);
+            Gather(newest, key, rangeEnd, found);
             foreach (var record in found)
             {
                 Delete((Record*)record, prevKvs);
@@ -129,14 +147,14 @@ internal sealed unsafe class WriteBatch(KvTable table, StateMachineOptions optio
         return deleted;
     }
 
-    private void Gather(ReadOnlySpan<byte> key, ReadOnlySpan<byte> rangeEnd, List<nint> found)
+    private void Gather(Revision newest, ReadOnlySpan<byte> key, ReadOnlySpan<byte> rangeEnd, List<nint> found)
     {
         var reader = Reader;
         var (cursor, end) = reader.Seek(key, rangeEnd);
         for (; found.Count < GatheredMax && !cursor.IsAt(end); cursor.MoveNext())
         {
             var record = reader.VersionAt(cursor.Value, KvReader.Newest);
-            if (record is not null)
+            if (record is not null && record->ModRevision <= newest.Value)
             {
                 found.Add((nint)record);
             }

@@ -1,0 +1,123 @@
+using System.Buffers.Binary;
+using System.Collections.Immutable;
+
+namespace Quorate.Mvcc;
+
+/// <summary>
+/// All that the cluster keeps of open transactions: pins against compaction, and reservations against other writers.
+/// A transaction has at most one of each, and reservations never overlap. As with leases no clock is in here: a leader
+/// proposes the end of a claim whose time is over.
+/// </summary>
+public sealed class ClaimTable : ReplicatedTable
+{
+    /// <summary>No claim.</summary>
+    public static readonly ClaimTable Empty = new([], []);
+
+    private readonly ImmutableArray<Claim> _pins;
+    private readonly ImmutableArray<Claim> _reservations;
+
+    private ClaimTable(ImmutableArray<Claim> pins, ImmutableArray<Claim> reservations) =>
+        (_pins, _reservations) = (pins, reservations);
+
+    /// <summary>The pins, then the reservations.</summary>
+    public IEnumerable<Claim> Claims => _pins.Concat(_reservations);
+
+    /// <summary>The pin beyond which nothing may be compacted; null when there is none.</summary>
+    public ClaimCommand? OldestPin => _pins.MinBy(static pin => pin.Terms.Revision.Value)?.Terms;
+
+    /// <inheritdoc/>
+    internal override string Name => "claims";
+
+    /// <inheritdoc/>
+    internal override uint Level => 3;
+
+    /// <inheritdoc/>
+    internal override int Rows => _pins.Length + _reservations.Length;
+
+    /// <inheritdoc/>
+    internal override int RowLength(int row) => sizeof(ulong) + CommandWriter.BodyLength(At(row).Terms);
+
+    /// <inheritdoc/>
+    internal override void WriteRow(int row, Span<byte> target)
+    {
+        BinaryPrimitives.WriteUInt64LittleEndian(target, At(row).GrantedAt);
+        new CommandWriter(target[sizeof(ulong)..]).WriteBody(At(row).Terms);
+    }
+
+    /// <inheritdoc/>
+    internal override ReplicatedTable WithRow(ReadOnlySpan<byte> row, in StateLimits limits)
+    {
+        Require(row.Length > sizeof(ulong), "has rows with all fields");
+        var terms = new CommandReader(row[sizeof(ulong)..].ToArray()).ReadWhole(CommandFormat.Claim) as ClaimCommand;
+        Require(terms is not null, "has rows that are claims");
+        Grant(new Claim(terms!, BinaryPrimitives.ReadUInt64LittleEndian(row)), out var table);
+        Require(table.Rows == Rows + 1, "has claims that can stand beside each other");
+        return table;
+    }
+
+    /// <summary>These commands touch keys too, and are applied by <see cref="TransactionApplier"/>.</summary>
+    internal override bool Applies(byte kind) =>
+        kind is CommandFormat.Commit or CommandFormat.Claim or CommandFormat.Release;
+
+    /// <summary>Whether a transaction other than <paramref name="writer"/> has reserved a key of a span.</summary>
+    internal bool IsReserved(ReadOnlySpan<byte> key, ReadOnlySpan<byte> rangeEnd, ulong writer = 0)
+    {
+        foreach (var (terms, _) in _reservations)
+        {
+            for (var i = 0; terms.TransactionId != writer && i < terms.Spans.Count; i++)
+            {
+                if (terms.Spans[i].Overlaps(key, rangeEnd))
+                {
+                    return true;
+                }
+            }
+        }
+
+        return false;
+    }
+
+    /// <summary>The same for several spans.</summary>
+    internal bool IsAnyReserved(IEnumerable<KeySpan> spans, ulong writer) =>
+        !_reservations.IsEmpty && spans.Any(span => IsReserved(span.Key.Span, span.RangeEnd.Span, writer));
+
+    /// <summary>Adds a claim, in place of the one of its kind that its transaction has.</summary>
+    internal ApplyError Grant(Claim claim, out ClaimTable table)
+    {
+        table = this;
+        var terms = claim.Terms;
+        var (claims, max) = terms.IsPin
+            ? (_pins, TransactionLimits.PinsMax)
+            : (_reservations, TransactionLimits.ReservationsMax);
+        if (IsAnyReserved(terms.Spans, terms.TransactionId))
+        {
+            return ApplyError.Reserved;
+        }
+
+        var before = claims.FirstOrDefault(other => other.Terms.TransactionId == terms.TransactionId);
+        if (before is null && claims.Length == max)
+        {
+            return ApplyError.TooManyClaims;
+        }
+
+        // Nobody keeps writers waiting for longer by asking again.
+        if (before is not null && !terms.IsPin)
+        {
+            claim = before with { Terms = terms with { TimeToLiveMs = before.Terms.TimeToLiveMs } };
+        }
+
+        claims = before is null ? claims.Add(claim) : claims.Replace(before, claim);
+        table = terms.IsPin ? new ClaimTable(claims, _reservations) : new ClaimTable(_pins, claims);
+        return ApplyError.None;
+    }
+
+    /// <summary>Without the claims that a release names.</summary>
+    internal ClaimTable Without(ReleaseCommand release)
+    {
+        return new ClaimTable(_pins.RemoveAll(IsNamed), _reservations.RemoveAll(IsNamed));
+
+        bool IsNamed(Claim claim) => claim.Terms.TransactionId == release.TransactionId
+            && (release.GrantedAt == 0 || release.GrantedAt == claim.GrantedAt);
+    }
+
+    private Claim At(int row) => row < _pins.Length ? _pins[row] : _reservations[row - _pins.Length];
+}

@@ -1,0 +1,86 @@
+namespace Quorate.Mvcc;
+
+/// <summary>
+/// Finds out whether anything in some spans has changed since a revision. Every version newer than the compact revision
+/// is kept on every node, tombstones too, so the answer does not depend on what a node has reclaimed.
+/// </summary>
+/// <param name="reader">The state, by key.</param>
+/// <param name="records">The same state, by revision.</param>
+/// <param name="current">Its revision.</param>
+/// <param name="compact">Its compact revision.</param>
+internal readonly unsafe struct ConflictFinder(
+    KvReader reader, RecordSequence records, Revision current, Revision compact)
+{
+    // About what it costs to find a revision among the records.
+    private const int WalkedKeysMin = 4096;
+
+    public ApplyResult Judge(Revision since, IReadOnlyList<KeySpan> reads)
+    {
+        if (reads.Count == 0 || since == current)
+        {
+            return default;
+        }
+
+        if (since > current || since < compact)
+        {
+            return new ApplyResult { Error = since > current ? ApplyError.FutureRevision : ApplyError.BaseCompacted };
+        }
+
+        var changed = FindLeastChanged(new SpanSet(reads), since.Value);
+        if (changed is null)
+        {
+            return default;
+        }
+
+        var key = Record.Key(changed).ToArray();
+        var span = reads.First(read => read.Contains(key));
+        return new ApplyResult
+        {
+            Error = ApplyError.Conflict,
+            Conflict = new Conflict(
+                new KeySpan(span.Key.ToArray(), span.RangeEnd.ToArray()), key, changed->IsTombstone, since,
+                new Revision(changed->ModRevision)),
+        };
+    }
+
+    // Walks the keys that were read, unless they outnumber the revisions since. Both ways find the same record.
+    private Record* FindLeastChanged(SpanSet reads, long since)
+    {
+        var keysLeft = WalkedKeysMin + current.Value - since;
+        foreach (var range in reads.Ranges)
+        {
+            var (cursor, end) = reader.Seek(range.Key.Span, range.RangeEnd.Span);
+            for (; !cursor.IsAt(end); cursor.MoveNext())
+            {
+                var latest = reader.LatestAt(cursor.Value);
+                if (latest->ModRevision > since)
+                {
+                    return latest;
+                }
+
+                if (--keysLeft == 0)
+                {
+                    return FindInHistory(reads, since);
+                }
+            }
+        }
+
+        return null;
+    }
+
+    private Record* FindInHistory(SpanSet reads, long since)
+    {
+        Record* least = null;
+        var scan = RecordScan.From(records, since + 1);
+        while (scan.Next() is var record && record is not null)
+        {
+            var key = Record.Key(record);
+            if ((least is null || key.SequenceCompareTo(Record.Key(least)) <= 0) && reads.Contains(key))
+            {
+                least = record;
+            }
+        }
+
+        return least;
+    }
+}

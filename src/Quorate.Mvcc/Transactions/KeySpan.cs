@@ -1,0 +1,17 @@
+namespace Quorate.Mvcc;
+
+/// <summary>One key, or a range of keys.</summary>
+/// <param name="Key">The key, or the first key of the range; never empty.</param>
+/// <param name="RangeEnd">By the rules of <see cref="KeyRange"/>.</param>
+public readonly record struct KeySpan(ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte> RangeEnd = default)
+{
+    /// <summary>Whether a key lies in it.</summary>
+    public bool Contains(ReadOnlySpan<byte> key) => KeyRange.Contains(Key.Span, RangeEnd.Span, key);
+
+    /// <summary>Whether some key, existing or not, lies both in it and in another span.</summary>
+    public bool Overlaps(ReadOnlySpan<byte> key, ReadOnlySpan<byte> rangeEnd)
+    {
+        var laterStart = key.SequenceCompareTo(Key.Span) > 0 ? key : Key.Span;
+        return Contains(laterStart) && KeyRange.Contains(key, rangeEnd, laterStart);
+    }
+}

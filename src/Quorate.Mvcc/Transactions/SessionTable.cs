@@ -1,0 +1,118 @@
+using System.Buffers.Binary;
+using System.Collections.Immutable;
+
+namespace Quorate.Mvcc;
+
+/// <summary>
+/// What became of the latest commands that had a request id, so that one that comes again is answered and not applied
+/// (thesis 6.3). The oldest go when the table is full, and when a leader finds that their time is over.
+/// </summary>
+public sealed class SessionTable : ReplicatedTable
+{
+    /// <summary>No request.</summary>
+    public static readonly SessionTable Empty = new([], ImmutableSortedSet.Create<Row>(
+        Comparer<Row>.Create(static (one, other) => one.Id.CompareTo(other.Id))));
+
+    private const int RowBytes = 16 + (4 * 8) + 1;
+    private readonly ImmutableList<Row> _byIndex;
+    private readonly ImmutableSortedSet<Row> _byId;
+
+    private SessionTable(ImmutableList<Row> byIndex, ImmutableSortedSet<Row> byId) =>
+        (_byIndex, _byId) = (byIndex, byId);
+
+    /// <summary>The log indexes of the requests that are remembered, the oldest first.</summary>
+    public IEnumerable<ulong> Indexes => _byIndex.Select(static row => row.Index);
+
+    /// <inheritdoc/>
+    internal override string Name => "sessions";
+
+    /// <inheritdoc/>
+    internal override uint Level => 3;
+
+    /// <inheritdoc/>
+    internal override int Rows => _byIndex.Count;
+
+    /// <inheritdoc/>
+    internal override int RowLength(int row) => RowBytes;
+
+    /// <inheritdoc/>
+    internal override void WriteRow(int row, Span<byte> target)
+    {
+        var request = _byIndex[row];
+        BinaryPrimitives.WriteUInt128LittleEndian(target, request.Id);
+        BinaryPrimitives.WriteUInt64LittleEndian(target[16..], request.Fingerprint);
+        BinaryPrimitives.WriteUInt64LittleEndian(target[24..], request.Index);
+        BinaryPrimitives.WriteInt64LittleEndian(target[32..], request.Revision.Value);
+        BinaryPrimitives.WriteInt64LittleEndian(target[40..], request.Deleted);
+        target[48] = (byte)request.Error;
+    }
+
+    /// <inheritdoc/>
+    internal override ReplicatedTable WithRow(ReadOnlySpan<byte> row, in StateLimits limits)
+    {
+        Require(row.Length == RowBytes, "has rows of 49 bytes");
+        var request = new Row(
+            BinaryPrimitives.ReadUInt128LittleEndian(row),
+            BinaryPrimitives.ReadUInt64LittleEndian(row[16..]),
+            BinaryPrimitives.ReadUInt64LittleEndian(row[24..]))
+        {
+            Revision = new Revision(BinaryPrimitives.ReadInt64LittleEndian(row[32..])),
+            Deleted = BinaryPrimitives.ReadInt64LittleEndian(row[40..]),
+            Error = (ApplyError)row[48],
+        };
+        Require(_byIndex.IsEmpty || _byIndex[^1].Index < request.Index, "has its requests by ascending log index");
+        Require(!_byId.Contains(request), "has each request id once");
+        return With(request);
+    }
+
+    /// <inheritdoc/>
+    internal override bool Applies(byte kind) => kind == CommandFormat.Forget;
+
+    /// <inheritdoc/>
+    internal override ReplicatedTable Apply(ReadOnlySpan<byte> body, out ApplyError error)
+    {
+        if (body.Length != sizeof(ulong))
+        {
+            return base.Apply(body, out error);
+        }
+
+        error = ApplyError.None;
+        var upTo = BinaryPrimitives.ReadUInt64LittleEndian(body);
+        var over = _byIndex.TakeWhile(row => row.Index <= upTo).ToArray();
+        return new SessionTable(_byIndex.RemoveRange(0, over.Length), _byId.Except(over));
+    }
+
+    /// <summary>The answer to a request whose id is known; null for a new one.</summary>
+    internal ApplyResult? Replay(Row request)
+    {
+        if (!_byId.TryGetValue(request, out var first))
+        {
+            return null;
+        }
+
+        return first.Fingerprint != request.Fingerprint
+            ? new ApplyResult { Error = ApplyError.RequestIdReused }
+            : new ApplyResult
+            {
+                Error = first.Error, Revision = first.Revision, Deleted = first.Deleted, IsReplayed = true,
+            };
+    }
+
+    /// <summary>With a new request.</summary>
+    internal SessionTable With(Row request) => _byIndex.Count < TransactionLimits.RequestIdsMax
+        ? new SessionTable(_byIndex.Add(request), _byId.Add(request))
+        : new SessionTable(_byIndex.RemoveAt(0).Add(request), _byId.Remove(_byIndex[0]).Add(request));
+
+    /// <summary>One request, and its answer.</summary>
+    /// <param name="Id">Session (the lower half) and number, from the command's head.</param>
+    /// <param name="Fingerprint">A hash of the command's kind and body.</param>
+    /// <param name="Index">Where it stands in the log.</param>
+    internal sealed record Row(UInt128 Id, ulong Fingerprint, ulong Index)
+    {
+        public Revision Revision { get; init; }
+
+        public long Deleted { get; init; }
+
+        public ApplyError Error { get; init; }
+    }
+}

@@ -1,0 +1,141 @@
+namespace Quorate.Mvcc;
+
+/// <summary>
+/// The store as it will be if the entries behind a view are committed. The keys that they can read or write are copied
+/// into a state machine of their own, which applies them by the usual rules and is thrown away; all other keys are read
+/// from the view, which must outlast this.
+/// </summary>
+public sealed unsafe class TailView : IDisposable
+{
+    private const int CopiedBytesMax = 16 << 20;
+    private static readonly StateMachineOptions Small = new() { ChunkBytes = 64 << 10 };
+
+    private readonly StateMachine _copy = new(Small);
+    private readonly ReadView _view;
+    private readonly SpanSet _touched;
+
+    private TailView(ReadView view, SpanSet touched) => (_view, _touched) = (view, touched);
+
+    /// <summary>The store's revision after the entries.</summary>
+    public Revision Revision => _copy.CurrentRevision;
+
+    /// <summary>The rolling hash after the entries.</summary>
+    internal ulong Hash => _copy.Hash;
+
+    /// <summary>Applies the entries that follow a view, none of which wants a result, to a copy.</summary>
+    /// <returns>Null when they touch too much to copy, or hold what this build does not know.</returns>
+    public static TailView? TryOpen(ReadView view, CommittedEntry[] tail)
+    {
+        ArgumentNullException.ThrowIfNull(view);
+        TailView? opened = null;
+        try
+        {
+            opened = new TailView(view, FindTouched(view, tail));
+            if (opened.TryCopy())
+            {
+                opened._copy.ApplyBatch(tail, new NoResults());
+                return opened;
+            }
+        }
+        catch (UnknownCommandException)
+        {
+            // It is for apply to stop the node, if that entry is ever committed.
+        }
+
+        opened?.Dispose();
+        return null;
+    }
+
+    /// <summary>Reads the first page of a query in key order, at <see cref="Revision"/>.</summary>
+    public RangePage Read(in RangeQuery query)
+    {
+        using var copy = _copy.OpenView();
+        var newest = query with { Revision = 0 };
+        var inside = RangePage.Read(copy, newest);
+        var outside = new RangePage(query.Limit, _touched).Fill(_view, newest);
+        var both = inside.Kvs.Concat(outside.Kvs).OrderBy(static kv => kv.Key, KeyRange.Order);
+
+        // It is full no later than either of them was, so it never passes a key that one of them left out.
+        var page = new RangePage(query.Limit);
+        foreach (var kv in query.Order == SortOrder.Descend ? both.Reverse() : both)
+        {
+            page.TryTake(StoredKeyValue.Of(kv));
+        }
+
+        page.More |= inside.More || outside.More;
+        return page;
+    }
+
+    /// <inheritdoc/>
+    public void Dispose() => _copy.Dispose();
+
+    private static SpanSet FindTouched(ReadView view, CommittedEntry[] tail)
+    {
+        var commands = new List<Command>();
+        foreach (var entry in tail)
+        {
+            if (entry.Kind == CommittedKind.Command && CommandCodec.TryRead(entry.Payload, out var command, out _))
+            {
+                commands.Add(command);
+            }
+        }
+
+        var leased = view.FindLeased(commands.OfType<LeaseRevokeCommand>().Select(static revoke => revoke.Id));
+        return new SpanSet(commands.SelectMany(SpansOf).Concat(leased.Select(static key => new KeySpan(key))));
+    }
+
+    private static IEnumerable<KeySpan> SpansOf(Command command) => command switch
+    {
+        PutCommand put => [new KeySpan(put.Key)],
+        DeleteRangeCommand delete => [new KeySpan(delete.Key, delete.RangeEnd)],
+        TxnCommand txn => txn.Compares.Select(static compare => new KeySpan(compare.Key, compare.RangeEnd))
+            .Concat(txn.Success.Concat(txn.Failure).SelectMany(SpansOf)),
+        CommitCommand commit => commit.TouchedSpans(),
+        _ => [],
+    };
+
+    private static IEnumerable<KeySpan> SpansOf(TxnOperation operation) => operation switch
+    {
+        TxnOperation.Put put => SpansOf(put.Command),
+        TxnOperation.DeleteRange delete => SpansOf(delete.Command),
+        TxnOperation.Txn nested => SpansOf(nested.Command),
+        _ => [],
+    };
+
+    // The latest version of each key is all that apply looks at; tombstones are needed for conflicts.
+    private bool TryCopy()
+    {
+        var (reader, bytes) = (_view.Reader, 0L);
+        var found = new List<(long Revision, uint Sub, nint Record)>();
+        foreach (var range in _touched.Ranges)
+        {
+            var (cursor, end) = reader.Seek(range.Key.Span, range.RangeEnd.Span);
+            for (; !cursor.IsAt(end); cursor.MoveNext())
+            {
+                var record = reader.LatestAt(cursor.Value);
+                found.Add((record->ModRevision, record->SubRevision, (nint)record));
+                bytes += record->Bytes;
+                if (bytes > CopiedBytesMax)
+                {
+                    return false;
+                }
+            }
+        }
+
+        found.Sort();
+        _copy.BeginRestore();
+        foreach (var (_, _, record) in found)
+        {
+            _copy.Table.Restore(KvRow.Of((Record*)record));
+        }
+
+        _copy.EndRestore(MetaRow.Of(_view.Root), _view.Root.Tables);
+        return true;
+    }
+
+    private sealed class NoResults : IApplySink
+    {
+        public void Completed(int ordinal, ApplyResult result) =>
+            throw new StoreInvariantException("nobody waits for an entry that is applied to a copy");
+    }
+}

@@ -1,0 +1,42 @@
+namespace Quorate.Mvcc;
+
+/// <summary>Commits, claims and releases at apply.</summary>
+internal static class TransactionApplier
+{
+    /// <summary>Applies a command that stands at <paramref name="index"/> of the log; null is malformed.</summary>
+    public static ApplyResult Apply(WriteBatch batch, Command? command, ulong index)
+    {
+        switch (command)
+        {
+            case CommitCommand commit:
+                return new CommitApplier(batch, commit).Apply();
+            case ClaimCommand claim:
+                return new ApplyResult { Error = Grant(batch, claim, index) };
+            case ReleaseCommand release:
+                batch.Replace(batch.Tables.Claims.Without(release));
+                return default;
+            default:
+                return new ApplyResult { Error = ApplyError.Malformed };
+        }
+    }
+
+    private static ApplyError Grant(WriteBatch batch, ClaimCommand claim, ulong index)
+    {
+        var error = new TxnJudge(batch.Reader, batch.Revision, batch.CompactRevision)
+            .JudgeRevision(claim.Revision.Value);
+        if (error != ApplyError.None)
+        {
+            return error;
+        }
+
+        // The bytes of an entry are only lent.
+        var terms = claim with
+        {
+            Revision = claim.Revision == Revision.None ? batch.Revision : claim.Revision,
+            Spans = [.. claim.Spans.Select(static span => new KeySpan(span.Key.ToArray(), span.RangeEnd.ToArray()))],
+        };
+        error = batch.Tables.Claims.Grant(new Claim(terms, index), out var table);
+        batch.Replace(table);
+        return error;
+    }
+}

@@ -1,0 +1,69 @@
+using static Quorate.Mvcc.Tests.StoreDriver;
+using static Quorate.Mvcc.Tests.TransactionStore;
+
+namespace Quorate.Mvcc.Tests;
+
+/// <summary>Pins and reservations.</summary>
+public sealed class ClaimTableTests : IDisposable
+{
+    private readonly StoreDriver _store = NewStore();
+
+    public void Dispose() => _store.Dispose();
+
+    [Fact]
+    public void Reservation_holds_up_every_other_writer_until_its_commit_also_from_a_snapshot()
+    {
+        _store.Apply(Claim(1, Span("b", "d")));
+        using var loaded = new StoreDriver(Load(SnapshotOf(_store.State)));
+        var delete = new DeleteRangeCommand(Bytes("a"), Bytes("\0"));
+        Command[] others =
+        [
+            Put("b"), delete, Add("c", 1), new TxnCommand([], [new TxnOperation.Put(Put("c"))], []),
+            new TxnCommand([], [new TxnOperation.DeleteRange(delete)], []), Claim(2, Span("c", "e")),
+        ];
+
+        Assert.All(others, (other, id) => Assert.Equal(ApplyError.Reserved, loaded.Request((ulong)id, other).Error));
+        Assert.Equal(ApplyError.None, loaded.Apply(Put("d")).Error);
+        Assert.Equal(ApplyError.None, loaded.Apply(Add("c", 1) with { TransactionId = 1 }).Error);
+        Assert.All(others, (other, id) => Assert.Equal(ApplyError.None, loaded.Request((ulong)id, other).Error));
+    }
+
+    [Fact]
+    public void Asking_again_renews_a_pin_but_not_a_reservation()
+    {
+        _store.Apply(Claim(1));
+        _store.Apply(Claim(1, Span("a")));
+        var first = _store.State.Claims.Claims.ToList();
+        _store.Apply(Claim(1));
+        _store.Apply(Claim(1, Span("b")));
+
+        first.ForEach(claim => _store.Apply(new ReleaseCommand(1, claim.GrantedAt)));
+
+        Assert.True(Assert.Single(_store.State.Claims.Claims).Terms.IsPin);
+    }
+
+    [Fact]
+    public void Pin_stops_compaction_at_its_revision()
+    {
+        var pinned = _store.Put("a", "1").Revision;
+        _store.Apply(Claim(1));
+        _store.Put("a", "2");
+
+        Assert.Equal(ApplyError.Pinned, _store.Apply(new CompactCommand()).Error);
+        Assert.Equal(ApplyError.None, _store.Apply(new CompactCommand(pinned.Value)).Error);
+        _store.Apply(new ReleaseCommand(1));
+        Assert.Equal(ApplyError.None, _store.Apply(new CompactCommand()).Error);
+        Assert.Equal(ApplyError.Compacted, _store.Apply(Claim(1) with { Revision = pinned }).Error);
+    }
+
+    [Fact]
+    public void Claims_are_bounded()
+    {
+        for (var id = 1UL; id <= TransactionLimits.ReservationsMax; id++)
+        {
+            Assert.Equal(ApplyError.None, _store.Apply(Claim(id, Span($"k{id}"))).Error);
+        }
+
+        Assert.Equal(ApplyError.TooManyClaims, _store.Apply(Claim(999, Span("other"))).Error);
+    }
+}

@@ -1,0 +1,61 @@
+using static Quorate.Mvcc.Tests.StoreDriver;
+using static Quorate.Mvcc.Tests.TransactionStore;
+
+namespace Quorate.Mvcc.Tests;
+
+/// <summary>Request ids.</summary>
+public sealed class SessionTableTests : IDisposable
+{
+    private readonly StoreDriver _store = NewStore();
+
+    public void Dispose() => _store.Dispose();
+
+    [Fact]
+    public void Request_that_comes_again_is_answered_as_the_first_time_also_from_a_snapshot()
+    {
+        _store.Put("a", "1");
+        var first = _store.Request(1, new DeleteRangeCommand(Bytes("a")));
+        _store.Put("a", "2");
+        using var loaded = new StoreDriver(Load(SnapshotOf(_store.State)));
+
+        var again = loaded.Request(1, new DeleteRangeCommand(Bytes("a")));
+
+        Assert.Equal((true, first.Revision, 1), (again.IsReplayed, again.Revision, again.Deleted));
+        Assert.NotNull(loaded.Get("a"));
+        Assert.Equal(ApplyError.RequestIdReused, loaded.Request(1, new DeleteRangeCommand(Bytes("b"))).Error);
+    }
+
+    [Fact]
+    public void Late_copy_of_a_request_that_was_refused_is_refused_too()
+    {
+        _store.Put("n", "text");
+        _store.Request(1, Add("n", 1));
+        _store.Delete("n");
+
+        Assert.Equal(ApplyError.NotACounter, _store.Request(1, Add("n", 1)).Error);
+    }
+
+    [Fact]
+    public void Oldest_request_goes_when_the_table_is_full()
+    {
+        var table = SessionTable.Empty;
+        for (var id = 1UL; id <= TransactionLimits.RequestIdsMax + 1; id++)
+        {
+            table = table.With(new SessionTable.Row(id, 0, id));
+        }
+
+        Assert.Equal(TransactionLimits.RequestIdsMax, table.Rows);
+        Assert.Null(table.Replay(new SessionTable.Row(1, 0, 0)));
+        Assert.NotNull(table.Replay(new SessionTable.Row(2, 0, 0)));
+    }
+
+    [Fact]
+    public void Request_id_is_not_allowed_before_every_member_remembers_it()
+    {
+        using var old = new StoreDriver();
+        old.Apply(new FeatureLevelCommand(2));
+        var put = CommandCodec.ToBytes(Put("a"), new CommandHead(Session: 1));
+
+        Assert.Equal((false, true), (old.State.Allows(put), _store.State.Allows(put)));
+    }
+}
