@@ -145,6 +145,22 @@ public sealed partial class Member : IDisposable
     /// </summary>
     public long SecondsLeft(in Lease lease) => _group.LeaseClock.SecondsLeft(lease, Now);
 
+    /// <summary>
+    /// Asks for copies of the entries behind one index and up to another, as far as the log goes, committed or not.
+    /// Told null when they are more than a few mebibytes, or not all in memory.
+    /// </summary>
+    public void ReadTail(LogIndex after, LogIndex upTo, Action<CommittedEntry[]?> told)
+    {
+        ArgumentNullException.ThrowIfNull(told);
+        if (!_group.Inbox.TryPost(new NodeInput.TailAsked(after, upTo, told)))
+        {
+            told(null);
+        }
+    }
+
+    /// <summary>The conflicts of transactions that this member has seen.</summary>
+    public ConflictBook Conflicts => _group.Apply.Conflicts;
+
     /// <summary>Who is told of changes, as they are applied here.</summary>
     public WatchHub Watches => _group.Watches;
 
@@ -174,6 +190,7 @@ public sealed partial class Member : IDisposable
             IsReclaiming = _group.State.Machine.IsReclaiming,
             StateBytes = view.Stats.KeptBytes,
             QuotaBytes = _options.QuotaBytes,
+            Claims = view.Claims,
             History = _options.History,
             Alarms = view.Alarms.Alarms,
             State = (view.Hash, view.Applied),

@@ -46,6 +46,9 @@ public sealed record MemberStatus
     /// <summary>How much history stays before it is compacted by itself.</summary>
     public HistoryKept History { get; init; } = HistoryKept.All;
 
+    /// <summary>The pins and reservations of open transactions.</summary>
+    public ClaimTable Claims { get; init; } = ClaimTable.Empty;
+
     /// <summary>The alarms that are raised.</summary>
     public IReadOnlyList<Alarm> Alarms { get; init; } = [];
 

@@ -25,6 +25,12 @@ public interface IHostedMember
     /// <exception cref="MemberRestartingException">There is none for a moment.</exception>
     ReadView OpenView();
 
+    /// <summary>Asks for entries of the log, committed or not; see <see cref="Member.ReadTail"/>.</summary>
+    Task<CommittedEntry[]?> ReadTailAsync(LogIndex after, LogIndex upTo);
+
+    /// <summary>The conflicts of transactions that the member has seen.</summary>
+    ConflictBook Conflicts { get; }
+
     /// <summary>Who is told of changes; ends with the member that runs now.</summary>
     /// <exception cref="MemberRestartingException">There is no member for a moment.</exception>
     WatchHub Watches { get; }

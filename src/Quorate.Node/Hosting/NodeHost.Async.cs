@@ -38,6 +38,17 @@ public sealed partial class NodeHost
     public ValueTask<ReadOutcome> ReadIndexAsync(TimeSpan timeout) => _member.ReadIndexAsync(timeout);
 
     /// <inheritdoc/>
+    public Task<CommittedEntry[]?> ReadTailAsync(LogIndex after, LogIndex upTo)
+    {
+        var tail = new TaskCompletionSource<CommittedEntry[]?>(TaskCreationOptions.RunContinuationsAsynchronously);
+        _member.ReadTail(after, upTo, tail.SetResult);
+        return tail.Task;
+    }
+
+    /// <inheritdoc/>
+    public ConflictBook Conflicts => _member.Conflicts;
+
+    /// <inheritdoc/>
     public WatchHub Watches => Restored(_member).Watches;
 
     /// <inheritdoc/>

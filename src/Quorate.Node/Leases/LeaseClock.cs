@@ -43,6 +43,9 @@ internal sealed class LeaseClock(int ticksPerSecond)
     public long SecondsLeft(in Lease lease, long now) =>
         lease.TimeToLive - ((now - TickOf(lease.RenewedAt, now)) / ticksPerSecond);
 
+    /// <summary>How long ago an entry was applied, at least.</summary>
+    public long MsSince(ulong index, long now) => (now - TickOf(index, now)) * 1000 / ticksPerSecond;
+
     // The first note that covers it. What is newer than all notes was applied just now.
     private long TickOf(ulong index, long now)
     {

@@ -67,6 +67,9 @@ internal sealed class ApplyLoop : IApplySink, IDisposable
     /// <summary>Called when work has come to an idle loop.</summary>
     public Action? Signal { get; set; }
 
+    /// <summary>The conflicts among the commits that it has applied.</summary>
+    public ConflictBook Conflicts { get; } = new();
+
     /// <summary>Bytes of committed entries that wait to be applied.</summary>
     public long QueuedBytes => Interlocked.Read(ref _queuedBytes);
 
@@ -134,6 +137,10 @@ internal sealed class ApplyLoop : IApplySink, IDisposable
 
     /// <inheritdoc/>
     void IApplySink.Completed(int ordinal, ApplyResult result) => _results[ordinal] = result;
+
+    /// <inheritdoc/>
+    void IApplySink.CommitJudged(string label, in ApplyResult result, bool hasWritten) =>
+        Conflicts.OnCommitJudged(label, result, hasWritten);
 
     /// <inheritdoc/>
     public void Dispose()
@@ -315,7 +322,7 @@ internal sealed class ApplyLoop : IApplySink, IDisposable
         _schedule.Begun(metadata.Last.Index);
         _waiters.Reads.Applied(metadata.Last.Index, _completions);
         _completions.Tell();
-        _watches.Moved();
+        _watches.SnapshotInstalled();
         _context.Inbox.PostApplied(metadata.Last.Index, 0);
     }
 

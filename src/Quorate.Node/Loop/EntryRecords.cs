@@ -1,3 +1,4 @@
+using Quorate.Mvcc;
 using Quorate.Raft;
 using Quorate.Storage;
 
@@ -13,6 +14,9 @@ namespace Quorate.Node;
 /// </remarks>
 internal sealed class EntryRecords
 {
+    // Copied within a turn, which heartbeats wait for.
+    private const int TailBytesMax = 4 << 20;
+
     private readonly LogArena _arena;
     private readonly CoreView _core;
     private readonly GroupId _group;
@@ -92,6 +96,31 @@ internal sealed class EntryRecords
         }
 
         return true;
+    }
+
+    /// <summary>Copies entries as far as the log goes; null when they are too many, or not all in memory.</summary>
+    public CommittedEntry[]? CopyTail(LogIndex after, LogIndex upTo)
+    {
+        var (tail, bytes) = (new List<CommittedEntry>(), 0L);
+        for (var index = after.Next; index <= LogIndex.Min(upTo, _core.Last.Index); index = index.Next)
+        {
+            if (index < _core.First)
+            {
+                return null;
+            }
+
+            var header = _core.HeaderAt(index);
+            bytes += header.Length;
+            if (bytes > TailBytesMax || !_arena.TryGet(header.Id, out var record))
+            {
+                return null;
+            }
+
+            var payload = record.Slice(EntryRecord.PayloadOffset, record.Length - EntryRecord.Overhead).ToArray();
+            tail.Add(CommittedEntries.Of(header.Id, header.Kind, payload, wantsResult: false));
+        }
+
+        return [.. tail];
     }
 
     /// <summary>Finds what a write consists of; it stays where it is until that write is durable.</summary>

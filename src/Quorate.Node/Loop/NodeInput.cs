@@ -1,4 +1,5 @@
 using System.Buffers;
+using Quorate.Mvcc;
 using Quorate.Raft;
 using Quorate.Storage;
 
@@ -83,6 +84,9 @@ internal abstract record NodeInput
 
     /// <summary>An election is to be begun; told null when that was done.</summary>
     public sealed record ElectionAsked(Action<TransferRefusal?> Told) : NodeInput;
+
+    /// <summary>Entries of the log are wanted, committed or not; see <see cref="Member.ReadTail"/>.</summary>
+    public sealed record TailAsked(LogIndex After, LogIndex UpTo, Action<CommittedEntry[]?> Told) : NodeInput;
 
     /// <summary>Something this node cannot go on after; the next turn throws it.</summary>
     public sealed record Fatal(Exception Cause) : NodeInput;

@@ -86,6 +86,9 @@ internal sealed partial class NodeLoop
             case NodeInput.ElectionAsked asked:
                 _context.Completions.Add(asked.Told, _core.ForceElection());
                 break;
+            case NodeInput.TailAsked asked:
+                _context.Completions.Add(asked.Told, _entries.CopyTail(asked.After, asked.UpTo));
+                break;
             case NodeInput.Fatal fatal:
                 throw new NodeFailedException(fatal.Cause);
             default:

@@ -259,6 +259,10 @@ internal sealed partial class NodeLoop
         {
             Fault ??= (input as NodeInput.Fatal)?.Cause;
             _membership.Refuse(input);
+            if (input is NodeInput.TailAsked asked)
+            {
+                _context.Completions.Add(asked.Told, null);
+            }
         }
 
         _requests.Refuse(_turn.Proposals, _turn.Reads);

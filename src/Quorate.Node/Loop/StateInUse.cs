@@ -17,6 +17,9 @@ internal sealed class StateInUse(StateMachine machine) : IDisposable
     /// <summary>The replicated members.</summary>
     public MemberTable Members => Look(static store => store.Members);
 
+    /// <summary>The replicated pins and reservations.</summary>
+    public ClaimTable Claims => Look(static store => store.Claims);
+
     /// <summary>The feature level in force, as applied here.</summary>
     public uint FeatureLevel => Look(static store => store.FeatureLevel);
 

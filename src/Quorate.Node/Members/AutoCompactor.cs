@@ -28,7 +28,8 @@ internal sealed class AutoCompactor(HistoryKept history, Func<TimeSpan, int> tic
     /// <param name="compact">Its compact revision.</param>
     /// <param name="leads">Whether this member leads.</param>
     /// <param name="tick">Now.</param>
-    public byte[]? Next(Revision current, Revision compact, bool leads, long tick)
+    /// <param name="claims">What transactions have pinned is kept too.</param>
+    public byte[]? Next(Revision current, Revision compact, bool leads, long tick, ClaimTable? claims = null)
     {
         if (history.IsAll || tick < _nextTick)
         {
@@ -39,6 +40,7 @@ internal sealed class AutoCompactor(HistoryKept history, Func<TimeSpan, int> tic
         var oldest = history.Period is { } period
             ? FindOldest(current, tick, ticksOf(period))
             : new Revision(current.Value - history.Revisions);
+        oldest = claims?.OldestPin is { } pin && pin.Revision < oldest ? pin.Revision : oldest;
         if (!leads || oldest <= compact || oldest <= Revision.Empty || Volatile.Read(ref _underWay))
         {
             return null;

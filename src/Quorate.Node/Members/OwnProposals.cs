@@ -5,7 +5,8 @@ namespace Quorate.Node;
 
 /// <summary>
 /// What this member proposes by itself, beside the proposals of clients: its name and addresses for clients, a higher
-/// feature level once all members know it, compactions of old history, and the end of leases. Owned by the node loop.
+/// feature level once all members know it, compactions of old history, and the end of leases, claims and request ids.
+/// Owned by the node loop.
 /// </summary>
 /// <param name="context">What the owners of the group share.</param>
 /// <param name="core">The core as it can be seen.</param>
@@ -28,6 +29,8 @@ internal sealed class OwnProposals(
 
     private readonly LeaseKeeper _leases = new(clock);
 
+    private readonly TransactionKeeper _transactions = new(clock);
+
     /// <summary>Adds what is due to the proposals of this turn.</summary>
     public void AddTo(Queue<ProposalRequest> proposals)
     {
@@ -48,7 +51,7 @@ internal sealed class OwnProposals(
         }
 
         var (revision, compact) = store.Revisions;
-        if (_compactor.Next(revision, compact, leads, now) is { } compaction)
+        if (_compactor.Next(revision, compact, leads, now, store.Claims) is { } compaction)
         {
             proposals.Enqueue(new ProposalRequest(compaction, deadline, _compactor));
         }
@@ -56,6 +59,11 @@ internal sealed class OwnProposals(
         foreach (var end in _leases.Next(store, leads, now))
         {
             proposals.Enqueue(new ProposalRequest(end, deadline, _leases));
+        }
+
+        foreach (var end in _transactions.Next(store, leads, now))
+        {
+            proposals.Enqueue(new ProposalRequest(end, deadline, _transactions));
         }
     }
 }

@@ -27,6 +27,7 @@ public sealed class WatchHub
     private long _lastNumber;
     private bool _isClosed;
     private volatile bool _isWatched;
+    private TaskCompletionSource _nextSnapshot = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     /// <param name="openView">Opens a view of the state in use.</param>
     /// <param name="stepBytes">Bytes of changes that are read in one step.</param>
@@ -34,6 +35,9 @@ public sealed class WatchHub
 
     /// <summary>Cancelled when the member ends: nobody is told anything more.</summary>
     public CancellationToken Ended => _ended.Token;
+
+    /// <summary>Completes when a snapshot next takes the place of the state.</summary>
+    public Task NextSnapshot => Volatile.Read(ref _nextSnapshot).Task;
 
     /// <summary>Called when there may be something to do.</summary>
     public Action? Signal { get; set; }
@@ -45,6 +49,13 @@ public sealed class WatchHub
         {
             Signal?.Invoke();
         }
+    }
+
+    /// <summary>A snapshot has taken the place of the state. Called by apply.</summary>
+    public void SnapshotInstalled()
+    {
+        Interlocked.Exchange(ref _nextSnapshot, new(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();
+        Moved();
     }
 
     /// <summary>Begins to tell a watcher, after its owner was told that it is added.</summary>

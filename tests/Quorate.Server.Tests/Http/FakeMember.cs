@@ -12,7 +12,9 @@ internal sealed class FakeMember : IHostedMember, IDisposable
     public const ulong Other = 0xb2;
 
     private readonly StateMachine _machine = new(new StateMachineOptions());
-    private ulong _index;
+
+    /// <summary>Its entries from the first on, applied or not.</summary>
+    public List<CommittedEntry> Log { get; } = [];
 
     public List<Command> Proposed { get; } = [];
 
@@ -54,6 +56,11 @@ internal sealed class FakeMember : IHostedMember, IDisposable
     }
 
     public long SecondsLeft(in Lease lease) => lease.TimeToLive;
+
+    public Task<CommittedEntry[]?> ReadTailAsync(LogIndex after, LogIndex upTo) =>
+        Task.FromResult<CommittedEntry[]?>([.. Log.Skip((int)after.Value).Where(at => at.Id.Index <= upTo.Value)]);
+
+    public ConflictBook Conflicts { get; } = new();
 
     public WatchHub Watches => field ??= new WatchHub(OpenView, stepBytes: 1 << 20);
 
@@ -115,10 +122,16 @@ internal sealed class FakeMember : IHostedMember, IDisposable
     /// <summary>Does something to the store, as if it had been committed.</summary>
     public void Apply(Command command)
     {
-        var id = new AppliedId(3, ++_index);
-        var payload = CommandCodec.ToBytes(command);
-        _machine.ApplyBatch([new CommittedEntry(id, CommittedKind.Command, payload, WantsResult: false)], new NoSink());
+        Append(command);
+        ApplyLog();
     }
+
+    /// <summary>Adds an entry that is not committed.</summary>
+    public void Append(Command command, ulong term = 3) => Log.Add(new CommittedEntry(
+        new(term, (ulong)Log.Count + 1), CommittedKind.Command, CommandCodec.ToBytes(command), WantsResult: false));
+
+    /// <summary>All of the log is committed.</summary>
+    public void ApplyLog() => _machine.ApplyBatch([.. Log.Skip((int)_machine.Applied.Index)], new NoSink());
 
     /// <summary>What a member has published about itself.</summary>
     public static MemberTable Publishing(ulong member, string name, string clientUrl)

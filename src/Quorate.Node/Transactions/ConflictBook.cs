@@ -1,0 +1,94 @@
+using Quorate.Mvcc;
+
+namespace Quorate.Node;
+
+/// <summary>
+/// Counts conflicts and keeps the last ones, for operators. Every member applies every commit, so each book tells of
+/// the whole cluster; but it is no replicated state, and decides nothing. Bounded; any thread.
+/// </summary>
+public sealed class ConflictBook
+{
+    private const int RecentMax = 100;
+    private const int PrefixesMax = 1000;
+    private const int PrefixBytesMax = 64;
+    private const int KeyBytesMax = 256;
+    private const int WinnersMax = 4096;
+
+    private readonly Lock _gate = new();
+    private readonly Queue<LabelledConflict> _recent = new();
+    private readonly SortedDictionary<ReadOnlyMemory<byte>, long> _prefixes = new(KeyRange.Order);
+    private (Revision Revision, string Label)[]? _winners;
+    private long _commits;
+    private long _conflicts;
+
+    /// <summary>Says between whom a conflict is.</summary>
+    public LabelledConflict Label(Conflict conflict, string label)
+    {
+        ArgumentNullException.ThrowIfNull(conflict);
+        lock (_gate)
+        {
+            var winner = _winners?[conflict.Revision.Value % WinnersMax] ?? default;
+            return new LabelledConflict(conflict, label, winner.Revision == conflict.Revision ? winner.Label : "");
+        }
+    }
+
+    /// <summary>A transaction has lost.</summary>
+    public void Count(Conflict conflict, string label)
+    {
+        ArgumentNullException.ThrowIfNull(conflict);
+        var span = new KeySpan(Cut(conflict.Span.Key), Cut(conflict.Span.RangeEnd));
+        var kept = Label(conflict with { Span = span, Key = Cut(conflict.Key) }, label);
+        var prefix = PrefixOf(kept.Conflict.Key);
+        lock (_gate)
+        {
+            _conflicts++;
+            prefix = _prefixes.Count < PrefixesMax || _prefixes.ContainsKey(prefix) ? prefix : default;
+            _prefixes[prefix] = _prefixes.GetValueOrDefault(prefix) + 1;
+            _recent.Enqueue(kept);
+            if (_recent.Count > RecentMax)
+            {
+                _recent.Dequeue();
+            }
+        }
+    }
+
+    /// <summary>All that it knows now.</summary>
+    public ConflictReport Report()
+    {
+        lock (_gate)
+        {
+            return new ConflictReport(
+                _commits, _conflicts, [.. _prefixes.OrderByDescending(static pair => pair.Value)],
+                [.. _recent.Reverse()]);
+        }
+    }
+
+    /// <inheritdoc cref="IApplySink.CommitJudged"/>
+    internal void OnCommitJudged(string label, in ApplyResult result, bool hasWritten)
+    {
+        if (result.Conflict is { } conflict)
+        {
+            Count(conflict, label);
+            return;
+        }
+
+        lock (_gate)
+        {
+            _commits += result.Error == ApplyError.None ? 1 : 0;
+            if (hasWritten && label.Length > 0)
+            {
+                _winners ??= new (Revision, string)[WinnersMax];
+                _winners[result.Revision.Value % WinnersMax] = (result.Revision, label);
+            }
+        }
+    }
+
+    private static ReadOnlyMemory<byte> Cut(ReadOnlyMemory<byte> key) =>
+        key.Length <= KeyBytesMax ? key : key[..KeyBytesMax].ToArray();
+
+    private static ReadOnlyMemory<byte> PrefixOf(ReadOnlyMemory<byte> key)
+    {
+        key = key[..Math.Min(key.Length, PrefixBytesMax)];
+        return key.Span.LastIndexOf((byte)'/') is var slash and >= 0 ? key[..(slash + 1)] : key;
+    }
+}
