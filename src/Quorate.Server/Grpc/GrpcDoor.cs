@@ -9,6 +9,7 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Quorate.Protocol;
+using Quorate.Protocol.V1;
 using Quorate.Server.Grpc.Gateway;
 using Quorate.Server.Grpc.InProcess;
 using Quorate.Server.Grpc.Ranges;
@@ -66,6 +67,7 @@ internal sealed class GrpcDoor : IAsyncDisposable
         services.AddSingleton(methods);
         services.AddSingleton<IServiceMethodProvider<KvMethods>>(methods);
         services.AddSingleton(new LeaseService(floor, calls));
+        services.AddSingleton(new TransactionService(floor, calls));
         services.AddSingleton(new LockService(floor, calls));
         services.AddSingleton(new ElectionService(floor, calls));
         services.AddSingleton(new ClusterService(floor, calls));
@@ -85,6 +87,7 @@ internal sealed class GrpcDoor : IAsyncDisposable
         {
             endpoints.MapGrpcService<KvMethods>();
             endpoints.MapGrpcService<LeaseService>();
+            endpoints.MapGrpcService<TransactionService>();
             endpoints.MapGrpcService<WatchService>();
             endpoints.MapGrpcService<ClusterService>();
             endpoints.MapGrpcService<MaintenanceService>();
@@ -108,7 +111,7 @@ internal sealed class GrpcDoor : IAsyncDisposable
         .. new[]
         {
             KV.Descriptor, Lease.Descriptor, Watch.Descriptor, Cluster.Descriptor, Maintenance.Descriptor,
-            Auth.Descriptor, Protocol.Lock.Descriptor, Election.Descriptor, Health.Descriptor,
+            Auth.Descriptor, Protocol.Lock.Descriptor, Election.Descriptor, Health.Descriptor, Transactions.Descriptor,
         }.Select(static service => $"/{service.FullName}/"),
     ];
 
@@ -149,6 +152,7 @@ internal sealed class GrpcDoor : IAsyncDisposable
     {
         KV.BindService(handlers, services.GetRequiredService<KvService>());
         Lease.BindService(handlers, services.GetRequiredService<LeaseService>());
+        Transactions.BindService(handlers, services.GetRequiredService<TransactionService>());
         Watch.BindService(handlers, services.GetRequiredService<WatchService>());
         Cluster.BindService(handlers, services.GetRequiredService<ClusterService>());
         Maintenance.BindService(handlers, services.GetRequiredService<MaintenanceService>());

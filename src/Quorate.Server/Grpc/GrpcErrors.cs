@@ -28,6 +28,12 @@ internal static class GrpcErrors
             RefusalCode.FutureRevision => (StatusCode.OutOfRange, ErrorTexts.Of(ApplyError.FutureRevision)),
             RefusalCode.QuotaExceeded or RefusalCode.NoSpace => (StatusCode.ResourceExhausted, ErrorTexts.NoSpace),
 
+            // etcd has no transactions of our kind; these are the words of transactions.proto.
+            RefusalCode.Reserved => (StatusCode.Unavailable, ErrorTexts.Of(ApplyError.Reserved)),
+            RefusalCode.Behind => (StatusCode.Unavailable, "quorate: member behind"),
+            RefusalCode.BasisLost => (StatusCode.Aborted, "quorate: basis lost"),
+            _ when refusal.Result is { } result => (StatusCode.FailedPrecondition, ErrorTexts.Of(result.Error)),
+
             // etcd's own table gives no code for these sentences.
             RefusalCode.NotHeld => (StatusCode.Unknown, refusal.Message),
             RefusalCode.TooManyRequests => (StatusCode.Unknown, Prefix + "too many requests"),

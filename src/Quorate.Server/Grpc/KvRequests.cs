@@ -78,8 +78,8 @@ internal static class KvRequests
         _ => new TxnOperation.Nothing(),
     };
 
-    // What is given for another target than the one that is compared counts as nothing.
-    private static TxnCompare ToCompare(Compare compare)
+    /// <summary>A compare. What is given for another target than its own counts as nothing.</summary>
+    public static TxnCompare ToCompare(Compare compare)
     {
         var given = compare.TargetUnionCase;
         var number = (compare.Target, given) switch

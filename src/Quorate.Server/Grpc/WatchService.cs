@@ -24,6 +24,9 @@ internal sealed class WatchService(ServiceFloor floor, GrpcCalls calls, TimeProv
         var interval = NextInterval();
         await using var notes = time.CreateTimer(
             static state => ((WatchStream)state!).AskForNotes(), stream, interval, interval);
+        var cancelling = context.RequestHeaders.GetValue("quorate-watch") == "until-snapshot"
+            ? stream.CancelAtSnapshotsAsync(over.Token)
+            : Task.CompletedTask;
         var reading = ReadAsync(requestStream, stream, over.Token);
         try
         {
@@ -33,7 +36,7 @@ internal sealed class WatchService(ServiceFloor floor, GrpcCalls calls, TimeProv
         {
             stream.End();
             await over.CancelAsync();
-            await reading.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.WhenAll(reading, cancelling).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     });
 

@@ -24,6 +24,8 @@ internal sealed class WatchStream(WatchHub hub, GrpcCalls calls, int fragmentByt
     private const long SmallBytes = 128;
     private const long AllWatchers = -1;
 
+    // Held while a watcher is half made, so that a snapshot does not cancel it then. The hub never waits for it.
+    private readonly Lock _creating = new();
     private readonly Lock _gate = new();
     private readonly SortedDictionary<long, Entry> _entries = [];
     private readonly Dictionary<Watcher, Entry> _byWatcher = [];
@@ -69,7 +71,11 @@ internal sealed class WatchStream(WatchHub hub, GrpcCalls calls, int fragmentByt
         switch (request.RequestUnionCase)
         {
             case WatchRequest.RequestUnionOneofCase.CreateRequest:
-                Create(request.CreateRequest);
+                lock (_creating)
+                {
+                    Create(request.CreateRequest);
+                }
+
                 break;
             case WatchRequest.RequestUnionOneofCase.CancelRequest:
                 Cancel(request.CancelRequest.WatchId);
@@ -91,6 +97,21 @@ internal sealed class WatchStream(WatchHub hub, GrpcCalls calls, int fragmentByt
             }
 
             entry.WasTold = false;
+        }
+    }
+
+    /// <summary>Cancels all watchers whenever a snapshot is installed, as one-shot key watches want it.</summary>
+    public async Task CancelAtSnapshotsAsync(CancellationToken cancellationToken)
+    {
+        var installed = hub.NextSnapshot;
+        while (true)
+        {
+            await installed.WaitAsync(cancellationToken);
+            installed = hub.NextSnapshot;
+            lock (_creating)
+            {
+                Entries().ForEach(entry => Cancel(entry.Id, "quorate: snapshot installed"));
+            }
         }
     }
 
@@ -163,12 +184,12 @@ internal sealed class WatchStream(WatchHub hub, GrpcCalls calls, int fragmentByt
         hub.Add(watcher);
     }
 
-    private void Cancel(long id)
+    private void Cancel(long id, string reason = "")
     {
         if (Forget(id) is { } entry)
         {
             hub.Remove(entry.Watcher);
-            Send(new WatchResponse { Header = calls.HeaderNow(), WatchId = id, Canceled = true });
+            Send(new() { Header = calls.HeaderNow(), WatchId = id, Canceled = true, CancelReason = reason });
         }
     }
 

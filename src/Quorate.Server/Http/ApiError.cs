@@ -14,7 +14,7 @@ internal sealed record ApiError(int Status, string Code, string Message)
     /// <summary>Whether it may have been done: <c>not_done</c>, <c>unknown</c>; null for reads.</summary>
     public string? Outcome { get; init; } = "not_done";
 
-    /// <summary>Why the cluster would not be changed, as a word for programs; null for all other refusals.</summary>
+    /// <summary>Why the cluster would not be changed, or a transaction not done, as a word for programs.</summary>
     public string? Reason { get; init; }
 
     /// <summary>The methods allowed, where another one came.</summary>
@@ -62,13 +62,13 @@ internal sealed record ApiError(int Status, string Code, string Message)
         RefusalCode.InvalidArgument or RefusalCode.LeaseTooLong => (400, "invalid_argument"),
         RefusalCode.Forbidden => (403, "forbidden"),
         RefusalCode.NotFound => (404, "not_found"),
-        RefusalCode.Conflict => (409, "conflict"),
+        RefusalCode.Conflict or RefusalCode.Reserved or RefusalCode.BasisLost => (409, "conflict"),
         RefusalCode.HasData => (409, "has_data"),
         RefusalCode.OtherCluster => (409, "other_cluster"),
         RefusalCode.NameTaken => (409, "name_taken"),
         RefusalCode.PreconditionFailed or RefusalCode.Compacted or RefusalCode.FutureRevision
             or RefusalCode.KeyNotFound or RefusalCode.LeaseNotFound or RefusalCode.LeaseExists
-            or RefusalCode.NotHeld => (412, "precondition_failed"),
+            or RefusalCode.NotHeld or RefusalCode.Behind => (412, "precondition_failed"),
         RefusalCode.TooLarge => (413, "too_large"),
         RefusalCode.TooManyRequests => (429, "too_many_requests"),
         RefusalCode.Unconfigured => (503, "unconfigured"),

@@ -48,16 +48,18 @@ internal sealed class HttpApi
         _responder = new Responder(cluster);
         var redirects = new Redirects(cluster, _responder);
         var habits = HabitsOf(options.Compat, redirects);
-        var writes = new Writes(kv, cluster, _responder, redirects, habits);
+        var writes = new Writes(kv, floor.Transactions, cluster, _responder, redirects, habits);
         var reads = new Reads(kv, cluster, _responder, redirects, habits);
         var ranges = new RangeReads(kv, cluster, _responder, redirects);
         var requests = new ClusterRequests(_responder, _time, usualTimeout, options.RequestTimeoutMax);
         Routes = new RouteTable(new Endpoints(
             new KvEndpoints(options, _time, usualTimeout, _responder, writes, reads),
             new RangeEndpoint(options, _time, usualTimeout, _responder, writes, ranges),
+            new TxnEndpoint(options, _time, usualTimeout, _responder, writes),
+            new WatchEndpoint(floor, options, _time, _responder),
             new CompactEndpoint(options, _time, usualTimeout, _responder, writes),
             new AlarmsEndpoint(floor.Alarms, cluster, _responder),
-            new StatusEndpoint(cluster, options, settings, usualTimeout, _responder),
+            new StatusEndpoint(cluster, floor.Transactions, options, settings, usualTimeout, _responder),
             new HealthEndpoints(floor.Health, _responder),
             requests,
             new MembersEndpoint(cluster, _responder, settings.TickInterval),

@@ -90,6 +90,47 @@ internal sealed class JsonFields
         return [.. list.EnumerateArray().Select(item => item.GetString()!)];
     }
 
+    /// <summary>A whole number, or null where there is none.</summary>
+    public long? Number(string name)
+    {
+        if (Find(name, JsonValueKind.Number, "a whole number") is not { } value)
+        {
+            return null;
+        }
+
+        if (!value.TryGetInt64(out var number))
+        {
+            Refuse($"the field \"{name}\" must be a whole number of 64 bits");
+        }
+
+        return number;
+    }
+
+    /// <summary>A list of objects, each read by its fields; empty where there is none.</summary>
+    public IReadOnlyList<T> Objects<T>(string name, Func<JsonFields, T> read)
+    {
+        List<T> items = [];
+        if (Find(name, JsonValueKind.Array, "a list of objects") is not { } list)
+        {
+            return items;
+        }
+
+        foreach (var item in list.EnumerateArray().TakeWhile(_ => _fault is null))
+        {
+            var fields = item.ValueKind == JsonValueKind.Object ? Of(item) : new JsonFields("it must be an object");
+            items.Add(read(fields));
+            if (fields.Fault is { } fault)
+            {
+                Refuse($"{name}[{items.Count - 1}]: {fault}");
+            }
+        }
+
+        return items;
+    }
+
+    /// <summary>Notes what else is wrong, unless something was wrong before.</summary>
+    public void Refuse(string fault) => _fault ??= fault;
+
     /// <summary>True or false; false where there is none.</summary>
     public bool Flag(string name)
     {
@@ -136,9 +177,17 @@ internal sealed class JsonFields
         }
         else if (value.ValueKind == JsonValueKind.Array)
         {
-            foreach (var item in value.EnumerateArray().Where(item => item.ValueKind == JsonValueKind.String))
+            foreach (var item in value.EnumerateArray())
             {
-                _ = item.GetString();
+                DemandLetters(item);
+            }
+        }
+        else if (value.ValueKind == JsonValueKind.Object)
+        {
+            foreach (var field in value.EnumerateObject())
+            {
+                _ = field.Name;
+                DemandLetters(field.Value);
             }
         }
     }

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using Quorate.Mvcc;
+using Quorate.Node;
 
 namespace Quorate.Server.Http;
 
@@ -17,6 +18,8 @@ internal sealed class RangeParameters
     ];
 
     private static readonly string[] OfDeletions = ["prefix", "start", "end", "all", "prev_kv"];
+
+    private static readonly string[] OfWatches = ["prefix", "start", "end", "revision"];
 
     // The first is meant where none is given.
     private static readonly (string Word, SortOrder Order)[] Orders =
@@ -59,6 +62,17 @@ internal sealed class RangeParameters
         var read = new RangeParameters();
         read.Take(text, OfDeletions, timeoutMax);
         command = read.ToDeletion();
+        return read;
+    }
+
+    /// <summary>Reads the query of <c>GET /watch</c>.</summary>
+    public static RangeParameters OfWatch(ReadOnlySpan<char> text, TimeSpan timeoutMax, out WatchQuery query)
+    {
+        var read = new RangeParameters();
+        read.Take(text, OfWatches, timeoutMax);
+        var (key, end) = read.ToRange();
+        read.Fault ??= KeyRange.Contains(key.Span, end.Span, key.Span) ? null : "end must come after start";
+        query = new WatchQuery(key, end) { From = read.Number("revision") };
         return read;
     }
 

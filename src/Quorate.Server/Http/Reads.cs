@@ -49,6 +49,7 @@ internal sealed class Reads(
                 http, ApiError.NotFound($"the key \"{KeyText.Shown(key)}\" does not exist"));
         }
 
+        http.Response.Headers.ETag = WriteHeaders.TagOf(found.Kv.ModRevision);
         if (WantsBytes(http.Request))
         {
             return responder.SendBytesAsync(http.Response, found.Kv.Value);

@@ -14,6 +14,8 @@ internal sealed class RouteTable
         ("keys", "/key", to => [Get(to.Kv.InQuery(to.Kv.GetAsync)), Post(to.Kv.PostAsync),
             Put(to.Kv.InQuery(to.Kv.PutAsync)), Delete(to.Kv.InQuery(to.Kv.DeleteAsync))]),
         ("range", "/range", to => [Get(to.Ranges.GetAsync), Delete(to.Ranges.DeleteAsync)]),
+        ("txn", "/txn", to => [Post(to.Txn.PostAsync)]),
+        ("watch", "/watch", to => [Get(to.Watch.GetAsync)]),
         ("compact", "/compact", to => [Guarded("POST", to.Compact.PostAsync)]),
 
         ("alarms", "/alarms", to => [Get(to.Cluster.Timed(to.Alarms.ListAsync)),
@@ -126,6 +128,8 @@ internal sealed class RouteTable
 internal sealed record Endpoints(
     KvEndpoints Kv,
     RangeEndpoint Ranges,
+    TxnEndpoint Txn,
+    WatchEndpoint Watch,
     CompactEndpoint Compact,
     AlarmsEndpoint Alarms,
     StatusEndpoint Status,

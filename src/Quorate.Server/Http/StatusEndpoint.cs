@@ -11,6 +11,7 @@ namespace Quorate.Server.Http;
 /// <summary><c>GET /status</c>: this member, the leader and the others; answers before there is a leader.</summary>
 internal sealed class StatusEndpoint(
     ClusterCalls cluster,
+    TransactionCalls transactions,
     ServerOptions options,
     MemberOptions settings,
     TimeSpan usualTimeout,
@@ -25,6 +26,7 @@ internal sealed class StatusEndpoint(
         WriteMembers(buffer, status);
         WriteLog(buffer, status);
         WriteStore(buffer.Json, status);
+        TransactionJson.WriteStatus(buffer.Json, transactions, status.Claims);
         WriteElection(buffer.Json, status.Raft, LeaderInfo.NameOf(status, status.Raft.HardState.Vote));
         WriteNode(buffer, status);
         buffer.Json.WriteEndObject();

@@ -6,7 +6,8 @@ namespace Quorate.Server.Http;
 
 /// <summary>Gives commands to the store, and prints what became of them.</summary>
 internal sealed class Writes(
-    KvCalls kv, ClusterCalls cluster, Responder responder, Redirects redirects, KvHabits habits)
+    KvCalls kv, TransactionCalls transactions, ClusterCalls cluster, Responder responder, Redirects redirects,
+    KvHabits habits)
 {
     /// <summary>Has <paramref name="command"/> done and answers the request.</summary>
     /// <param name="http">The request.</param>
@@ -21,24 +22,44 @@ internal sealed class Writes(
         CallOptions options,
         Func<ApplyResult, Task>? print = null)
     {
+        var asked = command;
+        if (WriteHeaders.Read(http.Request.Headers, ref command, ref options) is { } fault)
+        {
+            await responder.SendErrorAsync(http, ApiError.Invalid(fault));
+            return;
+        }
+
         if ((query.Redirect || habits.AnswersAtFollower) && await AnsweredElsewhereAsync(http, command, query, options))
         {
             return;
         }
 
-        var outcome = await kv.WriteAsync(command, options);
+        var outcome = await (command is CommitCommand commit
+            ? transactions.CommitAsync(commit, options)
+            : kv.WriteAsync(command, options));
         if (!outcome.TryGet(out var result, out var refused))
         {
-            await redirects.RefuseAsync(http, refused);
+            await RefuseAsync(http, refused, query);
             return;
+        }
+
+        if (result.IsReplayed)
+        {
+            http.Response.Headers["Quorate-Replayed"] = "true";
         }
 
         responder.StampMember(http.Response, cluster.Raft);
         responder.StampRevision(http.Response, result.Revision);
         await (print is not null ? print(result)
-            : query.Verbose ? SendVerboseAsync(http, command, result)
+            : query.Verbose ? SendVerboseAsync(http, asked, result)
             : responder.SendNothingAsync(http.Response));
     }
+
+    private Task RefuseAsync(HttpContext http, Refusal refused, KeyQuery query) =>
+        refused.Result?.Conflict is { } conflict
+            ? responder.SendErrorAsync(http, refused, json =>
+                TransactionJson.WriteConflict(json, transactions.Conflicts.Label(conflict, label: ""), query.Base64))
+            : redirects.RefuseAsync(http, refused);
 
     // A write that can never be done is not sent anywhere.
     private async ValueTask<bool> AnsweredElsewhereAsync(

@@ -24,6 +24,7 @@ internal interface IAttempt<TOutcome>
 internal sealed class Attempts(IHostedMember member, TimeProvider time, CancellationToken stopping)
 {
     private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan LookPause = TimeSpan.FromMilliseconds(5);
 
     /// <summary>Says that the node stops, and whatever takes long is to end.</summary>
     public CancellationToken Stopping => stopping;
@@ -49,6 +50,13 @@ internal sealed class Attempts(IHostedMember member, TimeProvider time, Cancella
             var limit = wait < left ? wait : left;
             await UnlessStoppedAsync(either => member.SeesLeaderAsync(limit, either), options.CallerGone);
         }
+    }
+
+    /// <summary>Pauses before another look at the store; false when the caller's time, or the node's, is up.</summary>
+    public async ValueTask<bool> PauseAsync(CallOptions options)
+    {
+        await Task.Delay(LookPause, time, options.CallerGone);
+        return !options.Deadline.IsOver && !stopping.IsCancellationRequested;
     }
 
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]

@@ -18,6 +18,9 @@ internal readonly record struct CallOptions(Deadline Deadline)
     /// <summary>How fresh a read must be.</summary>
     public ReadLevel Level { get; init; }
 
+    /// <summary>Names a write, so that it is applied once however often it comes. Empty: none.</summary>
+    public ReadOnlyMemory<byte> RequestId { get; init; }
+
     /// <summary>Who asks.</summary>
     public Principal Principal { get; init; } = Principal.Anonymous;
 

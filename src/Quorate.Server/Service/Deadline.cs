@@ -24,6 +24,9 @@ internal readonly struct Deadline
         }
     }
 
+    /// <summary>The timestamp at which the request began.</summary>
+    public long StartedAt => _startedAt;
+
     /// <summary>Whether nothing is left.</summary>
     public bool IsOver => Elapsed >= _total;
 

@@ -22,6 +22,9 @@ internal sealed class KvCalls(
 
     private readonly Backlog _backlog = new(member, bounds.UnappliedMax);
 
+    /// <summary>How old the state here may be.</summary>
+    public Freshness Freshness { get; } = new(member);
+
     /// <summary>What is wrong with a command before anybody is asked; null when nothing is.</summary>
     public Refusal? FindFault(Command command) => FindFault(CommandCodec.EncodedLength(command));
 
@@ -31,10 +34,14 @@ internal sealed class KvCalls(
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     public async ValueTask<Outcome<ApplyResult>> WriteAsync(Command command, CallOptions options)
     {
-        var length = CommandCodec.EncodedLength(command);
-        if (FindFault(length) is { } fault)
+        if (FindFault(command) is { } fault)
         {
             return fault;
+        }
+
+        if (!options.RequestId.IsEmpty && command is DeleteRangeCommand { PrevKv: true })
+        {
+            return Refusal.Invalid("what was deleted is not remembered with a request id; ask for one or the other");
         }
 
         // History that is given up is gone for everybody, and an alarm stands for everybody.
@@ -50,7 +57,14 @@ internal sealed class KvCalls(
             return full;
         }
 
-        return await ProposeAsync(command, length, options);
+        var outcome = await ProposeAsync(command, options);
+        while (outcome.Refused is { Code: RefusalCode.Reserved, Result.Claims: { } claims }
+            && await ClaimsChangeAsync(claims, options))
+        {
+            outcome = await ProposeAsync(command, options);
+        }
+
+        return outcome;
     }
 
     /// <summary>The same for a command that its caller has made: it is judged first, by the rules of etcd.</summary>
@@ -105,22 +119,48 @@ internal sealed class KvCalls(
     }
 
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
-    private async ValueTask<Outcome<ApplyResult>> ProposeAsync(Command command, int length, CallOptions options)
+    private async ValueTask<Outcome<ApplyResult>> ProposeAsync(Command command, CallOptions options)
     {
         if (_backlog.IsTooLongFor(command))
         {
             return Refusals.Of(RefusalReason.Overloaded);
         }
 
+        var head = RequestIds.HeadOf(options.RequestId.Span);
+        var length = CommandCodec.EncodedLength(command, head);
+
         // The member answers only when it has copied the bytes or refused them, so they may be used again.
         var encoded = ArrayPool<byte>.Shared.Rent(length);
-        CommandCodec.Write(command, encoded.AsSpan(0, length));
+        CommandCodec.Write(command, head, encoded.AsSpan(0, length));
         var outcome = await attempts.AskAsync<Proposal, ProposeOutcome>(
             new Proposal(encoded.AsMemory(0, length)), options);
         ArrayPool<byte>.Shared.Return(encoded);
+        if (outcome.IsDone)
+        {
+            Freshness.OnProved(options.Deadline);
+        }
+
         return Refusals.Of(outcome) is { } refused
             ? causes.Note(refused, options.Deadline.Elapsed)
             : outcome.Result;
+    }
+
+    // A write that met a reservation waits here, and not in the log, so that its caller sees only a delay.
+    private async ValueTask<bool> ClaimsChangeAsync(ClaimTable claims, CallOptions options)
+    {
+        var local = options with { Level = ReadLevel.Stale };
+        while (await attempts.PauseAsync(options) && (await ViewAsync(local)).TryGet(out var view, out _))
+        {
+            using (view)
+            {
+                if (view.Claims != claims)
+                {
+                    return true;
+                }
+            }
+        }
+
+        return false;
     }
 
     /// <summary>Reads one key, as fresh as the caller wants it.</summary>
@@ -209,7 +249,7 @@ internal sealed class KvCalls(
         if (!isRaised)
         {
             var raise = new AlarmCommand(alarm, IsRaised: true);
-            await ProposeAsync(raise, CommandCodec.EncodedLength(raise), options);
+            await ProposeAsync(raise, options);
         }
 
         return Refusals.OfSize;
@@ -246,8 +286,15 @@ internal sealed class KvCalls(
         ? ValueTask.FromResult(new ReadOutcome(Confirmed: true, Refused: null, LogIndex.Zero))
         : attempts.AskAsync<ReadQuestion, ReadOutcome>(default, options);
 
-    private Refusal? WhyUnconfirmed(in ReadOutcome outcome, in CallOptions options) =>
-        Refusals.Of(outcome) is { } refused ? causes.Note(refused, options.Deadline.Elapsed) : null;
+    private Refusal? WhyUnconfirmed(in ReadOutcome outcome, in CallOptions options)
+    {
+        if (outcome.Confirmed && options.Level != ReadLevel.Stale)
+        {
+            Freshness.OnProved(options.Deadline);
+        }
+
+        return Refusals.Of(outcome) is { } refused ? causes.Note(refused, options.Deadline.Elapsed) : null;
+    }
 
     private Outcome<Found> Look(byte[] key, ReadLevel level)
     {

@@ -62,14 +62,7 @@ internal sealed class LeaseCalls(IHostedMember member, KvCalls kv, long secondsM
                 return new LeaseLook(Found: null, view.Revision, []);
             }
 
-            var keys = new KeysOfLease(id);
-            if (withKeys)
-            {
-                var all = new RangeQuery(KeyRange.FromKey, KeyRange.FromKey) { KeysOnly = true, NoCount = true };
-                view.Range(all, keys);
-            }
-
-            return new LeaseLook(FindLeft(lease, view.Revision), view.Revision, keys.Found);
+            return new LeaseLook(FindLeft(lease, view.Revision), view.Revision, withKeys ? view.FindLeased([id]) : []);
         }
     }
 
@@ -97,21 +90,6 @@ internal sealed class LeaseCalls(IHostedMember member, KvCalls kv, long secondsM
 
     private LeaseFound FindLeft(in Lease lease, Revision at) =>
         new(lease, Math.Max(0, member.SecondsLeft(lease)), at);
-
-    private sealed class KeysOfLease(long lease) : IRangeSink
-    {
-        public List<byte[]> Found { get; } = [];
-
-        public bool TryTake(in StoredKeyValue kv)
-        {
-            if (kv.Lease == lease)
-            {
-                Found.Add(kv.Key.ToArray());
-            }
-
-            return true;
-        }
-    }
 }
 
 /// <summary>A lease.</summary>

@@ -1,3 +1,5 @@
+using Quorate.Mvcc;
+
 namespace Quorate.Server.Service;
 
 /// <summary>Every way in which a call can bring no success. A door has its own number for each.</summary>
@@ -47,6 +49,15 @@ internal enum RefusalCode
 
     /// <summary>Nobody holds it, or another one than the caller thinks.</summary>
     NotHeld,
+
+    /// <summary>A transaction with priority held the keys for as long as the caller waited.</summary>
+    Reserved,
+
+    /// <summary>The uncommitted entries that a transaction has read may have been replaced.</summary>
+    BasisLost,
+
+    /// <summary>This member did not come to the revision of a transaction in time.</summary>
+    Behind,
 
     /// <summary>Larger than the limit.</summary>
     TooLarge,
@@ -100,7 +111,7 @@ internal sealed record Refusal(RefusalCode Code, string Message)
     /// <summary>Says that the same request may succeed later, although most of that code may not.</summary>
     public bool HarmlessToRepeat { get; init; }
 
-    /// <summary>Why the cluster would not be changed, as a word for programs; null for all other refusals.</summary>
+    /// <summary>Why the cluster would not be changed, or a transaction not done, as a word for programs.</summary>
     public string? Reason { get; init; }
 
     /// <summary>
@@ -110,6 +121,9 @@ internal sealed record Refusal(RefusalCode Code, string Message)
 
     /// <summary>Says that a part of what was asked for is done, although most of that code is not.</summary>
     public bool IsPartlyDone { get; init; }
+
+    /// <summary>Of one about a transaction, a claim or a request id: what the store has said.</summary>
+    public ApplyResult? Result { get; init; }
 
     /// <summary>Of one for want of time: what may have been the cause.</summary>
     public TimeoutCause Cause { get; init; }

@@ -117,7 +117,8 @@ internal static class Refusals
         ApplyError.LeaseExists => new(RefusalCode.LeaseExists, "there is a lease of that id already"),
         ApplyError.LeaseNotFound => new(RefusalCode.LeaseNotFound, "there is no such lease"),
         ApplyError.NoSpace => OfSize,
-        var error => new(RefusalCode.Internal, $"committed and without effect: {ErrorTexts.Of(error)}"),
+        var error => TransactionRefusals.Of(result)
+            ?? new(RefusalCode.Internal, $"committed and without effect: {ErrorTexts.Of(error)}"),
     };
 
     /// <summary>Why a change brought no success; null when it did.</summary>
@@ -184,8 +185,8 @@ internal static class Refusals
     private static Refusal Named(TransferRefusal why, RefusalCode code, string words) =>
         new(code, words) { Reason = WordOf(why.ToString()) };
 
-    // As in no_such_member.
-    private static string WordOf(string name) => string.Concat(
+    /// <summary>A name as a word for programs, as in no_such_member.</summary>
+    public static string WordOf(string name) => string.Concat(
         name.Select((letter, i) => char.IsUpper(letter) && i > 0
             ? $"_{char.ToLowerInvariant(letter)}"
             : $"{char.ToLowerInvariant(letter)}"));

@@ -30,6 +30,7 @@ internal sealed class ServiceFloor : IDisposable
         Alarms = new AlarmCalls(Kv);
         Leases = new LeaseCalls(member, Kv, (long)Math.Ceiling(1.5 * settings.ElectionTimeout.TotalSeconds));
         Watches = new WatchCalls(member, _stopping.Token);
+        Transactions = new TransactionCalls(member, Kv, attempts, commands, time);
         Holders = new HolderCalls(Kv, Leases, Watches, time);
         _vigil = new LeaderVigil(member, settings.ElectionTimeout, time);
         var plights = new Plights(member, settings, () => node.JoinAnswer);
@@ -47,6 +48,9 @@ internal sealed class ServiceFloor : IDisposable
 
     /// <summary>Leases.</summary>
     public LeaseCalls Leases { get; }
+
+    /// <summary>Optimistic transactions.</summary>
+    public TransactionCalls Transactions { get; }
 
     /// <summary>Locks and elections of clients.</summary>
     public HolderCalls Holders { get; }

@@ -1,3 +1,4 @@
+using Quorate.Mvcc;
 using Quorate.Node;
 
 namespace Quorate.Server.Service;
@@ -9,6 +10,18 @@ internal sealed class WatchCalls(IHostedMember member, CancellationToken stoppin
 {
     /// <summary>Ends every watch: the node stops.</summary>
     public CancellationToken Stopping => stopping;
+
+    /// <summary>Begins to watch, unless the first revision that is wanted is compacted; dispose the reader.</summary>
+    public Outcome<WatchReader> Begin(WatchQuery query)
+    {
+        var status = member.Status;
+        if (query.From > 0 && query.From < status.CompactRevision.Value)
+        {
+            return Refusals.Of(ReadError.Compacted, query.From, status.CompactRevision, status.Revision)!;
+        }
+
+        return FindHub().TryGet(out var hub, out var refused) ? new WatchReader(hub, query, stopping) : refused;
+    }
 
     /// <summary>The hub of the member that runs now. When that one ends, so do its watchers.</summary>
     public Outcome<WatchHub> FindHub()

@@ -4,15 +4,17 @@ using Quorate.Node;
 
 namespace Quorate.Server.Service;
 
-/// <summary>Reads changes one by one, for callers that await them. Dispose it.</summary>
+/// <summary>Reads changes, one by one or in whole revisions, for one caller that awaits them. Dispose it.</summary>
 internal sealed class WatchReader : IWatchOwner, IDisposable
 {
-    private const int WaitingMax = 1024;
-    private readonly Channel<WatchEvent> _changes = Channel.CreateUnbounded<WatchEvent>();
+    private const int WaitingBytesMax = 256 << 10;
+    private const int FixedBytesPerChange = 128;
+    private readonly Channel<WatchNews> _news = Channel.CreateUnbounded<WatchNews>();
+    private readonly WatchRoom _room = new(WaitingBytesMax);
     private readonly WatchHub _hub;
     private readonly Watcher _watcher;
     private readonly CancellationToken _stopping;
-    private volatile bool _isFull;
+    private Queue<WatchEvent> _unread = new();
 
     /// <summary>Begins to watch, until the node stops.</summary>
     public WatchReader(WatchHub hub, WatchQuery query, CancellationToken stopping)
@@ -23,20 +25,37 @@ internal sealed class WatchReader : IWatchOwner, IDisposable
         hub.Add(_watcher);
     }
 
+    /// <summary>The store's revision when it began.</summary>
+    public Revision BeganAt { get; private set; }
+
+    /// <summary>The oldest revision there is, if it ended because it needed an older one.</summary>
+    public Revision? CompactedAt { get; private set; }
+
     /// <summary>The next change; null when there is none any more: the node ends, or history is given up.</summary>
     public async ValueTask<WatchEvent?> NextAsync(CancellationToken cancellationToken)
+    {
+        while (_unread.Count == 0 && await NextNewsAsync(cancellationToken) is { } news)
+        {
+            _unread = new Queue<WatchEvent>(news.Changes);
+        }
+
+        return _unread.TryDequeue(out var change) ? change : null;
+    }
+
+    /// <summary>The same in whole revisions.</summary>
+    public async ValueTask<WatchNews?> NextNewsAsync(CancellationToken cancellationToken)
     {
         using var either = CancellationTokenSource.CreateLinkedTokenSource(
             _hub.Ended, _stopping, cancellationToken);
         try
         {
-            if (_changes.Reader.Count == 0 && _isFull)
+            var news = await _news.Reader.ReadAsync(either.Token);
+            if (_room.Return(SizeOf(news.Changes)))
             {
-                _isFull = false;
                 _hub.Resume(this);
             }
 
-            return await _changes.Reader.ReadAsync(either.Token);
+            return news;
         }
         catch (ChannelClosedException)
         {
@@ -48,31 +67,46 @@ internal sealed class WatchReader : IWatchOwner, IDisposable
         }
     }
 
-    /// <inheritdoc/>
-    public void Added(Watcher watcher, Revision at)
+    /// <summary>Asks for news without changes that say how far it has come, unless others wait. Any thread.</summary>
+    public void AskForProgress()
     {
+        if (_news.Reader.Count == 0)
+        {
+            _hub.Ask(this, [_watcher], _watcher);
+        }
     }
+
+    /// <inheritdoc/>
+    public void Added(Watcher watcher, Revision at) => BeganAt = at;
 
     /// <inheritdoc/>
     public bool TryTake(Watcher watcher, IReadOnlyList<WatchEvent> changes, Revision upTo)
     {
-        _isFull = _changes.Reader.Count > WaitingMax;
-        for (var i = 0; i < changes.Count && !_isFull; i++)
+        if (_room.IsFull())
         {
-            _changes.Writer.TryWrite(changes[i]);
+            return false;
         }
 
-        return !_isFull;
+        _room.Take(SizeOf(changes));
+        return _news.Writer.TryWrite(new WatchNews(changes, upTo));
     }
 
     /// <inheritdoc/>
-    public void Reached(Watcher? watcher, Revision revision)
+    public void Reached(Watcher? watcher, Revision revision) => _news.Writer.TryWrite(new WatchNews([], revision));
+
+    /// <inheritdoc/>
+    public void Compacted(Watcher watcher, Revision oldest)
     {
+        CompactedAt = oldest;
+        _news.Writer.TryComplete();
     }
-
-    /// <inheritdoc/>
-    public void Compacted(Watcher watcher, Revision oldest) => _changes.Writer.TryComplete();
 
     /// <inheritdoc/>
     public void Dispose() => _hub.Remove(_watcher);
+
+    private static long SizeOf(IReadOnlyList<WatchEvent> changes) =>
+        changes.Sum(static change => (long)FixedBytesPerChange + change.Kv.Key.Length + change.Kv.Value.Length);
 }
+
+/// <summary>All changes that a watcher wants and was not told yet, up to a revision.</summary>
+internal sealed record WatchNews(IReadOnlyList<WatchEvent> Changes, Revision UpTo);

@@ -35,6 +35,28 @@ public sealed class WatchStreamTests
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => writing);
     }
 
+    [Fact]
+    public async Task Every_snapshot_cancels_the_watchers_of_a_stream_that_wants_it()
+    {
+        await using var api = await ApiUnderTest.StartAsync();
+        var (client, hub) = (new Client(), api.Member.Watches);
+        var stream = new WatchStream(hub, new GrpcCalls(api.Floor, TimeProvider.System), fragmentBytes: 1 << 20);
+        using var ends = new CancellationTokenSource();
+        var serving = Task.WhenAll(stream.WriteAllAsync(client, ends.Token), stream.CancelAtSnapshotsAsync(ends.Token));
+
+        for (var id = 0; id < 2; id++)
+        {
+            stream.Take(Create("a"));
+            hub.SnapshotInstalled();
+            await client.TakeAsync(2);
+            Assert.Equal(id, client.Taken[^1].WatchId);
+            Assert.Equal("quorate: snapshot installed", client.Taken[^1].CancelReason);
+        }
+
+        await ends.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => serving);
+    }
+
     private static WatchRequest Create(string key) =>
         new() { CreateRequest = new WatchCreateRequest { Key = Bytes(key) } };
 

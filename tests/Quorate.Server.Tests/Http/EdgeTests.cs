@@ -52,7 +52,9 @@ public sealed class EdgeTests
         api.Member.Store("a"u8.ToArray(), "1"u8.ToArray());
         var targets = api.Api.Routes.All.Where(route => route.Find("GET") is not null).Select(SampleOf).ToArray();
 
-        foreach (var target in targets)
+        // The answer to a watch has no end to wait for.
+        Assert.Equal("text/event-stream", (await api.SendAsync(HttpMethod.Head, "/watch")).Header("Content-Type"));
+        foreach (var target in targets.Except(["/watch"]))
         {
             var get = await api.GetAsync(target);
             var head = await api.SendAsync(HttpMethod.Head, target);

@@ -1,0 +1,109 @@
+using System.Buffers;
+using System.Globalization;
+using System.IO.Pipelines;
+using System.Text;
+using System.Text.Json;
+using Microsoft.AspNetCore.Http;
+using Quorate.Mvcc;
+using Quorate.Node;
+using Quorate.Server.Service;
+
+namespace Quorate.Server.Http;
+
+/// <summary>
+/// <c>GET /watch</c>: changes as server-sent events. An event is a whole revision, which is its id, so a caller that
+/// comes back with <c>Last-Event-ID</c>, to any member, misses nothing and hears nothing twice.
+/// </summary>
+internal sealed class WatchEndpoint(ServiceFloor floor, ServerOptions options, TimeProvider time, Responder responder)
+{
+    // Keeps proxies from closing a quiet stream, and its last id from falling behind compaction.
+    private static readonly TimeSpan ProgressInterval = TimeSpan.FromSeconds(15);
+
+    /// <summary>Answers the request.</summary>
+    public Task GetAsync(HttpContext http, ReadOnlySpan<char> rest, ReadOnlySpan<char> text)
+    {
+        var asked = RangeParameters.OfWatch(text, options.RequestTimeoutMax, out var query);
+        if ((asked.Fault ?? Resume(http.Request, ref query)) is { } fault)
+        {
+            return responder.SendErrorAsync(http, ApiError.Invalid(fault));
+        }
+
+        return floor.Watches.Begin(query).TryGet(out var reader, out var refused)
+            ? StreamAsync(http, reader, query.From, asked.Common.Base64)
+            : responder.SendErrorAsync(http, refused);
+    }
+
+    private static string? Resume(HttpRequest request, ref WatchQuery query)
+    {
+        if (request.Headers["Last-Event-ID"].ToString() is not { Length: > 0 } text)
+        {
+            return null;
+        }
+
+        if (!long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var last)
+            || last == long.MaxValue)
+        {
+            return $"Last-Event-ID must be the revision that was heard last, not '{text}'";
+        }
+
+        query = query with { From = last + 1 };
+        return null;
+    }
+
+    private async Task StreamAsync(HttpContext http, WatchReader reader, long from, bool wantsBase64)
+    {
+        using var watching = reader;
+        var (response, gone) = (http.Response, http.RequestAborted);
+        responder.StampMember(response, floor.Cluster.Raft);
+        responder.StampRevision(response, reader.BeganAt);
+        response.ContentType = "text/event-stream";
+        response.Headers.CacheControl = "no-store";
+        if (HttpMethods.IsHead(http.Request.Method))
+        {
+            return;
+        }
+
+        await using var progress = time.CreateTimer(
+            static state => ((WatchReader)state!).AskForProgress(), reader, ProgressInterval, ProgressInterval);
+        var news = new WatchNews([], from > 0 ? new Revision(from - 1) : reader.BeganAt);
+        for (; news is not null; news = await reader.NextNewsAsync(gone))
+        {
+            Write(response.BodyWriter, news, wantsBase64);
+            await response.BodyWriter.FlushAsync(gone);
+        }
+
+        if (reader.CompactedAt is { } oldest)
+        {
+            await response.WriteAsync($"event: compacted\ndata: {{\"oldest\":{oldest}}}\n\n", gone);
+        }
+    }
+
+    private static void Write(PipeWriter body, WatchNews news, bool wantsBase64)
+    {
+        if (news.Changes.Count == 0)
+        {
+            // Without data a client raises no event, and only moves its last id.
+            Encoding.UTF8.GetBytes($"id: {news.UpTo}\n\n", body);
+        }
+
+        foreach (var revision in news.Changes.GroupBy(static change => change.Kv.ModRevision.Value))
+        {
+            Encoding.UTF8.GetBytes($"id: {revision.Key}\ndata: ", body);
+            using (var json = new Utf8JsonWriter(body, AnswerBuffer.Options))
+            {
+                json.WriteStartObject();
+                json.WriteNumber("revision"u8, revision.Key);
+                json.WriteStartArray("changes"u8);
+                foreach (var change in revision)
+                {
+                    TransactionJson.WriteChange(json, change, wantsBase64);
+                }
+
+                json.WriteEndArray();
+                json.WriteEndObject();
+            }
+
+            body.Write("\n\n"u8);
+        }
+    }
+}
