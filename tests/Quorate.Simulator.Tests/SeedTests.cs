@@ -58,6 +58,18 @@ public sealed class SeedTests
     }
 
     [Fact]
+    public void Seeds_with_transactions_are_serializable_although_many_commits_conflict()
+    {
+        Assert.True(Workload.TryLoad("transactions", out var scenario, out var error), error);
+        var runner = new SeedRunner(new RunOptions { Workload = scenario }, from: 1, count: 30);
+
+        Assert.Null(runner.Run()?.Objection);
+        Assert.True(runner.Faults[FaultKind.TxnConflict] * 19 >= runner.Faults[FaultKind.TxnCommitted]);
+        Assert.DoesNotContain(
+            runner.Faults.NeverFired, kind => kind is >= FaultKind.TxnCommitted and <= FaultKind.TxnReadAhead);
+    }
+
+    [Fact]
     public void Two_hundred_seeds_are_clean_and_cover_the_fault_model()
     {
         using var output = new StringWriter();

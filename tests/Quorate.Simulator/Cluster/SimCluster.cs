@@ -60,6 +60,7 @@ internal sealed class SimCluster : IDisposable
         _logLoss = new LogLoss(this, _random.Fork("log loss"));
         _abandonedLeases = new AbandonedLeases(this, _random.Fork("abandoned leases"));
         Watches = new WatchClients(this, _random.Fork("watches"));
+        Transactions = new TxnClients(this, options.Workload.TransactionClients, _random.Fork("transactions"));
         Network.RefusesAtEmptyAddresses = Plan.Has(FaultKind.ClusterMoved);
         _faults = new FaultDriver(this, _random.Fork("faults"), options.Workload);
     }
@@ -90,6 +91,9 @@ internal sealed class SimCluster : IDisposable
 
     /// <summary>Those who watch.</summary>
     public WatchClients Watches { get; }
+
+    /// <summary>Those who run transactions.</summary>
+    public TxnClients Transactions { get; }
 
     public List<SimNode> Nodes { get; } = [];
 
@@ -131,6 +135,7 @@ internal sealed class SimCluster : IDisposable
 
         for (var round = 0; round < _options.Workload.Rounds; round++)
         {
+            Transactions.Begin();
             IsFaulty = true;
             _faults.Begin();
             _administrator.Begin();
@@ -146,6 +151,7 @@ internal sealed class SimCluster : IDisposable
             _restorer.End();
             _logLoss.End();
             var core = _faults.Heal();
+            Transactions.RequireEnd(core);
             RequireLiveness(core);
             if (round == _options.Workload.Rounds - 1)
             {

@@ -93,4 +93,11 @@ internal enum FaultKind
     LogLost,
     SlotLost,
     SnapshotSpoiled,
+    TxnCommitted,
+    TxnConflict,
+    TxnBaseCompacted,
+    TxnReplayed,
+    TxnHeldUp,
+    TxnReadOnly,
+    TxnReadAhead,
 }

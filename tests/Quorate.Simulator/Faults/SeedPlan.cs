@@ -9,7 +9,7 @@ internal sealed class SeedPlan
     public SeedPlan(SimRandom random, Workload workload)
     {
         Voters = workload.Voters ?? random.Pick([1, 3, 3, 3, 3, 5]);
-        Clients = random.Between(3, 20);
+        Clients = workload.TransactionClients > 0 ? 0 : random.Between(3, 20);
         ElectionTicks = random.Between(10, 50);
         HeartbeatTicks = Math.Max(1, ElectionTicks / random.Between(4, 10));
         SnapshotCount = workload.SnapshotCount ?? random.Between(5, 500);
@@ -21,7 +21,7 @@ internal sealed class SeedPlan
         Bounds = new SeedBounds(random.Fork("bounds"));
         Keys = random.Between(2, 200);
         ThinkUs = random.Between(5, 150) * 1000L;
-        FaultUs = random.Between(60, 75) * 1_000_000L;
+        FaultUs = (workload.FaultSeconds ?? random.Between(60, 75)) * 1_000_000L;
         IsDiskStrict = random.Chance(0.5);
         IsWarmedUp = random.Chance(0.9);
         IsPoisoned = random.Chance(workload.PoisonChance);

@@ -26,6 +26,12 @@ internal sealed class Workload
     /// <summary>How many clients watch.</summary>
     public int? WatchClients { get; init; }
 
+    /// <summary>How many clients run transactions. Where some do, nobody else asks anything.</summary>
+    public int TransactionClients { get; init; }
+
+    /// <summary>For how long faults strike.</summary>
+    public int? FaultSeconds { get; init; }
+
     public int? SnapshotCount { get; init; }
 
     public int? KeepEntries { get; init; }

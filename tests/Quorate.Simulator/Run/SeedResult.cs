@@ -39,8 +39,9 @@ internal sealed record SeedResult(
             cluster.Dispose();
         }
 
+        var operations = cluster.History.Completed + cluster.Transactions.History.Count;
         return new SeedResult(
-            seed, cluster.History.Completed, cluster.ElapsedUs, cluster.Hash, cluster.Table, checker,
+            seed, operations, cluster.ElapsedUs, cluster.Hash, cluster.Table, checker,
             objection.Length == 0 ? "" : $"{objection}{Environment.NewLine}  {cluster.Plan}");
     }
 }

@@ -1,0 +1,56 @@
+namespace Quorate.Simulator.Tests;
+
+/// <summary>The checker of transactions, on histories that are made by hand.</summary>
+public sealed class SerializabilityTests
+{
+    [Theory]
+    [InlineData(2, 3)]
+    [InlineData(3, 2)]
+    public void Write_skew_is_rejected_in_either_order(long first, long second) =>
+        Assert.Contains("at its turn", Judge(FoundEmpty("b", puts: "a", first), FoundEmpty("a", puts: "b", second)));
+
+    [Fact]
+    public void The_same_is_accepted_when_one_of_the_two_has_lost() =>
+        Assert.Null(Judge(FoundEmpty("b", puts: "a", 2), FoundEmpty("a", puts: "b", 2, TxnEnd.Conflict)));
+
+    [Fact]
+    public void Phantom_is_rejected() =>
+        Assert.Contains("at its turn", Judge(FoundEmpty("r/", puts: "r/1", 2), FoundEmpty("r/", puts: "r/2", 3)));
+
+    [Fact]
+    public void Conflict_without_a_cause_is_rejected() => Assert.Contains(
+        "changed nothing", Judge(FoundEmpty("a", puts: "a", 2), FoundEmpty("b", puts: "b", 2, TxnEnd.Conflict)));
+
+    [Fact]
+    public void Revision_that_nobody_was_told_of_is_rejected() =>
+        Assert.Contains("lead to revision 1", Judge(FoundEmpty("a", puts: "a", 3)));
+
+    [Fact]
+    public void Read_of_the_past_is_rejected_only_where_it_was_to_be_fresh()
+    {
+        var write = FoundEmpty("a", puts: "a", 2);
+        var read = new TxnRecord { Invoked = 20, Returned = 30, Base = 1, Reads = { (TxnSpan.Key("a"), []) } };
+        Assert.Null(Judge(write, read));
+
+        read.IsFresh = true;
+
+        Assert.Contains("had ended when it began", Judge(write, read));
+    }
+
+    [Fact]
+    public void Money_from_nowhere_is_rejected()
+    {
+        var audit = new TxnRecord { Base = 2, Reads = { (TxnSpan.Prefix("t/"), [new TxnRow("t/bank/0", 1, 2)]) } };
+
+        Assert.Contains("total", Judge(FoundEmpty("a", puts: "t/bank/0", 2), audit));
+    }
+
+    private static string? Judge(params TxnRecord[] history) => SerializabilityChecker.FindAnomaly(history);
+
+    private static TxnRecord FoundEmpty(string prefix, string puts, long revision, TxnEnd end = TxnEnd.Committed) =>
+        new()
+        {
+            Returned = 10, Base = 1, Reads = { (TxnSpan.Prefix(prefix), []) }, Puts = { (puts, 1) },
+            End = end, Revision = revision,
+        };
+}

@@ -1,0 +1,59 @@
+namespace Quorate.Simulator;
+
+/// <summary>What a transaction does: it reads some spans, and decides by what it saw what to write.</summary>
+public sealed record TxnProgram(string Name, TxnSpan[] Reads, Action<TxnRecord> Decide)
+{
+    /// <summary>The accounts. Each begins at 0, so their total is 0 for ever.</summary>
+    public static TxnSpan Bank { get; } = TxnSpan.Prefix("t/bank/");
+
+    /// <summary>Reads everything, and writes nothing.</summary>
+    public static TxnProgram Audit { get; } = new("audit", [TxnSpan.Prefix("t/")], static _ => { });
+
+    /// <summary>Draws one, each kind of which goes wrong under some weaker isolation.</summary>
+    /// <param name="below">Draws a number from 0 up to, and without, a bound.</param>
+    public static TxnProgram Draw(Func<int, int> below) => below(12) switch
+    {
+        < 3 => Transfer(below(6), 1 + below(5), 1 + below(100)),
+        < 5 => Leave(below(2)),
+        < 7 => Book($"t/room{below(2)}/", below(1000)),
+        < 9 => Count($"t/count/{below(2)}", 1 + below(9)),
+        < 10 => Drain($"t/count/{below(2)}"),
+        _ => Audit,
+    };
+
+    // Lost updates.
+    private static TxnProgram Transfer(int account, int distance, int amount)
+    {
+        var (from, to) = ($"{Bank.Low}{account}", $"{Bank.Low}{(account + distance) % 6}");
+        return new("transfer", [TxnSpan.Key(from), TxnSpan.Key(to)], txn =>
+            txn.Puts.AddRange((from, ValueOf(txn, from) - amount), (to, ValueOf(txn, to) + amount)));
+    }
+
+    // Write skew: one of two may go away if the other is there. They write different keys.
+    private static TxnProgram Leave(int who) => new("leave", [TxnSpan.Key($"t/away/{1 - who}")], txn =>
+        txn.Puts.Add(($"t/away/{who}", txn.Seen.Any(static row => row.Value == 1) ? 0 : txn.Base % 2)));
+
+    // Phantoms: a room takes two guests, and is cleared when it is full.
+    private static TxnProgram Book(string room, int guest) => new("book", [TxnSpan.Prefix(room)], txn =>
+    {
+        if (txn.Seen.Count() < 2)
+        {
+            txn.Puts.Add(($"{room}{guest}", 1));
+            return;
+        }
+
+        txn.Removes.Add(TxnSpan.Prefix(room));
+        txn.Adjusts.Add(("t/cleared", 1));
+    });
+
+    private static TxnProgram Count(string counter, int by) => new("count", [], txn => txn.Adjusts.Add((counter, by)));
+
+    // Who reads a counter must lose against those who add to it blindly.
+    private static TxnProgram Drain(string counter) => new("drain", [TxnSpan.Key(counter)], txn =>
+    {
+        txn.Removes.Add(TxnSpan.Key(counter));
+        txn.Adjusts.AddRange(("t/drained", ValueOf(txn, counter)), ("t/count/0", 1));
+    });
+
+    private static long ValueOf(TxnRecord txn, string key) => txn.Seen.FirstOrDefault(row => row.Key == key).Value;
+}

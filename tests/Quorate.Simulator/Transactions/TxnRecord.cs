@@ -1,0 +1,77 @@
+using System.Buffers.Binary;
+using System.Text;
+
+namespace Quorate.Simulator;
+
+/// <summary>How a transaction ended. Clients repeat a commit under its request id until they know.</summary>
+public enum TxnEnd
+{
+    /// <summary>It wrote nothing: it only read, gave up, or its base was compacted.</summary>
+    Read,
+
+    /// <summary>Its writes were acknowledged.</summary>
+    Committed,
+
+    /// <summary>It was told of a conflict.</summary>
+    Conflict,
+}
+
+/// <summary>The keys from one up to, and without, another.</summary>
+public readonly record struct TxnSpan(string Low, string High)
+{
+    public static TxnSpan Key(string key) => new(key, key + "\0");
+
+    public static TxnSpan Prefix(string prefix) => new(prefix, prefix + "~");
+
+    public bool Contains(string key) => string.CompareOrdinal(key, Low) >= 0 && string.CompareOrdinal(key, High) < 0;
+}
+
+/// <summary>A key as it was read. Every value is a counter.</summary>
+public readonly record struct TxnRow(string Key, long Value, long ModRevision)
+{
+    public static TxnRow Of(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long modRevision) =>
+        new(Encoding.ASCII.GetString(key), BinaryPrimitives.ReadInt64BigEndian(value), modRevision);
+
+    public static byte[] Encode(long value)
+    {
+        var bytes = new byte[sizeof(long)];
+        BinaryPrimitives.WriteInt64BigEndian(bytes, value);
+        return bytes;
+    }
+}
+
+/// <summary>One transaction, as its client saw it.</summary>
+public sealed class TxnRecord
+{
+    public string Label { get; init; } = "";
+
+    /// <summary>When it began, on a clock that all clients share.</summary>
+    public long Invoked { get; init; }
+
+    public long Returned { get; set; }
+
+    /// <summary>Whether its base has all that was acknowledged before it began.</summary>
+    public bool IsFresh { get; set; }
+
+    public long Base { get; set; }
+
+    public List<(TxnSpan Span, TxnRow[] Rows)> Reads { get; } = [];
+
+    public List<TxnSpan> Removes { get; } = [];
+
+    public List<(string Key, long Value)> Puts { get; } = [];
+
+    public List<(string Key, long Delta)> Adjusts { get; } = [];
+
+    public TxnEnd End { get; set; }
+
+    /// <summary>The revision of its writes, or the one that it was told had broken its reads.</summary>
+    public long Revision { get; set; }
+
+    /// <summary>Whether it commits. One that removes also puts or adjusts, so that it is sure of a revision.</summary>
+    public bool Writes => Puts.Count + Adjusts.Count > 0;
+
+    public IEnumerable<TxnRow> Seen => Reads.SelectMany(static read => read.Rows);
+
+    public override string ToString() => $"{Label} [{Invoked}, {Returned}] base {Base}: {End} {Revision}";
+}
