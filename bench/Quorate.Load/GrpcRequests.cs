@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Buffers.Binary;
 using System.Buffers.Text;
 
@@ -16,6 +17,7 @@ internal sealed class GrpcRequests(LoadOptions options, byte[] value)
     private const byte Bytes1 = 0x0A, Bytes2 = 0x12, Bytes3 = 0x1A;
     private const byte Number1 = 0x08, Number2 = 0x10, Number3 = 0x18, Number4 = 0x20, Number7 = 0x38;
     private const int LeaseSeconds = 3600;
+    private const int KeyBytes = 16;
 
     private readonly OutputBytes _output = new();
     private readonly byte[] _value = ValueField(value);
@@ -25,11 +27,11 @@ internal sealed class GrpcRequests(LoadOptions options, byte[] value)
     public static ReadOnlySpan<byte> WatchAll => [0, 0, 0, 0, 8, Bytes1, 6, Bytes1, 1, 0, Bytes2, 1, 0];
 
     /// <summary>The path of the method that does an operation.</summary>
-    public static ReadOnlySpan<byte> PathOf(OperationKind kind) => kind switch
+    public ReadOnlySpan<byte> PathOf(OperationKind kind) => kind switch
     {
-        OperationKind.Put => "/etcdserverpb.KV/Put"u8,
+        OperationKind.Put when options.PutsEach == 0 => "/etcdserverpb.KV/Put"u8,
         OperationKind.Get => "/etcdserverpb.KV/Range"u8,
-        OperationKind.Txn => "/etcdserverpb.KV/Txn"u8,
+        OperationKind.Put or OperationKind.Txn => "/etcdserverpb.KV/Txn"u8,
         OperationKind.Renew => "/etcdserverpb.Lease/LeaseKeepAlive"u8,
         _ => "/etcdserverpb.Lease/LeaseGrant"u8,
     };
@@ -50,28 +52,37 @@ internal sealed class GrpcRequests(LoadOptions options, byte[] value)
     {
         _output.Clear();
         _output.Take(HeadBytes).Clear();
-        Span<byte> key = stackalloc byte[12];
-        key[0] = (byte)'k';
-        Utf8Formatter.TryFormat(operation.Key, key[1..], out var digits);
-        key = key[..(1 + digits)];
+        var key = operation.Key;
         switch (operation.Kind)
         {
-            case OperationKind.Put:
+            case OperationKind.Put when options.PutsEach == 0:
                 AppendPut(key);
                 break;
+            case OperationKind.Put:
+                for (var i = 0; i < options.PutsEach; i++)
+                {
+                    AppendPutOnSuccess(key + i);
+                }
+
+                break;
             case OperationKind.Get:
-                AppendField(Bytes1, key);
+                AppendKey(Bytes1, key);
+                if (options.KeysEach > 1)
+                {
+                    AppendKey(Bytes2, key + options.KeysEach);
+                }
+
                 _output.Append(_level);
                 break;
             case OperationKind.Txn:
                 AppendTxn(key);
                 break;
             case OperationKind.Renew:
-                AppendNumber(Number1, operation.Key + 1);
+                AppendNumber(Number1, (int)key + 1);
                 break;
             default:
                 AppendNumber(Number1, LeaseSeconds);
-                AppendNumber(Number2, operation.Key + 1);
+                AppendNumber(Number2, (int)key + 1);
                 break;
         }
 
@@ -79,37 +90,39 @@ internal sealed class GrpcRequests(LoadOptions options, byte[] value)
         return _output.Written;
     }
 
-    private int PutLength(int key) => 2 + key + _value.Length;
-
-    private void AppendPut(ReadOnlySpan<byte> key)
+    private void AppendPut(long key)
     {
-        AppendField(Bytes1, key);
+        AppendKey(Bytes1, key);
         _output.Append(_value);
     }
 
-    // If the key's version is greater than 0: put it; else look for it.
-    private void AppendTxn(ReadOnlySpan<byte> key)
+    private void AppendPutOnSuccess(long key)
     {
-        const byte greater = 1;
-        AppendNumber(Bytes1, 6 + key.Length);
-        _output.Append([Number1, greater]);
-        AppendField(Bytes3, key);
-        _output.Append([Number4, 0]);
-
-        var put = PutLength(key.Length);
+        var put = 2 + KeyBytes + _value.Length;
         AppendNumber(Bytes2, 1 + NumberLength(put) + put);
         AppendNumber(Bytes2, put);
         AppendPut(key);
-
-        AppendNumber(Bytes3, 4 + key.Length);
-        AppendNumber(Bytes1, 2 + key.Length);
-        AppendField(Bytes1, key);
     }
 
-    private void AppendField(byte tag, ReadOnlySpan<byte> bytes)
+    // If the key's version is greater than 0: put it; else look for it.
+    private void AppendTxn(long key)
     {
-        AppendNumber(tag, bytes.Length);
-        _output.Append(bytes);
+        const byte greater = 1;
+        AppendNumber(Bytes1, 6 + KeyBytes);
+        _output.Append([Number1, greater]);
+        AppendKey(Bytes3, key);
+        _output.Append([Number4, 0]);
+        AppendPutOnSuccess(key);
+        AppendNumber(Bytes3, 4 + KeyBytes);
+        AppendNumber(Bytes1, 2 + KeyBytes);
+        AppendKey(Bytes1, key);
+    }
+
+    // With leading zeros, so that keys are in the order of their numbers.
+    private void AppendKey(byte tag, long key)
+    {
+        _output.Append([tag, KeyBytes, (byte)'k']);
+        Utf8Formatter.TryFormat(key, _output.Take(KeyBytes - 1), out _, new StandardFormat('D', KeyBytes - 1));
     }
 
     private void AppendNumber(byte tag, int number)

@@ -41,7 +41,7 @@ internal sealed class GrpcWire : IWire
         _requests = new GrpcRequests(options, value);
         var authority = Encoding.ASCII.GetBytes(Endpoint.Bare(endpoint));
         _headers = [
-            .. Enum.GetValues<OperationKind>().Select(kind => HeadersOf(GrpcRequests.PathOf(kind), authority)),
+            .. Enum.GetValues<OperationKind>().Select(kind => HeadersOf(_requests.PathOf(kind), authority)),
         ];
         _watchHeaders = HeadersOf("/etcdserverpb.Watch/Watch"u8, authority);
 

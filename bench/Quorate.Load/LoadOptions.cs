@@ -16,6 +16,15 @@ internal sealed record LoadOptions
 
     public int ValueBytes { get; init; } = 256;
 
+    /// <summary>Every put is of a key that is new, also to runs with other seeds.</summary>
+    public bool IsDistinct { get; init; }
+
+    /// <summary>A put is a transaction that puts so many neighbouring keys; 0: it is a plain put.</summary>
+    public int PutsEach { get; init; }
+
+    /// <summary>A get reads so many neighbouring keys.</summary>
+    public int KeysEach { get; init; } = 1;
+
     /// <summary>The leases that are renewed, where the mix has renewals.</summary>
     public int Leases { get; init; } = 1000;
 
@@ -46,6 +55,8 @@ internal sealed record LoadOptions
 
     public ulong Seed { get; init; } = 1;
 
+    public int KeysPerPut => Math.Max(1, PutsEach);
+
     public int ConnectionCount => Connections == 0 ? Outstanding : Math.Min(Connections, Outstanding);
 
     /// <summary>All faults of these options, each a sentence.</summary>
@@ -74,6 +85,16 @@ internal sealed record LoadOptions
         if (!IsGrpc && WatchStreams > 0)
         {
             yield return "--watch-streams takes --grpc.";
+        }
+
+        if (!IsGrpc && (IsDistinct || PutsEach != 0 || KeysEach != 1))
+        {
+            yield return "--distinct, --puts-each and --keys-each take --grpc.";
+        }
+
+        if (PutsEach is < 0 or > 128 || KeysEach < 1 || KeysEach > Math.Max(1, Keys))
+        {
+            yield return "--puts-each is 0 to 128, --keys-each 1 to --keys.";
         }
 
         if (WatchStreams is < 0 or > 10_000 || WatchersEach is < 1 or > 1000)

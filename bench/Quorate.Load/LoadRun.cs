@@ -7,7 +7,10 @@ internal sealed class LoadRun(LoadOptions options, TextWriter progress)
 {
     /// <summary>Puts every key once.</summary>
     public Task<LoadResult> PrefillAsync(CancellationToken cancellationToken) => RunAsync(
-        "prefill", new Work(options, options.Keys, OperationKind.Put), limit: null, cancellationToken);
+        "prefill",
+        new Work(options, (options.Keys + options.KeysPerPut - 1L) / options.KeysPerPut, OperationKind.Put),
+        limit: null,
+        cancellationToken);
 
     /// <summary>Grants the leases that are to be renewed.</summary>
     public Task<LoadResult> GrantAsync(CancellationToken cancellationToken) => RunAsync(

@@ -16,4 +16,4 @@ internal enum OperationKind : byte
 }
 
 /// <summary>One thing to ask of the cluster.</summary>
-internal readonly record struct Operation(OperationKind Kind, int Key);
+internal readonly record struct Operation(OperationKind Kind, long Key);

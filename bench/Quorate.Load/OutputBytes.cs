@@ -18,9 +18,9 @@ internal sealed class OutputBytes
     public void Append(byte value) => Take(1)[0] = value;
 
     /// <summary>Appends a number in decimal digits.</summary>
-    public void AppendDigits(int number)
+    public void AppendDigits(long number)
     {
-        const int most = 11;
+        const int most = 20;
         Utf8Formatter.TryFormat(number, Take(most), out var digits);
         Length -= most - digits;
     }

@@ -1,6 +1,10 @@
 using System.CommandLine;
 using Quorate.Load;
 
+// An answer is read, and the next request sent, by the thread that learnt of it; half of the processors are enough.
+Environment.SetEnvironmentVariable("DOTNET_SYSTEM_NET_SOCKETS_INLINE_COMPLETIONS", "1");
+Environment.SetEnvironmentVariable("DOTNET_SYSTEM_NET_SOCKETS_THREAD_COUNT", $"{(Environment.ProcessorCount + 1) / 2}");
+
 var endpoints = new Option<string>("--endpoints")
 {
     Description = "host:port of each node, separated by commas; connections are spread over them",
@@ -15,6 +19,12 @@ var mix = new Option<string>("--mix")
     Description = "shares of a hundred: put=50,get=50; over gRPC also txn and renew",
     DefaultValueFactory = _ => "put=50,get=50",
 };
+var distinct = new Option<bool>("--distinct")
+{
+    Description = "over gRPC: every put is of a new key; runs with different seeds share none",
+};
+var putsEach = Number("--puts-each", 0, "over gRPC: a put is a transaction that puts so many keys");
+var keysEach = Number("--keys-each", 1, "over gRPC: a get reads a range of so many keys");
 var leases = Number("--leases", 1000, "leases that renew keeps alive; granted first");
 var watchStreams = Number("--watch-streams", 0, "streams that watch all keys meanwhile, over gRPC");
 var watchersEach = Number("--watchers-each", 1, "watchers on each of them");
@@ -33,7 +43,7 @@ var json = new Option<bool>("--json") { Description = "print the result as JSON"
 var command = new RootCommand("Puts load on a cluster and says how it went. Progress goes to stderr.")
 {
     endpoints, grpc, connections, outstanding, keys, valueBytes, mix, leases, watchStreams, watchersEach, seconds,
-    count, prefill, level, seed, json,
+    count, prefill, distinct, putsEach, keysEach, level, seed, json,
 };
 command.SetAction((parsed, cancellationToken) =>
 {
@@ -50,6 +60,9 @@ command.SetAction((parsed, cancellationToken) =>
         Keys = parsed.GetValue(keys),
         ValueBytes = parsed.GetValue(valueBytes),
         Mix = shares,
+        IsDistinct = parsed.GetValue(distinct),
+        PutsEach = parsed.GetValue(putsEach),
+        KeysEach = parsed.GetValue(keysEach),
         Leases = parsed.GetValue(leases),
         WatchStreams = parsed.GetValue(watchStreams),
         WatchersEach = parsed.GetValue(watchersEach),

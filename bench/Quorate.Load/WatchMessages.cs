@@ -23,9 +23,12 @@ internal sealed class WatchMessages
         }
 
         _unread.Append(data);
-        var rest = Read(_unread.Written.Span).ToArray();
-        _unread.Clear();
-        _unread.Append(rest);
+        var rest = Read(_unread.Written.Span);
+        if (rest.Length < _unread.Length)
+        {
+            _unread.Clear();
+            _unread.Append(rest);
+        }
     }
 
     private ReadOnlySpan<byte> Read(ReadOnlySpan<byte> data)

@@ -6,6 +6,8 @@ namespace Quorate.Load;
 /// <param name="once">Does this to every key, one after the other, instead of what chance says.</param>
 internal sealed class Work(LoadOptions options, long count, OperationKind? once = null)
 {
+    // Keys have 15 digits: five for the seed, and ten for a run.
+    private long _lastNewKey = (long)(1 + (options.Seed % 99_999)) * 10_000_000_000;
     private long _taken;
     private volatile bool _over;
 
@@ -34,13 +36,22 @@ internal sealed class Work(LoadOptions options, long count, OperationKind? once 
             }
         }
 
-        operation = once is { } kind ? new Operation(kind, (int)number) : Draw(ref chance);
+        operation = once is { } kind ? InTurn(kind, number) : Draw(ref chance);
         return true;
     }
+
+    private Operation InTurn(OperationKind kind, long number) =>
+        new(kind, kind == OperationKind.Put ? number * options.KeysPerPut : number);
 
     private Operation Draw(ref Chance chance)
     {
         var kind = options.Mix.KindAt(chance.Below(100));
-        return new Operation(kind, chance.Below(kind == OperationKind.Renew ? options.Leases : options.Keys));
+        return new Operation(kind, kind switch
+        {
+            OperationKind.Put when options.IsDistinct => Interlocked.Add(ref _lastNewKey, options.KeysPerPut),
+            OperationKind.Get => chance.Below(options.Keys - options.KeysEach + 1),
+            OperationKind.Renew => chance.Below(options.Leases),
+            _ => chance.Below(options.Keys),
+        });
     }
 }

@@ -73,6 +73,20 @@ public sealed class GrpcWireTests : IAsyncLifetime
         Assert.Contains("(grpc 9: 10)", twice.ToText(), StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task Transactions_fill_every_key_and_ranges_find_them()
+    {
+        var options = Options("get=100") with { Keys = 1005, PutsEach = 10, KeysEach = 2, Count = 2000 };
+        var run = new LoadRun(options, TextWriter.Null);
+
+        var filled = JsonDocument.Parse((await run.PrefillAsync(CancellationToken.None)).ToJson()).RootElement;
+        var read = JsonDocument.Parse((await run.MeasureAsync(CancellationToken.None)).ToJson()).RootElement;
+
+        Assert.Equal(101, filled.GetProperty("operations").GetInt64());
+        Assert.Equal(2000, read.GetProperty("operations").GetInt64());
+        Assert.Equal(0, read.GetProperty("missing").GetInt64());
+    }
+
     private LoadOptions Options(string mix) => new()
     {
         Endpoints = _node!.ClientUrls,
