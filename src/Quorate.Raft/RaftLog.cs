@@ -1,3 +1,5 @@
+using System.Numerics;
+
 namespace Quorate.Raft;
 
 /// <summary>
@@ -13,13 +15,14 @@ internal sealed class RaftLog
     private const int CapacityMin = 64;
 
     private readonly List<ConfigEntry> _configs = [];
-    private Slot[] _slots = new Slot[CapacityMin];
+    private Slot[] _slots;
     private int _head;
     private int _count;
     private long _bytesBefore;
 
-    public RaftLog(EntryId before, ConfigEntry config)
+    public RaftLog(EntryId before, ConfigEntry config, int capacity = 0)
     {
+        _slots = new Slot[BitOperations.RoundUpToPowerOf2((uint)Math.Max(CapacityMin, capacity))];
         Before = before;
         _configs.Add(config);
     }

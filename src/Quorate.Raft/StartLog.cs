@@ -15,12 +15,14 @@ internal static class StartLog
             start.Before.Index <= (snapshot?.Last.Index ?? LogIndex.Zero),
             "the newest snapshot ends before the log's first entry minus one: entries are missing");
 
-        var log = new RaftLog(start.Before, BaseConfig(snapshot));
+        var log = new RaftLog(start.Before, BaseConfig(snapshot), capacity: start.Entries.Count);
         foreach (var header in start.Entries)
         {
-            Require(
-                header.Id.Index == log.LastIndex.Next && header.Id.Term >= log.Last.Term,
-                $"entry {header.Id} cannot stand behind {log.Last}");
+            if (header.Id.Index != log.LastIndex.Next || header.Id.Term < log.Last.Term)
+            {
+                throw new ArgumentException($"entry {header.Id} cannot stand behind {log.Last}", nameof(start));
+            }
+
             log.Append(header);
         }
 

@@ -31,7 +31,8 @@ internal static class AtomicFile
 /// <summary>Reads of what must be there: an error is damage, never absence.</summary>
 internal static class DamageCheck
 {
-    public static byte[] ReadAll(IFile file)
+    /// <summary>All bytes of a file; in <paramref name="spare"/> if that is just as long.</summary>
+    public static byte[] ReadAll(IFile file, byte[]? spare = null)
     {
         var length = file.Length;
         if (length > Array.MaxLength)
@@ -39,7 +40,7 @@ internal static class DamageCheck
             throw new DamageException(file.Path, 0, $"the file has {length} bytes, more than it was made with");
         }
 
-        var bytes = GC.AllocateUninitializedArray<byte>((int)length);
+        var bytes = spare?.Length == length ? spare : GC.AllocateUninitializedArray<byte>((int)length);
         Read(file, 0, bytes);
         return bytes;
     }

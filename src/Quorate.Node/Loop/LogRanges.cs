@@ -6,7 +6,8 @@ namespace Quorate.Node;
 /// <summary>Ranges of durable entries read back from the log. Blocking; never called by the node loop.</summary>
 internal sealed class LogRanges(LogStore store)
 {
-    private const int ReadBytesMax = 4 * 1024 * 1024;
+    // With the gaps between frames still below the large-object heap, whose every array is fresh memory.
+    private const int ReadBytesMax = 48 * 1024;
 
     /// <summary>Whether damaged entries keep their segment in the log, which only a newer snapshot ends.</summary>
     public bool HoldsUpDamaged => store.HoldsUpDamaged;

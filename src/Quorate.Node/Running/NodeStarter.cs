@@ -239,18 +239,21 @@ internal static class NodeStarter
     private static (StateMachine Machine, SnapshotMetadata? Metadata) LoadNewest(
         SnapshotDirectory snapshots, StateMachineOptions stateOptions, int stepBytes)
     {
-        var reader = snapshots.OpenNewest();
-        if (reader is null)
+        SnapshotInstaller? installer = null;
+        try
         {
-            return (new StateMachine(stateOptions), null);
+            var whole = snapshots.OpenNewest(candidate =>
+            {
+                installer?.Dispose();
+                installer = new SnapshotInstaller(candidate, new StateLoader(stateOptions), stepBytes);
+                installer.ReadAll();
+            });
+            return whole is null ? (new StateMachine(stateOptions), null) : (installer!.Complete(), whole.Metadata);
         }
-
-        using var installer = new SnapshotInstaller(reader, new StateLoader(stateOptions), stepBytes);
-        while (!installer.Step())
+        finally
         {
+            installer?.Dispose();
         }
-
-        return (installer.Complete(), installer.Metadata);
     }
 
     /// <exception cref="DamageException">Entries between snapshot and log are lost.</exception>

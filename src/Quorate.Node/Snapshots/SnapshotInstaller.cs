@@ -20,6 +20,25 @@ internal sealed class SnapshotInstaller(SnapshotReader reader, StateLoader loade
         return read == 0;
     }
 
+    /// <summary>Feeds all bytes of a file that nobody has checked yet.</summary>
+    /// <exception cref="DamageException">The file is damaged.</exception>
+    /// <exception cref="StateFormatException">It is whole, and holds what is not known here.</exception>
+    public void ReadAll()
+    {
+        try
+        {
+            while (!Step())
+            {
+            }
+        }
+        catch (StateFormatException)
+        {
+            // A block of another snapshot is whole by itself: only the footer tells it from an unknown format.
+            reader.VerifyNext(long.MaxValue);
+            throw;
+        }
+    }
+
     /// <summary>Hands the state machine over; ends the loading.</summary>
     public StateMachine Complete()
     {

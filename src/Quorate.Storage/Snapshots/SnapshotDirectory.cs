@@ -102,11 +102,15 @@ public sealed class SnapshotDirectory
     /// Opens the newest snapshot that is whole, having checked every byte; null when there is none. What is passed over
     /// stays where it is until <see cref="SetDamagedAside"/>.
     /// </summary>
-    public SnapshotReader? OpenNewest()
+    /// <param name="readFirst">
+    /// Reads each candidate before it is judged, so that a start goes through the file once. What it has read is good
+    /// only if that reader is returned.
+    /// </param>
+    public SnapshotReader? OpenNewest(Action<SnapshotReader>? readFirst = null)
     {
         foreach (var metadata in List())
         {
-            if (TryOpenVerified(SnapshotFormat.NameOf(metadata.Last)) is { } reader)
+            if (TryOpenVerified(SnapshotFormat.NameOf(metadata.Last), readFirst) is { } reader)
             {
                 Interlocked.Exchange(ref _newestBytes, reader.ContentLength);
                 return reader;
@@ -255,7 +259,7 @@ public sealed class SnapshotDirectory
         }
     }
 
-    private SnapshotReader? TryOpenVerified(string name)
+    private SnapshotReader? TryOpenVerified(string name, Action<SnapshotReader>? readFirst)
     {
         if (TryOpen(name) is not { } reader)
         {
@@ -264,6 +268,7 @@ public sealed class SnapshotDirectory
 
         try
         {
+            readFirst?.Invoke(reader);
             reader.VerifyNext(long.MaxValue);
             return reader;
         }

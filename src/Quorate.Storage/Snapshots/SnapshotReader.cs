@@ -64,15 +64,18 @@ public sealed class SnapshotReader : IDisposable
     /// <inheritdoc/>
     public void Dispose() => _file.Dispose();
 
-    /// <summary>Checks the next blocks, at least one and up to so many bytes; false when all were checked.</summary>
+    /// <summary>
+    /// Checks the next blocks, at least one and up to so many bytes; false when all were checked. Blocks that were read
+    /// in order from the start are not read again.
+    /// </summary>
     /// <exception cref="DamageException">One is damaged.</exception>
     public bool VerifyNext(long bytesMax)
     {
         var blocks = SnapshotFormat.BlocksOf(ContentLength);
         var end = Math.Min(blocks, _verified + Math.Max(1, bytesMax / SnapshotFormat.BlockContent));
-        for (; _verified < end; _verified++)
+        while (_verified < end)
         {
-            _verifiedChecksum = Crc32C.Append(_verifiedChecksum, Load(_verified));
+            Load(_verified);
         }
 
         if (_verified == blocks && Crc32C.Finish(_verifiedChecksum) != _blocksChecksum)
@@ -83,11 +86,11 @@ public sealed class SnapshotReader : IDisposable
         return _verified < blocks;
     }
 
-    private uint Load(long number)
+    private void Load(long number)
     {
         if (number == _loaded)
         {
-            return EntryRecord.ChecksumOf(_block.AsSpan(0, _loadedLength + SnapshotFormat.BlockOverhead));
+            return;
         }
 
         var start = number * SnapshotFormat.BlockContent;
@@ -103,6 +106,10 @@ public sealed class SnapshotReader : IDisposable
 
         _loaded = number;
         _loadedLength = length;
-        return checksum;
+        if (number == _verified)
+        {
+            _verifiedChecksum = Crc32C.Append(_verifiedChecksum, checksum);
+            _verified++;
+        }
     }
 }

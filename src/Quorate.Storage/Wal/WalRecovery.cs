@@ -40,6 +40,8 @@ internal sealed class WalRecovery(IFileSystem files, string directory, LogIdenti
     private int _position;
     private int _current;
     private SegmentImage? _image;
+    private byte[]? _inUse;
+    private byte[]? _spare;
     private (SegmentImage Image, FoundFrame Frame)? _last;
 
     /// <summary>Recovers; null when there is no log yet.</summary>
@@ -163,8 +165,15 @@ internal sealed class WalRecovery(IFileSystem files, string directory, LogIdenti
         }
     }
 
-    private SegmentImage Load(int segment) =>
-        new(_segments[segment], DamageCheck.ReadAll(_segments[segment].File), _crcStart);
+    // Two images are alive at a time, the current one and the one that is looked at: fresh memory for each segment
+    // would cost more than reading it.
+    private SegmentImage Load(int segment)
+    {
+        _spare = DamageCheck.ReadAll(_segments[segment].File, _spare);
+        return new SegmentImage(_segments[segment], _spare, _crcStart);
+    }
+
+    private void MakeCurrent(SegmentImage loaded) => (_image, _inUse, _spare) = (loaded, _spare, _inUse);
 
     private void FollowChain(SlotState slot)
     {
@@ -173,7 +182,7 @@ internal sealed class WalRecovery(IFileSystem files, string directory, LogIdenti
             return;
         }
 
-        _image = Load(_current);
+        MakeCurrent(Load(_current));
         _position = _segments[_current].FirstFrame;
         while (TryNext(out var found))
         {
@@ -203,7 +212,7 @@ internal sealed class WalRecovery(IFileSystem files, string directory, LogIdenti
             return false;
         }
 
-        _image = next;
+        MakeCurrent(next);
         _current++;
         return true;
     }
