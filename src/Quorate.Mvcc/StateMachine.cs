@@ -163,6 +163,13 @@ public sealed class StateMachine : IDisposable
         return _compactor.HasWork(_pins);
     }
 
+    /// <summary>Whether <see cref="CompactStep"/> would find something to do now. Belongs to the writer.</summary>
+    public bool CanCompact()
+    {
+        _board.Pins.Collect(_pins);
+        return _compactor.HasWork(_pins);
+    }
+
     /// <summary>Begins a snapshot of the last published root: O(1).</summary>
     public StateSnapshot BeginSnapshot()
     {

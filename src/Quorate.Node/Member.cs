@@ -224,12 +224,15 @@ public sealed partial class Member : IDisposable
         _group.Dispose();
     }
 
-    internal void OnSignals(Action<bool> node, Action apply, Action background, Action watches)
+    internal bool PumpBriefApply() => _group.Apply.PumpBrief();
+
+    internal void OnSignals(HostSignals signals)
     {
-        _group.Watches.Signal = watches;
-        _group.Inbox.Signal = node;
-        _group.Apply.Signal = apply;
-        _process.Background.Signal = background;
+        _group.Watches.Signal = signals.Watches;
+        _group.Inbox.Signal = signals.Node;
+        _group.Apply.Signal = signals.Apply;
+        _group.Apply.BriefSignal = signals.BriefApply;
+        _process.Background.Signal = signals.Background;
     }
 
     private RefusalReason WhyNotTaken => _group.Inbox.IsClosed ? RefusalReason.ShuttingDown : RefusalReason.Overloaded;

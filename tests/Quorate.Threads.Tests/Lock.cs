@@ -8,6 +8,8 @@ internal sealed class Lock
     private int _owner;
     private int _depth;
 
+    public bool IsHeldByCurrentThread => _depth > 0 && _owner == Schedule.Current;
+
     public Scope EnterScope()
     {
         if (_depth == 0 || _owner != Schedule.Current)

@@ -50,6 +50,9 @@ public static class CommandCodec
         return bytes;
     }
 
+    /// <summary>Whether applying a command takes a time that its size bounds, whatever the store holds.</summary>
+    public static bool IsBrief(ReadOnlySpan<byte> source) => PutReader.IsPlainPut(source);
+
     /// <summary>Who asked for a command, and by which request; nobody where the bytes are no whole head.</summary>
     /// <exception cref="UnknownCommandException">The version or a flag is not known here.</exception>
     public static CommandHead HeadOf(ReadOnlySpan<byte> source)

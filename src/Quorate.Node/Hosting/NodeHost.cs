@@ -157,11 +157,26 @@ public sealed partial class NodeHost : IHostedMember, IDisposable
         }
     }
 
+    /// <summary>
+    /// Applies a brief batch on this thread, unless apply is busy. Returns whether work is left for
+    /// <see cref="PumpApply"/>, which may have been turned away meanwhile.
+    /// </summary>
+    internal bool PumpBriefApply()
+    {
+        // Apply may itself be who runs the node loop.
+        if (!_applyPump.IsHeldByCurrentThread)
+        {
+            Pump(_applyPump, static (member, _) => member.PumpBriefApply() ? 1 : 0, max: 1);
+        }
+
+        return _member.ApplyHasWork;
+    }
+
     /// <summary>Who is to be called when work has come to an idle pump, of whichever member runs.</summary>
     internal void OnSignals(HostSignals signals)
     {
         _signals = signals;
-        Connect(_member);
+        _member.OnSignals(_signals);
     }
 
     /// <summary>Something that this node needs has failed: it says so, and takes no step any more.</summary>
@@ -280,7 +295,7 @@ public sealed partial class NodeHost : IHostedMember, IDisposable
         }
 
         _isRestarting = false;
-        Connect(_member);
+        _member.OnSignals(_signals);
         _signals.All();
         TellRestarted();
     }
@@ -310,9 +325,6 @@ public sealed partial class NodeHost : IHostedMember, IDisposable
     }
 
     private bool IsLeaving(Member member) => _hasFailed || IsReplaced(member);
-
-    private void Connect(Member member) => member.OnSignals(
-        _signals.Node, _signals.Apply, _signals.Background, _signals.Watches);
 
     private ChangeOutcome WhyNot(Member member)
     {
@@ -360,6 +372,9 @@ internal sealed record HostSignals(
     /// <summary>Nobody.</summary>
     public static HostSignals None { get; } =
         new(static _ => { }, static () => { }, static () => { }, static () => { }, static () => { });
+
+    /// <inheritdoc cref="ApplyLoop.BriefSignal"/>
+    public Action? BriefApply { get; init; }
 
     /// <summary>There may be work everywhere.</summary>
     public void All()

@@ -70,6 +70,12 @@ internal sealed class ApplyLoop : IApplySink, IDisposable
     /// <summary>The conflicts among the commits that it has applied.</summary>
     public ConflictBook Conflicts { get; } = new();
 
+    /// <summary>
+    /// Called in place of <see cref="Signal"/>, within a turn of the node loop, for a batch that costs less to apply
+    /// than to hand to another thread.
+    /// </summary>
+    public Action? BriefSignal { get; set; }
+
     /// <summary>Bytes of committed entries that wait to be applied.</summary>
     public long QueuedBytes => Interlocked.Read(ref _queuedBytes);
 
@@ -103,12 +109,7 @@ internal sealed class ApplyLoop : IApplySink, IDisposable
     /// <summary>Committed entries, behind all queued before. Without records they are read from the log.</summary>
     public void Enqueue(ApplyBatch batch)
     {
-        batch.Bytes = 0;
-        foreach (var record in batch.Records)
-        {
-            batch.Bytes += record.Length;
-        }
-
+        batch.Measure();
         Interlocked.Add(ref _queuedBytes, batch.Bytes);
         Enqueue(new ApplyWork(batch, null));
     }
@@ -133,6 +134,24 @@ internal sealed class ApplyLoop : IApplySink, IDisposable
         }
 
         return done;
+    }
+
+    /// <summary>Applies the next batch if it is brief and nothing else is under way. Returns whether it did.</summary>
+    public bool PumpBrief()
+    {
+        ApplyWork work;
+        lock (_gate)
+        {
+            if (_installer is not null || _compacting || !_queue.TryPeek(out work) || !work.IsBrief)
+            {
+                return false;
+            }
+
+            _queue.Dequeue();
+        }
+
+        Apply(work.Batch!);
+        return true;
     }
 
     /// <inheritdoc/>
@@ -171,13 +190,9 @@ internal sealed class ApplyLoop : IApplySink, IDisposable
             return true;
         }
 
-        ApplyWork work;
-        lock (_gate)
+        if (!TryDequeue(out var work))
         {
-            if (!_queue.TryDequeue(out work))
-            {
-                return StepCompaction();
-            }
+            return StepCompaction();
         }
 
         if (work.Snapshot is { } snapshot)
@@ -192,6 +207,14 @@ internal sealed class ApplyLoop : IApplySink, IDisposable
         }
 
         return true;
+    }
+
+    private bool TryDequeue(out ApplyWork work)
+    {
+        lock (_gate)
+        {
+            return _queue.TryDequeue(out work);
+        }
     }
 
     private bool StepCompaction()
@@ -217,7 +240,8 @@ internal sealed class ApplyLoop : IApplySink, IDisposable
         Resize(records.Count);
         Decode(batch.Range, records);
         _state.Machine.ApplyBatch(_entries.AsSpan(0, records.Count), this);
-        _compacting = true;
+        _compacting = _state.Machine.CanCompact();
+        _uncompactedBytes = _compacting ? _uncompactedBytes : 0;
 
         var applied = batch.Range.Last;
         var headers = CollectionsMarshal.AsSpan(_headers);
@@ -328,12 +352,14 @@ internal sealed class ApplyLoop : IApplySink, IDisposable
 
     private void Enqueue(in ApplyWork work)
     {
+        // Chosen first: a batch in the queue may be applied and filled anew at any time.
+        var signal = work.IsBrief ? BriefSignal ?? Signal : Signal;
         lock (_gate)
         {
             _queue.Enqueue(work);
         }
 
-        Signal?.Invoke();
+        signal?.Invoke();
     }
 
     private void Recycle(ApplyBatch batch)
@@ -355,12 +381,18 @@ internal sealed class ApplyLoop : IApplySink, IDisposable
         }
     }
 
-    private readonly record struct ApplyWork(ApplyBatch? Batch, SnapshotMetadata? Snapshot);
+    private readonly record struct ApplyWork(ApplyBatch? Batch, SnapshotMetadata? Snapshot)
+    {
+        public bool IsBrief => Batch is { IsBrief: true };
+    }
 }
 
 /// <summary>Committed entries on their way to apply.</summary>
 internal sealed class ApplyBatch
 {
+    // Some 100 puts: a few tenths of a millisecond, for which the node loop stands.
+    private const int BriefBytesMax = 32 * 1024;
+
     /// <summary>Which entries.</summary>
     public EntryRange Range { get; set; }
 
@@ -368,8 +400,23 @@ internal sealed class ApplyBatch
     public ulong Number { get; set; }
 
     /// <summary>Bytes of its records.</summary>
-    public long Bytes { get; set; }
+    public long Bytes { get; private set; }
+
+    /// <summary>Whether it is in memory, small, and of commands whose cost does not depend on the store.</summary>
+    public bool IsBrief { get; private set; }
 
     /// <summary>Their records; empty when they are to be read from the log.</summary>
     public List<ReadOnlyMemory<byte>> Records { get; } = [];
+
+    /// <summary>Takes its measures, once it is filled.</summary>
+    public void Measure()
+    {
+        (Bytes, IsBrief) = (0, Records.Count > 0);
+        foreach (var record in Records)
+        {
+            Bytes += record.Length;
+            IsBrief = IsBrief && Bytes <= BriefBytesMax
+                && CommandCodec.IsBrief(record.Span[EntryRecord.PayloadOffset..]);
+        }
+    }
 }

@@ -39,8 +39,8 @@ internal sealed class Inbox(InboxBounds bounds)
     public Action<bool>? Signal { get; set; }
 
     /// <summary>
-    /// Whether several requests wait for their answers. Then nobody who posts runs the loop: its threads have other
-    /// requests to read, and what gathers until the loop's own thread comes is done together.
+    /// Whether several requests wait for their answers. Then who posts one more does not run the loop: its thread has
+    /// other requests to read, and what gathers until the next turn is done together.
     /// </summary>
     public bool IsCrowded
     {
@@ -169,7 +169,7 @@ internal sealed class Inbox(InboxBounds bounds)
             _proposals.Enqueue(proposal);
         }
 
-        Wake();
+        Wake(mayRunLoop: !_isCrowded);
         return true;
     }
 
@@ -186,7 +186,7 @@ internal sealed class Inbox(InboxBounds bounds)
             _reads.Enqueue(read);
         }
 
-        Wake();
+        Wake(mayRunLoop: !_isCrowded);
         return true;
     }
 
@@ -303,7 +303,7 @@ internal sealed class Inbox(InboxBounds bounds)
 
         if (!Interlocked.Exchange(ref _woken, true))
         {
-            signal(mayRunLoop && !_isCrowded);
+            signal(mayRunLoop);
         }
     }
 }

@@ -20,12 +20,15 @@ public sealed class HostRunner : IAsyncDisposable
     private int _disposed;
     private bool _failed;
 
+    // Belongs to whoever runs the node loop.
+    private bool _isApplyDue;
+
     private HostRunner(NodeHost host, MemberOptions options, TimeProvider time)
     {
         _host = host;
         _options = options;
         _time = time;
-        _node = new SharedPump("quorate-node", host.PumpNode, Fail);
+        _node = new SharedPump("quorate-node", _ => Turn(), Fail);
         _apply = new PumpThread("quorate-apply", host.PumpApply, Fail);
         _background = new PumpThread("quorate-background", host.PumpBackground, Fail);
         _steps = new PumpThread("quorate-host", host.PumpHost, Fail);
@@ -43,7 +46,10 @@ public sealed class HostRunner : IAsyncDisposable
         var runner = new HostRunner(host, options, time);
         host.OnSignals(new HostSignals(
             runner._node.Signal, runner._apply.Signal, runner._background.Signal, runner._steps.Signal,
-            runner._watches.Signal));
+            runner._watches.Signal)
+        {
+            BriefApply = () => runner._isApplyDue = true,
+        });
         runner._node.Start();
         runner._apply.Start();
         runner._background.Start();
@@ -71,6 +77,22 @@ public sealed class HostRunner : IAsyncDisposable
         }
 
         return ValueTask.CompletedTask;
+    }
+
+    // A brief batch is applied behind the turn that committed it, when the turn's messages have left.
+    private int Turn()
+    {
+        var turns = _host.PumpNode(1);
+        if (_isApplyDue)
+        {
+            _isApplyDue = false;
+            if (_host.PumpBriefApply())
+            {
+                _apply.Signal();
+            }
+        }
+
+        return turns;
     }
 
     // Monotonic time to ticks. After a pause of the process not more than one election timeout is told at once.

@@ -34,7 +34,7 @@ internal sealed class SharedPump
     /// <param name="mayPumpHere">The calling thread holds no lock that the pump takes, and may do some of it.</param>
     public void Signal(bool mayPumpHere)
     {
-        if (!mayPumpHere || TryPumpHere() > 0)
+        if (mayPumpHere ? TryPumpHere() > 0 : !TryTellWhoIsInside())
         {
             _thread.Signal();
         }
@@ -105,12 +105,14 @@ internal sealed class SharedPump
                 return true;
             }
 
-            if (Interlocked.CompareExchange(ref _state, BusyAndSignalled, Busy) != Idle)
+            if (TryTellWhoIsInside())
             {
                 return false;
             }
         }
     }
+
+    private bool TryTellWhoIsInside() => Interlocked.CompareExchange(ref _state, BusyAndSignalled, Busy) != Idle;
 
     // False when somebody has signalled since the last look: the caller looks again.
     private bool TryLeave()

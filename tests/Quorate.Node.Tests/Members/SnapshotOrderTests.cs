@@ -29,7 +29,7 @@ public sealed class SnapshotOrderTests
         using var cluster = TestCluster.OfList(1, snapshotCount: 5);
         var node = cluster.UntilLed();
         var applies = false;
-        node.Member.OnSignals(static _ => { }, static () => { }, RunBackground, static () => { });
+        node.Member.OnSignals(HostSignals.None with { Background = RunBackground });
         node.IsPaused = true;
         var told = new List<ToldPut>();
         for (var round = 0; round < 40; round++)
