@@ -119,6 +119,15 @@ internal sealed class ProgressTracker
         return JointQuorum.Agreed(incoming, outgoing);
     }
 
+    /// <summary>Whether this member and one peer, whose word counts, are a quorum by themselves.</summary>
+    public bool IsQuorumWith(NodeId peer)
+    {
+        return FindAnswering(peer) is not null && AreMajorityOf(_config.Voters)
+            && (_config.OutgoingVoters.IsEmpty || AreMajorityOf(_config.OutgoingVoters));
+
+        bool AreMajorityOf(ReadOnlySpan<NodeId> voters) => voters.Count(_self) + voters.Count(peer) > voters.Length / 2;
+    }
+
     /// <summary>
     /// The voter with the highest match, the lowest id among equals; null when there is no other voter. In a joint
     /// configuration one that stays.

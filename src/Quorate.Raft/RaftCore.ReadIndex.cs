@@ -30,11 +30,19 @@ public sealed partial class RaftCore
         {
             AnswerRead(read, LogIndex.Zero, RefusalReason.NotLeader);
         }
+        else if (IsItsOwnEcho(leader, request))
+        {
+            AnswerRead(read, _commit, refused: null);
+        }
         else if (!leader.Reads.TryAdd(read))
         {
             AnswerRead(read, LogIndex.Zero, RefusalReason.Overloaded);
         }
     }
+
+    // A question in our term left after its reads were asked, so for them it says what an echo would.
+    private bool IsItsOwnEcho(RoleState.Leader leader, Message.ReadIndexRequest request) =>
+        request.Term == _hard.Term && leader.Noop <= _commit && leader.Peers.IsQuorumWith(request.From);
 
     private void OnReadIndexResponse(Message.ReadIndexResponse response)
     {
