@@ -77,7 +77,8 @@ public sealed class HostTests
     {
         for (var at = 0; at < 4; at++)
         {
-            var put = Put(host, $"{client} {at}");
+            // A large one is left to the thread of apply, and the small ones around it must not be forgotten.
+            var put = Put(host, $"{client} {at}", valueBytes: at == client ? 40_000 : 100);
             Schedule.WaitUntil(() => put.Times > 0, $"put {at}");
             Assert.True(put.IsDone);
 
@@ -90,10 +91,10 @@ public sealed class HostTests
         }
     }
 
-    private static Answer Put(NodeHost host, string key)
+    private static Answer Put(NodeHost host, string key, int valueBytes = 100)
     {
         var answer = new Answer();
-        var command = new PutCommand(Encoding.UTF8.GetBytes(key), new byte[100]);
+        var command = new PutCommand(Encoding.UTF8.GetBytes(key), new byte[valueBytes]);
         host.Member.Propose(CommandCodec.ToBytes(command), 1_000_000, answer);
         return answer;
     }

@@ -32,17 +32,19 @@ public sealed class InboxTests
     }
 
     [Fact]
-    public void Who_posts_may_run_the_loop_until_several_wait_for_answers()
+    public void Who_posts_a_request_may_run_the_loop_until_several_wait_for_answers()
     {
         var signals = new List<bool>();
         _inbox.Signal = signals.Add;
-        _inbox.PostTick();
+        _inbox.TryPost(new ReadRequest(1, new Nobody()));
         Assert.True(_inbox.TryTake(_turn));
 
         _inbox.IsCrowded = true;
+        _inbox.TryPost(new ReadRequest(1, new Nobody()));
+        Assert.True(_inbox.TryTake(_turn));
         _inbox.PostTick();
 
-        Assert.Equal([true, false], signals);
+        Assert.Equal([true, false, true], signals);
     }
 
     [Fact]
