@@ -46,7 +46,11 @@ catch (ArgumentException e)
 }
 
 var folder = Checkout.NewFolder("bench");
-await Checkout.RunAsync("./quorate", "--version");
+if (build.Length == 0)
+{
+    await Checkout.RunAsync("./quorate", "--version");
+}
+
 await using var cluster = new Cluster(
     folder, portBase, nodes: 3, build.Length > 0 ? Build.In(build) : Build.OfThisCheckout());
 var load = await LoadTool.BuildAsync(cluster);
@@ -70,7 +74,10 @@ void Head(string title)
     report.Line($"# {title}");
     report.Line();
     report.Line($"Three nodes and the load on one machine: {RuntimeInformation.OSDescription}, "
-        + $"{Environment.ProcessorCount} processors, .NET {Environment.Version}; values of 256 bytes.");
+        + $"{Environment.ProcessorCount} processors, .NET {Environment.Version}"
+        + (mode == "values" ? "." : "; values of 256 bytes."));
+    report.Line();
+    report.Line($"`dotnet run eng/bench.cs -- {string.Join(' ', args)}`");
     report.Line();
 }
 
@@ -210,24 +217,24 @@ async Task<bool> ValuesAsync()
 {
     Head($"{puts:N0} values of 1 MB over one key, at default settings");
     await cluster.StartAllAsync();
-    report.Line("| values | seconds | resident, MiB | log, MiB | data directories, MiB |");
-    report.Line("|---|---|---|---|---|");
+    report.Line("| values | taken | seconds | resident, MiB | log, MiB | data directories, MiB |");
+    report.Line("|---|---|---|---|---|---|");
     var clock = Stopwatch.StartNew();
-    for (var done = 0; done <= puts; done++)
+    var done = 0;
+    for (var asked = 1; asked <= puts; asked++)
     {
-        if (done % Math.Max(1, puts / 16) == 0)
+        var value = new string((char)('a' + (asked % 26)), 1_000_000);
+        var outcome = await cluster.Client.PutAsync(cluster.Nodes[asked % 3].Url, "large", value);
+        done += outcome == Outcome.Acknowledged ? 1 : 0;
+        if (asked % Math.Max(1, puts / 8) == 0)
         {
-            report.Line($"| {done} | {clock.Elapsed.TotalSeconds:F0} | {Each(node => node.ResidentBytes)} "
+            report.Line($"| {asked} | {done} | {clock.Elapsed.TotalSeconds:F0} | {Each(node => node.ResidentBytes)} "
                 + $"| {Each(node => node.LogBytes)} | {Each(node => node.DataBytes)} |");
-        }
-
-        var value = new string((char)('a' + (done % 26)), 1_000_000);
-        while (await cluster.Client.PutAsync(cluster.Nodes[done % 3].Url, "large", value) != Outcome.Acknowledged)
-        {
-            await Task.Delay(10);
         }
     }
 
+    report.Line();
+    report.Line("History is kept for an hour, so each value counts until the quota (2 GiB) refuses the next.");
     return true;
 }
 

@@ -94,21 +94,14 @@ void Print()
         var (was, now) = (sides[0].Runs[row], sides[1].Runs[row]);
         var ratios = was.Zip(now, (one, other) => other.PerSecond / one.PerSecond).Order().ToList();
         Console.WriteLine($"| {rows[row].Mix} | {rows[row].Outstanding} "
-            + $"| {Median(was, run => run.PerSecond):N0} | {Median(now, run => run.PerSecond):N0} "
-            + $"| {Median(now, run => run.PerSecond) / Median(was, run => run.PerSecond):F2} "
+            + $"| {was.Median(run => run.PerSecond):N0} | {now.Median(run => run.PerSecond):N0} "
+            + $"| {now.Median(run => run.PerSecond) / was.Median(run => run.PerSecond):F2} "
             + $"| {ratios[0]:F2} to {ratios[^1]:F2} "
-            + $"| {Median(was, run => run.P99Ms):F2} | {Median(now, run => run.P99Ms):F2} "
-            + $"| {Median(was, run => run.NodesMicrosecondsEach):F0} "
-            + $"| {Median(now, run => run.NodesMicrosecondsEach):F0} "
+            + $"| {was.Median(run => run.P99Ms):F2} | {now.Median(run => run.P99Ms):F2} "
+            + $"| {was.Median(run => run.NodesMicrosecondsEach):F0} "
+            + $"| {now.Median(run => run.NodesMicrosecondsEach):F0} "
             + $"| {was.Sum(run => run.Errors)}, {now.Sum(run => run.Errors)} |");
     }
-}
-
-static double Median(IEnumerable<LoadReport> runs, Func<LoadReport, double> of)
-{
-    var sorted = runs.Select(of).Order().ToList();
-    var middle = sorted.Count / 2;
-    return sorted.Count % 2 == 1 ? sorted[middle] : (sorted[middle - 1] + sorted[middle]) / 2;
 }
 
 static string Text(int number) => number.ToString(CultureInfo.InvariantCulture);

@@ -43,12 +43,18 @@ public sealed class Cluster : IAsyncDisposable
 
     public void Start(ClusterNode node) => node.Start(["--initial-cluster", _initialCluster, .. Flags]);
 
+    /// <summary>One more node, not started yet. It ends with the cluster.</summary>
+    public ClusterNode MakeSpare()
+    {
+        _spares.Add(Make());
+        return _spares[^1];
+    }
+
     /// <summary>Starts one more node, which belongs to no cluster until it is added.</summary>
     public async Task<ClusterNode> StartSpareAsync()
     {
-        var node = Make();
+        var node = MakeSpare();
         node.Start(["--initial-cluster-state", "existing", .. Flags]);
-        _spares.Add(node);
         await WaitAsync($"answer of {node.Name}", TimeSpan.FromMinutes(1),
             async () => await Client.StatusAsync(node.Url) is not null);
         return node;

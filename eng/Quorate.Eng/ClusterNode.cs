@@ -91,6 +91,12 @@ public sealed class ClusterNode(string name, int clientPort, int peerPort, strin
         }
     }
 
+    /// <summary>Bytes that it has handed to the system to be written to a disk so far, as Linux counts them.</summary>
+    public long WrittenBytes => long.Parse(
+        File.ReadLines($"/proc/{_process!.Id}/io").Select(line => line.Split(' '))
+            .First(words => words[0] == "write_bytes:")[1],
+        CultureInfo.InvariantCulture);
+
     /// <summary>Bytes that the log takes on disk.</summary>
     public long LogBytes => new DirectoryInfo(Path.Combine(Data, "wal")) is { Exists: true } wal
         ? wal.EnumerateFiles("*", SearchOption.AllDirectories).Sum(file => file.Length)

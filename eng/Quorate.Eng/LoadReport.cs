@@ -13,6 +13,9 @@ public sealed record LoadReport(
     TimeSpan LoadProcessor,
     TimeSpan NodesProcessor)
 {
+    /// <summary>Events that watchers were told meanwhile.</summary>
+    public long Told { get; init; }
+
     public double PerSecond => Operations / Seconds;
 
     /// <summary>Processor time of all nodes for one operation, in microseconds.</summary>
@@ -35,7 +38,10 @@ public sealed record LoadReport(
             times.GetProperty("p999Ms").GetDouble(),
             Sum(json.GetProperty("refused")) + Sum(json.GetProperty("unknown")),
             TimeSpan.FromSeconds(json.GetProperty("processorSeconds").GetDouble()),
-            nodesProcessor);
+            nodesProcessor)
+        {
+            Told = json.GetProperty("told").GetInt64(),
+        };
     }
 
     private static long Sum(JsonElement errors) => errors.EnumerateObject().Sum(error => error.Value.GetInt64());

@@ -9,23 +9,30 @@ public sealed class LoadTool
     private const string Assembly = "bench/Quorate.Load/bin/Release/net10.0/Quorate.Load.dll";
 
     private readonly Cluster _cluster;
+    private readonly string[] _command;
 
-    private LoadTool(Cluster cluster) => _cluster = cluster;
+    private LoadTool(Cluster cluster, params string[] command) => (_cluster, _command) = (cluster, command);
 
     /// <summary>Builds it first, so that building is not measured.</summary>
     public static async Task<LoadTool> BuildAsync(Cluster cluster)
     {
         await Checkout.RunAsync("dotnet", "build", "bench/Quorate.Load", "-c", "Release", "-v", "quiet", "--nologo");
-        return new LoadTool(cluster);
+        return new LoadTool(cluster, "dotnet", Assembly);
     }
 
+    /// <summary>The tool as an executable that was published before.</summary>
+    public static LoadTool Published(string executable, Cluster cluster) => new(cluster, executable);
+
     /// <summary>The same tool against another cluster.</summary>
-    public LoadTool For(Cluster other) => new(other);
+    public LoadTool For(Cluster other) => new(other, _command);
 
     /// <summary>One run with the options given; its progress goes to our stderr.</summary>
-    public async Task<LoadReport> RunAsync(params string[] options)
+    public Task<LoadReport> RunAsync(params string[] options) => RunAtAsync(_cluster.Urls, options);
+
+    /// <summary>The same at some of the nodes: their addresses, with commas between them.</summary>
+    public async Task<LoadReport> RunAtAsync(string urls, params string[] options)
     {
-        var start = new ProcessStartInfo("dotnet", [Assembly, "--endpoints", _cluster.Urls, "--json", .. options])
+        var start = new ProcessStartInfo(_command[0], [.. _command[1..], "--endpoints", urls, "--json", .. options])
         {
             WorkingDirectory = Checkout.Root,
             RedirectStandardOutput = true,
