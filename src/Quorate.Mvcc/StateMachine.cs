@@ -70,6 +70,9 @@ public sealed class StateMachine : IDisposable
     /// <summary>Sizes as of the last published root.</summary>
     public StateMachineStats Stats => _board.Current.Stats;
 
+    /// <summary>What it has done since it was made or loaded.</summary>
+    public AppliedWork Work => _batch.Work;
+
     internal StateMachineOptions Options { get; }
 
     internal KvTable Table => _table;

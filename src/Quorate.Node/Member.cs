@@ -206,6 +206,18 @@ public sealed partial class Member : IDisposable
         };
     }
 
+    /// <summary>What its loops count. Any thread.</summary>
+    public NodeMetrics Metrics => _process.Metrics;
+
+    /// <summary>Gathers what monitoring wants beside the status. Any thread.</summary>
+    public MemberFigures Figures()
+    {
+        using var view = OpenView();
+        return new MemberFigures(
+            _process.Hub.MeasurePeers(), view.Stats, Machine.Work, view.Leases.Leases.Count, _group.Apply.Waiting,
+            Watches.Count());
+    }
+
     /// <summary>Takes no more requests, says goodbye to peers and tells every waiter. Not pumped any more.</summary>
     public void Stop()
     {

@@ -134,6 +134,12 @@ public sealed class MemberOptions
     /// </summary>
     public long? QuotaBytes { get; init; } = 2L * 1024 * 1024 * 1024;
 
+    /// <summary>The default of <see cref="SlowApply"/>, as in etcd.</summary>
+    public static TimeSpan UsualSlowApply => TimeSpan.FromMilliseconds(100);
+
+    /// <summary>A batch whose apply takes longer is logged.</summary>
+    public TimeSpan SlowApply { get; init; } = UsualSlowApply;
+
     /// <summary>How much history stays before it is compacted by itself.</summary>
     public HistoryKept History { get; init; } = new(TimeSpan.FromHours(1));
 

@@ -31,7 +31,7 @@ internal sealed class MemberProcess : IDisposable
         Identity = IdentityOf(directory, seams.Random);
         Recovered = directory.Recovery;
         Logger = seams.Loggers.CreateLogger("Quorate.Node");
-        Metrics = new NodeMetrics(seams.Meters);
+        Metrics = new NodeMetrics(seams.Meters, seams.Stopwatch);
         Facts = new StorageTeller(Logger, Metrics);
         Log = new LogWriter(wal, seams.LogDisk, Metrics);
         Background = new BackgroundLoop(wal, Log, directory, Facts, Options.ElectionTicks);

@@ -33,6 +33,9 @@ public sealed class MemberSeams
     /// <summary>Meters; null counts for nobody.</summary>
     public IMeterFactory? Meters { get; init; }
 
+    /// <summary>Measures syncs and applies, for metrics and the log; null measures nothing.</summary>
+    public TimeProvider? Stopwatch { get; init; }
+
     /// <summary>Memory settings of the state machine.</summary>
     public StateMachineOptions State { get; init; } = new();
 }

@@ -88,6 +88,12 @@ internal static partial class NodeLog
         1011, LogLevel.Information, "Received a snapshot of all up to entry {Last} from the leader ({Bytes} bytes).")]
     public static partial void SnapshotReceived(this ILogger logger, LogIndex last, long bytes);
 
+    [LoggerMessage(
+        1090, LogLevel.Warning,
+        "Slow apply: entries {First} to {Last}, {Bytes} bytes, took {TookMs} ms, after {QueuedMs} ms in the queue.")]
+    public static partial void SlowApply(
+        this ILogger logger, LogIndex first, LogIndex last, long bytes, long tookMs, long queuedMs);
+
     [LoggerMessage(1012, LogLevel.Warning, "No room for a snapshot, tried again later: {Message}")]
     public static partial void SnapshotHadNoRoom(this ILogger logger, string message);
 

@@ -2,48 +2,114 @@ using System.Diagnostics.Metrics;
 
 namespace Quorate.Node;
 
-/// <summary>What the node's loops count. Methods are named after what happened, not after the instrument.</summary>
+/// <summary>
+/// What the node's loops count, once for each batch. Methods are named after what happened, not after the instrument.
+/// Any thread may read.
+/// </summary>
 public sealed class NodeMetrics
 {
     /// <summary>The meter's name.</summary>
     public const string MeterName = "Quorate.Node";
 
-    private readonly Counter<long> _syncs;
-    private readonly Counter<long> _entriesWritten;
-    private readonly Counter<long> _bytesWritten;
-    private readonly Counter<long> _entriesApplied;
-    private readonly Counter<long> _framesDropped;
-    private readonly Counter<long> _leaderChanges;
-    private readonly Counter<long> _damagedFiles;
+    private readonly TimeProvider? _time;
+    private readonly Tally _syncs;
+    private readonly Tally _entriesWritten;
+    private readonly Tally _bytesWritten;
+    private readonly Tally _entriesApplied;
+    private readonly Tally _slowApplies;
+    private readonly Tally _framesDropped;
+    private readonly Tally _leaderChanges;
+    private readonly Tally _damagedFiles;
 
-    /// <summary>Makes the instruments; without a factory they count for nobody.</summary>
-    public NodeMetrics(IMeterFactory? meterFactory)
+    /// <summary>Makes the instruments.</summary>
+    /// <param name="meterFactory">Who makes the meter; null for one of the process.</param>
+    /// <param name="time">Measures syncs and applies; without it they take no time.</param>
+    public NodeMetrics(IMeterFactory? meterFactory, TimeProvider? time = null)
     {
         var meter = meterFactory?.Create(MeterName) ?? new Meter(MeterName);
-        _syncs = meter.CreateCounter<long>("quorate.wal.syncs", "{sync}", "Frames made durable.");
-        _entriesWritten = meter.CreateCounter<long>("quorate.wal.entries", "{entry}", "Entries made durable.");
-        _bytesWritten = meter.CreateCounter<long>("quorate.wal.bytes", "By", "Bytes made durable.");
-        _entriesApplied = meter.CreateCounter<long>("quorate.apply.entries", "{entry}", "Entries applied.");
-        _framesDropped = meter.CreateCounter<long>(
+        _time = time;
+        _syncs = New("quorate.wal.syncs", "{sync}", "Frames made durable.");
+        _entriesWritten = New("quorate.wal.entries", "{entry}", "Entries made durable.");
+        _bytesWritten = New("quorate.wal.bytes", "By", "Bytes made durable.");
+        _entriesApplied = New("quorate.apply.entries", "{entry}", "Entries applied.");
+        _slowApplies = New("quorate.apply.slow", "{batch}", "Batches whose apply took too long.");
+        _framesDropped = New(
             "quorate.peer.frames.dropped", "{frame}", "Messages from peers that the node loop could not take.");
-        _leaderChanges = meter.CreateCounter<long>(
+        _leaderChanges = New(
             "quorate.raft.leader.changes", "{change}", "Times another member, or this one, became leader.");
-        _damagedFiles = meter.CreateCounter<long>(
-            "quorate.storage.damaged", "{file}", "Files that were found damaged.");
+        _damagedFiles = New("quorate.storage.damaged", "{file}", "Files that were found damaged.");
+
+        Tally New(string name, string unit, string words) => new(meter.CreateCounter<long>(name, unit, words));
     }
 
-    internal void Synced(int entries, long bytes)
+    /// <summary>What write and sync of a frame took.</summary>
+    public Durations Syncs { get; } = new();
+
+    /// <summary>What the apply of a batch took.</summary>
+    public Durations Applies { get; } = new();
+
+    /// <summary>The latest of both.</summary>
+    public Timeline Timeline { get; } = new();
+
+    /// <summary>Entries made durable.</summary>
+    public long EntriesWritten => _entriesWritten.Value;
+
+    /// <summary>Bytes made durable.</summary>
+    public long BytesWritten => _bytesWritten.Value;
+
+    /// <summary>Batches whose apply took too long.</summary>
+    public long SlowApplies => _slowApplies.Value;
+
+    /// <summary>Messages from peers that the node loop could not take.</summary>
+    public long FramesDropped => _framesDropped.Value;
+
+    /// <summary>Times another member, or this one, became leader.</summary>
+    public long LeaderChanges => _leaderChanges.Value;
+
+    /// <summary>Files that were found damaged.</summary>
+    public long DamagedFiles => _damagedFiles.Value;
+
+    /// <summary>A timestamp to measure by. Nothing is decided by it.</summary>
+    internal long Now => _time?.GetTimestamp() ?? 0;
+
+    internal TimeSpan Between(long began, long ended) => _time?.GetElapsedTime(began, ended) ?? TimeSpan.Zero;
+
+    internal void Synced(int entries, long bytes, long began)
     {
+        var ended = Now;
         _syncs.Add(1);
         _entriesWritten.Add(entries);
         _bytesWritten.Add(bytes);
+        Syncs.Add(Between(began, ended));
+        Timeline.Synced(began, ended);
     }
 
-    internal void Applied(int entries) => _entriesApplied.Add(entries);
+    internal void Applied(int entries, in ApplyTimes times)
+    {
+        _entriesApplied.Add(entries);
+        Applies.Add(Between(times.Began, times.Ended));
+        Timeline.Applied(times);
+    }
+
+    internal void AppliedSlowly() => _slowApplies.Add(1);
 
     internal void FrameDropped() => _framesDropped.Add(1);
 
     internal void LeaderChanged() => _leaderChanges.Add(1);
 
     internal void DamageFound() => _damagedFiles.Add(1);
+
+    // An instrument only tells its listeners; a scrape wants the sum.
+    private sealed class Tally(Counter<long> instrument)
+    {
+        private long _value;
+
+        public long Value => Volatile.Read(ref _value);
+
+        public void Add(long count)
+        {
+            Interlocked.Add(ref _value, count);
+            instrument.Add(count);
+        }
+    }
 }

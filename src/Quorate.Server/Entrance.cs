@@ -13,7 +13,7 @@ internal sealed class Entrance(WebAccess access, HttpApi api, GrpcDoor grpc)
 
     /// <summary>Where the paths of all doors begin, for a host that routes by itself.</summary>
     public static IEnumerable<string> Beginnings =>
-        [.. RouteTable.Beginnings, .. GrpcDoor.Beginnings, JsonGateway.Beginning, JsonGateway.OldBeginning];
+        [.. RouteTable.Beginnings, .. GrpcDoor.Beginnings, .. JsonGateway.Beginnings];
 
     /// <summary>Answers a request of a client.</summary>
     public Task HandleAsync(HttpContext http)
@@ -52,6 +52,15 @@ internal sealed class Entrance(WebAccess access, HttpApi api, GrpcDoor grpc)
                 http.Response, StatusCodes.Status403Forbidden,
                 $"Pages of {request.Headers.Origin} may not call this node; --cors names those that may.");
     }
+
+    /// <summary>Answers a request at a listener for monitoring, where no data can be reached.</summary>
+    public Task HandleMonitoringAsync(HttpContext http) =>
+        RequestTarget.TryParse(RawTarget.Of(http), out var target)
+        && api.Routes.Match(target.Path, out _) is { Name: "metrics" or "health" or "livez" or "readyz" }
+            ? api.HandleAsync(http)
+            : PlainText.SendAsync(
+                http.Response, StatusCodes.Status404NotFound,
+                "Not Found: this port serves /metrics, /health, /livez and /readyz");
 
     private static bool IsListed(IReadOnlyList<string> list, string text) =>
         list.Contains(text, StringComparer.OrdinalIgnoreCase);

@@ -70,5 +70,6 @@ internal sealed class NodeProcess : IAsyncDisposable
         Completions = new PoolCompletions(Environment.ProcessorCount),
         Loggers = loggers,
         Meters = meters,
+        Stopwatch = TimeProvider.System,
     };
 }

@@ -29,6 +29,7 @@ public sealed class QuorateServer : INodeControl, IAsyncDisposable
     private readonly Entrance _entrance;
     private readonly GrpcDoor _grpc;
     private readonly ClientListener? _listener;
+    private readonly ClientListener? _metricsListener;
     private readonly NodeProcess _node;
     private readonly CancellationTokenSource _joining = new();
     private readonly TaskCompletionSource _mustStop = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -46,13 +47,16 @@ public sealed class QuorateServer : INodeControl, IAsyncDisposable
         _metrics = new ServerMetrics(meters);
         _node = node;
         var services = new HttpApiServices(TimeProvider.System, _metrics, _logger);
-        _floor = new ServiceFloor(node.Host, options, settings, TimeProvider.System, this);
+        _floor = new ServiceFloor(node.Host, options, settings, TimeProvider.System, this, _logger);
         var api = new HttpApi(_floor, options, settings, services, MustStop);
         _grpc = new GrpcDoor(_floor, options, TimeProvider.System, _metrics, MustStop, loggers);
         _entrance = new Entrance(options.Web, api, _grpc);
         var strays = new StrayMembers(settings, TimeProvider.System, _logger);
         _listener = options.ListenClientUrls.Count > 0
             ? new ClientListener(options.ListenClientUrls, _entrance.HandleAsync, options, strays, loggers)
+            : null;
+        _metricsListener = options.ListenMetricsUrls.Count > 0
+            ? new ClientListener(options.ListenMetricsUrls, _entrance.HandleMonitoringAsync, options, strays, loggers)
             : null;
         Stopped = WatchAsync();
     }
@@ -73,6 +77,9 @@ public sealed class QuorateServer : INodeControl, IAsyncDisposable
 
     /// <summary>Where clients are served; empty when a host brings its own listeners.</summary>
     public IReadOnlyList<string> ClientUrls => _listener?.Urls ?? [];
+
+    /// <summary>Where only metrics and health are served.</summary>
+    public IReadOnlyList<string> MetricsUrls => _metricsListener?.Urls ?? [];
 
     /// <summary>
     /// Ends when the node was stopped, and faults when it must stop: a sync failed, data is damaged, an
@@ -107,7 +114,7 @@ public sealed class QuorateServer : INodeControl, IAsyncDisposable
         }
 
         // An address that cannot be had is refused before a directory is made for it.
-        foreach (var text in options.ListenClientUrls)
+        foreach (var text in options.ListenClientUrls.Concat(options.ListenMetricsUrls))
         {
             _ = ListenUrl.Parse(text, out var url);
             url.RequireFree();
@@ -176,6 +183,12 @@ public sealed class QuorateServer : INodeControl, IAsyncDisposable
             _logger.ServingClients(string.Join(", ", ClientUrls));
         }
 
+        if (_metricsListener is not null)
+        {
+            await _metricsListener.StartAsync(cancellationToken);
+            _logger.ServingMetrics(string.Join(", ", MetricsUrls));
+        }
+
         // Only now: a member that it asks may ask this node back before it answers.
         if (_options.Join.Targets.Count > 0)
         {
@@ -193,7 +206,9 @@ public sealed class QuorateServer : INodeControl, IAsyncDisposable
         _floor.BeginStop();
         await (_listener?.AnswerAllAsync(StreamsEnd) ?? Task.CompletedTask);
         using var cut = new CancellationTokenSource();
-        var drained = _listener?.StopAsync(cut.Token) ?? Task.CompletedTask;
+        var drained = Task.WhenAll(
+            _listener?.StopAsync(cut.Token) ?? Task.CompletedTask,
+            _metricsListener?.StopAsync(cut.Token) ?? Task.CompletedTask);
         await DrainAsync(drained);
 
         // Requests that still wait for the member are told now, and get a moment to answer their callers.
@@ -201,6 +216,7 @@ public sealed class QuorateServer : INodeControl, IAsyncDisposable
         cut.CancelAfter(LastAnswers);
         await drained;
         _listener?.Dispose();
+        _metricsListener?.Dispose();
         await _grpc.DisposeAsync();
         await _node.DisposeAsync();
         _floor.Dispose();

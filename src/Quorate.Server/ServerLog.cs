@@ -9,6 +9,12 @@ internal static partial class ServerLog
     [LoggerMessage(2000, LogLevel.Information, "Serving clients at {Urls}.")]
     public static partial void ServingClients(this ILogger logger, string urls);
 
+    [LoggerMessage(2080, LogLevel.Information, "Serving metrics and health at {Urls}.")]
+    public static partial void ServingMetrics(this ILogger logger, string urls);
+
+    [LoggerMessage(2081, LogLevel.Warning, "Slow request: {Request} took {TookMs} ms: {Waits}.")]
+    public static partial void SlowRequest(this ILogger logger, string request, long tookMs, string waits);
+
     [LoggerMessage(2001, LogLevel.Warning,
         "Admin requests are taken from everywhere (--insecure-admin): anyone may reshape or end the cluster.")]
     public static partial void AdminIsOpen(this ILogger logger);

@@ -1,4 +1,8 @@
+using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
+using Grpc.Core;
+using Check = (string Type, string Name);
+using CheckTally = (long Successes, long Failures, bool WasGood);
 
 namespace Quorate.Server;
 
@@ -8,6 +12,12 @@ internal sealed class ServerMetrics : IDisposable
     /// <summary>The meter's name.</summary>
     public const string MeterName = "Quorate.Server";
 
+    /// <summary>Stands for <c>/health</c> among the checks.</summary>
+    public static readonly Check Health = ("health", "");
+
+    // Paths are routed in any case of letters, which must not make new series.
+    private readonly ConcurrentDictionary<string, MethodTally> _methods = new(StringComparer.OrdinalIgnoreCase);
+    private readonly ConcurrentDictionary<Check, CheckTally> _checks = [];
     private readonly Meter _meter;
     private readonly bool _owned;
     private readonly Histogram<double> _requestDuration;
@@ -19,6 +29,25 @@ internal sealed class ServerMetrics : IDisposable
         _meter = meterFactory?.Create(MeterName) ?? new Meter(MeterName);
         _requestDuration = _meter.CreateHistogram<double>(
             "quorate.server.request.duration", unit: "s", description: "Time to answer one request of a client.");
+    }
+
+    /// <summary>The methods of gRPC.</summary>
+    public IEnumerable<MethodTally> Methods => _methods.Values;
+
+    /// <summary>The health checks that were asked for.</summary>
+    public IReadOnlyDictionary<Check, CheckTally> Checks => _checks;
+
+    /// <summary>Where a method is counted.</summary>
+    public MethodTally Of(string method, MethodType type) =>
+        _methods.GetOrAdd(method, static (name, type) => new MethodTally(name, type), type);
+
+    /// <summary>A health check was made.</summary>
+    public void Checked(Check check, bool isGood)
+    {
+        _checks.AddOrUpdate(check, Next(default), (_, tally) => Next(tally));
+
+        CheckTally Next(CheckTally tally) =>
+            isGood ? (tally.Successes + 1, tally.Failures, true) : (tally.Successes, tally.Failures + 1, false);
     }
 
     /// <summary>A request was answered.</summary>

@@ -9,6 +9,9 @@ public sealed class ServerOptions
     /// <summary>Where clients are served; empty when a host program brings its own listeners.</summary>
     public IReadOnlyList<string> ListenClientUrls { get; init; } = ["http://localhost:2379"];
 
+    /// <summary>Where only metrics and health are served, beside the client URLs, which serve them too.</summary>
+    public IReadOnlyList<string> ListenMetricsUrls { get; init; } = [];
+
     /// <summary>Where the node listens for its peers.</summary>
     public IReadOnlyList<string> ListenPeerUrls { get; init; } = ["http://localhost:2380"];
 
@@ -26,6 +29,12 @@ public sealed class ServerOptions
 
     /// <summary>How long a request may take that names no time limit; null for 5 s and two election timeouts.</summary>
     public TimeSpan? RequestTimeout { get; init; }
+
+    /// <summary>The default of <see cref="SlowRequest"/>, as in etcd.</summary>
+    public static TimeSpan UsualSlowRequest => TimeSpan.FromMilliseconds(300);
+
+    /// <summary>A write or read that takes longer is logged with what it has waited for.</summary>
+    public TimeSpan SlowRequest { get; init; } = UsualSlowRequest;
 
     /// <summary>The longest <c>?timeout=</c> and <c>?wait=</c>.</summary>
     public TimeSpan RequestTimeoutMax { get; init; } = TimeSpan.FromMinutes(10);
@@ -52,11 +61,11 @@ public sealed class ServerOptions
     public IReadOnlyList<string> Validate()
     {
         var faults = new List<string>();
-        foreach (var url in ListenClientUrls)
+        foreach (var url in ListenClientUrls.Concat(ListenMetricsUrls))
         {
             if (ListenUrl.Parse(url, out _) is { } fault)
             {
-                faults.Add($"listen client URL {fault}");
+                faults.Add($"listen {(ListenClientUrls.Contains(url) ? "client" : "metrics")} URL {fault}");
             }
         }
 

@@ -15,7 +15,7 @@ internal sealed class ServeHelp(HelpAction usual) : SynchronousCommandLineAction
             "etcd's spelling: quorate serve [--name NAME] [--initial-cluster N=URL,...] ...",
             [
                 "Alone by default. Without any flag: one node on 2379 and 2380. etcd's other flags are taken,",
-                "too: most have no effect here, and those for TLS and discovery end the start.",
+                "too: most have no effect here, and those for TLS or a discovery service end the start.",
             ],
             new EtcdSpelling().Flags),
         (

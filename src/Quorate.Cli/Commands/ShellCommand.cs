@@ -90,6 +90,7 @@ internal sealed class ShellCommand
         var start = new ServeStart(_surroundings.Environment, _surroundings.HostName)
         {
             UsualLogLevel = "warn",
+            LogsWhatIsSlow = false,
             VariableNames = _surroundings.VariableNames(),
         };
         var settings = start.Read(_node.Given(parsed), out var faults);

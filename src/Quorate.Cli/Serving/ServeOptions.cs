@@ -12,6 +12,9 @@ internal static class ServeOptions
     {
         ListenClientUrls = settings.ListenClientUrls,
         ListenPeerUrls = settings.ListenPeerUrls,
+        ListenMetricsUrls = settings.Monitoring.ListenUrls,
+        SlowRequest = settings.Monitoring.SlowRequest,
+        Web = settings.Web,
         InsecureAdmin = settings.InsecureAdmin,
         Compat = settings.Compat,
         RequestTimeout = settings.RequestTimeout,
@@ -38,6 +41,7 @@ internal static class ServeOptions
         HeartbeatInterval = settings.HeartbeatInterval,
         ElectionTimeout = settings.ElectionTimeout,
         ElectionTimeoutMax = settings.ElectionTimeoutMax,
+        SlowApply = settings.Monitoring.SlowApply,
         SnapshotCount = settings.SnapshotCount,
         QuotaBytes = settings.QuotaBytes,
         History = settings.History,

@@ -37,6 +37,8 @@ internal sealed class ServeRun(ServeSettings start, bool verbose, TextWriter err
             : Task.Delay(Timeout.Infinite, stop.Token);
         try
         {
+            _settings = _settings.Discovery is { } domain ? SrvStart.Resolve(_settings, domain) : _settings;
+            using var traces = _settings.Monitoring.Traces is { } to ? TraceExport.Start(to, _settings.Name) : null;
             var server = await StartAsync(loggers, stop.Token);
             var guest = Guest?.Invoke(server, stop.Token);
             await Task.WhenAny(server.Stopped, guest ?? parentGone);

@@ -9,16 +9,13 @@ internal static class ClientBounds
     private const string RequestBytes = "max-request-bytes";
     private const string Progress = "watch-progress-notify-interval";
 
-    // Its name before etcd 3.6; kubeadm still writes it.
-    private const string OldProgress = "experimental-" + Progress;
-
     // As etcd, which takes a shorter one for this.
     private static readonly TimeSpan ProgressMin = TimeSpan.FromMilliseconds(100);
 
     public static ClientLimits Read(RawReader raw)
     {
         var usual = new ClientLimits();
-        var progress = ReadSpan(raw, raw.Find(Progress) is null ? OldProgress : Progress, TimeSpan.Zero);
+        var progress = raw.Span(raw.OrExperimental(Progress), TimeSpan.Zero);
         var requestBytes = ReadCount(raw, RequestBytes, usual.RequestBytes);
         raw.Require(
             requestBytes is >= 1024 and <= ClientLimits.RequestBytesMost,
@@ -28,8 +25,8 @@ internal static class ClientBounds
             RequestBytes = requestBytes,
             TxnOperations = ReadCount(raw, "max-txn-ops", usual.TxnOperations),
             ConcurrentStreams = ReadCount(raw, "max-concurrent-streams", usual.ConcurrentStreams),
-            KeepAliveInterval = OrNever(ReadSpan(raw, "grpc-keepalive-interval", usual.KeepAliveInterval)),
-            KeepAliveTimeout = OrNever(ReadSpan(raw, "grpc-keepalive-timeout", usual.KeepAliveTimeout)),
+            KeepAliveInterval = OrNever(raw.Span("grpc-keepalive-interval", usual.KeepAliveInterval)),
+            KeepAliveTimeout = OrNever(raw.Span("grpc-keepalive-timeout", usual.KeepAliveTimeout)),
             WatchProgressInterval = progress == TimeSpan.Zero ? usual.WatchProgressInterval
                 : progress < ProgressMin ? ProgressMin
                 : progress,
@@ -47,18 +44,6 @@ internal static class ClientBounds
         var isNumber = uint.TryParse(said.Text, NumberStyles.None, CultureInfo.InvariantCulture, out var count);
         raw.Require(isNumber && count > 0, $"{said.Source} '{said.Text}' is not a number from 1 to {uint.MaxValue}");
         return (int)Math.Min(count, int.MaxValue);
-    }
-
-    private static TimeSpan ReadSpan(RawReader raw, string name, TimeSpan usual)
-    {
-        if (raw.Find(name) is not { } said)
-        {
-            return usual;
-        }
-
-        var isSpan = GoDuration.TryParse(said.Text, out var span);
-        raw.Require(isSpan, $"{said.Source} '{said.Text}' is not a time, as in 5s");
-        return span;
     }
 
     private static TimeSpan OrNever(TimeSpan span) => span == TimeSpan.Zero ? TimeSpan.MaxValue : span;

@@ -5,7 +5,8 @@ namespace Quorate.Cli.Settings;
 /// <summary>Spans of time as etcd's flags have them: <c>1h30m</c>, <c>500ms</c>.</summary>
 internal static class GoDuration
 {
-    private static readonly (string Unit, double Seconds)[] Units = [("ms", 0.001), ("h", 3600), ("m", 60), ("s", 1)];
+    private static readonly (string Unit, double Seconds)[] Units =
+        [("ns", 1e-9), ("us", 1e-6), ("µs", 1e-6), ("ms", 0.001), ("h", 3600), ("m", 60), ("s", 1)];
 
     public static bool TryParse(string text, out TimeSpan span)
     {

@@ -51,6 +51,26 @@ internal sealed class RawReader(SettingSources sources)
         return fallback;
     }
 
+    /// <summary>A setting for which an empty text is as good as none.</summary>
+    public string? TextIfAny(string name) => Find(name) is { Text.Length: > 0 } raw ? raw.Text : null;
+
+    /// <summary>The same for URLs.</summary>
+    public IReadOnlyList<string> UrlsIfAny(string name) => TextIfAny(name) is null ? [] : Urls(name, []);
+
+    /// <summary>A name, or where nothing was said under it, the one that it had before etcd 3.6.</summary>
+    public string OrExperimental(string name) => Find(name) is null ? $"experimental-{name}" : name;
+
+    public TimeSpan Span(string name, TimeSpan usual)
+    {
+        if (Find(name) is not { } raw)
+        {
+            return usual;
+        }
+
+        Require(GoDuration.TryParse(raw.Text, out var span), $"{raw.Source} '{raw.Text}' is not a time, as in 5s");
+        return span;
+    }
+
     public long? Number(string name)
     {
         if (Find(name) is not { } raw)

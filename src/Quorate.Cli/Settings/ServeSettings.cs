@@ -75,6 +75,14 @@ internal sealed record ServeSettings
     /// <summary>What clients may ask for.</summary>
     public ClientLimits Limits { get; init; } = new();
 
+    /// <summary>The JSON gateway, and the rules for browsers.</summary>
+    public required WebAccess Web { get; init; }
+
+    public required Monitoring Monitoring { get; init; }
+
+    /// <summary>Where DNS names the members of the first start; null where it does not.</summary>
+    public required SrvDomain? Discovery { get; init; }
+
     public required bool BootstrapQuorum { get; init; }
 
     public required bool InsecureAdmin { get; init; }

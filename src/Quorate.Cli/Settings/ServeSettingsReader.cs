@@ -32,7 +32,7 @@ internal sealed class ServeSettingsReader(RawReader raw, SettingDraft draft, Fun
             NameIsAssumed = raw.Find("name") is null,
             DataDirectory = raw.Text("data-dir", $"{name}.quorate"),
             InMemory = inMemory,
-            ListenClientUrls = listenClients,
+            ListenClientUrls = [.. listenClients.Union(raw.UrlsIfAny("listen-client-http-urls"))],
             AdvertiseClientUrls = ReadAdvertised("advertise-client-urls", listenClients),
             ListenPeerUrls = peers.Listen,
             AdvertisePeerUrls = peers.Advertised,
@@ -51,6 +51,9 @@ internal sealed class ServeSettingsReader(RawReader raw, SettingDraft draft, Fun
             QuotaBytes = StoreBounds.ReadQuota(raw),
             History = StoreBounds.ReadHistory(raw),
             Limits = ClientBounds.Read(raw),
+            Web = WebSettings.Read(raw),
+            Monitoring = Monitoring.Read(raw),
+            Discovery = ReadDiscovery(),
             BootstrapQuorum = raw.Switch("bootstrap-quorum"),
             InsecureAdmin = raw.Switch("insecure-admin"),
             LogLevel = ReadLogLevel(),
@@ -143,6 +146,19 @@ internal sealed class ServeSettingsReader(RawReader raw, SettingDraft draft, Fun
         var fault = StartList.TryParse(list.Text, out var members);
         raw.Require(fault is null, $"{list.Source} {fault}");
         return members;
+    }
+
+    private SrvDomain? ReadDiscovery()
+    {
+        if (raw.TextIfAny("discovery-srv") is not { } domain)
+        {
+            return null;
+        }
+
+        raw.Require(
+            raw.Find("initial-cluster") is null,
+            $"{raw.SourceOf("discovery-srv")} and {raw.SourceOf("initial-cluster")} both name the members: keep one");
+        return new SrvDomain(domain, raw.TextIfAny("discovery-srv-name"));
     }
 
     private IReadOnlyList<StartLine> JudgeCluster(

@@ -15,12 +15,9 @@ internal static class EtcdOthers
     private static readonly ForeignDemand Tls = new(
         "TLS, which Quorate does not have yet", "leave that out, and let only clients and members reach this node");
 
-    private static readonly ForeignDemand Hosts = new(
-        "a check of the host names in requests, which Quorate does not have yet",
-        "leave that out, and let only clients and members reach this node");
-
     private static readonly ForeignDemand Discovery = new(
-        "members that are found by discovery, which Quorate does not do", "name them in --initial-cluster");
+        "members that are found by a discovery service, which Quorate does not ask",
+        "name them in --initial-cluster, or in DNS for --discovery-srv");
 
     private static readonly ForeignDemand Proxy = new("a proxy, which a node is not", "leave that out");
 
@@ -34,12 +31,12 @@ internal static class EtcdOthers
 
     private static readonly string[] Harmless =
     [
-        "wal-dir", "max-snapshots", "max-wals", "listen-client-http-urls", "listen-metrics-urls", "metrics",
+        "wal-dir", "max-snapshots", "max-wals", "metrics",
         "backend-bbolt-freelist-type", "backend-batch-interval", "backend-batch-limit", "grpc-keepalive-min-time",
-        "raft-read-timeout", "raft-write-timeout", "v2-deprecation", "feature-gates", "cors",
+        "raft-read-timeout", "raft-write-timeout", "v2-deprecation", "feature-gates",
         "self-signed-cert-validity", "cipher-suites", "tls-min-version", "tls-max-version", "auth-token",
         "auth-token-ttl", "bcrypt-cost", "logger", "log-outputs", "log-package-levels", "log-rotation-config-json",
-        "discovery-fallback", "discovery-proxy", "discovery-srv-name", "discovery-token", "discovery-dial-timeout",
+        "discovery-fallback", "discovery-proxy", "discovery-token", "discovery-dial-timeout",
         "discovery-request-timeout", "discovery-keepalive-time", "discovery-keepalive-timeout", "discovery-cert",
         "discovery-key", "discovery-cacert", "discovery-user", "discovery-password", "proxy-failure-wait",
         "proxy-refresh-interval", "proxy-dial-timeout", "proxy-write-timeout", "proxy-read-timeout",
@@ -47,7 +44,7 @@ internal static class EtcdOthers
 
     private static readonly string[] HarmlessSwitches =
     [
-        "initial-election-tick-advance", "strict-reconfig-check", "pre-vote", "enable-v2", "enable-grpc-gateway",
+        "initial-election-tick-advance", "strict-reconfig-check", "pre-vote", "enable-v2",
         "enable-pprof", "enable-log-rotation", "disable-log-sampling", "socket-reuse-port", "socket-reuse-address",
         "unsafe-no-fsync", "discovery-insecure-transport", "discovery-insecure-skip-tls-verify",
     ];
@@ -56,27 +53,25 @@ internal static class EtcdOthers
     private static readonly string[] Experiments =
     [
         "corrupt-check-time", "compact-hash-check-time", "compaction-batch-limit", "compaction-sleep-interval",
-        "downgrade-check-time", "warning-apply-duration",
-        "warning-unary-request-duration", "bootstrap-defrag-threshold-megabytes", "max-learners",
-        "snapshot-catchup-entries", "distributed-tracing-address", "distributed-tracing-service-name",
-        "distributed-tracing-instance-id", "distributed-tracing-sampling-rate", "enable-v2v3",
+        "downgrade-check-time", "bootstrap-defrag-threshold-megabytes", "max-learners",
+        "snapshot-catchup-entries", "enable-v2v3",
     ];
 
     private static readonly string[] ExperimentalSwitches =
     [
         "initial-corrupt-check", "compact-hash-check-enabled", "enable-lease-checkpoint",
         "enable-lease-checkpoint-persist", "txn-mode-write-with-shared-buffer", "stop-grpc-service-on-defrag",
-        "memory-mlock", "enable-distributed-tracing", "peer-skip-client-san-verification",
+        "memory-mlock", "peer-skip-client-san-verification",
     ];
 
     /// <summary>All of them, by the names of flags; those that stand in a section of the config file with it.</summary>
     public static IReadOnlyList<ForeignSetting> All { get; } =
     [
         new("experimental-watch-progress-notify-interval") { IsUsed = true },
-        new("host-whitelist") { Demand = Hosts, Neutral = ["*"] },
+        .. Monitoring.Flags.Select(static flag =>
+            new ForeignSetting($"experimental-{flag.Name}") { IsUsed = true, IsSwitch = flag.IsSwitch }),
         new("discovery") { Demand = Discovery },
         new("discovery-endpoints") { Demand = Discovery },
-        new("discovery-srv") { Demand = Discovery },
         new("proxy") { Demand = Proxy, Neutral = ["off"] },
         new("force-new-cluster") { IsSwitch = true, Demand = NewCluster },
         .. new[] { "", "peer-", ClientSection, PeerSection }.SelectMany(OfTls),

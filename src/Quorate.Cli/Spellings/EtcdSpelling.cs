@@ -9,6 +9,8 @@ internal sealed class EtcdSpelling : Spelling
     public static IReadOnlyList<ServeFlag> StartListFlags { get; } =
     [
         new("initial-cluster", "N=URL,...", "Members of the first start. [default: itself alone]"),
+        new("discovery-srv", "DOMAIN", "Take them from the SRV records _etcd-server._tcp.DOMAIN."),
+        new("discovery-srv-name", "NAME", "The same from _etcd-server-NAME._tcp.DOMAIN."),
         new("initial-cluster-state", "new|existing", "existing: wait until a member comes. [default: new]"),
         new("initial-cluster-token", "TOKEN", "Keeps equal lists apart. [default: etcd-cluster]"),
         ServeFlag.Switch("bootstrap-quorum", "Begin with a majority of --initial-cluster, not all."),

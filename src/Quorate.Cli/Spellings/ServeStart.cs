@@ -43,6 +43,9 @@ internal sealed class ServeStart
     /// <summary>How much is logged when nobody says.</summary>
     public string UsualLogLevel { get; init; } = "info";
 
+    /// <summary>Whether slow requests and applies are logged when nobody says from where on.</summary>
+    public bool LogsWhatIsSlow { get; init; } = true;
+
     /// <summary>
     /// The names of all variables of the process: those that look like settings and are none are found.
     /// </summary>
@@ -67,6 +70,10 @@ internal sealed class ServeStart
         }
 
         draft.Default("log-level", UsualLogLevel, "--log-level");
+        foreach (var name in LogsWhatIsSlow ? [] : new[] { "warning-unary-request-duration", "warning-apply-duration" })
+        {
+            draft.Default(name, "24h", $"--{name}");
+        }
 
         // Both spellings are translated into one draft, which notices a setting that was given in both.
         _etcd.Translate(given, draft);

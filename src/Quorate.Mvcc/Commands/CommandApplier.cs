@@ -138,6 +138,7 @@ internal sealed class CommandApplier(WriteBatch batch)
             return new ApplyResult { Error = ApplyError.NoSpace };
         }
 
+        batch.Work.Txns++;
         var error = new TxnEvaluator(batch, wantsResult).Evaluate(txn, out var result);
         return new ApplyResult { Error = error, Txn = result };
     }

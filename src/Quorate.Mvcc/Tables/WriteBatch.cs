@@ -14,6 +14,9 @@ internal sealed unsafe class WriteBatch(KvTable table, StateMachineOptions optio
 
     public AppliedId Applied { get; set; }
 
+    /// <summary>What was done so far.</summary>
+    public AppliedWork Work { get; } = new();
+
     /// <summary>The store's revision after the last finished entry.</summary>
     public Revision Revision { get; private set; } = Revision.Empty;
 
@@ -97,14 +100,18 @@ internal sealed unsafe class WriteBatch(KvTable table, StateMachineOptions optio
     /// <summary>The newest version of a key, changes of this entry included; null when it does not exist.</summary>
     public Record* Find(ReadOnlySpan<byte> key) => Reader.Find(key, KvReader.Newest);
 
-    public void Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long lease) =>
+    public void Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long lease)
+    {
+        Work.Puts++;
         _hash.Add(table.Put(key, value, lease, Revision.Value + 1, _changes++));
+    }
 
     /// <summary>
     /// Deletes every key of a range and returns how many; gathers them when <paramref name="prevKvs"/> is given.
     /// </summary>
     public long DeleteRange(ReadOnlySpan<byte> key, ReadOnlySpan<byte> rangeEnd, List<KeyValue>? prevKvs)
     {
+        Work.Deletes++;
         if (KeyRange.IsSingle(rangeEnd))
         {
             var record = Find(key);

@@ -15,6 +15,12 @@ public interface IHostedMember
     /// <summary>The core as of the last tick or change of role; costs nothing.</summary>
     RaftStatus Raft { get; }
 
+    /// <summary>What the loops of the member that runs now count.</summary>
+    NodeMetrics Metrics { get; }
+
+    /// <summary>Gathers what monitoring wants beside the status; null while the member is restarted.</summary>
+    MemberFigures? FindFigures();
+
     /// <summary>Proposes an encoded command that was validated; its bytes stay as they are until it returns.</summary>
     ValueTask<ProposeOutcome> ProposeAsync(ReadOnlyMemory<byte> encodedCommand, TimeSpan timeout);
 

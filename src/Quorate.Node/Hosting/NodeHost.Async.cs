@@ -31,6 +31,22 @@ public sealed partial class NodeHost
     public RaftStatus Raft => _member.Raft;
 
     /// <inheritdoc/>
+    public NodeMetrics Metrics => _member.Metrics;
+
+    /// <inheritdoc/>
+    public MemberFigures? FindFigures()
+    {
+        try
+        {
+            return _member.Figures();
+        }
+        catch (ObjectDisposedException)
+        {
+            return null;
+        }
+    }
+
+    /// <inheritdoc/>
     public ValueTask<ProposeOutcome> ProposeAsync(ReadOnlyMemory<byte> encodedCommand, TimeSpan timeout) =>
         _member.ProposeAsync(encodedCommand, timeout);
 

@@ -79,6 +79,9 @@ internal sealed class ApplyLoop : IApplySink, IDisposable
     /// <summary>Bytes of committed entries that wait to be applied.</summary>
     public long QueuedBytes => Interlocked.Read(ref _queuedBytes);
 
+    /// <summary>How many wait for it to tell them.</summary>
+    public (int Proposals, int Reads) Waiting => (_waiters.Proposals.Count, _waiters.Reads.Count);
+
     /// <summary>Whether so much waits that appends are to be answered late.</summary>
     public bool IsBehind => QueuedBytes > _context.Options.UnappliedBytesMax;
 
@@ -109,6 +112,7 @@ internal sealed class ApplyLoop : IApplySink, IDisposable
     /// <summary>Committed entries, behind all queued before. Without records they are read from the log.</summary>
     public void Enqueue(ApplyBatch batch)
     {
+        batch.QueuedAt = _context.Metrics.Now;
         batch.Measure();
         Interlocked.Add(ref _queuedBytes, batch.Bytes);
         Enqueue(new ApplyWork(batch, null));
@@ -231,6 +235,7 @@ internal sealed class ApplyLoop : IApplySink, IDisposable
 
     private void Apply(ApplyBatch batch)
     {
+        var began = _context.Metrics.Now;
         if (FindRecords(batch) is not { } records)
         {
             PassOver(batch);
@@ -243,13 +248,16 @@ internal sealed class ApplyLoop : IApplySink, IDisposable
         _compacting = _state.Machine.CanCompact();
         _uncompactedBytes = _compacting ? _uncompactedBytes : 0;
 
+        // Before the waiters are told: they look for their entries on the timeline.
+        var times = new ApplyTimes(batch.Range, batch.QueuedAt, began, _context.Metrics.Now);
+        _context.Facts.Applied(records, times, _context.Options.SlowApply);
+
         var applied = batch.Range.Last;
         var headers = CollectionsMarshal.AsSpan(_headers);
         _waiters.Proposals.CompleteBatch(headers, _results.AsSpan(0, headers.Length), _completions);
         _waiters.Reads.Applied(applied, _completions);
         _completions.Tell();
         _watches.Moved();
-        _context.Metrics.Applied(headers.Length);
         Array.Clear(_results, 0, headers.Length);
         Array.Clear(_entries, 0, headers.Length);
 
@@ -398,6 +406,9 @@ internal sealed class ApplyBatch
 
     /// <summary>Counts hand-overs to apply; the arena's chunks wait for it.</summary>
     public ulong Number { get; set; }
+
+    /// <summary>When it was queued, for metrics.</summary>
+    public long QueuedAt { get; set; }
 
     /// <summary>Bytes of its records.</summary>
     public long Bytes { get; private set; }

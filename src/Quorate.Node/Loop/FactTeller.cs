@@ -119,6 +119,19 @@ internal sealed class FactTeller(ILogger logger, NodeMetrics metrics, IReadOnlyL
         KeepTold(entry, members, roster);
     }
 
+    /// <summary>A batch was applied; a slow one is logged with what it held and how long it had waited.</summary>
+    public void Applied(List<ReadOnlyMemory<byte>> records, in ApplyTimes times, TimeSpan slow)
+    {
+        metrics.Applied(records.Count, times);
+        if (metrics.Between(times.Began, times.Ended) is var took && took > slow)
+        {
+            metrics.AppliedSlowly();
+            logger.SlowApply(
+                times.Entries.First, times.Entries.Last, records.Sum(static record => (long)record.Length),
+                (long)took.TotalMilliseconds, (long)metrics.Between(times.Committed, times.Began).TotalMilliseconds);
+        }
+    }
+
     public void SnapshotTaken(SnapshotMetadata snapshot, long bytes) =>
         logger.SnapshotTaken(snapshot.Last.Index, bytes);
 

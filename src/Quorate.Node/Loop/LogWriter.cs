@@ -20,6 +20,7 @@ internal sealed class LogWriter : ILogDiskListener, IDisposable
     private bool _writing;
     private bool _noRoom;
     private long _syncs;
+    private long _submittedAt;
 
     /// <param name="wal">The log.</param>
     /// <param name="newDisk">Makes the disk of the log for who hears of its writes.</param>
@@ -76,7 +77,7 @@ internal sealed class LogWriter : ILogDiskListener, IDisposable
             _wal.Written(write);
             _writing = false;
             Interlocked.Increment(ref _syncs);
-            _metrics.Synced(write.Records, write.Bytes);
+            _metrics.Synced(write.Records, write.Bytes, _submittedAt);
             foreach (var (group, upTo) in write.HandOvers)
             {
                 WriterOf(group).Persisted(upTo);
@@ -164,6 +165,7 @@ internal sealed class LogWriter : ILogDiskListener, IDisposable
             SegmentWanted?.Invoke();
         }
 
+        _submittedAt = _metrics.Now;
         _disk.Submit(write);
     }
 

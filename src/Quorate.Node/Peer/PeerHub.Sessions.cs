@@ -114,6 +114,7 @@ public sealed partial class PeerHub
             isNews = !link.IsUp;
             older = link.Enter(session, hello);
             session.Heard = link.Promises;
+            session.Figures = link.Output.Figures;
             link.Trouble.Clear();
             link.FailedDial = null;
             link.IsLossOpen = true;

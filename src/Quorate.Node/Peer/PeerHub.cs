@@ -131,6 +131,18 @@ public sealed partial class PeerHub
         return !(session?.RoundTrip <= _options.NearLine);
     }
 
+    /// <summary>What is counted of each other member, with the round trip as it is now.</summary>
+    public IReadOnlyList<PeerFigures> MeasurePeers()
+    {
+        (PeerOutput Output, PeerSession? Session)[] peers;
+        lock (_gate)
+        {
+            peers = [.. from link in _links where link.Info is not null select (link.Output, link.Current)];
+        }
+
+        return Array.ConvertAll(peers, static peer => peer.Output.Figures.Measure(peer.Session));
+    }
+
     /// <summary>The members that are dialed in vain, and why.</summary>
     public IReadOnlyList<PeerAway> FindAway()
     {
@@ -388,8 +400,8 @@ public sealed partial class PeerHub
         }
 
         var link = new PeerLink(
-            id, new PeerOutput(_options.TurnBytesMax, Metrics), new RedialTimer(_options.RedialTicksMax, _random),
-            new DialTrouble(_options.PatienceTicks));
+            id, new PeerOutput(_options.TurnBytesMax, new PeerFigures(id, Metrics)),
+            new RedialTimer(_options.RedialTicksMax, _random), new DialTrouble(_options.PatienceTicks));
         PeerLink[] links = [.. _links, link];
         Array.Sort(links, static (left, right) => left.Id.CompareTo(right.Id));
         Volatile.Write(ref _links, links);

@@ -8,13 +8,16 @@ namespace Quorate.Node;
 /// once. Thread-safe and bounded: a frame without a link or without room is dropped and counted, and Raft sends it
 /// again.
 /// </summary>
-internal sealed class PeerOutput(int turnBytesMax, PeerMetrics metrics)
+internal sealed class PeerOutput(int turnBytesMax, PeerFigures metrics)
 {
     private readonly Lock _gate = new();
     private readonly PeerBuffer _turn = new();
     private readonly PeerBuffer _now = new();
     private PeerSession? _session;
     private int _turnFrames;
+
+    /// <summary>What is counted of this peer.</summary>
+    public PeerFigures Figures => metrics;
 
     /// <summary>Sends on this session from now on, or nowhere. What was gathered for another dies with it.</summary>
     public void Attach(PeerSession? session)

@@ -76,6 +76,9 @@ internal sealed class PeerSession : IPeerConnectionHandler
     /// <summary>Where what the peer says to be durable is kept, once the link is up.</summary>
     public Promises? Heard { get; set; }
 
+    /// <summary>Where what the peer sends is counted, once the link is up.</summary>
+    public PeerFigures? Figures { get; set; }
+
     public string Remote => _connection?.Remote ?? Url;
 
     /// <inheritdoc cref="IPeerConnection.RoundTrip"/>
@@ -134,6 +137,7 @@ internal sealed class PeerSession : IPeerConnectionHandler
 
             done += used;
             _hub.Metrics.FrameReceived(used);
+            Figures?.Received(used);
             OnFrame(PeerFrame.KindOf(body), body);
         }
 

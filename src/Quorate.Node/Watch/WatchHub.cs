@@ -42,6 +42,15 @@ public sealed class WatchHub
     /// <summary>Called when there may be something to do.</summary>
     public Action? Signal { get; set; }
 
+    /// <summary>How many watchers there are, and how many of them were not offered everything yet.</summary>
+    public (int All, int Behind) Count()
+    {
+        lock (_gate)
+        {
+            return (_current.Count + _behind.Count, _behind.Count);
+        }
+    }
+
     /// <summary>The state stands at another revision. Called by apply; costs nothing while nobody watches.</summary>
     public void Moved()
     {

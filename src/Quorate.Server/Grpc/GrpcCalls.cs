@@ -17,6 +17,9 @@ internal sealed class GrpcCalls(ServiceFloor floor, TimeProvider time)
     // The ids of a node change together, when it becomes another member.
     private volatile Identity _identity = new(NodeId.None, 0);
 
+    /// <summary>Where streams count what they hold.</summary>
+    public RequestMonitor Monitor => floor.Monitor;
+
     /// <summary>How the caller wants it. What was certainly not done is tried again until its time is over.</summary>
     /// <param name="context">The call.</param>
     /// <param name="level">How fresh a read must be.</param>

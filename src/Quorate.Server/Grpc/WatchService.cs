@@ -34,9 +34,11 @@ internal sealed class WatchService(ServiceFloor floor, GrpcCalls calls, TimeProv
         }
         finally
         {
-            stream.End();
             await over.CancelAsync();
             await Task.WhenAll(reading, cancelling).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+            // Only now: a request that was still being read may have added a watcher.
+            stream.End();
         }
     });
 

@@ -41,6 +41,7 @@ internal sealed class WatchStream(WatchHub hub, GrpcCalls calls, int fragmentByt
     {
         await foreach (var (response, bytes) in _queue.Reader.ReadAllAsync(cancellationToken))
         {
+            calls.Monitor.EventsGone(response.Events.Count);
             await responses.WriteAsync(response, cancellationToken);
             if (_room.Return(bytes))
             {
@@ -121,6 +122,11 @@ internal sealed class WatchStream(WatchHub hub, GrpcCalls calls, int fragmentByt
         foreach (var entry in Entries())
         {
             hub.Remove(entry.Watcher);
+        }
+
+        while (_queue.Reader.TryRead(out var unsent))
+        {
+            calls.Monitor.EventsGone(unsent.Response.Events.Count);
         }
     }
 
@@ -252,6 +258,7 @@ internal sealed class WatchStream(WatchHub hub, GrpcCalls calls, int fragmentByt
     private void Send(WatchResponse response, long bytes = SmallBytes)
     {
         _room.Take(bytes);
+        calls.Monitor.EventsQueued(response.Events.Count);
         _queue.Writer.TryWrite((response, bytes));
     }
 

@@ -8,7 +8,7 @@ namespace Quorate.Server.Http;
 /// <c>/health</c>, <c>/readyz</c>, <c>/livez</c> and <c>/version</c>, in the forms that health checks made for etcd
 /// know.
 /// </summary>
-internal sealed class HealthEndpoints(HealthCalls health, Responder responder)
+internal sealed class HealthEndpoints(HealthCalls health, Responder responder, ServerMetrics metrics)
 {
     private static readonly (string Name, HealthCheck Check)[] ReadyChecks =
     [
@@ -50,6 +50,7 @@ internal sealed class HealthEndpoints(HealthCalls health, Responder responder)
     private async Task SendHealthAsync(HttpContext http, HealthQuery query)
     {
         var illness = await health.FindIllnessAsync(query.Serializable, alarms: !query.Excludes("NOSPACE"));
+        metrics.Checked(ServerMetrics.Health, isGood: illness is null);
         http.Response.StatusCode = illness is null
             ? StatusCodes.Status200OK
             : StatusCodes.Status503ServiceUnavailable;
@@ -87,6 +88,7 @@ internal sealed class HealthEndpoints(HealthCalls health, Responder responder)
             if ((only.Length == 0 || only == name) && !query.Excludes(name))
             {
                 var failure = await health.FindFailureAsync(check);
+                metrics.Checked((checks == LiveChecks ? "livez" : "readyz", name), isGood: failure is null);
                 healthy &= failure is null;
                 report.Append(failure is null ? $"[+]{name} ok\n" : $"[-]{name} failed: {failure}\n");
             }

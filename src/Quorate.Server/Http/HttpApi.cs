@@ -1,8 +1,10 @@
+using System.Diagnostics;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
 using Quorate.Node;
 using Quorate.Raft;
 using Quorate.Server.Http.Compat;
+using Quorate.Server.Http.Metrics;
 using Quorate.Server.Service;
 
 namespace Quorate.Server.Http;
@@ -60,7 +62,8 @@ internal sealed class HttpApi
             new CompactEndpoint(options, _time, usualTimeout, _responder, writes),
             new AlarmsEndpoint(floor.Alarms, cluster, _responder),
             new StatusEndpoint(cluster, floor.Transactions, options, settings, usualTimeout, _responder),
-            new HealthEndpoints(floor.Health, _responder),
+            new HealthEndpoints(floor.Health, _responder, _metrics),
+            new MetricsEndpoint(floor, _metrics, () => Routes!.All),
             requests,
             new MembersEndpoint(cluster, _responder, settings.TickInterval),
             new LeaderEndpoint(cluster, _responder, redirects, settings.TickInterval),
@@ -77,6 +80,7 @@ internal sealed class HttpApi
     public async Task HandleAsync(HttpContext http)
     {
         var startedAt = _time.GetTimestamp();
+        using var span = ServerTraces.AreWanted ? ServerTraces.Begin("HTTP", http.Request.Headers.TraceParent) : null;
         Route? route = null;
         try
         {
@@ -103,7 +107,20 @@ internal sealed class HttpApi
             await SendLateErrorAsync(http, ApiError.Of(Failed));
         }
 
-        _metrics.RequestAnswered(route?.Name ?? "none", http.Response.StatusCode, _time.GetElapsedTime(startedAt));
+        Count(http, route, span, _time.GetElapsedTime(startedAt));
+    }
+
+    private void Count(HttpContext http, Route? route, Activity? span, TimeSpan elapsed)
+    {
+        var status = http.Response.StatusCode;
+        route?.Answered.Add(elapsed);
+        _metrics.RequestAnswered(route?.Name ?? "none", status, elapsed);
+        if (span is { Recorded: true })
+        {
+            span.DisplayName = $"{http.Request.Method} {route?.Path}";
+            span.SetTag("http.response.status_code", status);
+            span.SetStatus(status >= StatusCodes.Status500InternalServerError ? ActivityStatusCode.Error : default);
+        }
     }
 
     private Task AnswerAsync(HttpContext http, out Route? route)

@@ -1,4 +1,5 @@
 using Microsoft.AspNetCore.Http;
+using Quorate.Node;
 
 namespace Quorate.Server.Http;
 
@@ -47,6 +48,9 @@ internal sealed class Route
 
     /// <summary>Its name in metrics.</summary>
     public string Name { get; }
+
+    /// <summary>What its requests took.</summary>
+    public Durations Answered { get; } = new();
 
     /// <summary>Its path.</summary>
     public string Path { get; }

@@ -1,5 +1,6 @@
 using System.Collections.Frozen;
 using Quorate.Server.Http.Compat;
+using Quorate.Server.Http.Metrics;
 
 namespace Quorate.Server.Http;
 
@@ -28,6 +29,7 @@ internal sealed class RouteTable
         ("livez", "/livez", to => [Get(to.Health.LiveAsync)]),
         ("livez", "/livez/*", to => [Get(to.Health.LiveAsync)]),
         ("version", "/version", to => [Get(to.Health.VersionAsync)]),
+        ("metrics", "/metrics", to => [Get(to.Metrics.GetAsync)]),
 
         ("members", "/members", ListOfMembers),
         ("members", "/members/", ListOfMembers),
@@ -134,6 +136,7 @@ internal sealed record Endpoints(
     AlarmsEndpoint Alarms,
     StatusEndpoint Status,
     HealthEndpoints Health,
+    MetricsEndpoint Metrics,
     ClusterRequests Cluster,
     MembersEndpoint Members,
     LeaderEndpoint Leader,

@@ -12,8 +12,10 @@ namespace Quorate.Server.Service;
 /// <param name="attempts">Waits and repeats.</param>
 /// <param name="causes">Tells what may have kept an answer from coming in time.</param>
 /// <param name="bounds">From where on writes are refused.</param>
+/// <param name="monitor">Hears how requests have ended.</param>
 internal sealed class KvCalls(
-    IHostedMember member, AdminGuard guard, Attempts attempts, TimeoutCauses causes, KvBounds bounds)
+    IHostedMember member, AdminGuard guard, Attempts attempts, TimeoutCauses causes, KvBounds bounds,
+    RequestMonitor monitor)
 {
     private const int HashStepBytes = 4 << 20;
 
@@ -140,6 +142,7 @@ internal sealed class KvCalls(
             Freshness.OnProved(options.Deadline);
         }
 
+        monitor.Proposed(command, outcome, options.Deadline);
         return Refusals.Of(outcome) is { } refused
             ? causes.Note(refused, options.Deadline.Elapsed)
             : outcome.Result;
@@ -293,6 +296,7 @@ internal sealed class KvCalls(
             Freshness.OnProved(options.Deadline);
         }
 
+        monitor.Confirmed(outcome, options);
         return Refusals.Of(outcome) is { } refused ? causes.Note(refused, options.Deadline.Elapsed) : null;
     }
 

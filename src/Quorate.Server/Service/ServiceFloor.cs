@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Logging;
 using Quorate.Mvcc;
 using Quorate.Node;
 
@@ -18,22 +19,25 @@ internal sealed class ServiceFloor : IDisposable
     /// <param name="settings">The member's settings.</param>
     /// <param name="time">The clock for time limits.</param>
     /// <param name="node">The process around the member.</param>
+    /// <param name="logger">Where slow requests are logged.</param>
     public ServiceFloor(
-        IHostedMember member, ServerOptions options, MemberOptions settings, TimeProvider time, INodeControl node)
+        IHostedMember member, ServerOptions options, MemberOptions settings, TimeProvider time, INodeControl node,
+        ILogger logger)
     {
         UsualTimeout = options.RequestTimeout ?? TimeSpan.FromSeconds(5) + 2 * settings.ElectionTimeout;
         var guard = new AdminGuard(member, options.InsecureAdmin);
         var attempts = new Attempts(member, time, _stopping.Token);
         var commands = new CommandBounds(options.Limits.RequestBytes, options.Limits.TxnOperations);
         var bounds = new KvBounds(commands, settings.QuotaBytes, options.Limits.Unapplied);
-        Kv = new KvCalls(member, guard, attempts, new TimeoutCauses(member, settings), bounds);
+        var plights = new Plights(member, settings, () => node.JoinAnswer);
+        Monitor = new RequestMonitor(member, plights, options.SlowRequest, time, logger);
+        Kv = new KvCalls(member, guard, attempts, new TimeoutCauses(member, settings), bounds, Monitor);
         Alarms = new AlarmCalls(Kv);
         Leases = new LeaseCalls(member, Kv, (long)Math.Ceiling(1.5 * settings.ElectionTimeout.TotalSeconds));
         Watches = new WatchCalls(member, _stopping.Token);
         Transactions = new TransactionCalls(member, Kv, attempts, commands, time);
         Holders = new HolderCalls(Kv, Leases, Watches, time);
         _vigil = new LeaderVigil(member, settings.ElectionTimeout, time);
-        var plights = new Plights(member, settings, () => node.JoinAnswer);
         Cluster = new ClusterCalls(member, guard, attempts, plights, node.BeginStop);
         Setup = new SetupCalls(member, guard, settings, time);
         Ends = new EndCalls(member, guard, settings);
@@ -69,6 +73,9 @@ internal sealed class ServiceFloor : IDisposable
 
     /// <summary>Whether this member is well.</summary>
     public HealthCalls Health { get; }
+
+    /// <summary>What is counted of requests, and of the member.</summary>
+    public RequestMonitor Monitor { get; }
 
     /// <summary>How long a call may take that names no time limit.</summary>
     public TimeSpan UsualTimeout { get; }

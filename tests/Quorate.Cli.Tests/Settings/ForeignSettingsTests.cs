@@ -13,8 +13,7 @@ public sealed class ForeignSettingsTests : IDisposable
     [InlineData("cert-file", "/pki/server.crt", "TLS, which Quorate does not have yet: leave that out")]
     [InlineData("client-cert-auth", "true", "TLS, which Quorate does not have yet")]
     [InlineData("peer-trusted-ca-file", "/pki/ca.crt", "TLS, which Quorate does not have yet")]
-    [InlineData("host-whitelist", "db.example.com", "a check of the host names")]
-    [InlineData("discovery-srv", "example.com", "name them in --initial-cluster")]
+    [InlineData("discovery", "https://example.com/token", "name them in --initial-cluster")]
     [InlineData("force-new-cluster", "true", "quorate recover")]
     public void What_asks_for_safety_ends_the_start_wherever_it_stands(string name, string value, string expected)
     {
@@ -31,7 +30,7 @@ public sealed class ForeignSettingsTests : IDisposable
     public void Settings_that_ask_for_the_same_are_told_together()
     {
         var run = StartLineRun.Of(
-            "--key-file=k --host-whitelist=h", ("ETCD_CERT_FILE", "c"), ("ETCD_CLIENT_CERT_AUTH", "true"));
+            "--key-file=k --discovery=d", ("ETCD_CERT_FILE", "c"), ("ETCD_CLIENT_CERT_AUTH", "true"));
 
         Assert.Equal(2, run.Faults.Count);
         Assert.Contains(run.Faults, fault => fault.StartsWith(

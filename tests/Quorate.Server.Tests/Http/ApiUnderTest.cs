@@ -30,7 +30,7 @@ internal sealed class ApiUnderTest : INodeControl, IAsyncDisposable
             ElectionTimeout = electionTimeout ?? TimeSpan.FromSeconds(1),
         };
         var services = new HttpApiServices(TimeProvider.System, _metrics, NullLogger.Instance);
-        Floor = new ServiceFloor(Member, options, settings, TimeProvider.System, this);
+        Floor = new ServiceFloor(Member, options, settings, TimeProvider.System, this, NullLogger.Instance);
         Api = new HttpApi(Floor, options, settings, services, Faults.Add);
         var strays = new StrayMembers(settings, TimeProvider.System, NullLogger.Instance);
         Grpc = new GrpcDoor(Floor, options, TimeProvider.System, _metrics, Faults.Add, NullLoggerFactory.Instance);

@@ -55,6 +55,10 @@ internal sealed class FakeMember : IHostedMember, IDisposable
         return IsRestarting ? throw new MemberRestartingException() : _machine.OpenView();
     }
 
+    public NodeMetrics Metrics { get; } = new(meterFactory: null);
+
+    public MemberFigures? FindFigures() => null;
+
     public long SecondsLeft(in Lease lease) => lease.TimeToLive;
 
     public Task<CommittedEntry[]?> ReadTailAsync(LogIndex after, LogIndex upTo) =>

@@ -16,12 +16,6 @@ namespace Quorate.Server.Grpc.Gateway;
 /// </summary>
 internal sealed class JsonGateway
 {
-    /// <summary>Where its paths begin.</summary>
-    public const string Beginning = "/v3/";
-
-    /// <summary>The same for clients that were made for etcd 3.3.</summary>
-    public const string OldBeginning = "/v3beta/";
-
     // For the other side to answer the close of a WebSocket.
     private static readonly TimeSpan Farewell = TimeSpan.FromSeconds(1);
 
@@ -43,10 +37,12 @@ internal sealed class JsonGateway
         _upgrades = new WebSocketMiddleware(RouteAsync, Options.Create(new WebSocketOptions()), loggers);
     }
 
+    /// <summary>Where its paths begin. Some clients still ask for those of etcd 3.2 and 3.3 by default.</summary>
+    public static IReadOnlyList<string> Beginnings { get; } = ["/v3/", "/v3beta/", "/v3alpha/"];
+
     /// <summary>Whether a request is for the gateway.</summary>
-    public static bool IsMeantBy(HttpRequest request) => request.Path.Value is { } path
-        && (path.StartsWith(Beginning, StringComparison.Ordinal)
-            || path.StartsWith(OldBeginning, StringComparison.Ordinal));
+    public static bool IsMeantBy(HttpRequest request) =>
+        request.Path.Value is ['/', 'v', '3', ..] path && Beginnings.Contains(path[..(path.IndexOf('/', 1) + 1)]);
 
     /// <summary>Whether a fault says that nothing more can be told to the caller.</summary>
     public static bool IsBrokenLine(Exception fault) => fault is IOException or WebSocketException;

@@ -18,19 +18,26 @@ internal sealed class InProcessHandlers(GrpcEdge edge) : ServiceBinderBase
     /// <inheritdoc/>
     public override void AddMethod<TRequest, TResponse>(
         Method<TRequest, TResponse> method, UnaryServerMethod<TRequest, TResponse>? handler) =>
-        _all[method.FullName] = new UnaryServerMethod<TRequest, TResponse>(
-            (request, context) => edge.UnaryServerHandler(request, context, handler!));
+        Add(method, new UnaryServerMethod<TRequest, TResponse>(
+            (request, context) => edge.UnaryServerHandler(request, context, handler!)));
 
     /// <inheritdoc/>
     public override void AddMethod<TRequest, TResponse>(
         Method<TRequest, TResponse> method, ServerStreamingServerMethod<TRequest, TResponse>? handler) =>
-        _all[method.FullName] = new ServerStreamingServerMethod<TRequest, TResponse>(
-            (request, responses, context) => edge.ServerStreamingServerHandler(request, responses, context, handler!));
+        Add(method, new ServerStreamingServerMethod<TRequest, TResponse>(
+            (request, responses, context) =>
+                edge.ServerStreamingServerHandler(request, responses, context, handler!)));
 
     /// <inheritdoc/>
     public override void AddMethod<TRequest, TResponse>(
         Method<TRequest, TResponse> method, DuplexStreamingServerMethod<TRequest, TResponse>? handler) =>
-        _all[method.FullName] = new DuplexStreamingServerMethod<TRequest, TResponse>(
+        Add(method, new DuplexStreamingServerMethod<TRequest, TResponse>(
             (requests, responses, context) =>
-                edge.DuplexStreamingServerHandler(requests, responses, context, handler!));
+                edge.DuplexStreamingServerHandler(requests, responses, context, handler!)));
+
+    private void Add(IMethod method, Delegate handler)
+    {
+        _all[method.FullName] = handler;
+        edge.Expect(method);
+    }
 }

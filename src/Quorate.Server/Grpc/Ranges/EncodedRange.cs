@@ -25,6 +25,9 @@ internal sealed class EncodedRange(long bytesMax) : IRangeSink
     /// <summary>All of the answer but its keys.</summary>
     public RangeResponse Rest { get; } = new();
 
+    /// <summary>Its size as a RangeResponse.</summary>
+    public int MessageLength => checked((int)(Rest.CalculateSize() + _length));
+
     /// <summary>Sends it as a RangeResponse. It is empty afterwards.</summary>
     public static void Serialize(EncodedRange range, SerializationContext context)
     {
@@ -72,8 +75,6 @@ internal sealed class EncodedRange(long bytesMax) : IRangeSink
     }
 
     // A message has at most 2 GiB, in this package as in etcd's.
-    private int MessageLength => checked((int)(Rest.CalculateSize() + _length));
-
     private void Write(IBufferWriter<byte> output)
     {
         Rest.WriteTo(output);

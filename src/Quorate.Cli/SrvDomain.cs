@@ -1,0 +1,56 @@
+using System.Net;
+using DnsClient;
+
+namespace Quorate.Cli;
+
+/// <summary>A domain whose SRV records name the members of a cluster, as etcd's do.</summary>
+/// <param name="Domain">As in <c>example.com</c>.</param>
+/// <param name="Cluster">Keeps several clusters of one domain apart; null where there is one.</param>
+internal sealed record SrvDomain(string Domain, string? Cluster)
+{
+    /// <summary>The service under which members reach each other.</summary>
+    public const string Peers = "etcd-server";
+
+    /// <summary>The one under which clients reach them.</summary>
+    public const string Clients = "etcd-client";
+
+    /// <summary>Who is asked; null for the name servers of this machine.</summary>
+    public IPEndPoint? NameServer { get; init; }
+
+    /// <summary>As in <c>_etcd-server._tcp.example.com</c>.</summary>
+    public string NameOf(string service) => $"_{service}{(Cluster is null ? "" : $"-{Cluster}")}._tcp.{Domain}";
+
+    /// <summary>The URLs of a service, in an order that is the same for everybody who asks.</summary>
+    /// <exception cref="CommandException">There is none.</exception>
+    public IReadOnlyList<string> Find(string service)
+    {
+        if (Ask(service) is { Length: > 0 } urls)
+        {
+            return urls;
+        }
+
+        throw new CommandException(Ask($"{service}-ssl").Length > 0
+            ? $"{NameOf($"{service}-ssl")} asks for TLS, which Quorate does not have yet: add {NameOf(service)}"
+            : $"DNS has no SRV record {NameOf(service)}: add one for each member, or leave --discovery-srv out");
+    }
+
+    private string[] Ask(string service)
+    {
+        try
+        {
+            var dns = NameServer is null ? new LookupClient() : new LookupClient(NameServer);
+            return
+            [
+                .. dns.Query(NameOf(service), QueryType.SRV).Answers.SrvRecords()
+                    .Select(static srv => $"http://{srv.Target.Value.TrimEnd('.').ToLowerInvariant()}:{srv.Port}")
+                    .Where(static url => Uri.IsWellFormedUriString(url, UriKind.Absolute))
+                    .Distinct()
+                    .Order(StringComparer.Ordinal),
+            ];
+        }
+        catch (Exception fault) when (fault is DnsResponseException or ArgumentException or InvalidOperationException)
+        {
+            throw new CommandException($"{NameOf(service)} cannot be looked up: {fault.Message}");
+        }
+    }
+}

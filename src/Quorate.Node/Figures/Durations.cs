@@ -1,0 +1,46 @@
+using System.Numerics;
+
+namespace Quorate.Node;
+
+/// <summary>
+/// A histogram of times for hot paths: two atomic additions, no lock and no allocation. Each bound is twice the one
+/// before, from 125 µs to 8.192 s, so that etcd's bounds are among them.
+/// </summary>
+public sealed class Durations
+{
+    private const int BoundCount = 17;
+    private const long FirstBoundTicks = 125 * TimeSpan.TicksPerMicrosecond;
+
+    private readonly (long Count, long Ticks)[] _buckets = new (long, long)[BoundCount + 1];
+
+    /// <summary>The longest time of each bucket but the last, which has no end.</summary>
+    public static IEnumerable<TimeSpan> Bounds =>
+        Enumerable.Range(0, BoundCount).Select(static at => TimeSpan.FromTicks(FirstBoundTicks << at));
+
+    /// <summary>How many times were added.</summary>
+    public long Count => _buckets.Sum(static bucket => bucket.Count);
+
+    /// <summary>Counts a time. Any thread.</summary>
+    public void Add(TimeSpan time)
+    {
+        var multiple = (ulong)(Math.Max(0, time.Ticks - 1) / FirstBoundTicks);
+        ref var bucket = ref _buckets[Math.Min(64 - BitOperations.LeadingZeroCount(multiple), BoundCount)];
+        Interlocked.Add(ref bucket.Ticks, time.Ticks);
+        Interlocked.Increment(ref bucket.Count);
+    }
+
+    /// <summary>For each bucket that is not empty: how many times it holds, and their mean.</summary>
+    public IEnumerable<(long Count, double MeanSeconds)> Read()
+    {
+        for (var at = 0; at <= BoundCount; at++)
+        {
+            if (Volatile.Read(ref _buckets[at].Count) is var count and > 0)
+            {
+                // The sum may be ahead of the count, which must not carry the mean into the next bucket.
+                var mean = Volatile.Read(ref _buckets[at].Ticks) / (double)count;
+                var bound = at < BoundCount ? FirstBoundTicks << at : long.MaxValue;
+                yield return (count, Math.Min(mean, bound) / TimeSpan.TicksPerSecond);
+            }
+        }
+    }
+}

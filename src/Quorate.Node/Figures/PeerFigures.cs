@@ -1,0 +1,54 @@
+using Quorate.Raft;
+
+namespace Quorate.Node;
+
+/// <summary>What is counted of the talk with one peer; what is sent is counted for all peers too. Any thread.</summary>
+public sealed class PeerFigures(NodeId peer, PeerMetrics all)
+{
+    private long _bytesIn;
+    private long _bytesOut;
+    private long _dropsOut;
+
+    /// <summary>Who it is.</summary>
+    public NodeId Peer => peer;
+
+    /// <summary>Whether the link was up when figures were last asked for.</summary>
+    public bool IsUp { get; private set; }
+
+    /// <summary>Round trips on the line: one for each time that figures were asked for.</summary>
+    public Durations RoundTrips { get; } = new();
+
+    /// <summary>Bytes of frames read.</summary>
+    public long BytesIn => Volatile.Read(ref _bytesIn);
+
+    /// <summary>Bytes handed to the transport.</summary>
+    public long BytesOut => Volatile.Read(ref _bytesOut);
+
+    /// <summary>Frames not handed to the transport: no link, or its bound is reached.</summary>
+    public long DropsOut => Volatile.Read(ref _dropsOut);
+
+    internal void Received(int bytes) => Interlocked.Add(ref _bytesIn, bytes);
+
+    internal void FramesSent(int frames, int bytes)
+    {
+        Interlocked.Add(ref _bytesOut, bytes);
+        all.FramesSent(frames, bytes);
+    }
+
+    internal void OutboundDropped(int frames)
+    {
+        Interlocked.Add(ref _dropsOut, frames);
+        all.OutboundDropped(frames);
+    }
+
+    internal PeerFigures Measure(PeerSession? session)
+    {
+        IsUp = session is not null;
+        if (session?.RoundTrip is { } time)
+        {
+            RoundTrips.Add(time);
+        }
+
+        return this;
+    }
+}

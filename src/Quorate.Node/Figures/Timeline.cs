@@ -1,0 +1,62 @@
+using Quorate.Raft;
+
+namespace Quorate.Node;
+
+/// <summary>When a batch of entries went through apply, in timestamps of the member's clock.</summary>
+/// <param name="Entries">Which.</param>
+/// <param name="Committed">When they were committed and durable here, and so were queued.</param>
+/// <param name="Began">When their turn came.</param>
+/// <param name="Ended">When readers could see them.</param>
+public readonly record struct ApplyTimes(EntryRange Entries, long Committed, long Began, long Ended);
+
+/// <summary>
+/// The latest syncs and applies. A request that was slow, or is traced, finds here afterwards what it has waited for,
+/// so that no request has to carry timestamps through the loops. Any thread.
+/// </summary>
+public sealed class Timeline
+{
+    private const int Kept = 256;
+
+    private readonly Lock _gate = new();
+    private readonly ApplyTimes[] _applies = new ApplyTimes[Kept];
+    private readonly (long Began, long Ended)[] _syncs = new (long, long)[Kept];
+    private uint _applyCount;
+    private uint _syncCount;
+
+    /// <summary>The batch that held an entry; null when that is too long ago, or a snapshot brought it.</summary>
+    public ApplyTimes? FindApply(LogIndex index)
+    {
+        lock (_gate)
+        {
+            var found = Array.Find(_applies, batch => batch.Entries.First <= index && index <= batch.Entries.Last);
+            return found.Ended == 0 ? null : found;
+        }
+    }
+
+    /// <summary>The sync of the log that took the most of a span of time, cut to that span; null for none.</summary>
+    public (long Began, long Ended)? FindLongestSync(long from, long to)
+    {
+        lock (_gate)
+        {
+            var longest = _syncs.Select(sync => (Began: Math.Max(sync.Began, from), Ended: Math.Min(sync.Ended, to)))
+                .MaxBy(static sync => sync.Ended - sync.Began);
+            return longest.Ended > longest.Began ? longest : null;
+        }
+    }
+
+    internal void Applied(in ApplyTimes batch)
+    {
+        lock (_gate)
+        {
+            _applies[_applyCount++ % Kept] = batch;
+        }
+    }
+
+    internal void Synced(long began, long ended)
+    {
+        lock (_gate)
+        {
+            _syncs[_syncCount++ % Kept] = (began, ended);
+        }
+    }
+}

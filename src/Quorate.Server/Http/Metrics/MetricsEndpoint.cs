@@ -1,0 +1,22 @@
+using Microsoft.AspNetCore.Http;
+using Quorate.Server.Service;
+
+namespace Quorate.Server.Http.Metrics;
+
+/// <summary><c>/metrics</c>: etcd's names, and ours beside them; see docs/operations/monitoring.md.</summary>
+internal sealed class MetricsEndpoint(ServiceFloor floor, ServerMetrics metrics, Func<IEnumerable<Route>> routes)
+{
+    /// <summary><c>GET /metrics</c>. It asks no other member, so it answers without a leader too.</summary>
+    public Task GetAsync(HttpContext http, ReadOnlySpan<char> rest, ReadOnlySpan<char> query) => SendAsync(http);
+
+    private async Task SendAsync(HttpContext http)
+    {
+        var page = new MetricsPage();
+        MemberSeries.Write(page, floor.Cluster.Status, floor.Monitor.Node, floor.Monitor.FindFigures());
+        RequestSeries.Write(page, floor.Monitor, metrics, routes());
+        ProcessSeries.Write(page);
+        var text = await page.PrintAsync(http.RequestAborted);
+        http.Response.ContentType = "text/plain; version=0.0.4; charset=utf-8";
+        await http.Response.WriteAsync(text, http.RequestAborted);
+    }
+}

@@ -1,0 +1,99 @@
+using Grpc.Core;
+using Quorate.Server.Service;
+
+namespace Quorate.Server.Http.Metrics;
+
+/// <summary>The series of what clients ask.</summary>
+internal static class RequestSeries
+{
+    /// <summary>Writes them.</summary>
+    public static void Write(MetricsPage page, RequestMonitor monitor, ServerMetrics metrics, IEnumerable<Route> routes)
+    {
+        WriteFloor(page, monitor);
+        WriteHealth(page, metrics);
+        foreach (var method in metrics.Methods)
+        {
+            WriteMethod(page, method);
+        }
+
+        page.Untyped(
+            "etcd_debugging_mvcc_watch_stream_total", "Streams of watchers.",
+            metrics.Methods.Where(static method => method.Service == "etcdserverpb.Watch")
+                .Sum(static method => method.UnderWay));
+        foreach (var route in routes.Where(static route => route.Answered.Count > 0))
+        {
+            page.Histogram(
+                "quorate_http_request_duration_seconds", "Requests of the HTTP API.", route.Answered,
+                ("route", route.Name));
+        }
+    }
+
+    private static void WriteFloor(MetricsPage page, RequestMonitor monitor)
+    {
+        var (reads, events) = (monitor.Reads, monitor.Events);
+        page.Counter("etcd_server_proposals_failed_total", "Proposals refused or undecided.", monitor.FailedProposals);
+        page.Counter("etcd_mvcc_range_total", "Reads of the store.", reads.All);
+        page.Counter("etcd_server_read_indexes_failed_total", "Reads that no majority confirmed.", reads.Failed);
+        page.Counter("etcd_server_slow_read_indexes_total", "Reads that waited long for that.", reads.Slow);
+        page.Counter("quorate_slow_requests_total", "Writes and reads that waited too long.", monitor.SlowRequests);
+        page.Counter("etcd_debugging_mvcc_events_total", "Changes given to streams of watchers.", events.All);
+        page.Untyped("etcd_debugging_mvcc_pending_events_total", "Those of them not sent yet.", events.Pending);
+        page.Gauge(
+            "quorate_last_confirmed_timestamp_seconds", "When a majority last confirmed a write or read of a client.",
+            monitor.LastConfirmed?.ToUnixTimeMilliseconds() / 1000.0 ?? 0);
+    }
+
+    private static void WriteHealth(MetricsPage page, ServerMetrics metrics)
+    {
+        var health = metrics.Checks.GetValueOrDefault(ServerMetrics.Health);
+        page.Untyped("etcd_server_health_success", "Times /health said true.", health.Successes);
+        page.Untyped("etcd_server_health_failures", "Times /health said false.", health.Failures);
+        foreach (var ((type, name), check) in metrics.Checks.Where(static one => one.Key != ServerMetrics.Health))
+        {
+            page.Gauge("etcd_server_healthcheck", "The last result.", check.WasGood, ("name", name), ("type", type));
+            foreach (var (status, count) in new[] { ("success", check.Successes), ("error", check.Failures) })
+            {
+                page.Counter(
+                    "etcd_server_healthchecks_total", "Checks of /livez and /readyz.", count, ("name", name),
+                    ("status", status), ("type", type));
+            }
+        }
+    }
+
+    private static void WriteMethod(MetricsPage page, MethodTally method)
+    {
+        (string, string)[] labels =
+            [("grpc_method", method.Name), ("grpc_service", method.Service), ("grpc_type", NameOf(method.Type))];
+        foreach (var code in Enum.GetValues<StatusCode>().Where(code => code == 0 || method.EndedWith(code) > 0))
+        {
+            var name = code == StatusCode.Cancelled ? "Canceled" : code.ToString();
+            page.Counter(
+                "grpc_server_handled_total", "Calls ended.", method.EndedWith(code), [("grpc_code", name), .. labels]);
+        }
+
+        page.Counter("grpc_server_started_total", "Calls begun.", method.Started, labels);
+        page.Counter("grpc_server_msg_received_total", "Requests.", method.Received.Messages, labels);
+        page.Counter("grpc_server_msg_sent_total", "Answers.", method.Sent.Messages, labels);
+        page.Counter("etcd_network_client_grpc_received_bytes_total", "Bytes of requests.", method.Received.Bytes);
+        page.Counter("etcd_network_client_grpc_sent_bytes_total", "Bytes of answers.", method.Sent.Bytes);
+        var outcomes = new[] { (Success: "true", Times: method.Successes), (Success: "false", Times: method.Failures) };
+        foreach (var (success, times) in outcomes.Where(static outcome => outcome.Times.Count > 0))
+        {
+            page.Histogram("grpc_server_handling_seconds", "Calls from their beginning to their end.", times, labels);
+            if (method.Type == MethodType.Unary)
+            {
+                page.Histogram(
+                    "etcd_server_request_duration_seconds", "Calls that are no streams, by outcome.", times,
+                    ("success", success), ("type", method.Name));
+            }
+        }
+    }
+
+    private static string NameOf(MethodType type) => type switch
+    {
+        MethodType.Unary => "unary",
+        MethodType.ClientStreaming => "client_stream",
+        MethodType.ServerStreaming => "server_stream",
+        _ => "bidi_stream",
+    };
+}

@@ -1,0 +1,62 @@
+using System.Net;
+using System.Runtime.Versioning;
+using System.Threading.Channels;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Server.Kestrel.Core;
+
+namespace Quorate.Cli.Tests.Processes;
+
+/// <summary>A real process with everything switched on that watches it.</summary>
+[UnsupportedOSPlatform("windows")]
+public sealed class MonitoringProcessTests
+{
+    [Fact]
+    public async Task Write_shows_in_the_log_at_the_metrics_listener_and_at_a_collector()
+    {
+        var exports = Channel.CreateUnbounded<string>();
+        await using var collector = await StartCollectorAsync(exports.Writer);
+        using var patience = new CancellationTokenSource(TimeSpan.FromMinutes(2));
+        using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
+        using var node = QuorateProcess.StartWith(
+            [("OTEL_BSP_SCHEDULE_DELAY", "50")],
+            "serve", "--in-memory", $"--listen-peer-urls=http://127.0.0.1:{QuorateProcess.FreePort()}",
+            "--listen-client-urls=http://127.0.0.1:0", "--listen-metrics-urls=http://127.0.0.1:0",
+            "--warning-unary-request-duration=200ns", "--warning-apply-duration=200ns", "--enable-distributed-tracing",
+            $"--distributed-tracing-address={collector.Urls.Single()}", "--distributed-tracing-sampling-rate=1000000");
+        var (clients, metrics) = (UrlIn(node.AwaitLine("Serving clients")), UrlIn(node.AwaitLine("Serving metrics")));
+
+        using var put = await http.PutAsync($"{clients}/key/a%0Ab?wait=60s&timeout=60s", new StringContent("secret"));
+
+        Assert.Matches(
+            """put of "a%0Ab" took \d+ ms: commit \d+ ms, apply queue \d+ ms, apply \d+ ms, answer \d+ ms""",
+            node.AwaitLine("Slow request"));
+        Assert.Matches(@"Slow apply: entries \d+ to \d+, \d+ bytes, took", node.Output);
+        Assert.DoesNotContain("secret", node.Output);
+        Assert.Contains("\nquorate_slow_requests_total 1\n", await http.GetStringAsync($"{metrics}/metrics"));
+        Assert.Equal("ok\n", await http.GetStringAsync($"{metrics}/livez"));
+        Assert.Equal(HttpStatusCode.NotFound, (await http.GetAsync($"{metrics}/key/a%0Ab")).StatusCode);
+        Assert.Equal(HttpStatusCode.NotFound, (await http.PostAsync($"{metrics}/v3/kv/range", null)).StatusCode);
+        Assert.True(await exports.Reader.ReadAllAsync(patience.Token).AnyAsync(spans => spans.Contains("apply queue")));
+    }
+
+    private static string UrlIn(string line) => line.Split(' ')[^1].TrimEnd('.');
+
+    // Names stand in OTLP as plain text.
+    private static async Task<WebApplication> StartCollectorAsync(ChannelWriter<string> exports)
+    {
+        var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
+        builder.WebHost.UseKestrelCore().ConfigureKestrel(static kestrel =>
+            kestrel.Listen(IPAddress.Loopback, 0, static listen => listen.Protocols = HttpProtocols.Http2));
+        var collector = builder.Build();
+        collector.Run(async http =>
+        {
+            using var body = new StreamReader(http.Request.Body);
+            exports.TryWrite(await body.ReadToEndAsync());
+            http.Response.AppendTrailer("grpc-status", "0");
+        });
+        await collector.StartAsync();
+        return collector;
+    }
+}

@@ -1,0 +1,46 @@
+using Quorate.Cli.Serving;
+using Quorate.Cli.Settings;
+using Quorate.Cli.Tests.Fakes;
+
+namespace Quorate.Cli.Tests.Settings;
+
+/// <summary>etcd's settings for gateway, browsers, metrics and traces.</summary>
+public sealed class MonitoringSettingsTests
+{
+    [Fact]
+    public void Without_a_word_nothing_is_traced_and_no_page_may_call()
+    {
+        var (settings, faults) = StartLineRun.Of("--cors= --listen-metrics-urls= --discovery-srv=");
+
+        Assert.Empty(faults);
+        Assert.Equal((null, null, true), (settings.Monitoring.Traces, settings.Discovery, settings.Web.HasGateway));
+        Assert.Empty(settings.Web.Origins);
+    }
+
+    [Fact]
+    public void Flags_and_variables_reach_the_node_under_old_names_too()
+    {
+        var (settings, faults) = StartLineRun.Of(
+            "--experimental-enable-distributed-tracing --distributed-tracing-sampling-rate=250000 "
+            + "--enable-grpc-gateway=false --host-whitelist=a,b --listen-client-http-urls=http://127.0.0.1:2382",
+            ("ETCD_CORS", "https://ops.example.com/"), ("ETCD_LISTEN_METRICS_URLS", "http://127.0.0.1:2381"),
+            ("ETCD_EXPERIMENTAL_WARNING_APPLY_DURATION", "2s"));
+
+        var server = ServeOptions.ToServer(settings);
+        Assert.Empty(faults.Concat(settings.Unused));
+        Assert.Equal(new TraceSettings(new("http://localhost:4317"), "etcd", null, 0.25), settings.Monitoring.Traces);
+        Assert.Equal(["a", "b", "https://ops.example.com"], server.Web.Hosts.Concat(server.Web.Origins));
+        Assert.Equal(["http://127.0.0.1:2381"], server.ListenMetricsUrls);
+        Assert.Equal(["http://127.0.0.1:2379", "http://127.0.0.1:2382"], server.ListenClientUrls);
+        Assert.Equal((false, 2), (server.Web.HasGateway, ServeOptions.ToMember(settings).SlowApply.Seconds));
+    }
+
+    [Theory]
+    [InlineData("--cors=example.com", "--cors 'example.com' is not * or an origin")]
+    [InlineData("--warning-apply-duration=5", "--warning-apply-duration '5' is not a time")]
+    [InlineData("--enable-distributed-tracing --distributed-tracing-address=a:b", "'a:b' is not HOST:PORT")]
+    [InlineData("--enable-distributed-tracing --distributed-tracing-sampling-rate=1000001", "from 0 to 1000000")]
+    [InlineData("--discovery-srv=a.test --initial-cluster=default=http://127.0.0.1:2380", "both name the members")]
+    public void What_cannot_be_is_named(string line, string expected) =>
+        Assert.Contains(expected, StartLineRun.Of(line).Fault, StringComparison.Ordinal);
+}

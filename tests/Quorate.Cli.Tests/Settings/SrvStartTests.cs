@@ -1,0 +1,51 @@
+using Quorate.Cli.Serving;
+using Quorate.Cli.Settings;
+using Quorate.Cli.Tests.Fakes;
+
+namespace Quorate.Cli.Tests.Settings;
+
+/// <summary>The list of the first start, out of DNS.</summary>
+public sealed class SrvStartTests
+{
+    private const string Peers = "_etcd-server._tcp.example.test";
+
+    [Fact]
+    public void Members_find_the_same_list_whatever_the_order_and_their_names()
+    {
+        using var one = new NameServer(Peers, ("b.example.test", 2), ("localhost", 1));
+        using var other = new NameServer(Peers, ("localhost", 1), ("B.example.test", 2));
+
+        var first = Resolve(one, "--name=mine --initial-advertise-peer-urls=http://127.0.0.1:1");
+        var second = Resolve(other, "--name=b --initial-advertise-peer-urls=http://b.example.test:2");
+
+        Assert.All([first, second], static settings => Assert.Equal(
+            ["b=http://b.example.test:2", "localhost=http://localhost:1"],
+            settings.InitialCluster.Select(static line => $"{line.Name}={line.PeerUrls.Single()}")));
+        Assert.Equal(("localhost", 1, "b", 0), (first.Name, first.Notes.Count, second.Name, second.Notes.Count));
+    }
+
+    [Fact]
+    public void Members_of_one_host_are_named_with_their_ports()
+    {
+        using var dns = new NameServer("_etcd-server-two._tcp.example.test", ("localhost", 2380), ("localhost", 1));
+
+        Assert.Equal("localhost:2380", Resolve(dns, "--discovery-srv-name=two").Name);
+    }
+
+    [Theory]
+    [InlineData(Peers, "--initial-advertise-peer-urls must be exactly one of them")]
+    [InlineData("_etcd-server-ssl._tcp.example.test", "asks for TLS")]
+    [InlineData("other.test", $"DNS has no SRV record {Peers}")]
+    public void Node_without_a_record_does_not_begin_alone(string known, string expected)
+    {
+        using var dns = new NameServer(known, ("localhost", 1));
+
+        Assert.Contains(expected, Assert.Throws<CommandException>(() => Resolve(dns, "")).Message);
+    }
+
+    private static ServeSettings Resolve(NameServer dns, string line)
+    {
+        var settings = StartLineRun.Of($"--in-memory --discovery-srv=example.test {line}").Settings;
+        return SrvStart.Resolve(settings, settings.Discovery! with { NameServer = dns.EndPoint });
+    }
+}

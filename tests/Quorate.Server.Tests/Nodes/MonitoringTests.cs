@@ -1,0 +1,149 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
+using System.Globalization;
+using Grpc.Core;
+using Quorate.Node;
+using Quorate.Protocol;
+using Quorate.Server.Http.Metrics;
+using Quorate.Server.Service;
+using Quorate.Server.Tests.Grpc;
+using Quorate.Server.Tests.Http;
+
+namespace Quorate.Server.Tests.Nodes;
+
+/// <summary>Metrics and traces of a real node.</summary>
+public sealed class MonitoringTests(GrpcNode node) : IClassFixture<GrpcNode>
+{
+    private const string Put = """grpc_method="Put",grpc_service="etcdserverpb.KV",grpc_type="unary"}""";
+    private const string Watch = """grpc_method="Watch",grpc_service="etcdserverpb.Watch",grpc_type="bidi_stream"}""";
+
+    [Fact]
+    public async Task Writes_are_counted_through_every_door()
+    {
+        await node.PutAsync("first", "");
+        var before = await ScrapeAsync();
+
+        await node.PutAsync("a", "1");
+        await node.Node.PostAsync("/v3/kv/put", """{"key":"Yg=="}""");
+        await node.Node.PostAsync("/v3/kv/put", "{}");
+        await node.Node.PostAsync("/key", """{"c":"3","d":"4"}""");
+        await node.Node.SendAsync(HttpMethod.Delete, "/key/a");
+        await node.Node.GetAsync("/health");
+
+        var after = await ScrapeAsync();
+        (string Series, double Growth)[] expected =
+        [
+            ("etcd_mvcc_put_total", 4), ("etcd_mvcc_delete_total", 1), ("etcd_debugging_mvcc_keys_total", 3),
+            ("grpc_server_started_total{" + Put, 3), ("grpc_server_handling_seconds_count{" + Put, 3),
+            ("grpc_server_handled_total{grpc_code=\"OK\"," + Put, 2),
+            ("grpc_server_handled_total{grpc_code=\"InvalidArgument\"," + Put, 1),
+            ("etcd_network_client_grpc_received_bytes_total", 9), ("etcd_server_health_success", 1),
+            ("etcd_server_proposals_failed_total", 0),
+        ];
+        Assert.Equal(expected, expected.Select(one => (one.Series, GrowthOf(one.Series))));
+        Assert.True(GrowthOf("etcd_disk_wal_fsync_duration_seconds_count") >= 4);
+        Assert.True(GrowthOf("etcd_disk_wal_fsync_duration_seconds_sum") > 0);
+        Assert.Equal((1, 1), (after["etcd_server_has_leader"], after["etcd_server_is_leader"]));
+
+        double GrowthOf(string series) => after[series] - before.GetValueOrDefault(series);
+    }
+
+    [Fact]
+    public async Task Watch_that_its_caller_ends_is_no_failure_and_leaves_nothing()
+    {
+        using (var call = node.Watch.Watch())
+        {
+            await node.PutAsync("w", "");
+            await call.RequestStream.WriteAsync(
+                new WatchRequest { CreateRequest = new() { Key = GrpcNode.Bytes("w"), StartRevision = 1 } });
+            Assert.True(await call.ResponseStream.MoveNext() && await call.ResponseStream.MoveNext());
+            Assert.Equal([1, 1, 1, 0], await WatchFiguresAsync());
+        }
+
+        await Eventually.HoldsAsync(async () =>
+            (await ScrapeAsync()).ContainsKey("grpc_server_handled_total{grpc_code=\"Canceled\"," + Watch));
+        Assert.Equal([0, 0, 1, 0], await WatchFiguresAsync());
+    }
+
+    [Fact]
+    public async Task Traced_write_has_a_span_for_each_step_under_its_caller()
+    {
+        var (trace, spans) = (ActivityTraceId.CreateRandom(), new ConcurrentQueue<Activity>());
+        using var listener = new ActivityListener
+        {
+            ShouldListenTo = static source => source.Name == ServerTraces.SourceName,
+            Sample = (ref options) => options.TraceId == trace ? ActivitySamplingResult.AllDataAndRecorded : default,
+            ActivityStopped = spans.Enqueue,
+        };
+        ActivitySource.AddActivityListener(listener);
+
+        await node.Kv.PutAsync(
+            new PutRequest { Key = GrpcNode.Bytes("t") },
+            new Metadata { { "traceparent", $"00-{trace}-00000000000000a1-01" } });
+
+        Assert.Equal(
+            ["commit", "apply queue", "apply", "answer", "longest sync meanwhile", "etcdserverpb.KV/Put"],
+            spans.Select(static span => span.DisplayName));
+        Assert.Equal("00000000000000a1", spans.Last().ParentSpanId.ToString());
+        Assert.All(spans.SkipLast(1), span => Assert.Equal(spans.Last().SpanId, span.ParentSpanId));
+    }
+
+    [Fact]
+    public async Task Time_on_a_bound_is_counted_under_it_and_a_longer_one_above()
+    {
+        var (times, page) = (new Durations(), new MetricsPage());
+        foreach (var bound in Durations.Bounds)
+        {
+            times.Add(bound);
+            times.Add(bound + TimeSpan.FromTicks(1));
+        }
+
+        page.Histogram("t", "Times.", times);
+
+        var series = Parse(await page.PrintAsync(CancellationToken.None));
+        Assert.Equal(
+            [.. Durations.Bounds.Select(static (_, at) => (2.0 * at) + 1), times.Count],
+            series.Where(static one => one.Key.Contains("bucket")).Select(static one => one.Value));
+        Assert.Equal(7, series["t_bucket{le=\"0.001\"}"]);
+        Assert.Equal(2 * Durations.Bounds.Sum(static bound => bound.TotalSeconds), series["t_sum"], precision: 4);
+    }
+
+    [Fact]
+    public async Task Counting_allocates_nothing()
+    {
+        await using var api = await ApiUnderTest.StartAsync(
+            new ServerOptions { ListenClientUrls = ["http://127.0.0.1:0"], SlowRequest = TimeSpan.FromHours(1) });
+        using var metrics = new ServerMetrics(meterFactory: null);
+        var options = new Server.Service.CallOptions(Deadline.After(TimeProvider.System, TimeSpan.FromHours(1)));
+        var command = new Mvcc.CompactCommand();
+
+        // The least of several rounds: the first ones load and compile.
+        var bytes = Enumerable.Range(0, 10).Min(_ =>
+        {
+            var before = GC.GetAllocatedBytesForCurrentThread();
+            metrics.Of("/etcdserverpb.KV/Put", MethodType.Unary).End(StatusCode.OK, TimeSpan.FromMilliseconds(3));
+            api.Floor.Monitor.Proposed(command, ProposeOutcome.Done(default, default), options.Deadline);
+            api.Floor.Monitor.Confirmed(new ReadOutcome(Confirmed: true, Refused: null, default), options);
+            return GC.GetAllocatedBytesForCurrentThread() - before;
+        });
+
+        Assert.Equal(0, bytes);
+    }
+
+    private static OrderedDictionary<string, double> Parse(string page) => new(
+        from line in page.Split('\n', StringSplitOptions.RemoveEmptyEntries)
+        where line[0] != '#'
+        let parts = line.Split(' ')
+        select KeyValuePair.Create(
+            parts[0], double.Parse(parts[1].Replace("Inf", "Infinity"), CultureInfo.InvariantCulture)));
+
+    private async Task<OrderedDictionary<string, double>> ScrapeAsync() =>
+        Parse((await node.Node.GetAsync("/metrics")).Text);
+
+    private async Task<IEnumerable<double>> WatchFiguresAsync()
+    {
+        var series = await ScrapeAsync();
+        return new[] { "watch_stream", "watcher", "events", "pending_events" }
+            .Select(name => series[$"etcd_debugging_mvcc_{name}_total"]);
+    }
+}
