@@ -5,8 +5,14 @@ namespace Quorate.Mvcc;
 /// <summary>What an alarm stops. The numbers are part of the formats, and etcd's.</summary>
 public enum AlarmKind : byte
 {
-    /// <summary>The state is larger than a member's quota: nothing is put until the alarm is disarmed.</summary>
+    /// <summary>The state is larger than a member's quota, or the disks are nearly full: nothing is put.</summary>
     NoSpace = 1,
+
+    /// <summary>
+    /// The states of members differ: nothing is written. One that clears itself stops nothing; it names a member that
+    /// is out of service and being repaired.
+    /// </summary>
+    Corrupt = 2,
 }
 
 /// <summary>An alarm that a member has raised for the whole cluster.</summary>
@@ -20,20 +26,33 @@ public sealed class AlarmTable : ReplicatedTable
     /// <summary>How many can stand at a time; part of the command format.</summary>
     public const int AlarmsMax = 1024;
 
+    /// <summary>The feature level that brings alarms of corruption, and alarms that clear themselves.</summary>
+    public const uint LevelOfAllKinds = 3;
+
     /// <summary>No alarm.</summary>
     public static readonly AlarmTable Empty = new([]);
 
     private const int RowBytes = 1 + sizeof(ulong);
+    private const byte ClearsItselfFlag = 0x80;
 
-    private readonly Alarm[] _alarms;
+    private readonly Row[] _rows;
 
-    private AlarmTable(Alarm[] alarms) => _alarms = alarms;
+    private AlarmTable(Row[] rows)
+    {
+        _rows = rows;
+        Alarms = Array.ConvertAll(rows, static row => row.Alarm);
+        StopsPuts = Array.Exists(rows, static row => row.Alarm.Kind == AlarmKind.NoSpace);
+        StopsWrites = Array.Exists(rows, static row => row is { Alarm.Kind: AlarmKind.Corrupt, ClearsItself: false });
+    }
 
-    /// <summary>The alarms, by ascending member.</summary>
-    public IReadOnlyList<Alarm> Alarms => _alarms;
+    /// <summary>The alarms, by ascending member, then kind.</summary>
+    public IReadOnlyList<Alarm> Alarms { get; }
 
     /// <summary>Whether nothing may be put.</summary>
-    internal bool StopsPuts => _alarms.Length > 0;
+    public bool StopsPuts { get; }
+
+    /// <summary>Whether no client may change anything.</summary>
+    public bool StopsWrites { get; }
 
     /// <inheritdoc/>
     internal override string Name => "alarms";
@@ -42,7 +61,21 @@ public sealed class AlarmTable : ReplicatedTable
     internal override uint Level => 2;
 
     /// <inheritdoc/>
-    internal override int Rows => _alarms.Length;
+    internal override int Rows => _rows.Length;
+
+    /// <summary>Whether this alarm stands, and ends with its cause; see <see cref="AlarmCommand"/>.</summary>
+    public bool ClearsItself(Alarm alarm) => _rows.Contains(new Row(alarm, ClearsItself: true));
+
+    /// <summary>The byte that stands for a kind in commands and rows.</summary>
+    internal static byte ByteOf(AlarmKind kind, bool clearsItself) =>
+        (byte)((byte)kind | (clearsItself ? ClearsItselfFlag : 0));
+
+    /// <summary>Reads that byte; false for a kind that is not known.</summary>
+    internal static bool TryReadKind(byte value, out AlarmKind kind, out bool clearsItself)
+    {
+        (kind, clearsItself) = ((AlarmKind)(value & ~ClearsItselfFlag), (value & ClearsItselfFlag) != 0);
+        return kind is AlarmKind.NoSpace or AlarmKind.Corrupt;
+    }
 
     /// <inheritdoc/>
     internal override int RowLength(int row) => RowBytes;
@@ -50,32 +83,42 @@ public sealed class AlarmTable : ReplicatedTable
     /// <inheritdoc/>
     internal override void WriteRow(int row, Span<byte> target)
     {
-        target[0] = (byte)_alarms[row].Kind;
-        BinaryPrimitives.WriteUInt64LittleEndian(target[1..], _alarms[row].MemberId);
+        var (alarm, clearsItself) = _rows[row];
+        target[0] = ByteOf(alarm.Kind, clearsItself);
+        BinaryPrimitives.WriteUInt64LittleEndian(target[1..], alarm.MemberId);
     }
 
     /// <inheritdoc/>
     internal override ReplicatedTable WithRow(ReadOnlySpan<byte> row, in StateLimits limits)
     {
-        Require(TryRead(row, out var alarm), "has rows of a known kind of alarm and a member");
-        Require(_alarms.Length == 0 || _alarms[^1].MemberId < alarm.MemberId, "has its alarms by ascending member");
-        return new AlarmTable([.. _alarms, alarm]);
+        Require(TryRead(row, out var next), "has rows of a known kind of alarm and a member");
+        Require(_rows.Length == 0 || _rows[^1].Order.CompareTo(next.Order) < 0, "has its alarms by ascending member");
+        return new AlarmTable([.. _rows, next]);
     }
 
     /// <inheritdoc/>
-    internal override bool Applies(byte kind) => kind == CommandFormat.Alarm;
+    internal override bool Applies(byte kind) => kind is CommandFormat.Alarm or CommandFormat.AnyAlarm;
+
+    /// <inheritdoc/>
+    internal override uint LevelOf(byte kind) => kind == CommandFormat.AnyAlarm ? LevelOfAllKinds : Level;
 
     /// <inheritdoc/>
     internal override ReplicatedTable Apply(ReadOnlySpan<byte> body, out ApplyError error)
     {
         error = ApplyError.None;
-        if (body.Length != CommandFormat.AlarmBytes || body[0] > 1 || !TryRead(body[1..], out var alarm))
+        if (body.Length != CommandFormat.AlarmBytes || body[0] > 1 || !TryRead(body[1..], out var row))
         {
             error = ApplyError.Malformed;
             return this;
         }
 
-        var others = Array.FindAll(_alarms, other => other != alarm);
+        // The cluster neither takes over nor ends an alarm that waits for an operator.
+        if (row.ClearsItself && _rows.Contains(row with { ClearsItself = false }))
+        {
+            return this;
+        }
+
+        var others = Array.FindAll(_rows, other => other.Alarm != row.Alarm);
         if (body[0] == 0)
         {
             return new AlarmTable(others);
@@ -83,19 +126,24 @@ public sealed class AlarmTable : ReplicatedTable
 
         error = others.Length < AlarmsMax ? ApplyError.None : ApplyError.TooManyMembers;
         return error == ApplyError.None
-            ? new AlarmTable([.. others.Append(alarm).OrderBy(static each => each.MemberId)])
+            ? new AlarmTable([.. others.Append(row).OrderBy(static each => each.Order)])
             : this;
     }
 
-    private static bool TryRead(ReadOnlySpan<byte> row, out Alarm alarm)
+    private static bool TryRead(ReadOnlySpan<byte> bytes, out Row row)
     {
-        alarm = default;
-        if (row.Length != RowBytes || row[0] != (byte)AlarmKind.NoSpace)
+        row = default;
+        if (bytes.Length != RowBytes || !TryReadKind(bytes[0], out var kind, out var clearsItself))
         {
             return false;
         }
 
-        alarm = new Alarm(BinaryPrimitives.ReadUInt64LittleEndian(row[1..]), (AlarmKind)row[0]);
+        row = new Row(new Alarm(BinaryPrimitives.ReadUInt64LittleEndian(bytes[1..]), kind), clearsItself);
         return true;
+    }
+
+    private readonly record struct Row(Alarm Alarm, bool ClearsItself)
+    {
+        public (ulong, byte) Order => (Alarm.MemberId, (byte)Alarm.Kind);
     }
 }

@@ -53,4 +53,7 @@ public enum ApplyError : byte
 
     /// <summary>There are as many pins, or reservations, as there may be.</summary>
     TooManyClaims = 16,
+
+    /// <summary>An alarm says that the states of members differ.</summary>
+    Corrupt = 25,
 }

@@ -16,6 +16,7 @@ public static class ErrorTexts
         ApplyError.LeaseExists => "etcdserver: lease already exists",
         ApplyError.KeyNotFound => "etcdserver: key not found",
         ApplyError.NoSpace => NoSpace,
+        ApplyError.Corrupt => "etcdserver: corrupt cluster",
         ApplyError.TooManyMembers => "the table of members is full",
         ApplyError.Conflict => "quorate: conflict",
         ApplyError.BaseCompacted => "quorate: base compacted",

@@ -28,6 +28,9 @@ public sealed class ReadView : IDisposable
     /// <summary>The rolling hash at that entry.</summary>
     public ulong Hash => Root.Hash;
 
+    /// <summary>The rolling hash at that entry and at some before it, by index.</summary>
+    public HashMarks Marks => Root.Marks;
+
     /// <summary>The replicated members at that entry.</summary>
     public MemberTable Members => Root.Members;
 

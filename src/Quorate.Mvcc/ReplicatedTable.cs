@@ -34,6 +34,9 @@ public abstract class ReplicatedTable
     /// <summary>Whether the table applies commands of this kind by itself.</summary>
     internal virtual bool Applies(byte kind) => false;
 
+    /// <summary>The feature level from which a kind of command that it applies exists.</summary>
+    internal virtual uint LevelOf(byte kind) => Level;
+
     /// <summary>The table after a command of its own. A pure function of table and bytes; it does not throw.</summary>
     /// <param name="body">The command behind its head.</param>
     /// <param name="error">Why it changed nothing.</param>

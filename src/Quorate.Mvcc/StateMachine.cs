@@ -17,6 +17,7 @@ public sealed class StateMachine : IDisposable
     private readonly CommandApplier _applier;
     private readonly Compactor _compactor;
     private readonly List<long> _pins = [];
+    private HashMarks _marks = HashMarks.None;
     private long _lastBatch;
     private bool _isBroken;
 
@@ -111,6 +112,11 @@ public sealed class StateMachine : IDisposable
                 sink.CommitJudged(label, result, hasWritten: result.Revision != before);
             }
 
+            if (HashMarks.IsKept(entry.Id.Index, entries[^1].Id.Index))
+            {
+                _marks = _marks.With(entry.Id.Index, _batch.Hash);
+            }
+
             if (entry.WantsResult)
             {
                 sink.Completed(i, result);
@@ -140,7 +146,7 @@ public sealed class StateMachine : IDisposable
 
         var root = _board.Current;
         var at = root.Tables.FindAppliedBy(encodedCommand[1]);
-        return at >= 0 && root.Tables[at].Level <= root.FeatureLevel;
+        return at >= 0 && root.Tables[at].LevelOf(encodedCommand[1]) <= root.FeatureLevel;
     }
 
     /// <summary>Opens an immutable view of the last published root: O(1), any thread, never waits for apply.</summary>
@@ -201,6 +207,7 @@ public sealed class StateMachine : IDisposable
     {
         _table.EndRestore();
         _batch.Restore(meta, tables);
+        _marks = HashMarks.None.With(meta.Applied.Index, meta.Hash);
         if (tables.Leases.Leases.Count > 0)
         {
             _table.GatherLeased();
@@ -228,6 +235,7 @@ public sealed class StateMachine : IDisposable
             Revision = _batch.Revision,
             CompactRevision = _batch.CompactRevision,
             Hash = _batch.Hash,
+            Marks = _marks,
             FeatureLevel = _batch.FeatureLevel,
             Limits = _batch.Limits,
             Tables = _batch.Tables,

@@ -2,14 +2,14 @@ using static Quorate.Mvcc.Tests.StoreDriver;
 
 namespace Quorate.Mvcc.Tests;
 
-/// <summary>An alarm of no space stops what makes the state larger, and nothing else.</summary>
+/// <summary>An alarm of no space stops what makes the state larger; one of corruption stops all writes.</summary>
 public sealed class AlarmTests : IDisposable
 {
     private static readonly Alarm Ours = new(7, AlarmKind.NoSpace);
     private static readonly Alarm Theirs = new(3, AlarmKind.NoSpace);
     private readonly StoreDriver _store = new();
 
-    public AlarmTests() => _store.Apply(new FeatureLevelCommand(2));
+    public AlarmTests() => _store.Apply(new FeatureLevelCommand(AlarmTable.LevelOfAllKinds));
 
     public void Dispose() => _store.Dispose();
 
@@ -66,7 +66,7 @@ public sealed class AlarmTests : IDisposable
             ApplyError.TooManyMembers,
             _store.Apply(new AlarmCommand(new Alarm(9999, AlarmKind.NoSpace), IsRaised: true)).Error);
         Assert.Equal(
-            ApplyError.Malformed, _store.Apply(new AlarmCommand(Ours with { Kind = (AlarmKind)2 }, true)).Error);
+            ApplyError.Malformed, _store.Apply(new AlarmCommand(Ours with { Kind = (AlarmKind)3 }, true)).Error);
     }
 
     [Fact]
@@ -83,6 +83,60 @@ public sealed class AlarmTests : IDisposable
         Assert.All(
             [new DeleteRangeCommand(Bytes("a")), new CompactCommand(), (Command)new AlarmCommand(Ours, false)],
             command => Assert.Equal(0, StoreCost.Of(command)));
+    }
+
+    [Fact]
+    public void Alarm_of_corruption_stops_every_write_but_renewals_until_it_is_disarmed()
+    {
+        var corrupt = Ours with { Kind = AlarmKind.Corrupt };
+        _store.Apply(new LeaseGrantCommand(1, 60));
+        Command[] writes =
+        [
+            new PutCommand(Bytes("a"), Bytes("1")), new DeleteRangeCommand(Bytes("a")), new TxnCommand([], [], []),
+            new CompactCommand(), new LeaseGrantCommand(2, 60), new LeaseRevokeCommand(1, 0),
+        ];
+
+        Raise(corrupt);
+
+        Assert.All(writes, write => Assert.Equal(ApplyError.Corrupt, _store.Apply(write).Error));
+        Assert.Equal(ApplyError.None, _store.Apply(new LeaseRenewCommand(1)).Error);
+        _store.Apply(new AlarmCommand(corrupt, IsRaised: false));
+        Assert.All(writes, write => Assert.Equal(ApplyError.None, _store.Apply(write).Error));
+    }
+
+    [Fact]
+    public void Cluster_ends_only_its_own_alarms_and_a_snapshot_knows_which_they_are()
+    {
+        var repaired = Ours with { Kind = AlarmKind.Corrupt };
+        Raise(Ours);
+        Alarm[] both = [repaired, Ours];
+        Array.ForEach(both, alarm => _store.Apply(new AlarmCommand(alarm, IsRaised: true, ClearsItself: true)));
+
+        using var loaded = new StoreDriver(Load(SnapshotOf(_store.State)));
+        using var before = loaded.State.OpenView();
+        Array.ForEach(both, alarm => loaded.Apply(new AlarmCommand(alarm, IsRaised: false, ClearsItself: true)));
+
+        using var after = loaded.State.OpenView();
+        Assert.Equal([Ours, repaired], before.Alarms.Alarms);
+        Assert.False(before.Alarms.StopsWrites);
+        Assert.Equal([Ours], after.Alarms.Alarms);
+    }
+
+    [Theory]
+    [InlineData(AlarmKind.NoSpace, false, true)]
+    [InlineData(AlarmKind.NoSpace, true, false)]
+    [InlineData(AlarmKind.Corrupt, false, false)]
+    public void Second_feature_level_allows_only_the_alarm_that_it_knows(AlarmKind kind, bool clears, bool isAllowed)
+    {
+        using var older = new StoreDriver();
+        older.Apply(new FeatureLevelCommand(2));
+        var command = new AlarmCommand(new Alarm(1, kind), IsRaised: true, clears);
+
+        var bytes = CommandCodec.ToBytes(command);
+
+        Assert.Equal(isAllowed, older.State.Allows(bytes));
+        Assert.True(CommandCodec.TryRead(bytes, out var read, out _));
+        Assert.Equal(command, read);
     }
 
     private void Raise(Alarm alarm) =>

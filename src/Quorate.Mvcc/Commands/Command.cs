@@ -148,4 +148,8 @@ public sealed record LeaseRevokeCommand(long Id, ulong RenewedAt = 0) : Command;
 /// <summary>Raises or disarms an alarm; a put is refused while one of no space is raised.</summary>
 /// <param name="Alarm">The alarm.</param>
 /// <param name="IsRaised">Whether it stands from now on.</param>
-public sealed record AlarmCommand(Alarm Alarm, bool IsRaised) : Command;
+/// <param name="ClearsItself">
+/// The cluster raises it for a cause that it watches, or disarms it since that is gone. Neither touches an alarm that
+/// was raised otherwise.
+/// </param>
+public sealed record AlarmCommand(Alarm Alarm, bool IsRaised, bool ClearsItself = false) : Command;

@@ -70,6 +70,11 @@ internal sealed class CommandApplier(WriteBatch batch)
     private ApplyResult ApplyCommand(in CommittedEntry entry)
     {
         var payload = entry.Payload.Span;
+        if (batch.Tables.Alarms.StopsWrites && !GoesOnDespiteCorruption(payload))
+        {
+            return new ApplyResult { Error = ApplyError.Corrupt };
+        }
+
         if (PutReader.IsPlainPut(payload))
         {
             return PutReader.TryRead(payload[CommandFormat.HeadBytes..], out var put)
@@ -99,6 +104,12 @@ internal sealed class CommandApplier(WriteBatch batch)
             _ => throw new StoreInvariantException("the reader gives only commands that apply knows"),
         };
     }
+
+    // The housekeeping of the cluster; and renewals, so that no lease is over when the alarm ends.
+    private static bool GoesOnDespiteCorruption(ReadOnlySpan<byte> payload) =>
+        CommandHead.TryRead(payload, out _, out var kind) > 0 && kind is CommandFormat.Alarm or CommandFormat.AnyAlarm
+            or CommandFormat.MemberPublish or CommandFormat.FeatureLevel or CommandFormat.LeaseRenew
+            or CommandFormat.Release or CommandFormat.Forget;
 
     private ApplyResult ApplyConfig(in CommittedEntry entry)
     {
@@ -190,7 +201,7 @@ internal sealed class CommandApplier(WriteBatch batch)
     {
         var body = bytes.Span;
         var at = batch.Tables.FindAppliedBy(kind);
-        if (at < 0 || batch.Tables[at].Level > batch.FeatureLevel)
+        if (at < 0 || batch.Tables[at].LevelOf(kind) > batch.FeatureLevel)
         {
             throw UnknownCommandException.Kind(kind);
         }

@@ -32,6 +32,9 @@ internal static class CommandFormat
     public const byte Release = 14;
     public const byte Forget = 15;
 
+    /// <summary>An alarm that feature level 2 does not know; the body is that of <see cref="Alarm"/>.</summary>
+    public const byte AnyAlarm = 25;
+
     public const byte IgnoreValueFlag = 1;
     public const byte IgnoreLeaseFlag = 2;
     public const byte PrevKvFlag = 4;

@@ -51,7 +51,7 @@ internal partial struct CommandReader(ReadOnlyMemory<byte> source)
         CommandFormat.Compact => ReadCompact(),
         CommandFormat.MemberPublish => ReadPublish(),
         CommandFormat.FeatureLevel => new FeatureLevelCommand(UInt32()),
-        CommandFormat.Alarm => ReadAlarm(),
+        CommandFormat.Alarm or CommandFormat.AnyAlarm => ReadAlarm(),
         CommandFormat.LeaseGrant => new LeaseGrantCommand(Int64(), Int64()),
         CommandFormat.LeaseRenew => new LeaseRenewCommand(Int64()),
         CommandFormat.LeaseRevoke => new LeaseRevokeCommand(Int64(), (ulong)Int64()),
@@ -88,13 +88,12 @@ internal partial struct CommandReader(ReadOnlyMemory<byte> source)
     private AlarmCommand ReadAlarm()
     {
         var isRaised = Choice(1, "alarm action") == 1;
-        var kind = Byte();
-        if (kind != (byte)AlarmKind.NoSpace)
+        if (!AlarmTable.TryReadKind(Byte(), out var kind, out var clearsItself))
         {
             Fail($"the alarm {kind} is not known");
         }
 
-        return new AlarmCommand(new Alarm((ulong)Int64(), (AlarmKind)kind), isRaised);
+        return new AlarmCommand(new Alarm((ulong)Int64(), kind), isRaised, clearsItself);
     }
 
     private TxnCommand ReadTxn(int depth)

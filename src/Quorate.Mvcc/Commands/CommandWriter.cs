@@ -66,9 +66,9 @@ internal ref partial struct CommandWriter(Span<byte> target)
             case FeatureLevelCommand level:
                 UInt32(level.Level);
                 break;
-            case AlarmCommand { Alarm: var alarm, IsRaised: var isRaised }:
+            case AlarmCommand(var alarm, var isRaised, var clearsItself):
                 Byte(isRaised ? (byte)1 : (byte)0);
-                Byte((byte)alarm.Kind);
+                Byte(AlarmTable.ByteOf(alarm.Kind, clearsItself));
                 Int64((long)alarm.MemberId);
                 break;
             case LeaseGrantCommand grant:
@@ -96,7 +96,8 @@ internal ref partial struct CommandWriter(Span<byte> target)
         ForgetCommand => CommandFormat.Forget,
         CompactCommand => CommandFormat.Compact,
         MemberPublishCommand => CommandFormat.MemberPublish,
-        AlarmCommand => CommandFormat.Alarm,
+        AlarmCommand { Alarm.Kind: AlarmKind.NoSpace, ClearsItself: false } => CommandFormat.Alarm,
+        AlarmCommand => CommandFormat.AnyAlarm,
         LeaseGrantCommand => CommandFormat.LeaseGrant,
         LeaseRenewCommand => CommandFormat.LeaseRenew,
         LeaseRevokeCommand => CommandFormat.LeaseRevoke,

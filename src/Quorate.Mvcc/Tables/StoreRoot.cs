@@ -24,6 +24,9 @@ internal sealed record StoreRoot
     /// <summary>The rolling hash.</summary>
     public required ulong Hash { get; init; }
 
+    /// <summary>The rolling hash at this entry and at some before it.</summary>
+    public HashMarks Marks { get; init; } = HashMarks.None;
+
     /// <summary>The feature level in force.</summary>
     public required uint FeatureLevel { get; init; }
 

@@ -1,0 +1,90 @@
+namespace Quorate.Mvcc;
+
+/// <summary>
+/// One run over the records as they lie in memory now, which the rolling hash has seen only when they were written. Its
+/// hash up to a revision is equal on all replicas, and in all runs, that have the same compact revision.
+/// </summary>
+/// <remarks>It holds no view between its steps, so a slow run keeps no memory from being freed.</remarks>
+public sealed class RecordAudit
+{
+    private readonly Stack<ulong> _stops = new();
+    private readonly ulong _last;
+    private readonly HashMarks _earlier;
+    private StateHash _hash;
+    private long _next;
+
+    /// <summary>Begins a run up to the revision of a view.</summary>
+    /// <param name="view">The state now.</param>
+    /// <param name="earlier">The last run of this replica that came to its end, or null.</param>
+    public RecordAudit(ReadView view, RecordAudit? earlier)
+    {
+        ArgumentNullException.ThrowIfNull(view);
+        CompactRevision = view.CompactRevision;
+        _last = (ulong)view.Revision.Value;
+        _earlier = earlier?.CompactRevision == CompactRevision ? earlier.Marks : HashMarks.None;
+        for (var stop = _last; stop > 0; stop &= stop - 1)
+        {
+            _stops.Push(stop);
+            if (_earlier.Newest < stop && _earlier.Newest > (stop & (stop - 1)))
+            {
+                _stops.Push(_earlier.Newest);
+            }
+        }
+    }
+
+    /// <summary>The compact revision for which its hashes hold.</summary>
+    public Revision CompactRevision { get; }
+
+    /// <summary>The hashes so far, by revision.</summary>
+    public HashMarks Marks { get; private set; } = HashMarks.None;
+
+    /// <summary>Whether it has seen all records.</summary>
+    public bool IsComplete => _stops.Count == 0;
+
+    /// <summary>Whether records have changed since the earlier run saw them.</summary>
+    public bool FoundChange { get; private set; }
+
+    /// <summary>Reads about so many bytes, in whole revisions, from this view or a later one.</summary>
+    /// <returns>False when the run is over: complete, or overtaken by a compaction.</returns>
+    public unsafe bool Step(ReadView view, int bytesMax)
+    {
+        ArgumentNullException.ThrowIfNull(view);
+        if (view.CompactRevision != CompactRevision)
+        {
+            return false;
+        }
+
+        var scan = RecordScan.From(view.Root.Records, _next);
+        var read = 0L;
+        while (scan.Next() is var record && record is not null && (ulong)record->ModRevision <= _last)
+        {
+            if (record->ModRevision > _next)
+            {
+                _next = record->ModRevision;
+                MarkBelow((ulong)_next);
+                if (read >= bytesMax)
+                {
+                    return true;
+                }
+            }
+
+            read += record->Bytes;
+            if (Record.IsKept(record, CompactRevision.Value))
+            {
+                _hash.Add(record);
+            }
+        }
+
+        MarkBelow(ulong.MaxValue);
+        return false;
+    }
+
+    private void MarkBelow(ulong revision)
+    {
+        while (_stops.TryPeek(out var stop) && stop < revision)
+        {
+            Marks = Marks.With(_stops.Pop(), _hash.Value);
+            FoundChange |= _earlier.At(stop) is { } before && before != _hash.Value;
+        }
+    }
+}

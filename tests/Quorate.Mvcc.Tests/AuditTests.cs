@@ -1,0 +1,101 @@
+using Shared;
+using static Quorate.Mvcc.Tests.StoreDriver;
+
+namespace Quorate.Mvcc.Tests;
+
+/// <summary>The hashes that replicas compare: equal wherever the states are, whatever each has done locally.</summary>
+public sealed class AuditTests : IDisposable
+{
+    private readonly StoreDriver _store = new();
+
+    public void Dispose() => _store.Dispose();
+
+    [Fact]
+    public void Marks_of_entries_do_not_depend_on_batches()
+    {
+        using var batched = new StoreDriver();
+        List<ulong> hashes = [0];
+        for (var i = 1; i <= 13; i++)
+        {
+            var put = new PutCommand(Bytes("k"), Bytes($"{i}"));
+            _store.Apply(put);
+            batched.Gather(put);
+            hashes.Add(_store.State.Hash);
+        }
+
+        batched.Flush();
+
+        using var one = _store.State.OpenView();
+        using var other = batched.State.OpenView();
+        Assert.Equal([(13UL, hashes[13]), (12UL, hashes[12]), (8UL, hashes[8])], one.Marks.All());
+        Assert.Equal(one.Marks.All(), other.Marks.All());
+        Assert.Null(one.Marks.At(10));
+    }
+
+    [Fact]
+    public void Run_beside_writes_and_rewriting_finds_what_a_run_over_a_snapshot_finds()
+    {
+        Write(300);
+        _store.Apply(new CompactCommand(150));
+        using var loaded = Load(SnapshotOf(_store.State));
+
+        var slow = Run(_store.State, between: () =>
+        {
+            Write(3);
+            _store.State.CompactStep(512);
+        });
+
+        Assert.True(slow.IsComplete);
+        Assert.Equal(Run(loaded).Marks.All(), slow.Marks.All());
+        Assert.False(Run(_store.State, slow).FoundChange);
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    [InlineData(100)]
+    public void Flipped_bit_is_found_by_the_next_run_however_much_was_written_since(int writes)
+    {
+        Write(20);
+        _store.Put("last", "value");
+        var first = Run(_store.State);
+        Write(writes);
+
+        MemoryRot.Strike(_store.State.OpenView(), "last");
+
+        Assert.True(Run(_store.State, first).FoundChange);
+    }
+
+    [Fact]
+    public void Compaction_ends_a_run_and_is_no_change()
+    {
+        Write(50);
+        var first = Run(_store.State);
+
+        var overtaken = Run(_store.State, first, between: () => _store.Apply(new CompactCommand()));
+
+        Assert.False(overtaken.IsComplete);
+        Assert.False(Run(_store.State, first).FoundChange);
+    }
+
+    private static RecordAudit Run(StateMachine state, RecordAudit? earlier = null, Action? between = null)
+    {
+        for (RecordAudit? audit = null; ; between?.Invoke())
+        {
+            using var view = state.OpenView();
+            audit ??= new RecordAudit(view, earlier);
+            if (!audit.Step(view, between is null ? int.MaxValue : 200))
+            {
+                return audit;
+            }
+        }
+    }
+
+    private void Write(int count)
+    {
+        for (var i = 0; i < count; i++)
+        {
+            _ = i % 17 == 16 ? _store.Delete("k2", "k7") : _store.Put($"k{i % 10}", $"{i}");
+        }
+    }
+}
