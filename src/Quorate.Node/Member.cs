@@ -70,6 +70,16 @@ public sealed partial class Member : IDisposable
     /// <summary>What the node must stop for, if it came to be known only while the member was stopped.</summary>
     internal Exception? Fault => _group.Fault;
 
+    /// <inheritdoc cref="Checkup.Corruption"/>
+    internal string? Corruption => _group.Checkup.Corruption;
+
+    /// <inheritdoc cref="Checkup.RepairAllowed"/>
+    internal Action<string>? RepairAllowed
+    {
+        get => _group.Checkup.RepairAllowed;
+        set => _group.Checkup.RepairAllowed = value;
+    }
+
     /// <summary>The core, for the simulator's checkers.</summary>
     internal RaftCore Core => _group.Core;
 
@@ -192,7 +202,12 @@ public sealed partial class Member : IDisposable
             QuotaBytes = _options.QuotaBytes,
             Claims = view.Claims,
             History = _options.History,
-            Alarms = view.Alarms.Alarms,
+            Alarms = Corruption is null
+                ? view.Alarms.Alarms
+                : [.. view.Alarms.Alarms.Union([new Alarm(Self.Value, AlarmKind.Corrupt)])],
+            Corruption = Corruption,
+            IsCorrupt = Corruption is not null || view.Alarms.StopsWrites,
+            IsShortOfRoom = _group.IsShortOfRoom,
             State = (view.Hash, view.Applied),
             Syncs = _process.Log.Syncs,
             UnappliedBytes = _group.Apply.QueuedBytes,
@@ -237,6 +252,9 @@ public sealed partial class Member : IDisposable
     }
 
     internal bool PumpBriefApply() => _group.Apply.PumpBrief();
+
+    /// <summary>Tells what happened to the directory just before this member was started on it.</summary>
+    internal void Tell(IReadOnlyList<StorageFact> facts) => _process.Facts.Tell(facts);
 
     internal void OnSignals(HostSignals signals)
     {

@@ -7,6 +7,9 @@ namespace Quorate.Node;
 /// <summary>The settings of one member. Every bound in the node is here, with its default.</summary>
 public sealed class MemberOptions
 {
+    /// <summary>The default of <see cref="DiskReserveBytes"/>.</summary>
+    public const long UsualDiskReserveBytes = 1024 * 1024 * 1024;
+
     /// <summary>This member's name; with a start list, the line of the list that is this member.</summary>
     public required string Name { get; init; }
 
@@ -140,6 +143,17 @@ public sealed class MemberOptions
     /// <summary>A batch whose apply takes longer is logged.</summary>
     public TimeSpan SlowApply { get; init; } = UsualSlowApply;
 
+    /// <summary>
+    /// What is to stay free on the disk, but no more than 5 % of it. Puts stop while no quorum has so much.
+    /// </summary>
+    public long DiskReserveBytes { get; init; } = UsualDiskReserveBytes;
+
+    /// <summary>The rest between two checks of all records; that between two checks of the files is longer.</summary>
+    public TimeSpan ScrubRest { get; init; } = TimeSpan.FromSeconds(10);
+
+    /// <summary>How often one process repairs a corrupt state. Each time costs the cluster an election.</summary>
+    public int RepairsMax { get; init; } = 3;
+
     /// <summary>How much history stays before it is compacted by itself.</summary>
     public HistoryKept History { get; init; } = new(TimeSpan.FromHours(1));
 
@@ -203,6 +217,7 @@ public sealed class MemberOptions
         Require(UnpersistedBytesMax >= 1 && UnappliedBytesMax >= 1, "entry bounds must be at least 1 byte");
         Require(SnapshotStepBytes >= 1 && SnapshotChunkBytes >= 1 && SnapshotWindow >= 1, "snapshot steps must move");
         Require(WatchStepBytes >= 1, "watchers must be told something in a step");
+        Require(DiskReserveBytes >= 0, "the reserve on the disk must not be negative");
         Require(QuotaBytes is null or > 0, "the quota must be at least 1 byte");
         Require(
             (History.Period is null || History.Period > TimeSpan.Zero) && History.Revisions >= 0,

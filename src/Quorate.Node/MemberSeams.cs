@@ -15,6 +15,9 @@ public sealed class MemberSeams
     /// <summary>Makes the disk of the log for who hears of its writes. Disposed with the member.</summary>
     public required Func<ILogDiskListener, ILogDisk> LogDisk { get; init; }
 
+    /// <summary>Asks how full the disk of the data directory is; null where there is none.</summary>
+    public Func<DiskRoom?>? MeasureDisk { get; init; }
+
     /// <summary>Connections to other members.</summary>
     public required IPeerTransport Transport { get; init; }
 

@@ -49,8 +49,20 @@ public sealed record MemberStatus
     /// <summary>The pins and reservations of open transactions.</summary>
     public ClaimTable Claims { get; init; } = ClaimTable.Empty;
 
-    /// <summary>The alarms that are raised.</summary>
+    /// <summary>The alarms that are raised. A corrupt member, which applies nothing, adds its own.</summary>
     public IReadOnlyList<Alarm> Alarms { get; init; } = [];
+
+    /// <summary>How this member's state was found corrupt, in words; null while it was not.</summary>
+    public string? Corruption { get; init; }
+
+    /// <summary>
+    /// Whether this member's state is corrupt, or an alarm says that any member's may be. Not so while another one is
+    /// being repaired.
+    /// </summary>
+    public bool IsCorrupt { get; init; }
+
+    /// <summary>Whether the disk has less room than is to stay free.</summary>
+    public bool IsShortOfRoom { get; init; }
 
     /// <summary>The rolling hash of the state, and the entry at which it was taken.</summary>
     public required (ulong Hash, AppliedId At) State { get; init; }

@@ -174,6 +174,39 @@ internal static partial class NodeLog
     public static partial void WasRecovered(
         this ILogger logger, RecoveryNote recovery, string from, LogIndex knownCommitted);
 
+    [LoggerMessage(
+        1080, LogLevel.Error,
+        "The state of this member is corrupt: {Finding}. It serves nobody from now on, and is repaired as soon as a "
+        + "majority goes on without it. Check the memory and the disk of this machine.")]
+    public static partial void StateIsCorrupt(this ILogger logger, string finding);
+
+    [LoggerMessage(
+        1081, LogLevel.Error,
+        "The states of members differ, and no majority can tell which is right: {Finding}. Writes stop. Start the "
+        + "members that are down, or replace the one that is wrong; then type `quorate alarm disarm`.")]
+    public static partial void StatesDiffer(this ILogger logger, string finding);
+
+    [LoggerMessage(
+        1082, LogLevel.Error,
+        "This member was repaired {Times} times since it was started, and is corrupt again. It stays out of service: "
+        + "replace its machine.")]
+    public static partial void RepairedTooOften(this ILogger logger, int times);
+
+    [LoggerMessage(
+        1083, LogLevel.Warning,
+        "The disk of {Path} is nearly full: {FreeMiB} MiB are free, and {ReserveMiB} MiB are to stay so. Puts stop "
+        + "while no majority of the members has more. Free some space, or lower --disk-reserve-bytes.")]
+    public static partial void ShortOfRoom(this ILogger logger, string path, long freeMiB, long reserveMiB);
+
+    [LoggerMessage(1084, LogLevel.Information, "The disk of {Path} has {FreeMiB} MiB free again.")]
+    public static partial void HasReserveAgain(this ILogger logger, string path, long freeMiB);
+
+    [LoggerMessage(1085, LogLevel.Warning, "The alarm {Alarm} is raised.")]
+    public static partial void AlarmRaised(this ILogger logger, string alarm);
+
+    [LoggerMessage(1086, LogLevel.Information, "The alarm {Alarm} is disarmed.")]
+    public static partial void AlarmDisarmed(this ILogger logger, string alarm);
+
     [LoggerMessage(1044, LogLevel.Debug, "This node goes on as {Identity}.")]
     public static partial void GoesOnAs(this ILogger logger, DirectoryIdentity identity);
 

@@ -14,6 +14,7 @@ internal sealed class RaftGroup : IDisposable
     private readonly NodeLoop _loop;
     private readonly ReadyExecutor _ready;
     private readonly SnapshotKeeper _snapshots;
+    private readonly Scrubber _scrubber;
 
     /// <param name="id">Which group.</param>
     /// <param name="process">What all groups of the process share.</param>
@@ -47,7 +48,8 @@ internal sealed class RaftGroup : IDisposable
         var snapshots = new SnapshotKeeper(
             _context, start.Snapshots, process.Seams.State, sender, process.Facts, process.Background.Wake);
         _snapshots = snapshots;
-        var background = new GroupBackground(process.Background, ranges, snapshots, _context.Inbox);
+        _scrubber = new Scrubber(process, _context.Clock, state, start, snapshots.Want);
+        var background = new GroupBackground(process.Background, ranges, snapshots, _scrubber, _context.Inbox);
         process.Background.Open(background);
         Receiver = new PeerReceiver(_context.Inbox, process.Notes, snapshots, background);
         hub.Open(id, Receiver, new EntryId(core.Term, core.Last.Index));
@@ -73,9 +75,18 @@ internal sealed class RaftGroup : IDisposable
         var requests = new RequestDesk(_context, view, waiters, Membership, state, Log, link);
         _ready = new ReadyExecutor(
             _context, view, entries, requests, Membership, Log, link, Apply, snapshots, background);
+        Checkup = new Checkup(_context, view, state, _scrubber, link, start.LastHeld, process.Logger)
+        {
+            Withdraw = () =>
+            {
+                Membership.FoundCorrupt();
+                requests.Stop();
+                Watches.Close();
+            },
+        };
         _loop = new NodeLoop(
             _context, core, entries, requests, Membership, own, _ready, new LateAppends(_context, Apply), Log, link,
-            background);
+            background, Checkup);
         process.Facts.Tell(start.Snapshots.TakeFacts());
     }
 
@@ -112,6 +123,12 @@ internal sealed class RaftGroup : IDisposable
     /// <summary>Who belongs to the group.</summary>
     public Membership Membership { get; }
 
+    /// <summary>Compares this member with the others.</summary>
+    public Checkup Checkup { get; }
+
+    /// <inheritdoc cref="Scrubber.IsShortOfRoom"/>
+    public bool IsShortOfRoom => _scrubber.IsShortOfRoom;
+
     /// <summary>Where the hub delivers.</summary>
     public PeerReceiver Receiver { get; }
 
@@ -146,6 +163,7 @@ internal sealed class RaftGroup : IDisposable
     {
         _loop.Stop();
         _snapshots.Dispose();
+        _scrubber.Dispose();
     }
 
     /// <inheritdoc/>

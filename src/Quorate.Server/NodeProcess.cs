@@ -64,6 +64,7 @@ internal sealed class NodeProcess : IAsyncDisposable
     {
         Files = settings.InMemory ? new MemoryFileSystem() : new RealFileSystem(),
         LogDisk = static listener => new LogThread(listener),
+        MeasureDisk = settings.InMemory ? null : () => DiskRoom.Measure(settings.DataDirectory),
         Transport = transport,
         AnswerToHttp = StrayClients.AnswerAtPeerPort(settings),
         Random = new CryptoRandom(),

@@ -97,7 +97,13 @@ internal static class StatusCommand
                 output.WriteLine($"{report.Endpoint}: {surroundings.ToCopy(LogText.OneLine(trouble))}");
             }
 
-            if (report.Status?.Alarms.Count > 0)
+            if (report.Status?.Alarms.Contains("CORRUPT") == true)
+            {
+                const string words = "the state of a member is corrupt; `quorate alarm list` names it";
+                output.WriteLine($"{report.Endpoint}: {surroundings.ToCopy(words)}");
+            }
+
+            if (report.Status?.Alarms.Contains("NOSPACE") == true)
             {
                 const string words = "an alarm stops all puts; once there is room, `quorate alarm disarm` ends it";
                 output.WriteLine($"{report.Endpoint}: {surroundings.ToCopy(words)}");

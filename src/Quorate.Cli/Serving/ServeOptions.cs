@@ -44,6 +44,7 @@ internal static class ServeOptions
         SlowApply = settings.Monitoring.SlowApply,
         SnapshotCount = settings.SnapshotCount,
         QuotaBytes = settings.QuotaBytes,
+        DiskReserveBytes = settings.DiskReserveBytes,
         History = settings.History,
     };
 

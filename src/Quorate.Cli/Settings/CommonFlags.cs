@@ -18,6 +18,7 @@ internal static class CommonFlags
         new("election-timeout-max", "MS", "Longest silence before an election. [default: twice the shortest]"),
         new("snapshot-count", "N", "Entries between snapshots. [default: 100000]"),
         new("quota-backend-bytes", "N", "Size of the store from which on it takes no puts; -1: none. [default: 2 GiB]"),
+        new("disk-reserve-bytes", "N", "What puts leave free on the disk, at most 5 % of it. [default: 1 GiB]"),
         new("auto-compaction-mode", "MODE", "periodic: by time; revision: by number. [default: periodic]"),
         new("auto-compaction-retention", "N", "What history stays: 30m, hours, or revisions; 0: all. [default: 1h]"),
         new("max-request-bytes", "N", "The largest request that is taken. [default: 1572864]"),

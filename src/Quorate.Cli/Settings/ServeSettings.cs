@@ -69,6 +69,9 @@ internal sealed record ServeSettings
     /// <summary>The size of the store from which on puts are refused; null for any size.</summary>
     public required long? QuotaBytes { get; init; }
 
+    /// <summary>What is to stay free on the disk.</summary>
+    public required long DiskReserveBytes { get; init; }
+
     /// <summary>How much history stays before it is compacted by itself.</summary>
     public required HistoryKept History { get; init; }
 

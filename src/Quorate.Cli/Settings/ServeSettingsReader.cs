@@ -49,6 +49,7 @@ internal sealed class ServeSettingsReader(RawReader raw, SettingDraft draft, Fun
             RequestTimeout = draft.RequestTimeout,
             SnapshotCount = raw.Number("snapshot-count") ?? 100_000,
             QuotaBytes = StoreBounds.ReadQuota(raw),
+            DiskReserveBytes = StoreBounds.ReadDiskReserve(raw),
             History = StoreBounds.ReadHistory(raw),
             Limits = ClientBounds.Read(raw),
             Web = WebSettings.Read(raw),

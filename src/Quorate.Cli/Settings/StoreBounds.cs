@@ -25,6 +25,20 @@ internal static class StoreBounds
         return bytes == 0 ? UsualQuota : bytes < 0 ? null : bytes;
     }
 
+    /// <summary>What is to stay free on the disk; 0 is nothing.</summary>
+    public static long ReadDiskReserve(RawReader raw)
+    {
+        if (raw.Find("disk-reserve-bytes") is not { } said)
+        {
+            return MemberOptions.UsualDiskReserveBytes;
+        }
+
+        raw.Require(
+            long.TryParse(said.Text, NumberStyles.None, CultureInfo.InvariantCulture, out var bytes),
+            $"{said.Source} '{said.Text}' is not a number of bytes");
+        return bytes;
+    }
+
     /// <summary>What stays of the history: a time, of which a bare number is hours, or so many revisions.</summary>
     public static HistoryKept ReadHistory(RawReader raw)
     {

@@ -56,4 +56,27 @@ public abstract record IdentityStep
             directory.Reset(random, log);
         }
     }
+
+    /// <summary>
+    /// Stays who it is, and sets aside a corrupt state and its log, of which a quorum of others needs nothing; see
+    /// docs/raft/corruption.md.
+    /// </summary>
+    public sealed record Repair(string Finding) : IdentityStep
+    {
+        /// <inheritdoc/>
+        public override void Apply(DataDirectory directory, IRandomSource random, WalOptions log)
+        {
+            ArgumentNullException.ThrowIfNull(directory);
+            WalRecovered held;
+            using (var wal = directory.OpenLog(log))
+            {
+                held = wal.OpenGroup(GroupId.First).Recovered;
+            }
+
+            directory.BeginAgain(
+                new LogRemains(held.HardState, held.Mark, Config: null),
+                new DamageException(directory.SnapshotPath, 0, $"the state of this member was corrupt, as {Finding}"),
+                log);
+        }
+    }
 }

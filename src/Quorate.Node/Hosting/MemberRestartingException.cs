@@ -1,8 +1,8 @@
 namespace Quorate.Node;
 
 /// <summary>
-/// There is no member to ask for a moment: it becomes another one, or has just started. Nothing was done, and the
-/// request may be sent again.
+/// There is no member to ask for a moment: it becomes another one, has just started, or waits for its repair. Nothing
+/// was done, and the request may be sent again.
 /// </summary>
 public sealed class MemberRestartingException(string why) : Exception(why)
 {

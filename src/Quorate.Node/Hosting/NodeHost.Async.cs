@@ -147,8 +147,10 @@ public sealed partial class NodeHost
         return waiter.Task;
     }
 
-    private static Member Restored(Member member) => member.IsRestored
-        ? member
+    private static Member Restored(Member member) =>
+        member.Corruption is not null ? throw new MemberRestartingException(
+            "the state of this node is corrupt, and it serves nobody until it is repaired; ask another member")
+        : member.IsRestored ? member
         : throw new MemberRestartingException(
             "this node has just started and has not applied yet what it knows to be committed; try again");
 

@@ -29,6 +29,7 @@ public sealed partial class NodeHost : IHostedMember, IDisposable
     private readonly Lock _gate = new();
     private HostSignals _signals = HostSignals.None;
     private PendingStep? _pending;
+    private int _repairs;
     private bool _isStopping;
     private bool _isWithoutMember;
     private volatile bool _isRestarting;
@@ -41,8 +42,7 @@ public sealed partial class NodeHost : IHostedMember, IDisposable
         _seams = seams;
         _time = time;
         _logger = seams.Loggers.CreateLogger("Quorate.Node");
-        _member = Member.Start(options, seams);
-        _member.TakenOver = OnTakenOver;
+        _member = StartMember();
         _last = _member.Status();
     }
 
@@ -253,6 +253,26 @@ public sealed partial class NodeHost : IHostedMember, IDisposable
     private void OnTakenOver(Invitation invitation) =>
         TryPend(new PendingStep(new IdentityStep.Follow(invitation), Asker: null));
 
+    private void OnRepairAllowed(string finding)
+    {
+        if (_repairs++ < _options.RepairsMax)
+        {
+            TryPend(new PendingStep(new IdentityStep.Repair(finding), Asker: null));
+        }
+        else
+        {
+            _logger.RepairedTooOften(_options.RepairsMax);
+        }
+    }
+
+    private Member StartMember()
+    {
+        var member = Member.Start(_options, _seams);
+        member.TakenOver = OnTakenOver;
+        member.RepairAllowed = OnRepairAllowed;
+        return member;
+    }
+
     private bool TryPend(PendingStep step)
     {
         lock (_gate)
@@ -311,14 +331,16 @@ public sealed partial class NodeHost : IHostedMember, IDisposable
 
         _member.Dispose();
         _isWithoutMember = true;
+        StorageFact[] damage;
         using (var directory = DataDirectory.Open(_seams.Files, _options.DataDirectory))
         {
             step.Apply(directory, _seams.Random, _options.Log);
+            damage = [.. directory.TakeFacts().OfType<StorageFact.DamageFound>()];
             _logger.GoesOnAs(directory.Identity);
         }
 
-        var next = Member.Start(_options, _seams);
-        next.TakenOver = OnTakenOver;
+        var next = StartMember();
+        next.Tell(damage);
         _member = next;
         _isWithoutMember = false;
         MemberReplaced(next, step);

@@ -28,7 +28,7 @@ internal sealed class LeaseKeeper(LeaseClock clock) : IProposalWaiter
         _nextTick = now + clock.TicksPerSecond;
         using var view = store.OpenView();
         clock.Note(view.Applied.Index, now);
-        if (!leads || Volatile.Read(ref _underWay) > 0)
+        if (!leads || view.Alarms.StopsWrites || Volatile.Read(ref _underWay) > 0)
         {
             return ends;
         }

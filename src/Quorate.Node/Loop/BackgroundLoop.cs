@@ -42,7 +42,8 @@ internal sealed class BackgroundLoop(
     public void Open(GroupBackground group)
     {
         _groups = [.. _groups, group];
-        _kinds = (_kinds ?? new Rotation(StepNote, StepPreparing)).With(group.StepRange, group.StepSnapshots);
+        _kinds = (_kinds ?? new Rotation(StepNote, StepPreparing))
+            .With(group.StepRange, group.StepSnapshots, group.StepScrubber);
     }
 
     /// <summary>There may be something to do.</summary>

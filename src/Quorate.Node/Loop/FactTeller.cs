@@ -181,6 +181,16 @@ internal sealed class FactTeller(ILogger logger, NodeMetrics metrics, IReadOnlyL
     public void WentBack(string name, MemberOptions options) =>
         logger.WentBack(name, TypedCommand.StepsToBeReplaced(name, options));
 
+    /// <summary>Other alarms stand than before.</summary>
+    public void AlarmsChanged(IReadOnlyList<Alarm> before, IReadOnlyList<Alarm> now)
+    {
+        now.Except(before).Select(Describe).ToList().ForEach(logger.AlarmRaised);
+        before.Except(now).Select(Describe).ToList().ForEach(logger.AlarmDisarmed);
+    }
+
+    private string Describe(Alarm alarm) => alarm.Kind.ToString().ToUpperInvariant()
+        + (alarm.MemberId == 0 ? "" : $" of \"{NameOf(new NodeId(alarm.MemberId))}\"");
+
     private string Explain(ElectionCause cause) => cause switch
     {
         ElectionCause.LeaderGone => $"The process of the leader, \"{_lastLeader}\", is gone",

@@ -8,7 +8,7 @@ namespace Quorate.Node;
 /// Asked by the group's loops, stepped by the <see cref="BackgroundLoop"/> of the process.
 /// </summary>
 internal sealed class GroupBackground(
-    BackgroundLoop loop, LogRanges log, SnapshotKeeper snapshots, Inbox inbox)
+    BackgroundLoop loop, LogRanges log, SnapshotKeeper snapshots, Scrubber scrubber, Inbox inbox)
 {
     private const int RangeBytesMax = 1024 * 1024;
     private readonly Lock _gate = new();
@@ -70,6 +70,9 @@ internal sealed class GroupBackground(
 
     /// <summary>One step of the snapshots; false when there was nothing to do.</summary>
     public bool StepSnapshots() => snapshots.Step();
+
+    /// <summary>One step of the scrubber; false when none is due. Every tick wakes the loop for it.</summary>
+    public bool StepScrubber() => scrubber.Step();
 
     private NodeInput Read(AppendToSend append)
     {

@@ -23,6 +23,7 @@ internal sealed partial class NodeLoop
     private readonly GroupWriter _log;
     private readonly GroupLink _link;
     private readonly GroupBackground _background;
+    private readonly Checkup _checkup;
     private readonly InboxTurn _turn;
     private WriteId _persisted;
     private LogIndex _applied;
@@ -38,10 +39,11 @@ internal sealed partial class NodeLoop
     /// <param name="log">The way to the disk.</param>
     /// <param name="link">The way to the peers.</param>
     /// <param name="background">What takes long.</param>
+    /// <param name="checkup">Compares this member with the others.</param>
     public NodeLoop(
         GroupContext context, RaftCore core, EntryRecords entries, RequestDesk requests, Membership membership,
         OwnProposals own, ReadyExecutor ready, LateAppends late, GroupWriter log, GroupLink link,
-        GroupBackground background)
+        GroupBackground background, Checkup checkup)
     {
         _context = context;
         _core = core;
@@ -54,6 +56,7 @@ internal sealed partial class NodeLoop
         _log = log;
         _link = link;
         _background = background;
+        _checkup = checkup;
         _turn = new InboxTurn(context.Options.HeartbeatTicks);
     }
 
@@ -151,6 +154,11 @@ internal sealed partial class NodeLoop
         MeasureLines();
         _requests.Tick();
         _own.AddTo(_turn.Proposals);
+        if (_membership.TakesPart || _checkup.Corruption is not null)
+        {
+            _checkup.Tick(_turn.Proposals);
+        }
+
         _membership.PublishStatus();
     }
 
@@ -187,7 +195,12 @@ internal sealed partial class NodeLoop
 
     private void TakeFrame(ArrivedFrame frame)
     {
-        if (!_membership.TakesPart || !PeerCodec.TryDecode(frame.Body, out var arrived))
+        var body = frame.Body.Span;
+        if (PeerFrame.KindOf(body) == PeerFrameKind.Vitals && PeerCodec.TryReadVitals(body, out var vitals))
+        {
+            _checkup.OnVitals(vitals);
+        }
+        else if (!_membership.TakesPart || !PeerCodec.TryDecode(frame.Body, out var arrived))
         {
             _context.Metrics.FrameDropped();
         }

@@ -11,6 +11,7 @@ internal sealed class Membership
 {
     private const string LeavingWords = "this node is becoming a member of another cluster";
     private const string WentBackWords = "this node has forgotten what it had acknowledged; ask another member";
+    private const string CorruptWords = "the state of this node is corrupt; ask another member";
     private const string StoppingWords = "this node is stopping";
     private readonly GroupContext _context;
     private readonly CoreView _core;
@@ -29,6 +30,7 @@ internal sealed class Membership
     private bool _isSilent;
     private bool _hasApplied;
     private bool _wentBack;
+    private bool _isCorrupt;
 
     /// <param name="context">What the owners of the group share.</param>
     /// <param name="core">The core as it can be seen.</param>
@@ -59,8 +61,8 @@ internal sealed class Membership
     public Action<Invitation>? TakenOver { get; set; }
 
     /// <summary>Whether this node takes part in its cluster: the first start of a list waits for the others.</summary>
-    /// <remarks>A node that has forgotten what it had acknowledged takes part in nothing any more.</remarks>
-    public bool TakesPart => _meeting.IsOver && !_wentBack;
+    /// <remarks>A node that has forgotten what it had acknowledged, or is corrupt, takes part in nothing.</remarks>
+    public bool TakesPart => _meeting.IsOver && !_wentBack && !_isCorrupt;
 
     /// <summary>Why no proposal may enter the log here, or null.</summary>
     public RefusalReason? WhyNoProposals =>
@@ -95,9 +97,10 @@ internal sealed class Membership
         {
             _context.Completions.Add(asked.Waiter, ChangeOutcome.NotDone(ChangeRefusal.Busy, LeavingWords));
         }
-        else if (_wentBack)
+        else if (_wentBack || _isCorrupt)
         {
-            _context.Completions.Add(asked.Waiter, ChangeOutcome.NotDone(ChangeRefusal.NoLeader, WentBackWords));
+            var words = _wentBack ? WentBackWords : CorruptWords;
+            _context.Completions.Add(asked.Waiter, ChangeOutcome.NotDone(ChangeRefusal.NoLeader, words));
         }
         else
         {
@@ -171,12 +174,20 @@ internal sealed class Membership
         _link.MeetAgain();
     }
 
+    /// <summary>This member's state is corrupt. To the others it is down from now on.</summary>
+    public void FoundCorrupt()
+    {
+        _isCorrupt = true;
+        _desk.RefuseAll(ChangeRefusal.NoLeader, CorruptWords);
+        _transfers.Stop();
+    }
+
     /// <summary>
     /// The next configuration that is to be proposed, or null when there is none in this turn. What the core says of
     /// it is told before the next one is asked for.
     /// </summary>
     public ConfigProposal? NextProposal() =>
-        _wentBack ? null : _keeper.NextProposal() ?? _desk.NextProposal();
+        _wentBack || _isCorrupt ? null : _keeper.NextProposal() ?? _desk.NextProposal();
 
     /// <summary>What the core says of a proposal.</summary>
     public void Proposed(in ConfigProposal proposal, in ConfigOutcome outcome)
@@ -208,7 +219,11 @@ internal sealed class Membership
     {
         NoteApplied();
         _standing.State = ComputeState();
-        _board.Publish(_core.Status());
+
+        // The core of a corrupt member stands still, and must not draw clients by what it was last.
+        var status = _core.Status();
+        _board.Publish(
+            _isCorrupt ? status with { Role = RaftRole.Follower, Leader = NodeId.None, Followers = [] } : status);
     }
 
     /// <summary>The node stops before it has taken this: whoever waits for it is told.</summary>

@@ -94,4 +94,8 @@ public sealed class GroupLink
     /// <summary>Answers a change that a member passed on.</summary>
     public bool SendChangeAnswer(NodeId to, ChangeAnswer answer) =>
         _hub.OutputOf(to) is { } output && output.SendChangeAnswer(_group, _self, to, answer);
+
+    /// <summary>Adds our vitals to what this turn sends.</summary>
+    internal bool SendVitals(NodeId to, Vitals vitals) =>
+        _hub.OutputOf(to) is { } output && output.AddVitals(_group, to, vitals);
 }

@@ -13,6 +13,7 @@ internal enum PeerFrameKind : byte
     ChangeAnswer = 8,
     FrameRefused = 9,
     TwinSeen = 10,
+    Vitals = 11,
     VoteRequest = 16,
     VoteResponse = 17,
     PreVoteRequest = 18,

@@ -77,6 +77,14 @@ internal sealed class PeerOutput(int turnBytesMax, PeerFigures metrics)
         }
     }
 
+    public bool AddVitals(GroupId group, NodeId to, Vitals vitals)
+    {
+        lock (_gate)
+        {
+            return _session is not null && HasRoom() && Gathered(PeerCodec.TryWriteVitals(TurnOf(group), to, vitals));
+        }
+    }
+
     public void Flush()
     {
         lock (_gate)

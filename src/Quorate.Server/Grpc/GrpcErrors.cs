@@ -27,6 +27,7 @@ internal static class GrpcErrors
             RefusalCode.Compacted => (StatusCode.OutOfRange, ErrorTexts.Of(ApplyError.Compacted)),
             RefusalCode.FutureRevision => (StatusCode.OutOfRange, ErrorTexts.Of(ApplyError.FutureRevision)),
             RefusalCode.QuotaExceeded or RefusalCode.NoSpace => (StatusCode.ResourceExhausted, ErrorTexts.NoSpace),
+            RefusalCode.Corrupt => (StatusCode.DataLoss, ErrorTexts.Of(ApplyError.Corrupt)),
 
             // etcd has no transactions of our kind; these are the words of transactions.proto.
             RefusalCode.Reserved => (StatusCode.Unavailable, ErrorTexts.Of(ApplyError.Reserved)),

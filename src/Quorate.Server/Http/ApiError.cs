@@ -76,6 +76,7 @@ internal sealed record ApiError(int Status, string Code, string Message)
         RefusalCode.NotLeader => (503, "not_leader"),
         RefusalCode.NoSpace => (503, "no_space"),
         RefusalCode.QuotaExceeded => (507, "quota_exceeded"),
+        RefusalCode.Corrupt => (500, "corrupt"),
         RefusalCode.ShuttingDown => (503, "shutting_down"),
         RefusalCode.Timeout => (504, "timeout"),
         _ => (500, "internal"),

@@ -49,7 +49,8 @@ internal sealed class HealthEndpoints(HealthCalls health, Responder responder, S
 
     private async Task SendHealthAsync(HttpContext http, HealthQuery query)
     {
-        var illness = await health.FindIllnessAsync(query.Serializable, alarms: !query.Excludes("NOSPACE"));
+        var illness = await health.FindIllnessAsync(
+            query.Serializable, counts: kind => !query.Excludes(AlarmsEndpoint.NameOf(kind)));
         metrics.Checked(ServerMetrics.Health, isGood: illness is null);
         http.Response.StatusCode = illness is null
             ? StatusCodes.Status200OK
@@ -68,6 +69,7 @@ internal sealed class HealthEndpoints(HealthCalls health, Responder responder, S
     {
         null => "",
         { Kind: IllnessKind.NoSpace } => "ALARM NOSPACE",
+        { Kind: IllnessKind.Corrupt } => "ALARM CORRUPT",
         { Kind: IllnessKind.NoLeader } => "RAFT NO LEADER",
         _ => $"RANGE ERROR:{illness.Words}",
     };

@@ -1,3 +1,4 @@
+using Quorate.Mvcc;
 using Quorate.Node;
 using Quorate.Raft;
 
@@ -14,10 +15,17 @@ internal sealed class HealthCalls(IHostedMember member, Plights plights, TimeSpa
 
     /// <summary>Whether it may serve requests that need a majority; null if it may, else what is wrong.</summary>
     /// <param name="localOnly">Does without a read that needs a majority.</param>
-    /// <param name="alarms">Counts an alarm as an illness.</param>
-    public async ValueTask<Illness?> FindIllnessAsync(bool localOnly, bool alarms)
+    /// <param name="counts">Whether a kind of alarm counts as an illness.</param>
+    public async ValueTask<Illness?> FindIllnessAsync(bool localOnly, Func<AlarmKind, bool> counts)
     {
-        if (alarms && member.Status is { NoSpace: true } or { Alarms.Count: > 0 })
+        var status = member.Status;
+        if (counts(AlarmKind.Corrupt) && status.IsCorrupt)
+        {
+            return new Illness(IllnessKind.Corrupt, "");
+        }
+
+        if (counts(AlarmKind.NoSpace)
+            && (status.NoSpace || status.Alarms.Any(static alarm => alarm.Kind == AlarmKind.NoSpace)))
         {
             return new Illness(IllnessKind.NoSpace, "");
         }
@@ -51,8 +59,7 @@ internal sealed class HealthCalls(IHostedMember member, Plights plights, TimeSpa
             case HealthCheck.NonLearner:
                 return member.Status.Raft.Config.IsLearner(member.Status.Raft.Self) ? "this member is a learner" : null;
             default:
-                // A node that finds damage in its state stops. So a node that answers knows of none.
-                return null;
+                return member.Status.IsCorrupt ? "alarm activated: CORRUPT" : null;
         }
     }
 
@@ -96,6 +103,9 @@ internal enum IllnessKind
 {
     /// <summary>The disk has no room for more log, or the state is as large as it may be.</summary>
     NoSpace,
+
+    /// <summary>Its state is corrupt, or any member's may be.</summary>
+    Corrupt,
 
     /// <summary>No leader is known.</summary>
     NoLeader,

@@ -1,3 +1,4 @@
+using Quorate.Mvcc;
 using Quorate.Node;
 using Quorate.Raft;
 
@@ -22,6 +23,15 @@ internal sealed class Plights(IHostedMember member, MemberOptions settings, Func
         if (refusal.Code == RefusalCode.NoSpace)
         {
             return refusal with { Message = NoRoom(status) };
+        }
+
+        if (refusal.Code == RefusalCode.QuotaExceeded && status.IsShortOfRoom)
+        {
+            return refusal with
+            {
+                Message = $"{ErrorTexts.NoSpace}; the disk of \"{status.Name}\" is nearly full: free some space there, "
+                    + "or lower --disk-reserve-bytes, and puts go on by themselves",
+            };
         }
 
         if (refusal.Code == RefusalCode.Timeout && status.NoSpace)
@@ -52,6 +62,10 @@ internal sealed class Plights(IHostedMember member, MemberOptions settings, Func
             "went_back",
             $"\"{status.Name}\" has come back with less than it had acknowledged, as by an older copy of its data "
             + $"directory: to bring it back {TypedCommand.StepsToBeReplaced(status.Name, settings)}"),
+        _ when status.Corruption is { } finding => new Plight(
+            "corrupt",
+            $"the state of \"{status.Name}\" is corrupt: {finding}; it is repaired as soon as a majority goes on "
+            + "without it; where there can be none, start it again, and it reads its state from the disk"),
         NodeState.Unconfigured => new Plight(null, OfNoCluster(status.Name)),
         NodeState.FirstStart => AtFirstStart(status),
         _ when status.Raft.Leader == NodeId.None || status.Raft.Leader == status.Raft.Self => WithoutQuorum(status),

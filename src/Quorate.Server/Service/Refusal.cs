@@ -80,6 +80,9 @@ internal enum RefusalCode
     /// <summary>The state is as large as it may be.</summary>
     QuotaExceeded,
 
+    /// <summary>An alarm says that the states of members differ.</summary>
+    Corrupt,
+
     /// <summary>The node is stopping.</summary>
     ShuttingDown,
 

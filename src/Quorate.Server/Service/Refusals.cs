@@ -117,6 +117,10 @@ internal static class Refusals
         ApplyError.LeaseExists => new(RefusalCode.LeaseExists, "there is a lease of that id already"),
         ApplyError.LeaseNotFound => new(RefusalCode.LeaseNotFound, "there is no such lease"),
         ApplyError.NoSpace => OfSize,
+        ApplyError.Corrupt => new(
+            RefusalCode.Corrupt,
+            $"{ErrorTexts.Of(ApplyError.Corrupt)}; find the member that differs by `quorate endpoint hashkv --cluster`"
+            + ", replace it, then `quorate alarm disarm`"),
         var error => TransactionRefusals.Of(result)
             ?? new(RefusalCode.Internal, $"committed and without effect: {ErrorTexts.Of(error)}"),
     };

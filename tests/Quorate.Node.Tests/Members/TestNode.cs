@@ -26,6 +26,12 @@ internal sealed class TestNode(TestCluster cluster, int number, StartMember[] li
     /// <summary>What its next process sees of the disk.</summary>
     public Func<IFileSystem, IFileSystem> Seen { get; set; } = static files => files;
 
+    /// <summary>How full its disk says it is.</summary>
+    public DiskRoom? Room { get; set; }
+
+    /// <summary>The quota of its next start.</summary>
+    public long? QuotaBytes { get; set; }
+
     /// <summary>Where it listens from its next start on.</summary>
     public string Url { get; set; } = TestCluster.UrlOf(number);
 
@@ -71,6 +77,7 @@ internal sealed class TestNode(TestCluster cluster, int number, StartMember[] li
             new MemberSeams
             {
                 Files = Seen(Files),
+                MeasureDisk = () => Room,
                 LogDisk = listener => _disk = new HeldDisk(listener),
                 Transport = cluster.Network.TransportOf(Url),
                 Random = new TestRandom((ulong)(Number + (1000 * Starts))),
@@ -201,6 +208,7 @@ internal sealed class TestNode(TestCluster cluster, int number, StartMember[] li
         SnapshotCount = cluster.SnapshotCount,
         KeepEntries = cluster.SnapshotCount,
         AdvertisePeerUrls = advertised,
+        QuotaBytes = QuotaBytes,
     };
 
     public override string ToString() =>

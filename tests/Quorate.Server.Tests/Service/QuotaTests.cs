@@ -51,6 +51,35 @@ public sealed class QuotaTests
         Assert.Equal(alarm with { IsRaised = false }, Assert.Single(api.Member.Proposed));
     }
 
+    [Fact]
+    public async Task Corruption_fails_the_probes_unless_it_is_that_of_another_member()
+    {
+        await using var api = await ApiUnderTest.StartAsync();
+        const string health = "/health?serializable=true";
+        api.Member.Status = api.Member.Status with { Alarms = [new Alarm(FakeMember.Other, AlarmKind.Corrupt)] };
+        Assert.Equal(HttpStatusCode.OK, (await api.GetAsync(health)).Status);
+
+        api.Member.Status = api.Member.Status with { IsCorrupt = true, Corruption = "its hash differs" };
+
+        Assert.Equal("""{"health":"false","reason":"ALARM CORRUPT"}""", (await api.GetAsync(health)).Text);
+        Assert.Equal(HttpStatusCode.OK, (await api.GetAsync($"{health}&exclude=CORRUPT")).Status);
+        Assert.Equal(HttpStatusCode.ServiceUnavailable, (await api.GetAsync("/readyz/data_corruption")).Status);
+        Assert.Contains("is corrupt: its hash differs", (await api.GetAsync("/status")).Text, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Write_under_an_alarm_of_corruption_is_refused_in_the_words_of_etcd()
+    {
+        await using var api = await ApiUnderTest.StartAsync();
+        api.Member.Propose = () => ProposeOutcome.Done(new ApplyResult { Error = ApplyError.Corrupt }, default);
+
+        var ours = await PutAsync(api, 1);
+        var theirs = Server.Grpc.GrpcErrors.Of(Server.Service.Refusals.Of(api.Member.Propose())!).Status;
+
+        Assert.Equal((HttpStatusCode.InternalServerError, "corrupt"), (ours.Status, ours.Code));
+        Assert.Equal(("DataLoss", "etcdserver: corrupt cluster"), ($"{theirs.StatusCode}", theirs.Detail));
+    }
+
     private static Task<Answer> PutAsync(ApiUnderTest api, int bytes) =>
         api.SendAsync(HttpMethod.Put, "/key/b", new ByteArrayContent(new byte[bytes]));
 }

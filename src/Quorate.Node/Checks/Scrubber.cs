@@ -1,0 +1,197 @@
+using Microsoft.Extensions.Logging;
+using Quorate.Mvcc;
+using Quorate.Raft;
+using Quorate.Storage;
+
+namespace Quorate.Node;
+
+/// <summary>
+/// Looks, slowly and for ever, at what nobody else may look at for months: the records in memory, the newest snapshot,
+/// the log, and the room on the disk. Stepped by the background loop; what it has found may be read on any thread.
+/// </summary>
+/// <remarks>Each of its walks does a bounded step, and yields the ticks to rest before the next.</remarks>
+internal sealed class Scrubber : IDisposable
+{
+    // In a heartbeat, and in a tick: 10 and 6 MiB a second at the usual settings.
+    private const int RecordStepBytes = 1024 * 1024;
+    private const int FileStepBytes = 64 * 1024;
+
+    // Each may have a page of its own, which is read along.
+    private const int LogStepEntries = 16;
+
+    // Reading files costs the disk's time, so that walk rests longer, and the longer the more there was to read.
+    private const int FileRestFactor = 3;
+
+    // No more than a twentieth of a disk is kept free; a quarter more ends a shortage, so that it does not flap.
+    private const int ReserveShare = 20;
+    private const int ReliefShare = 4;
+
+    private readonly MemberOptions _options;
+    private readonly LoopClock _clock;
+    private readonly StateInUse _state;
+    private readonly SnapshotDirectory _snapshots;
+    private readonly LogStore _log;
+    private readonly Action _wantSnapshot;
+    private readonly (IEnumerator<long> Steps, long Due)[] _walks;
+    private volatile RecordAudit? _audit;
+    private volatile bool _hasFoundChange;
+    private volatile bool _isShortOfRoom;
+
+    /// <param name="process">Settings, disk and logger.</param>
+    /// <param name="clock">The time of the group.</param>
+    /// <param name="state">Its records.</param>
+    /// <param name="files">Its log and its snapshots.</param>
+    /// <param name="wantSnapshot">Has the state written out anew, in place of a damaged file.</param>
+    public Scrubber(MemberProcess process, LoopClock clock, StateInUse state, RecoveredGroup files, Action wantSnapshot)
+    {
+        _options = process.Options;
+        _clock = clock;
+        _state = state;
+        _snapshots = files.Snapshots;
+        _log = files.Log.Store;
+        _wantSnapshot = wantSnapshot;
+
+        // A start has just read the files.
+        _walks =
+        [
+            (WalkRecords(), _options.ElectionTicks),
+            (WalkFiles(), FileRestFactor * RestTicks),
+            (WatchRoom(process.Seams.MeasureDisk, process.Logger), 0),
+        ];
+    }
+
+    /// <summary>The last complete run over the records, or null.</summary>
+    public RecordAudit? Audit => _audit;
+
+    /// <summary>Says that records are not what an earlier run saw; null while they are.</summary>
+    public string? Change => _hasFoundChange ? "records in its memory have changed since they were last checked" : null;
+
+    /// <summary>Whether the disk has less room than is to stay free.</summary>
+    public bool IsShortOfRoom => _isShortOfRoom;
+
+    private long RestTicks => _options.Ticks(_options.ScrubRest);
+
+    /// <summary>One step of a walk that is due; false when none is.</summary>
+    public bool Step()
+    {
+        foreach (ref var walk in _walks.AsSpan())
+        {
+            if (walk.Due <= _clock.Now && walk.Steps.MoveNext())
+            {
+                walk.Due = _clock.Now + walk.Steps.Current;
+                return true;
+            }
+        }
+
+        return false;
+    }
+
+    /// <summary>Closes what is being read. Not stepped any more.</summary>
+    public void Dispose() => Array.ForEach(_walks, static walk => walk.Steps.Dispose());
+
+    private IEnumerator<long> WalkRecords()
+    {
+        while (!_hasFoundChange)
+        {
+            var run = Look(view => new RecordAudit(view, _audit));
+            while (Look(view => run.Step(view, RecordStepBytes)))
+            {
+                yield return _options.HeartbeatTicks;
+            }
+
+            _hasFoundChange = run.FoundChange;
+            _audit = run.IsComplete ? run : _audit;
+            yield return RestTicks;
+        }
+    }
+
+    // Only what is applied: the state in memory can stand in for that.
+    private IEnumerator<long> WalkFiles()
+    {
+        while (true)
+        {
+            var (begun, applied) = (_clock.Now, Look(static view => new LogIndex(view.Applied.Index)));
+            if (_snapshots.List().FirstOrDefault(snapshot => snapshot.Last.Index <= applied) is { } newest)
+            {
+                using var reader = Read(newest, () => _snapshots.Open(newest.Last));
+                while (reader is not null && Read(newest, () => reader.VerifyNext(FileStepBytes)))
+                {
+                    yield return 1;
+                }
+            }
+
+            for (var done = LogIndex.Zero; done < applied; done = ReadLogBehind(done, applied))
+            {
+                yield return 1;
+            }
+
+            yield return FileRestFactor * Math.Max(RestTicks, _clock.Now - begun);
+        }
+    }
+
+    private T? Read<T>(SnapshotMetadata snapshot, Func<T> read)
+    {
+        try
+        {
+            return read();
+        }
+        catch (StorageException fault)
+        {
+            // An error of the system may pass, and the next walk tries again.
+            if (fault is DamageException { MayPass: false } && _snapshots.List().Contains(snapshot))
+            {
+                _snapshots.SetAside(snapshot.Last, fault);
+                _wantSnapshot();
+            }
+
+            return default;
+        }
+    }
+
+    // Returns how far the log is dealt with.
+    private LogIndex ReadLogBehind(LogIndex done, LogIndex last)
+    {
+        done = LogIndex.Max(done, LogIndex.Max(_log.Before.Index, _log.DamagedUpTo));
+        var range = new EntryRange(done.Next, LogIndex.Min(done + LogStepEntries, last));
+        var records = new List<ReadOnlyMemory<byte>>();
+        try
+        {
+            return _log.TryRead(range, FileStepBytes, records) ? done + records.Count : last;
+        }
+        catch (DamageException)
+        {
+            // The log has noted and told it.
+            _wantSnapshot();
+            return last;
+        }
+    }
+
+    private IEnumerator<long> WatchRoom(Func<DiskRoom?>? measure, ILogger logger)
+    {
+        while (measure is not null)
+        {
+            if (measure() is { } room)
+            {
+                var reserve = Math.Min(_options.DiskReserveBytes, room.TotalBytes / ReserveShare);
+                if (!_isShortOfRoom && room.FreeBytes < reserve)
+                {
+                    _isShortOfRoom = true;
+                    logger.ShortOfRoom(_options.DataDirectory, room.FreeBytes >> 20, reserve >> 20);
+                }
+                else if (_isShortOfRoom && room.FreeBytes >= reserve + (reserve / ReliefShare))
+                {
+                    _isShortOfRoom = false;
+                    logger.HasReserveAgain(_options.DataDirectory, room.FreeBytes >> 20);
+                }
+            }
+
+            yield return _options.ElectionTicks;
+        }
+    }
+
+    private T Look<T>(Func<ReadView, T> look)
+    {
+        using var view = _state.OpenView();
+        return look(view);
+    }
+}

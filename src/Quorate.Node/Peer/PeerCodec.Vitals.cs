@@ -1,0 +1,70 @@
+using Quorate.Mvcc;
+using Quorate.Raft;
+
+namespace Quorate.Node;
+
+/// <content>
+/// What members tell each other about their states and disks.
+/// <code>
+/// | head | applied entry id | corrupt bool | allows repair bool | short of room bool | quota i64 |
+/// | marks of entries | compact revision i64 | marks of records |
+/// </code>
+/// </content>
+public static partial class PeerCodec
+{
+    internal static bool TryWriteVitals(PeerBuffer target, NodeId to, Vitals vitals)
+    {
+        var start = PeerFrame.Begin(target, PeerFrameKind.Vitals);
+        WriteHead(target, vitals.Member, to, default);
+        target.Id(vitals.Applied);
+        target.Bool(vitals.IsCorrupt);
+        target.Bool(vitals.AllowsRepair);
+        target.Bool(vitals.IsShortOfRoom);
+        target.U64((ulong)vitals.QuotaBytes);
+        WriteMarks(target, vitals.Entries);
+        target.U64((ulong)vitals.CompactRevision.Value);
+        WriteMarks(target, vitals.Records);
+        return PeerFrame.End(target, start);
+    }
+
+    // Bytes behind what is known are ignored: a later version may say more.
+    internal static bool TryReadVitals(ReadOnlySpan<byte> body, out Vitals vitals)
+    {
+        var reader = new PeerReader(body);
+        vitals = new Vitals
+        {
+            Member = ReadHead(ref reader).From,
+            Applied = reader.Id(),
+            IsCorrupt = reader.Bool(),
+            AllowsRepair = reader.Bool(),
+            IsShortOfRoom = reader.Bool(),
+            QuotaBytes = (long)reader.U64(),
+            Entries = ReadMarks(ref reader),
+            CompactRevision = new Revision((long)reader.U64()),
+            Records = ReadMarks(ref reader),
+        };
+        return !reader.Failed;
+    }
+
+    private static void WriteMarks(PeerBuffer target, HashMarks marks)
+    {
+        var ascending = marks.All().Reverse().ToArray();
+        target.U8((byte)ascending.Length);
+        foreach (var (position, hash) in ascending)
+        {
+            target.U64(position);
+            target.U64(hash);
+        }
+    }
+
+    private static HashMarks ReadMarks(ref PeerReader reader)
+    {
+        var marks = HashMarks.None;
+        for (int left = reader.U8(); left > 0; left--)
+        {
+            marks = marks.With(reader.U64(), reader.U64());
+        }
+
+        return marks;
+    }
+}

@@ -1,0 +1,204 @@
+using Quorate.Mvcc;
+using Quorate.Node.Tests.Members;
+using Shared;
+
+namespace Quorate.Node.Tests.Checks;
+
+/// <summary>A state that differs is found within a minute, taken out of service, named, and repaired.</summary>
+public sealed class CorruptionTests
+{
+    private const int Minute = 6000;
+    private static readonly Alarm OfNobody = new(0, AlarmKind.Corrupt);
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Member_whose_record_differs_serves_nobody_and_is_named_and_repaired(bool leads)
+    {
+        using var cluster = WithKeys(3);
+        var victim = leads ? cluster.Leader : cluster.Follower;
+        var (other, watches) = (cluster.Others(victim).First(), victim.Host.Watches);
+        var alarm = new Alarm(victim.Member.Self.Value, AlarmKind.Corrupt);
+
+        Spoil(cluster, victim, "fresh");
+        cluster.Until(() => victim.Host.Status.IsCorrupt, Minute);
+
+        Assert.Contains("hash of the records", victim.Host.Status.Corruption, StringComparison.Ordinal);
+        Assert.Equal([alarm], victim.Host.Status.Alarms);
+        Assert.Throws<MemberRestartingException>(victim.Host.OpenView);
+        Assert.True(watches.Ended.IsCancellationRequested);
+        var refused = victim.Put("refused");
+        cluster.Until(() => other.Host.Status.Alarms.Contains(alarm));
+        Assert.Equal(OutcomeKind.NotDone, refused.Outcome.Kind);
+        Assert.False(other.Host.Status.IsCorrupt);
+        cluster.Write(other, "meanwhile");
+        UntilRepaired(cluster, victim);
+        Assert.True(victim.Holds("meanwhile"));
+        Assert.Equal(1, victim.Host.Status.Damage?.Files);
+        Assert.All(cluster.Others(victim), static node => Assert.Equal(0, node.Steps));
+    }
+
+    [Fact]
+    public void Difference_that_a_write_builds_on_is_found_within_two_seconds()
+    {
+        using var cluster = WithKeys(3);
+        var victim = cluster.Follower;
+        Spoil(cluster, victim, "fresh");
+
+        cluster.Leader.Propose(
+            CommandCodec.ToBytes(new PutCommand("fresh"u8.ToArray(), default) { IgnoreValue = true }));
+        cluster.Until(() => victim.Host.Status.IsCorrupt, 200);
+
+        Assert.Contains("hash of the state", victim.Host.Status.Corruption, StringComparison.Ordinal);
+        UntilRepaired(cluster, victim);
+    }
+
+    [Fact]
+    public void Difference_in_a_snapshot_with_good_checksums_is_found_after_a_start()
+    {
+        using var cluster = WithKeys(3);
+        var victim = cluster.Follower;
+        Spoil(cluster, victim, "fresh");
+        WriteSome(cluster);
+
+        victim.Stop();
+        victim.Start();
+
+        UntilRepaired(cluster, victim);
+    }
+
+    [Fact]
+    public void Corrupt_member_keeps_its_log_until_a_majority_goes_on_without_it()
+    {
+        using var cluster = WithKeys(3);
+        var (victim, away) = (cluster.Leader, cluster.Follower);
+        Spoil(cluster, victim, "fresh");
+        cluster.Until(() => victim.Host.Status.IsCorrupt, Minute);
+
+        away.Stop();
+        cluster.Tick(2000);
+
+        Assert.Equal(0, victim.Steps);
+        away.Start();
+        UntilRepaired(cluster, victim);
+    }
+
+    [Fact]
+    public void Tie_stops_writes_and_nothing_is_given_up_before_an_operator_says_so()
+    {
+        using var cluster = WithKeys(3);
+        var away = cluster.Follower;
+        away.Stop();
+        var (leader, victim) = (cluster.Leader, cluster.Follower);
+
+        Spoil(cluster, victim, "fresh");
+        cluster.Until(() => leader.Host.Status.IsCorrupt, Minute);
+
+        var put = leader.Put("stopped");
+        cluster.Until(() => put.IsTold);
+        Assert.Equal(ApplyError.Corrupt, put.Outcome.Result.Error);
+        Assert.Equal([OfNobody], victim.Host.Status.Alarms);
+        away.Start();
+        cluster.Until(() => leader.Host.Status.Alarms.Count == 2, Minute);
+        cluster.Tick(500);
+        Assert.Equal(0, victim.Steps);
+        leader.Propose(CommandCodec.ToBytes(new AlarmCommand(OfNobody, IsRaised: false)));
+        UntilRepaired(cluster, victim);
+    }
+
+    [Fact]
+    public void Lone_member_finds_that_its_memory_has_changed_and_a_start_mends_it()
+    {
+        using var cluster = WithKeys(1);
+        var node = cluster.Leader;
+        cluster.Write(node, "fresh");
+        cluster.Tick(1100);
+
+        MemoryRot.Strike(node.Member.OpenView(), "fresh");
+        cluster.Until(() => node.Host.Status.IsCorrupt, Minute);
+        cluster.Tick(500);
+
+        Assert.Equal(0, node.Steps);
+        node.Stop();
+        node.Start();
+        AssertRight(cluster.UntilSettled());
+    }
+
+    [Fact]
+    public void Member_that_is_corrupt_again_and_again_stays_out_of_service()
+    {
+        using var cluster = WithKeys(3);
+        var victim = cluster.Follower;
+        foreach (var key in new[] { "fresh", "second", "third" })
+        {
+            Spoil(cluster, victim, key);
+            UntilRepaired(cluster, victim);
+        }
+
+        Spoil(cluster, victim, "fourth");
+        cluster.Tick(2000);
+
+        Assert.Equal((3, true), (victim.Steps, victim.Host.Status.IsCorrupt));
+    }
+
+    [Theory]
+    [InlineData("snapshots", ".snap")]
+    [InlineData("wal", ".wal")]
+    public void Flipped_byte_in_a_file_that_nobody_reads_is_found_within_a_minute(string folder, string extension)
+    {
+        using var cluster = WithKeys(3);
+        var victim = cluster.Follower;
+        cluster.Write(cluster.Leader, "fresh");
+        cluster.Tick(200);
+        var text = folder == "wal" ? "fresh"u8.ToArray() : "key-1"u8.ToArray();
+        var file = Rot.FilesOf(victim, folder, extension).Last(path => Rot.FlipFirst(victim.Files, path, text));
+
+        cluster.Until(() => victim.Host.Status.Damage is not null, Minute);
+        cluster.Tick(100);
+
+        Assert.StartsWith(file, victim.Host.Status.Damage!.Latest, StringComparison.Ordinal);
+        Assert.Contains(
+            $"{victim.Member.Raft.Applied.Value:x16}-", Rot.FilesOf(victim, "snapshots", ".snap")[^1],
+            StringComparison.Ordinal);
+    }
+
+    private static TestCluster WithKeys(int members)
+    {
+        var cluster = TestCluster.OfList(members, snapshotCount: 5);
+        cluster.UntilLed();
+        WriteSome(cluster);
+        cluster.Tick(200);
+        return cluster;
+    }
+
+    private static void WriteSome(TestCluster cluster)
+    {
+        for (var i = 0; i < 20; i++)
+        {
+            cluster.Write(cluster.Leader, $"key-{i}");
+        }
+    }
+
+    // Before any run over the records has seen it whole: only the others can tell.
+    private static void Spoil(TestCluster cluster, TestNode victim, string key)
+    {
+        cluster.Write(victim, key);
+        MemoryRot.Strike(victim.Member.OpenView(), key);
+    }
+
+    private static void UntilRepaired(TestCluster cluster, TestNode victim)
+    {
+        var before = victim.StepsTaken;
+        cluster.Until(() => victim.StepsTaken > before, Minute);
+        cluster.Until(() => cluster.Running.All(static node => node.Host.Status.Alarms.Count == 0));
+        cluster.UntilSettled();
+        Assert.All(cluster.Running, AssertRight);
+    }
+
+    private static void AssertRight(TestNode node)
+    {
+        using var view = node.Host.OpenView();
+        Assert.True(view.TryGet("fresh"u8, out var found));
+        Assert.Equal("value"u8, found.Value.Span);
+    }
+}

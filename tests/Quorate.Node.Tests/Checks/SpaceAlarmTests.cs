@@ -1,0 +1,88 @@
+using Quorate.Mvcc;
+using Quorate.Node.Tests.Members;
+using Quorate.Storage;
+
+namespace Quorate.Node.Tests.Checks;
+
+/// <summary>The alarm of no space that the cluster raises by itself: for disks, and for quotas.</summary>
+public sealed class SpaceAlarmTests
+{
+    private const long MiB = 1 << 20;
+    private const int SomeRounds = 300;
+    private static readonly DiskRoom NearlyFull = new(900 * MiB, 100_000 * MiB);
+
+    [Theory]
+    [InlineData(2_000, 1_000_000, ApplyError.None)]
+    [InlineData(1_000, 1_000_000, ApplyError.NoSpace)]
+    [InlineData(100, 500, ApplyError.None)]
+    [InlineData(20, 500, ApplyError.NoSpace)]
+    [InlineData(0, 0, ApplyError.None)]
+    public void Disk_is_short_below_a_gibibyte_and_five_percent_both(long freeMiB, long totalMiB, ApplyError put)
+    {
+        using var cluster = TestCluster.OfList(1);
+
+        cluster.UntilLed().Room = new DiskRoom(freeMiB * MiB, totalMiB * MiB);
+
+        Assert.Equal(put, PutLater(cluster));
+    }
+
+    [Fact]
+    public void Puts_stop_while_no_majority_has_room_and_go_on_by_themselves()
+    {
+        using var cluster = TestCluster.OfList(3);
+        var (leader, follower) = (cluster.UntilLed(), cluster.Follower);
+
+        follower.Room = NearlyFull;
+        Assert.Equal(ApplyError.None, PutLater(cluster));
+        Assert.True(follower.Host.Status.IsShortOfRoom);
+
+        leader.Room = NearlyFull;
+        Assert.Equal(ApplyError.NoSpace, PutLater(cluster));
+        Assert.Equivalent(new[] { AlarmOf(leader), AlarmOf(follower) }, leader.Host.Status.Alarms, strict: true);
+
+        follower.Room = NearlyFull with { FreeBytes = 1100 * MiB };
+        Assert.Equal(ApplyError.NoSpace, PutLater(cluster));
+
+        follower.Room = NearlyFull with { FreeBytes = 1300 * MiB };
+        Assert.Equal(ApplyError.None, PutLater(cluster));
+    }
+
+    [Fact]
+    public void Smallest_quota_counts_for_puts_at_any_member_and_its_alarm_waits_for_an_operator()
+    {
+        using var cluster = TestCluster.OfList(3);
+        var (leader, small) = (cluster.UntilLed(), cluster.Follower);
+        small.Stop();
+        small.QuotaBytes = 1000;
+        small.Start();
+        Assert.Equal(ApplyError.None, PutLater(cluster));
+
+        cluster.Write(leader, new string('k', 1000));
+
+        Assert.Equal(ApplyError.NoSpace, PutLater(cluster));
+        Assert.Equal([AlarmOf(small)], leader.Host.Status.Alarms);
+        leader.Propose(CommandCodec.ToBytes(new AlarmCommand(AlarmOf(small), IsRaised: false)));
+        leader.Propose(CommandCodec.ToBytes(new DeleteRangeCommand("k"u8.ToArray())));
+        cluster.Tick(SomeRounds);
+        Assert.Empty(leader.Host.Status.Alarms);
+    }
+
+    [Fact]
+    public void Real_disk_says_how_full_it_is()
+    {
+        var room = Assert.NotNull(DiskRoom.Measure(AppContext.BaseDirectory));
+
+        Assert.InRange(room.FreeBytes, 1, room.TotalBytes);
+    }
+
+    private static Alarm AlarmOf(TestNode node) => new(node.Member.Self.Value, AlarmKind.NoSpace);
+
+    private static ApplyError PutLater(TestCluster cluster)
+    {
+        cluster.Tick(SomeRounds);
+        var put = cluster.Leader.Put("k");
+        cluster.Until(() => put.IsTold);
+        Assert.True(put.Outcome.IsDone);
+        return put.Outcome.Result.Error;
+    }
+}

@@ -1,0 +1,55 @@
+using Quorate.Mvcc;
+using Quorate.Raft;
+
+namespace Quorate.Node.Tests.Checks;
+
+/// <summary>Vitals on the wire, and what a census makes of them.</summary>
+public sealed class VitalsTests
+{
+    internal static Vitals Sample { get; } = Of(1, 'a') with
+    {
+        Applied = new EntryId(new Term(2), new LogIndex(8)), AllowsRepair = true, QuotaBytes = 77,
+        CompactRevision = Revision.NeverCompacted, Records = HashMarks.None.With(4, 40).With(5, 50),
+    };
+
+    [Fact]
+    public void Vitals_are_read_as_written_and_no_cut_of_them_is()
+    {
+        var buffer = new PeerBuffer();
+
+        Assert.True(PeerCodec.TryWriteVitals(buffer, new NodeId(2), Sample));
+
+        var body = buffer.Written[PeerFrame.EnvelopeBytes..].ToArray();
+        Assert.True(PeerCodec.TryReadVitals(body, out var read));
+        Assert.Equal(Sample.ToString(), read.ToString());
+        Assert.DoesNotContain(
+            Enumerable.Range(0, body.Length), cut => PeerCodec.TryReadVitals(body.AsSpan(0, cut), out _));
+    }
+
+    // A letter is the hash of a voter, the first one ours; '?' has no mark there, and '-' is not heard.
+    [Theory]
+    [InlineData("aaa", false, false)]
+    [InlineData("abb", true, false)]
+    [InlineData("aab", false, false)]
+    [InlineData("ab?", false, false)]
+    [InlineData("ab-", false, true)]
+    [InlineData("abc", false, true)]
+    [InlineData("ab", false, true)]
+    [InlineData("a--", false, false)]
+    [InlineData("abb--", false, true)]
+    [InlineData("abbbc", true, false)]
+    public void Only_a_majority_of_all_voters_outvotes(string hashes, bool isOutvoted, bool isDeadlock)
+    {
+        var all = hashes.Select(static (hash, at) => Of(at + 1, hash)).ToArray();
+
+        var census = new Census(
+            new ClusterConfig(all.Select(static vitals => vitals.Member)),
+            [.. all.Where((_, at) => hashes[at] != '-')]);
+
+        Assert.Equal(isOutvoted, census.FindOutvoted(all[0]) is not null);
+        Assert.Equal(isDeadlock, census.FindDeadlock(all[0]) is not null);
+    }
+
+    private static Vitals Of(int member, char hash) =>
+        new() { Member = new NodeId((ulong)member), Entries = HashMarks.None.With(hash == '?' ? 4UL : 8UL, hash) };
+}
