@@ -4,14 +4,15 @@ namespace Quorate.Simulator.Tests;
 public sealed class DiskSeedTests
 {
     [Theory]
-    [InlineData("rot", "bit-flipped", "sector-zeroed", "write-lost", "write-misdirected")]
-    [InlineData("lost-log", "log-lost", "slot-lost")]
-    [InlineData("spoiled-snapshots", "snapshot-spoiled")]
-    public void Seeds_in_which_disks_forget_are_clean(string workload, params string[] wanted)
+    [InlineData("rot", 12, "bit-flipped", "sector-zeroed", "write-lost", "write-misdirected")]
+    [InlineData("lost-log", 12, "log-lost", "slot-lost")]
+    [InlineData("spoiled-snapshots", 12, "snapshot-spoiled")]
+    [InlineData("corruption", 3, "record-spoiled", "entry-misapplied", "state-repaired")]
+    public void Seeds_in_which_disks_forget_are_clean(string workload, uint seeds, params string[] wanted)
     {
         Assert.True(Workload.TryLoad(workload, out var scenario, out var error), error);
         var faults = new FaultTable();
-        for (var seed = 1UL; seed <= 12; seed++)
+        for (var seed = 1UL; seed <= seeds; seed++)
         {
             var result = SeedResult.Of(seed, new RunOptions { Workload = scenario });
             Assert.True(result.IsClean, $"seed {seed}: {result.Objection}");

@@ -31,15 +31,18 @@ public sealed class SeedTests
     {
         Assert.True(Workload.TryLoad("upgrade", out var scenario, out var error), error);
         var faults = new FaultTable();
-        for (var seed = 1UL; seed <= 12; seed++)
+        static bool IsWanted(FaultKind kind) =>
+            kind is >= FaultKind.MachineUpgraded and <= FaultKind.EarlyCommandRefused;
+
+        // Which seed brings a rare way about changes with every change of the node.
+        for (var seed = 1UL; seed <= 12 || (seed <= 100 && faults.NeverFired.Any(IsWanted)); seed++)
         {
             var result = SeedResult.Of(seed, new RunOptions { Workload = scenario });
             Assert.True(result.IsClean, $"seed {seed}: {result.Objection}");
             faults.Add(result.Faults);
         }
 
-        Assert.DoesNotContain(
-            faults.NeverFired, kind => kind is >= FaultKind.MachineUpgraded and <= FaultKind.EarlyCommandRefused);
+        Assert.DoesNotContain(faults.NeverFired, IsWanted);
     }
 
     [Fact]

@@ -204,8 +204,11 @@ internal sealed partial class ClusterChecker(int machines, int electionTicks, Hi
         }
     }
 
+    /// <summary>The hash that whole members were seen to have at an index, or null.</summary>
+    public ulong? HashAt(ulong index) => _hashes.TryGetValue(index, out var hash) ? hash : null;
+
     /// <summary>The apply loop of a node was pumped.</summary>
-    public void Applied(int node, ReadView view)
+    public void Applied(int node, ReadView view, bool mayDiffer)
     {
         var (index, hash) = (view.Applied.Index, view.Hash);
         var shadow = _shadows[node];
@@ -220,7 +223,7 @@ internal sealed partial class ClusterChecker(int machines, int electionTicks, Hi
             $"node {node} applied {index}; its disk holds {_disks[node]}");
         Features.Applied(node, index, view.Root.FeatureLevel);
         shadow.Applied = new LogIndex(index);
-        if (!_hashes.TryAdd(index, hash))
+        if (!mayDiffer && !_hashes.TryAdd(index, hash))
         {
             Demand(_hashes[index] == hash, "StateHash", $"node {node} has another state at {index} than others had");
         }

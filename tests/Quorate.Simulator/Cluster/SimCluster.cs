@@ -58,6 +58,7 @@ internal sealed class SimCluster : IDisposable
         _restorer = new Restorer(this, _random.Fork("restorer"));
         _lateLeader = new LateLeader(this, _random.Fork("late leader"));
         _logLoss = new LogLoss(this, _random.Fork("log loss"));
+        Corrupter = new Corrupter(this, _random.Fork("corrupter"));
         _abandonedLeases = new AbandonedLeases(this, _random.Fork("abandoned leases"));
         Watches = new WatchClients(this, _random.Fork("watches"));
         Transactions = new TxnClients(this, options.Workload.TransactionClients, _random.Fork("transactions"));
@@ -88,6 +89,8 @@ internal sealed class SimCluster : IDisposable
     public FaultAtlas Atlas { get; }
 
     public Upgrader Upgrader { get; }
+
+    public Corrupter Corrupter { get; }
 
     /// <summary>Those who watch.</summary>
     public WatchClients Watches { get; }
@@ -144,12 +147,14 @@ internal sealed class SimCluster : IDisposable
             _restorer.Begin();
             _lateLeader.Begin();
             _logLoss.Begin();
+            Corrupter.Begin();
             Watches.Begin();
             _clients.ForEach(client => client.Resume());
             RunFor(Plan.FaultUs / _options.Workload.Rounds);
             IsFaulty = false;
             _restorer.End();
             _logLoss.End();
+            Corrupter.RequireEnd();
             var core = _faults.Heal();
             Transactions.RequireEnd(core);
             RequireLiveness(core);
@@ -192,6 +197,8 @@ internal sealed class SimCluster : IDisposable
         SnapshotStepBytes = Plan.SnapshotStepBytes,
         EntryCacheBytes = Plan.EntryCacheBytes,
         CompactStepBytes = 4096,
+        ScrubRest = TimeSpan.FromSeconds(Plan.ScrubSeconds),
+        RepairsMax = int.MaxValue,
         WatchStepBytes = Plan.WatchStepBytes,
         RequestsMax = Plan.Bounds.Requests,
         RequestBytesMax = Plan.Bounds.RequestBytes,

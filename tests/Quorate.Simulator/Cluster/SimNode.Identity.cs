@@ -140,6 +140,11 @@ internal sealed partial class SimNode
                 "Membership", $"machine {Number} gives up its identity, and had acknowledged {_ownWrites} writes");
         }
 
+        if (host.Member.Corruption is not null)
+        {
+            _cluster.Corrupter.RepairBegins(this, host.Member);
+        }
+
         var life = Process!;
         _cluster.Trace(this, "takes a step to another identity");
         Watched?.Crashed(Number, host.Member.Core);
@@ -170,6 +175,7 @@ internal sealed partial class SimNode
         _cluster.Table.Count(step switch
         {
             IdentityStep.BeginCluster => FaultKind.LoneBegun,
+            IdentityStep.Repair => FaultKind.StateRepaired,
             IdentityStep.LeaveAll => FaultKind.LoneDissolved,
             _ => IsForeign ? FaultKind.LoneTakenOver : FaultKind.DirectoryTakenOver,
         });

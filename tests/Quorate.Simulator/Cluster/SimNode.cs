@@ -330,7 +330,7 @@ internal sealed partial class SimNode : ISimHost, ISimLogDiskOwner, IDisposable
             _ticksSinceHeard[host] = host == Host ? 0 : _ticksSinceHeard[host] + 1;
         }
 
-        if (member.Core.Role.Role != RaftRole.Leader || IsForeign)
+        if (member.Core.Role.Role != RaftRole.Leader || IsForeign || member.Corruption is not null)
         {
             _ticksLed = 0;
             return;
@@ -385,6 +385,7 @@ internal sealed partial class SimNode : ISimHost, ISimLogDiskOwner, IDisposable
                 host.PumpNode(max);
                 Watched?.Pumped(Number, host.Member.Core);
                 DemandTrulyRemoved(host.Member);
+                _cluster.Corrupter.Pumped(this, host.Member);
                 hasMore = host.Member.NodeHasWork;
                 break;
             case Pump.Apply:
@@ -416,7 +417,7 @@ internal sealed partial class SimNode : ISimHost, ISimLogDiskOwner, IDisposable
     private void CheckApplied(Member member)
     {
         using var view = member.OpenView();
-        Watched?.Applied(Number, view);
+        Watched?.Applied(Number, view, mayDiffer: _cluster.Corrupter.HasStruck(this));
     }
 
     // Whatever ends the process ends here: a crash of the seed's, a disk that failed, or a fault of ours.

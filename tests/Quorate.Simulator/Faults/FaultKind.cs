@@ -100,4 +100,7 @@ internal enum FaultKind
     TxnHeldUp,
     TxnReadOnly,
     TxnReadAhead,
+    RecordSpoiled,
+    EntryMisapplied,
+    StateRepaired,
 }

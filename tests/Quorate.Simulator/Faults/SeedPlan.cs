@@ -29,6 +29,7 @@ internal sealed class SeedPlan
         Spares = random.Fork("spares").Below(3) + 1;
         WatchClients = workload.WatchClients ?? random.Fork("watch clients").Below(4);
         WatchStepBytes = random.Fork("watch step").Pick([1, 500, 1 << 20]);
+        ScrubSeconds = random.Fork("scrub").Pick([2, 10, 10]);
         HistorySeconds = Has(FaultKind.OwnCompaction) ? random.Fork("history").Between(1, 20) : 0;
         Spares = workload.Spares ?? (Has(FaultKind.MemberAdded) && Has(FaultKind.MemberRemoved) ? Spares : 0);
     }
@@ -49,6 +50,9 @@ internal sealed class SeedPlan
 
     /// <summary>How long history is kept, before a leader compacts it by itself; 0 where clients compact.</summary>
     public int HistorySeconds { get; }
+
+    /// <summary>The rest between two checks of all records.</summary>
+    public int ScrubSeconds { get; }
 
     public int ElectionTicks { get; }
 

@@ -1,0 +1,156 @@
+using System.Runtime.CompilerServices;
+using Quorate.Mvcc;
+using Quorate.Node;
+
+namespace Quorate.Simulator;
+
+/// <summary>
+/// Makes the state of one member at a time differ, in ways that no client can see, so that all other checkers stay as
+/// strict as they are. Demands that it is whole again within a minute, and that it gives up its log only when it is
+/// named and a quorum of others holds that; and in every run, that nobody else is ever found corrupt.
+/// </summary>
+internal sealed class Corrupter(SimCluster cluster, SimRandom random)
+{
+    private const long MinuteUs = 60_000_000;
+    private const long LookUs = 100_000;
+    private const uint Stain = 1 << 30;
+    private SimNode? _victim;
+    private bool _isFound;
+
+    /// <summary>Begins, if this seed does.</summary>
+    public void Begin()
+    {
+        if (cluster.Plan.Has(FaultKind.RecordSpoiled))
+        {
+            cluster.Events.After(random.Between(1_000_000L, 4_000_000L), Strike);
+        }
+    }
+
+    /// <summary>Runs until the last victim is whole.</summary>
+    public void RequireEnd() => cluster.RunUntil(() => _victim is null, 2 * MinuteUs, "end of the last repair");
+
+    /// <summary>Whether the state of a machine may differ.</summary>
+    public bool HasStruck(SimNode node) => node == _victim;
+
+    /// <summary>The node loop of a machine was pumped.</summary>
+    public void Pumped(SimNode node, Member member)
+    {
+        if (member.Corruption is not { } finding)
+        {
+            return;
+        }
+
+        Demand(node == _victim, $"node {node.Number} is whole, and says that {finding}");
+        if (!_isFound)
+        {
+            // Just when it is needed for a majority.
+            _isFound = true;
+            var other = cluster.Nodes[random.Below(cluster.Nodes.Count)];
+            cluster.Events.After(0, () => other.Pause(random.Between(1L, 3 * cluster.Plan.ElectionTimeoutUs)));
+        }
+    }
+
+    /// <summary>A machine is about to give up its log.</summary>
+    public void RepairBegins(SimNode node, Member member)
+    {
+        var (alarm, last) = (new Alarm(member.Self.Value, AlarmKind.Corrupt), member.Core.Last);
+        var holders = cluster.Nodes.Count(other =>
+            other != node && cluster.Checker.DiskOf(other.Number).Last >= last
+            && other.Member!.Status().Alarms.Contains(alarm));
+        Demand(
+            2 * holders > cluster.Plan.Voters,
+            $"node {node.Number} gives up a log that ends at {last}; {holders} others name it and hold as much");
+    }
+
+    [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_batch")]
+    private static extern ref WriteBatch BatchOf(StateMachine machine);
+
+    private static void Demand(bool holds, string because)
+    {
+        if (!holds)
+        {
+            throw new CheckerException("Corruption", because);
+        }
+    }
+
+    // The last record of its revision, so that the order of the records stays one that a snapshot may have.
+    private static unsafe void StainRecord(ReadView view, long revision)
+    {
+        var scan = RecordScan.From(view.Root.Records, revision);
+        var last = scan.Next();
+        for (var next = last; next is not null && next->ModRevision == revision; next = scan.Next())
+        {
+            last = next;
+        }
+
+        last->SubRevision |= Stain;
+    }
+
+    private static unsafe bool IsStained(ReadView view)
+    {
+        var scan = new RecordScan(view.Root.Records);
+        var record = scan.Next();
+        while (record is not null && record->SubRevision < Stain)
+        {
+            record = scan.Next();
+        }
+
+        return record is not null;
+    }
+
+    private void Strike()
+    {
+        if (!cluster.IsFaulty)
+        {
+            return;
+        }
+
+        var victim = cluster.Nodes[random.Below(cluster.Nodes.Count)];
+        if (!cluster.Nodes.TrueForAll(IsWhole) || victim.Member!.Machine.CurrentRevision == Revision.Empty)
+        {
+            cluster.Events.After(LookUs, Strike);
+            return;
+        }
+
+        var kind = random.Chance(0.5) ? FaultKind.RecordSpoiled : FaultKind.EntryMisapplied;
+        if (kind == FaultKind.RecordSpoiled)
+        {
+            using var view = victim.Member.OpenView();
+            StainRecord(view, random.Between(2, view.Revision.Value));
+        }
+        else
+        {
+            BatchOf(victim.Member.Machine).HashEffect(1);
+        }
+
+        cluster.Table.Count(kind);
+        cluster.Trace(victim, FaultTable.NameOf(kind));
+        (_victim, _isFound) = (victim, false);
+        Follow(victim, cluster.Events.Now + MinuteUs);
+    }
+
+    private void Follow(SimNode victim, long untilUs)
+    {
+        if (_isFound && cluster.Nodes.TrueForAll(IsWhole))
+        {
+            _victim = null;
+            Begin();
+            return;
+        }
+
+        Demand(cluster.Events.Now < untilUs, $"node {victim.Number} is not {(_isFound ? "repaired" : "found out")}");
+        cluster.Events.After(LookUs, () => Follow(victim, untilUs));
+    }
+
+    private bool IsWhole(SimNode node)
+    {
+        if (node is not { IsUp: true, IsPaused: false, Member: { Corruption: null, IsRestored: true } member })
+        {
+            return false;
+        }
+
+        using var view = member.OpenView();
+        return view.Alarms.Alarms.Count == 0 && cluster.Checker.HashAt(view.Applied.Index) == view.Hash
+            && !IsStained(view);
+    }
+}
