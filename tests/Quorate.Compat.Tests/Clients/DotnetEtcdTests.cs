@@ -1,8 +1,10 @@
 using dotnet_etcd;
 using dotnet_etcd.interfaces;
+using Google.Protobuf;
 using Grpc.Core;
 using Quorate.Compat.Tests.Servers;
 using Quorate.Eng;
+using V3Electionpb;
 
 namespace Quorate.Compat.Tests.Clients;
 
@@ -45,7 +47,35 @@ public sealed class DotnetEtcdTests : IAsyncLifetime
             return workers.All(static worker => worker.Heard == "over");
         });
         workers.ForEach(static worker => worker.Dispose());
+        await ElectOneAfterAnotherAsync(first).WaitAsync(Patience);
     }
+
+    // Each of these calls may be repeated.
+    private static async Task ElectOneAfterAnotherAsync(EtcdClient client)
+    {
+        var name = Bytes("chair");
+        async Task<LeaderKey> CampaignAsync(string value)
+        {
+            var lease = await Patiently.AskAsync(() => client.LeaseGrantAsync(new() { TTL = 3600 }));
+            var campaign = new CampaignRequest { Name = name, Lease = lease.ID, Value = Bytes(value) };
+            return (await Patiently.AskAsync(() => client.CampaignAsync(campaign))).Leader;
+        }
+
+        async Task<ByteString> ProclaimedAsync() =>
+            (await Patiently.AskAsync(() => client.LeaderAsync(new LeaderRequest { Name = name }))).Kv.Value;
+
+        var first = await CampaignAsync("first");
+        var second = CampaignAsync("second");
+        var word = new ProclaimRequest { Leader = first, Value = Bytes("still the first") };
+        await Patiently.AskAsync(() => client.ProclaimAsync(word));
+        Assert.Equal((word.Value, false), (await ProclaimedAsync(), second.IsCompleted));
+
+        await Patiently.AskAsync(() => client.ResignAsync(new ResignRequest { Leader = first }));
+        await second;
+        Assert.Equal(Bytes("second"), await ProclaimedAsync());
+    }
+
+    private static ByteString Bytes(string text) => ByteString.CopyFromUtf8(text);
 
     private EtcdClient NewClient() => new(
         string.Join(',', _cluster.Nodes.Select(static node => node.Url)),
