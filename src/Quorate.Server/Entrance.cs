@@ -13,7 +13,7 @@ internal sealed class Entrance(WebAccess access, HttpApi api, GrpcDoor grpc)
 
     /// <summary>Where the paths of all doors begin, for a host that routes by itself.</summary>
     public static IEnumerable<string> Beginnings =>
-        [.. RouteTable.Beginnings, .. GrpcDoor.Beginnings, .. JsonGateway.Beginnings];
+        [.. RouteTable.Beginnings, .. GrpcServices.Beginnings, .. JsonGateway.Beginnings];
 
     /// <summary>Answers a request of a client.</summary>
     public Task HandleAsync(HttpContext http)

@@ -5,6 +5,8 @@ namespace Quorate.Node;
 /// <summary>One change of one key, as watchers are told it. One for all of them.</summary>
 public sealed class WatchEvent
 {
+    private readonly byte[]?[] _encoded = new byte[2][];
+
     internal WatchEvent(in StoredChange change, bool withBefore)
     {
         IsDelete = change.IsDelete;
@@ -20,4 +22,10 @@ public sealed class WatchEvent
 
     /// <summary>The version before; null where there was none, it is compacted, or nobody wants it.</summary>
     public KeyValue? Before { get; }
+
+    /// <summary>Its bytes on the wire: made for the first watcher that is told, and shared by all others.</summary>
+    /// <param name="withBefore">Whether they hold the version before.</param>
+    /// <param name="encode">Makes them; the same function for every caller.</param>
+    public byte[] EncodeOnce(bool withBefore, Func<WatchEvent, bool, byte[]> encode) =>
+        _encoded[withBefore ? 1 : 0] ??= encode(this, withBefore);
 }

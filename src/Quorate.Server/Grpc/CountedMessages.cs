@@ -1,6 +1,6 @@
 using Google.Protobuf;
 using Grpc.Core;
-using Quorate.Server.Grpc.Ranges;
+using Quorate.Server.Grpc.Marshalling;
 
 namespace Quorate.Server.Grpc;
 
@@ -8,8 +8,12 @@ namespace Quorate.Server.Grpc;
 internal static class CountedMessages
 {
     /// <summary>The size of a request or an answer.</summary>
-    public static int SizeOf(object message) =>
-        message is EncodedRange range ? range.MessageLength : ((IMessage)message).CalculateSize();
+    public static int SizeOf(object message) => message switch
+    {
+        EncodedRange range => range.MessageLength,
+        EncodedEvents events => events.MessageLength,
+        _ => ((IMessage)message).CalculateSize(),
+    };
 
     /// <summary>The requests of a stream.</summary>
     public sealed class Reader<T>(IAsyncStreamReader<T> inner, MethodTally tally) : IAsyncStreamReader<T>

@@ -2,17 +2,14 @@ using System.Diagnostics;
 using Grpc.AspNetCore.Server;
 using Grpc.AspNetCore.Server.Model;
 using Grpc.Core;
-using Grpc.Health.V1;
-using Grpc.HealthCheck;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
-using Quorate.Protocol;
-using Quorate.Protocol.V1;
 using Quorate.Server.Grpc.Gateway;
 using Quorate.Server.Grpc.InProcess;
-using Quorate.Server.Grpc.Ranges;
+using Quorate.Server.Grpc.Marshalling;
 using Quorate.Server.Service;
 
 namespace Quorate.Server.Grpc;
@@ -29,6 +26,7 @@ internal sealed class GrpcDoor : IAsyncDisposable
 
     private readonly ServiceProvider _services;
     private readonly RequestDelegate _pipeline;
+    private readonly Dictionary<string, RequestDelegate> _methods = new(StringComparer.Ordinal);
     private readonly Lazy<JsonGateway> _gateway;
 
     /// <summary>Builds the services over the service floor.</summary>
@@ -51,51 +49,26 @@ internal sealed class GrpcDoor : IAsyncDisposable
         {
             grpc.MaxReceiveMessageSize = options.Limits.RequestBytes + OverheadBytes;
             grpc.MaxSendMessageSize = null;
-            grpc.Interceptors.Add<GrpcEdge>();
         });
 
         // As etcd takes no packed messages: little could become much. The packages add their own when there are none.
         services.PostConfigure<GrpcServiceOptions>(static grpc => grpc.CompressionProviders.Clear());
 
-        // One of each for all calls: otherwise one is made, by reflection, for each.
         var edge = new GrpcEdge(floor, time, metrics, mustStop);
-        services.AddSingleton(edge);
-        var calls = new GrpcCalls(floor, time);
-        var kv = new KvService(floor, calls);
-        services.AddSingleton(kv);
-        var methods = new KvMethods(kv);
-        services.AddSingleton(methods);
-        services.AddSingleton<IServiceMethodProvider<KvMethods>>(methods);
-        services.AddSingleton(new LeaseService(floor, calls));
-        services.AddSingleton(new TransactionService(floor, calls));
-        services.AddSingleton(new LockService(floor, calls));
-        services.AddSingleton(new ElectionService(floor, calls));
-        services.AddSingleton(new ClusterService(floor, calls));
-        services.AddSingleton(new MaintenanceService(floor, calls));
-        services.AddSingleton(new AuthService(calls));
-        services.AddSingleton(new WatchService(floor, calls, time, options.Limits));
-        services.AddSingleton(NewHealth());
-        _services = services.BuildServiceProvider();
-        var handlers = HandlersOf(_services, new InProcessHandlers(edge));
+        var all = new GrpcServices(floor, new GrpcCalls(floor, time), time, options.Limits);
+        var handlers = all.BindAll(new InProcessHandlers(edge));
         InProcess = new InProcessCalls(handlers);
         _gateway = new Lazy<JsonGateway>(() => new JsonGateway(
-            HandlersOf(_services, new GatewayMethods(handlers)), options.Limits.RequestBytes + OverheadBytes, loggers));
+            all.BindAll(new GatewayMethods(handlers)), options.Limits.RequestBytes + OverheadBytes, loggers));
+
+        // One for all calls: otherwise one is made, by reflection, for each.
+        var wire = new WireMethods(all, edge);
+        _services = services.AddSingleton(wire).AddSingleton<IServiceMethodProvider<WireMethods>>(wire)
+            .BuildServiceProvider();
 
         var app = new ApplicationBuilder(_services);
         app.UseRouting();
-        app.UseEndpoints(static endpoints =>
-        {
-            endpoints.MapGrpcService<KvMethods>();
-            endpoints.MapGrpcService<LeaseService>();
-            endpoints.MapGrpcService<TransactionService>();
-            endpoints.MapGrpcService<WatchService>();
-            endpoints.MapGrpcService<ClusterService>();
-            endpoints.MapGrpcService<MaintenanceService>();
-            endpoints.MapGrpcService<AuthService>();
-            endpoints.MapGrpcService<LockService>();
-            endpoints.MapGrpcService<ElectionService>();
-            endpoints.MapGrpcService<HealthServiceImpl>();
-        });
+        app.UseEndpoints(Map);
         _pipeline = app.Build();
     }
 
@@ -104,16 +77,6 @@ internal sealed class GrpcDoor : IAsyncDisposable
 
     /// <summary>The same services in JSON; made for the first caller.</summary>
     public JsonGateway Gateway => _gateway.Value;
-
-    /// <summary>Where the paths of its services begin, for a host that routes by itself.</summary>
-    public static IEnumerable<string> Beginnings { get; } =
-    [
-        .. new[]
-        {
-            KV.Descriptor, Lease.Descriptor, Watch.Descriptor, Cluster.Descriptor, Maintenance.Descriptor,
-            Auth.Descriptor, Protocol.Lock.Descriptor, Election.Descriptor, Health.Descriptor, Transactions.Descriptor,
-        }.Select(static service => $"/{service.FullName}/"),
-    ];
 
     /// <summary>Whether a request speaks gRPC.</summary>
     public static bool IsSpokenBy(HttpRequest request) =>
@@ -124,7 +87,12 @@ internal sealed class GrpcDoor : IAsyncDisposable
     {
         // All of them are there once: no call needs a scope of its own.
         http.RequestServices = _services;
-        return _pipeline(http);
+
+        // Routing is left what is not simply a call of one of our methods.
+        var request = http.Request;
+        return HttpMethods.IsPost(request.Method) && _methods.TryGetValue(request.Path.Value ?? "", out var method)
+            ? method(http)
+            : _pipeline(http);
     }
 
     /// <summary>Answers one call out of the pipeline of a host.</summary>
@@ -147,26 +115,15 @@ internal sealed class GrpcDoor : IAsyncDisposable
     /// <inheritdoc/>
     public ValueTask DisposeAsync() => _services.DisposeAsync();
 
-    private static T HandlersOf<T>(IServiceProvider services, T handlers)
-        where T : ServiceBinderBase
+    private void Map(IEndpointRouteBuilder routes)
     {
-        KV.BindService(handlers, services.GetRequiredService<KvService>());
-        Lease.BindService(handlers, services.GetRequiredService<LeaseService>());
-        Transactions.BindService(handlers, services.GetRequiredService<TransactionService>());
-        Watch.BindService(handlers, services.GetRequiredService<WatchService>());
-        Cluster.BindService(handlers, services.GetRequiredService<ClusterService>());
-        Maintenance.BindService(handlers, services.GetRequiredService<MaintenanceService>());
-        Auth.BindService(handlers, services.GetRequiredService<AuthService>());
-        Protocol.Lock.BindService(handlers, services.GetRequiredService<LockService>());
-        Election.BindService(handlers, services.GetRequiredService<ElectionService>());
-        return handlers;
-    }
-
-    // etcd says so as long as it answers at all.
-    private static HealthServiceImpl NewHealth()
-    {
-        var health = new HealthServiceImpl();
-        health.SetStatus("", HealthCheckResponse.Types.ServingStatus.Serving);
-        return health;
+        routes.MapGrpcService<WireMethods>();
+        foreach (var endpoint in routes.DataSources.SelectMany(static source => source.Endpoints))
+        {
+            if (endpoint.Metadata.GetMetadata<GrpcMethodMetadata>() is { } known)
+            {
+                _methods.Add(known.Method.FullName, endpoint.RequestDelegate!);
+            }
+        }
     }
 }

@@ -2,7 +2,6 @@ using System.Diagnostics;
 using System.Text;
 using System.Text.Unicode;
 using Grpc.Core;
-using Grpc.Core.Interceptors;
 using Microsoft.Net.Http.Headers;
 using Quorate.Protocol;
 using Quorate.Raft;
@@ -15,7 +14,7 @@ namespace Quorate.Server.Grpc;
 /// the node for a broken law.
 /// </summary>
 internal sealed class GrpcEdge(
-    ServiceFloor floor, TimeProvider time, ServerMetrics metrics, Action<Exception> mustStop) : Interceptor
+    ServiceFloor floor, TimeProvider time, ServerMetrics metrics, Action<Exception> mustStop)
 {
     /// <summary>The header by which a caller wants an answer only from a member that knows a leader.</summary>
     public const string WantsLeader = "hasleader";
@@ -26,9 +25,11 @@ internal sealed class GrpcEdge(
     /// <summary>A method is served: its series stand at zero before its first call.</summary>
     public void Expect(IMethod method) => metrics.Of(method.FullName, method.Type);
 
-    /// <inheritdoc/>
-    public override async Task<TResponse> UnaryServerHandler<TRequest, TResponse>(
+    /// <summary>Serves a call with one request and one answer.</summary>
+    public async Task<TResponse> UnaryServerHandler<TRequest, TResponse>(
         TRequest request, ServerCallContext context, UnaryServerMethod<TRequest, TResponse> continuation)
+        where TRequest : class
+        where TResponse : class
     {
         var call = Begin(context, MethodType.Unary, request);
         try
@@ -51,17 +52,21 @@ internal sealed class GrpcEdge(
         }
     }
 
-    /// <inheritdoc/>
-    public override Task ServerStreamingServerHandler<TRequest, TResponse>(
+    /// <summary>Serves a call with a stream of answers.</summary>
+    public Task ServerStreamingServerHandler<TRequest, TResponse>(
         TRequest request, IServerStreamWriter<TResponse> responseStream, ServerCallContext context,
-        ServerStreamingServerMethod<TRequest, TResponse> continuation) =>
+        ServerStreamingServerMethod<TRequest, TResponse> continuation)
+        where TRequest : class
+        where TResponse : class =>
         StreamAsync(context, MethodType.ServerStreaming, request, tally => continuation(
             request, new CountedMessages.Writer<TResponse>(responseStream, tally), context));
 
-    /// <inheritdoc/>
-    public override Task DuplexStreamingServerHandler<TRequest, TResponse>(
+    /// <summary>Serves a call with a stream each way.</summary>
+    public Task DuplexStreamingServerHandler<TRequest, TResponse>(
         IAsyncStreamReader<TRequest> requestStream, IServerStreamWriter<TResponse> responseStream,
-        ServerCallContext context, DuplexStreamingServerMethod<TRequest, TResponse> continuation) =>
+        ServerCallContext context, DuplexStreamingServerMethod<TRequest, TResponse> continuation)
+        where TRequest : class
+        where TResponse : class =>
         StreamAsync(context, MethodType.DuplexStreaming, request: null, tally => continuation(
             new CountedMessages.Reader<TRequest>(requestStream, tally),
             new CountedMessages.Writer<TResponse>(responseStream, tally), context));

@@ -1,7 +1,7 @@
 using Grpc.Core;
 using Quorate.Mvcc;
 using Quorate.Protocol;
-using Quorate.Server.Grpc.Ranges;
+using Quorate.Server.Grpc.Marshalling;
 using Quorate.Server.Service;
 
 namespace Quorate.Server.Grpc;

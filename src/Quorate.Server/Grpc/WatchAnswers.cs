@@ -1,7 +1,7 @@
-using Google.Protobuf.Collections;
 using Quorate.Mvcc;
 using Quorate.Node;
 using Quorate.Protocol;
+using Quorate.Server.Grpc.Marshalling;
 
 namespace Quorate.Server.Grpc;
 
@@ -34,39 +34,32 @@ internal static class WatchAnswers
             WithBefore = request.PrevKv,
         };
 
-    /// <summary>
-    /// Changes as answers, and about how large each is. One answer, however large, unless the client takes fragments.
-    /// </summary>
-    public static IEnumerable<(WatchResponse Response, long Bytes)> Of(
+    /// <summary>Changes as answers: one, however large, unless the client takes fragments.</summary>
+    public static IEnumerable<EncodedEvents> Of(
         long id, WatchCreateRequest request, IReadOnlyList<WatchEvent> changes, ResponseHeader header,
         int fragmentBytes)
     {
-        var response = new WatchResponse { Header = header, WatchId = id };
-        var bytes = 0L;
-        foreach (var change in changes)
+        var answer = new EncodedEvents(new WatchResponse { Header = header, WatchId = id });
+        for (var i = 0; i < changes.Count; i++)
         {
-            var size = SizeOf(change.Kv) + (request.PrevKv && change.Before is { } before ? SizeOf(before) : 0);
-            if (request.Fragment && bytes > 0 && bytes + size > fragmentBytes)
+            var encoded = changes[i].EncodeOnce(request.PrevKv, Encode);
+            if (request.Fragment && answer.Count > 0 && answer.EventBytes + encoded.Length > fragmentBytes)
             {
-                response.Fragment = true;
-                yield return (response, bytes);
-                response = new WatchResponse { Header = header, WatchId = id };
-                bytes = 0;
+                answer.Rest.Fragment = true;
+                yield return answer;
+                answer = new EncodedEvents(new WatchResponse { Header = header, WatchId = id });
             }
 
-            bytes += size;
-            response.Events.Add(ToEvent(change, request.PrevKv));
+            answer.Add(encoded);
         }
 
-        yield return (response, bytes);
+        yield return answer;
     }
 
-    private static long SizeOf(in Mvcc.KeyValue kv) => 64 + kv.Key.Length + kv.Value.Length;
-
-    private static Event ToEvent(WatchEvent change, bool withBefore) => new()
+    private static byte[] Encode(WatchEvent change, bool withBefore) => EncodedEvents.Encode(new Event
     {
         Type = change.IsDelete ? Event.Types.EventType.Delete : Event.Types.EventType.Put,
         Kv = KvAnswers.Of(change.Kv),
         PrevKv = withBefore && change.Before is { } before ? KvAnswers.Of(before) : null,
-    };
+    });
 }

@@ -1,5 +1,6 @@
 using Grpc.Core;
 using Quorate.Protocol;
+using Quorate.Server.Grpc.Marshalling;
 using Quorate.Server.Service;
 
 namespace Quorate.Server.Grpc;
@@ -16,7 +17,13 @@ internal sealed class WatchService(ServiceFloor floor, GrpcCalls calls, TimeProv
     /// <inheritdoc/>
     public override Task Watch(
         IAsyncStreamReader<WatchRequest> requestStream, IServerStreamWriter<WatchResponse> responseStream,
-        ServerCallContext context) => calls.StreamAsync(context, async ends =>
+        ServerCallContext context) =>
+        ServeAsync(requestStream, responseStream, static answer => answer.ToMessage(), context);
+
+    /// <summary>Serves one stream, whose answers leave as objects or as bytes.</summary>
+    public Task ServeAsync<T>(
+        IAsyncStreamReader<WatchRequest> requestStream, IServerStreamWriter<T> responseStream,
+        Func<EncodedEvents, T> toMessage, ServerCallContext context) => calls.StreamAsync(context, async ends =>
     {
         var hub = calls.Settle(floor.Watches.FindHub());
         using var over = CancellationTokenSource.CreateLinkedTokenSource(ends, hub.Ended);
@@ -30,7 +37,7 @@ internal sealed class WatchService(ServiceFloor floor, GrpcCalls calls, TimeProv
         var reading = ReadAsync(requestStream, stream, over.Token);
         try
         {
-            await stream.WriteAllAsync(responseStream, over.Token);
+            await stream.WriteAllAsync(responseStream, toMessage, over.Token);
         }
         finally
         {

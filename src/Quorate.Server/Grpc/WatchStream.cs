@@ -4,6 +4,7 @@ using Grpc.Core;
 using Quorate.Mvcc;
 using Quorate.Node;
 using Quorate.Protocol;
+using Quorate.Server.Grpc.Marshalling;
 using Lock = System.Threading.Lock;
 
 namespace Quorate.Server.Grpc;
@@ -24,25 +25,34 @@ internal sealed class WatchStream(WatchHub hub, GrpcCalls calls, int fragmentByt
     private const long SmallBytes = 128;
     private const long AllWatchers = -1;
 
+    // Answers that wait leave together, up to so many bytes. Only a flush notices a client that stands still.
+    private const long UnflushedBytesMax = 32 << 10;
+    private static readonly WriteOptions MoreFollows = new(WriteFlags.BufferHint);
+
     // Held while a watcher is half made, so that a snapshot does not cancel it then. The hub never waits for it.
     private readonly Lock _creating = new();
     private readonly Lock _gate = new();
     private readonly SortedDictionary<long, Entry> _entries = [];
     private readonly Dictionary<Watcher, Entry> _byWatcher = [];
-    private readonly Channel<(WatchResponse Response, long Bytes)> _queue =
-        Channel.CreateUnbounded<(WatchResponse, long)>(new UnboundedChannelOptions { SingleReader = true });
+    private readonly Channel<EncodedEvents> _queue =
+        Channel.CreateUnbounded<EncodedEvents>(new UnboundedChannelOptions { SingleReader = true });
 
     private readonly WatchRoom _room = new(QueuedBytesMax);
     private long _nextId;
     private TaskCompletionSource? _waiting;
 
     /// <summary>Sends all that the queue gets, until the stream ends.</summary>
-    public async Task WriteAllAsync(IServerStreamWriter<WatchResponse> responses, CancellationToken cancellationToken)
+    public async Task WriteAllAsync<T>(
+        IServerStreamWriter<T> responses, Func<EncodedEvents, T> toMessage, CancellationToken cancellationToken)
     {
-        await foreach (var (response, bytes) in _queue.Reader.ReadAllAsync(cancellationToken))
+        var unflushed = 0L;
+        await foreach (var answer in _queue.Reader.ReadAllAsync(cancellationToken))
         {
-            calls.Monitor.EventsGone(response.Events.Count);
-            await responses.WriteAsync(response, cancellationToken);
+            var bytes = SmallBytes + answer.EventBytes;
+            unflushed = unflushed + bytes < UnflushedBytesMax && _queue.Reader.TryPeek(out _) ? unflushed + bytes : 0;
+            responses.WriteOptions = unflushed > 0 ? MoreFollows : null;
+            calls.Monitor.EventsGone(answer.Count);
+            await responses.WriteAsync(toMessage(answer), cancellationToken);
             if (_room.Return(bytes))
             {
                 Volatile.Read(ref _waiting)?.TrySetResult();
@@ -126,7 +136,7 @@ internal sealed class WatchStream(WatchHub hub, GrpcCalls calls, int fragmentByt
 
         while (_queue.Reader.TryRead(out var unsent))
         {
-            calls.Monitor.EventsGone(unsent.Response.Events.Count);
+            calls.Monitor.EventsGone(unsent.Count);
         }
     }
 
@@ -145,10 +155,10 @@ internal sealed class WatchStream(WatchHub hub, GrpcCalls calls, int fragmentByt
         if (Find(watcher) is { } entry)
         {
             entry.WasTold = true;
-            foreach (var (response, bytes) in
+            foreach (var answer in
                 WatchAnswers.Of(entry.Id, entry.Request, changes, calls.HeaderAt(upTo), fragmentBytes))
             {
-                Send(response, bytes);
+                Send(answer);
             }
         }
 
@@ -195,7 +205,8 @@ internal sealed class WatchStream(WatchHub hub, GrpcCalls calls, int fragmentByt
         if (Forget(id) is { } entry)
         {
             hub.Remove(entry.Watcher);
-            Send(new() { Header = calls.HeaderNow(), WatchId = id, Canceled = true, CancelReason = reason });
+            var header = calls.HeaderNow();
+            Send(new WatchResponse { Header = header, WatchId = id, Canceled = true, CancelReason = reason });
         }
     }
 
@@ -255,11 +266,13 @@ internal sealed class WatchStream(WatchHub hub, GrpcCalls calls, int fragmentByt
         }
     }
 
-    private void Send(WatchResponse response, long bytes = SmallBytes)
+    private void Send(WatchResponse response) => Send(new EncodedEvents(response));
+
+    private void Send(EncodedEvents answer)
     {
-        _room.Take(bytes);
-        calls.Monitor.EventsQueued(response.Events.Count);
-        _queue.Writer.TryWrite((response, bytes));
+        _room.Take(SmallBytes + answer.EventBytes);
+        calls.Monitor.EventsQueued(answer.Count);
+        _queue.Writer.TryWrite(answer);
     }
 
     /// <summary>A watcher as its client knows it.</summary>

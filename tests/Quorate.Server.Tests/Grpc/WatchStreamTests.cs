@@ -17,7 +17,7 @@ public sealed class WatchStreamTests
         var stream = new WatchStream(
             api.Member.Watches, new GrpcCalls(api.Floor, TimeProvider.System), fragmentBytes: 1 << 20);
         using var ends = new CancellationTokenSource();
-        var writing = stream.WriteAllAsync(client, ends.Token);
+        var writing = stream.WriteAllAsync(client, answer => answer.ToMessage(), ends.Token);
 
         var taken = 0;
         while (stream.HasRoomAsync(ends.Token).IsCompleted)
@@ -42,7 +42,9 @@ public sealed class WatchStreamTests
         var (client, hub) = (new Client(), api.Member.Watches);
         var stream = new WatchStream(hub, new GrpcCalls(api.Floor, TimeProvider.System), fragmentBytes: 1 << 20);
         using var ends = new CancellationTokenSource();
-        var serving = Task.WhenAll(stream.WriteAllAsync(client, ends.Token), stream.CancelAtSnapshotsAsync(ends.Token));
+        var serving = Task.WhenAll(
+            stream.WriteAllAsync(client, answer => answer.ToMessage(), ends.Token),
+            stream.CancelAtSnapshotsAsync(ends.Token));
 
         for (var id = 0; id < 2; id++)
         {

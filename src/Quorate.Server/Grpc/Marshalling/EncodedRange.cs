@@ -4,7 +4,7 @@ using Grpc.Core;
 using Quorate.Mvcc;
 using Quorate.Protocol;
 
-namespace Quorate.Server.Grpc.Ranges;
+namespace Quorate.Server.Grpc.Marshalling;
 
 /// <summary>
 /// An answer to a range, or one piece of it. Keys become bytes where they are found, so that a range of any length

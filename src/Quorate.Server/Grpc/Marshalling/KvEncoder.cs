@@ -1,7 +1,7 @@
 using Google.Protobuf;
 using Quorate.Mvcc;
 
-namespace Quorate.Server.Grpc.Ranges;
+namespace Quorate.Server.Grpc.Marshalling;
 
 /// <summary>
 /// Writes versions of keys as the field <c>kvs</c> of a RangeResponse, in protobuf's format: a tag, that is the number

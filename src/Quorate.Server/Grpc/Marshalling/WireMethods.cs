@@ -1,0 +1,72 @@
+using Grpc.AspNetCore.Server.Model;
+using Grpc.Core;
+using Quorate.Protocol;
+
+namespace Quorate.Server.Grpc.Marshalling;
+
+/// <summary>
+/// All services as the packages serve them. Their methods are the generated ones, but for ranges and watches, whose
+/// answers come as bytes.
+/// </summary>
+/// <remarks>The edge is put around each method here, once: the packages look an interceptor up for each call.</remarks>
+internal sealed class WireMethods(GrpcServices services, GrpcEdge edge) : IServiceMethodProvider<WireMethods>
+{
+    /// <inheritdoc/>
+    public void OnServiceMethodDiscovery(ServiceMethodProviderContext<WireMethods> context) =>
+        services.BindAll(new Binder(context, services, edge));
+
+    private static Method<TRequest, TEncoded> Encoded<TRequest, TResponse, TEncoded>(
+        Method<TRequest, TResponse> method, Action<TEncoded, SerializationContext> serialize) => new(
+            method.Type, method.ServiceName, method.Name, method.RequestMarshaller,
+            new Marshaller<TEncoded>(serialize, static _ => throw new NotSupportedException("it is only sent")));
+
+    private sealed class Binder(ServiceMethodProviderContext<WireMethods> context, GrpcServices services, GrpcEdge edge)
+        : ServiceBinderBase
+    {
+        public override void AddMethod<TRequest, TResponse>(
+            Method<TRequest, TResponse> method, UnaryServerMethod<TRequest, TResponse>? handler)
+        {
+            if (method is Method<RangeRequest, RangeResponse> range)
+            {
+                AddMethod(
+                    Encoded<RangeRequest, RangeResponse, EncodedRange>(range, EncodedRange.Serialize),
+                    services.Kv.RangeEncodedAsync);
+                return;
+            }
+
+            context.AddUnaryMethod(method, [], (_, request, call) => edge.UnaryServerHandler(request, call, handler!));
+        }
+
+        public override void AddMethod<TRequest, TResponse>(
+            Method<TRequest, TResponse> method, ServerStreamingServerMethod<TRequest, TResponse>? handler)
+        {
+            if (method is Method<RangeRequest, RangeStreamResponse> range)
+            {
+                AddMethod(
+                    Encoded<RangeRequest, RangeStreamResponse, EncodedRange>(range, EncodedRange.SerializeStreamed),
+                    (request, pieces, call) => services.Kv.StreamEncodedAsync(
+                        request, piece => pieces.WriteAsync(piece, call.CancellationToken), call));
+                return;
+            }
+
+            context.AddServerStreamingMethod(method, [], (_, request, responses, call) =>
+                edge.ServerStreamingServerHandler(request, responses, call, handler!));
+        }
+
+        public override void AddMethod<TRequest, TResponse>(
+            Method<TRequest, TResponse> method, DuplexStreamingServerMethod<TRequest, TResponse>? handler)
+        {
+            if (method is Method<WatchRequest, WatchResponse> watch)
+            {
+                AddMethod(
+                    Encoded<WatchRequest, WatchResponse, EncodedEvents>(watch, EncodedEvents.Serialize),
+                    (requests, responses, call) =>
+                        services.Watch.ServeAsync(requests, responses, static answer => answer, call));
+                return;
+            }
+
+            context.AddDuplexStreamingMethod(method, [], (_, requests, responses, call) =>
+                edge.DuplexStreamingServerHandler(requests, responses, call, handler!));
+        }
+    }
+}
