@@ -54,6 +54,9 @@ public enum ApplyError : byte
     /// <summary>There are as many pins, or reservations, as there may be.</summary>
     TooManyClaims = 16,
 
+    /// <summary>An earlier try of the commit may have been applied, and its request id forgotten.</summary>
+    RequestIdForgotten = 17,
+
     /// <summary>An alarm says that the states of members differ.</summary>
     Corrupt = 25,
 }

@@ -23,6 +23,7 @@ public static class ErrorTexts
         ApplyError.ConditionFailed => "quorate: condition failed",
         ApplyError.NotACounter => "quorate: not a counter",
         ApplyError.RequestIdReused => "quorate: request id reused",
+        ApplyError.RequestIdForgotten => "quorate: request id forgotten",
         ApplyError.Reserved => "quorate: range reserved",
         ApplyError.Pinned => "quorate: revision pinned",
         ApplyError.TooManyClaims => "quorate: too many claims",

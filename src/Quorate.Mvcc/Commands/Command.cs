@@ -57,6 +57,12 @@ public sealed record TxnCommand(
 /// </summary>
 public sealed record CommitCommand : Command
 {
+    /// <summary>
+    /// In a commit that is sent again under its request id: a revision that the store had reached before the first try.
+    /// It is refused if that try may have been pushed out of the full table of request ids.
+    /// </summary>
+    public Revision FirstTriedAfter { get; init; }
+
     /// <summary>The revision that it has read; without reads it does not matter.</summary>
     public Revision Base { get; init; }
 

@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using System.Text;
 
 namespace Quorate.Mvcc;
@@ -45,12 +46,20 @@ internal sealed class CommandApplier(WriteBatch batch)
             return ApplyCommand(entry);
         }
 
+        // The first field of a commit is the only one in which its tries may differ.
+        var body = entry.Payload.Span[headBytes..];
+        var triedAfter = 0L;
+        if (kind == CommandFormat.Commit && BinaryPrimitives.TryReadInt64LittleEndian(body, out triedAfter))
+        {
+            body = body[sizeof(long)..];
+        }
+
         var fingerprint = new StateHash(kind);
-        fingerprint.Add(entry.Payload.Span[headBytes..]);
+        fingerprint.Add(body);
         var request = new SessionTable.Row(new UInt128(head.Request, head.Session), fingerprint.Value, entry.Id.Index);
         batch.HashEffect(head.Session);
         batch.HashEffect(head.Request);
-        if (batch.Tables.Sessions.Replay(request) is { } answer)
+        if (batch.Tables.Sessions.Replay(request, new Revision(triedAfter)) is { } answer)
         {
             return answer;
         }

@@ -51,7 +51,7 @@ internal static class CommandFormat
     public const int OperationFixedBytes = 1 + 4;
     public const int RangeFixedBytes = 3 + (6 * 8) + 4 + 4;
     public const int SpanFixedBytes = 4 + 4;
-    public const int CommitFixedBytes = 8 + 8 + 2 + (5 * 4);
+    public const int CommitFixedBytes = 8 + 8 + 8 + 2 + (5 * 4);
     public const int CommitPutFixedBytes = 4 + 4 + 8;
     public const int AdjustFixedBytes = 4 + 8;
     public const int ClaimFixedBytes = 8 + 8 + 8 + 2 + 4;

@@ -14,6 +14,7 @@ internal partial struct CommandReader
 
     private CommitCommand ReadCommit() => new()
     {
+        FirstTriedAfter = new Revision(Int64()),
         Base = new Revision(Int64()),
         TransactionId = (ulong)Int64(),
         Label = Text(),

@@ -19,6 +19,7 @@ internal ref partial struct CommandWriter
 
     private void WriteCommit(CommitCommand commit)
     {
+        Int64(commit.FirstTriedAfter.Value);
         Int64(commit.Base.Value);
         Int64((long)commit.TransactionId);
         Text(commit.Label);

@@ -32,6 +32,8 @@ public sealed class SessionTable : ReplicatedTable
     /// <inheritdoc/>
     internal override int Rows => _byIndex.Count;
 
+    private bool IsFull => _byIndex.Count == TransactionLimits.RequestIdsMax;
+
     /// <inheritdoc/>
     internal override int RowLength(int row) => RowBytes;
 
@@ -82,12 +84,17 @@ public sealed class SessionTable : ReplicatedTable
         return new SessionTable(_byIndex.RemoveRange(0, over.Length), _byId.Except(over));
     }
 
-    /// <summary>The answer to a request whose id is known; null for a new one.</summary>
-    internal ApplyResult? Replay(Row request)
+    /// <summary>The answer to a request that must not be applied; null for a new one.</summary>
+    /// <param name="request">The request.</param>
+    /// <param name="firstTriedAfter">See <see cref="CommitCommand.FirstTriedAfter"/>.</param>
+    internal ApplyResult? Replay(Row request, Revision firstTriedAfter = default)
     {
         if (!_byId.TryGetValue(request, out var first))
         {
-            return null;
+            // A table that is not full has lost only what had had its time.
+            return IsFull && firstTriedAfter != Revision.None && firstTriedAfter <= _byIndex[0].Revision
+                ? new ApplyResult { Error = ApplyError.RequestIdForgotten }
+                : null;
         }
 
         return first.Fingerprint != request.Fingerprint
@@ -99,7 +106,7 @@ public sealed class SessionTable : ReplicatedTable
     }
 
     /// <summary>With a new request.</summary>
-    internal SessionTable With(Row request) => _byIndex.Count < TransactionLimits.RequestIdsMax
+    internal SessionTable With(Row request) => !IsFull
         ? new SessionTable(_byIndex.Add(request), _byId.Add(request))
         : new SessionTable(_byIndex.RemoveAt(0).Add(request), _byId.Remove(_byIndex[0]).Add(request));
 

@@ -73,6 +73,10 @@ internal sealed class GrpcEdge(
 
     private static RpcException Refused(StatusCode code, string words) => new(new Status(code, words));
 
+    // Our own services work at a learner too, as the HTTP API does.
+    private static bool IsEtcds(ServerCallContext context) =>
+        !context.Method.StartsWith("/quorate.", StringComparison.Ordinal);
+
     // Our listener gives the bytes of this header as they are, a character each.
     private static bool IsUtf8(string? text) =>
         text is null || Ascii.IsValid(text) || Utf8.IsValid(Encoding.Latin1.GetBytes(text));
@@ -102,7 +106,7 @@ internal sealed class GrpcEdge(
         }
 
         var raft = floor.Cluster.Raft;
-        if (!isForLearners && raft.Config.IsLearner(raft.Self))
+        if (!isForLearners && raft.Config.IsLearner(raft.Self) && IsEtcds(context))
         {
             throw Refused(StatusCode.FailedPrecondition, "etcdserver: rpc not supported for learner");
         }

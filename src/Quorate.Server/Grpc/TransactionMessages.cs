@@ -11,6 +11,7 @@ internal static class TransactionMessages
 {
     public static CommitCommand ToCommand(Wire.CommitRequest request) => new()
     {
+        FirstTriedAfter = new Revision(request.FirstTriedAfter),
         Base = new Revision(request.BaseRevision),
         TransactionId = request.TransactionId,
         Label = request.Label,

@@ -36,16 +36,20 @@ public sealed class SessionTableTests : IDisposable
     }
 
     [Fact]
-    public void Oldest_request_goes_when_the_table_is_full()
+    public void Oldest_request_goes_when_the_table_is_full_and_its_next_try_is_refused()
     {
         var table = SessionTable.Empty;
         for (var id = 1UL; id <= TransactionLimits.RequestIdsMax + 1; id++)
         {
-            table = table.With(new SessionTable.Row(id, 0, id));
+            table = table.With(new SessionTable.Row(id, 0, id) { Revision = new Revision((long)id) });
         }
 
         Assert.Equal(TransactionLimits.RequestIdsMax, table.Rows);
         Assert.Null(table.Replay(new SessionTable.Row(1, 0, 0)));
+        Assert.Null(table.Replay(new SessionTable.Row(0, 0, 0), firstTriedAfter: new Revision(3)));
+        Assert.Equal(
+            ApplyError.RequestIdForgotten,
+            table.Replay(new SessionTable.Row(1, 0, 0), firstTriedAfter: new Revision(1))?.Error);
         Assert.NotNull(table.Replay(new SessionTable.Row(2, 0, 0)));
     }
 

@@ -71,7 +71,7 @@ public sealed class GrpcEdgeTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Learner_serves_stale_reads_and_its_status()
+    public async Task Learner_serves_stale_reads_its_status_and_our_transactions()
     {
         const string Words = "etcdserver: rpc not supported for learner";
         var status = FakeMember.StatusOf(FakeMember.Other);
@@ -90,6 +90,7 @@ public sealed class GrpcEdgeTests : IAsyncLifetime
 
         Assert.Equal(0, (await Kv.RangeAsync(Stale)).Count);
         Assert.True((await new Maintenance.MaintenanceClient(_channel).StatusAsync(new StatusRequest())).IsLearner);
+        await new Protocol.V1.Transactions.TransactionsClient(_channel).BeginAsync(new());
     }
 
     [Theory]

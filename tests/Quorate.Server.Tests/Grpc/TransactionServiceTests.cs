@@ -94,6 +94,7 @@ public sealed class TransactionServiceTests(GrpcNode node) : IClassFixture<GrpcN
         };
 
         Assert.False((await _client.CommitAsync(commit)).Replayed);
+        commit.FirstTriedAfter = 1;
         Assert.True((await _client.CommitAsync(commit)).Replayed);
         commit.Puts[0].Key = Bytes("kk");
         Assert.Equal("etcdserver: request is too large", (await RefusalOfAsync(_client.CommitAsync(commit))).Text);

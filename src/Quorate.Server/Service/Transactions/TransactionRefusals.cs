@@ -32,6 +32,8 @@ internal static class TransactionRefusals
                 "a key that is adjusted holds no counter, which is 8 bytes; nothing was written"),
             { Error: ApplyError.RequestIdReused } => (Precondition,
                 "this request id was given to another request; repeat that one unchanged, or take a new id"),
+            { Error: ApplyError.RequestIdForgotten } => (Precondition,
+                "so many requests came since the first try that its outcome is forgotten; read before you repeat it"),
             { Error: ApplyError.Reserved } => (RefusalCode.Reserved,
                 "a transaction with priority has reserved these keys for a moment; try again"),
             { Error: ApplyError.Pinned } => (Precondition, result.Claims?.OldestPin is { } pin
