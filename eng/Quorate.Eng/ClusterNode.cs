@@ -17,6 +17,9 @@ public sealed class ClusterNode(string name, int clientPort, int peerPort, strin
 
     public string PeerUrl { get; } = $"http://127.0.0.1:{peerPort}";
 
+    /// <summary>Where it listens for members, if a relay stands at <see cref="PeerUrl"/>.</summary>
+    public string? ListenPeerUrl { get; set; }
+
     /// <summary>The node's data directory.</summary>
     public string Data { get; } = Path.Combine(folder, name);
 
@@ -29,7 +32,7 @@ public sealed class ClusterNode(string name, int clientPort, int peerPort, strin
         [
             "--name", Name, "--data-dir", Data,
             "--listen-client-urls", Url, "--advertise-client-urls", Url,
-            "--listen-peer-urls", PeerUrl, "--initial-advertise-peer-urls", PeerUrl, .. more,
+            "--listen-peer-urls", ListenPeerUrl ?? PeerUrl, "--initial-advertise-peer-urls", PeerUrl, .. more,
         ];
 
         // The shell only opens the log and then becomes the build's command, which becomes the node: one process id.
