@@ -301,9 +301,10 @@ internal sealed partial class ClusterChecker(int machines, int electionTicks, Hi
         TakeLog(shadow, core.Log);
         var term = core.HardState.Term.Value;
         var isOneTerm = shadow.HardState.Term.Value == term;
-        if (!isOneTerm || core.Log.Before.Index.Value > (ulong)before.Last)
+        if (!isOneTerm || !AbstractRules.Holds(before.View, CommonBase(core), core.Log.Before.Term.Value))
         {
-            // With several leaders since the last look, or a snapshot, the check of log matching is enough.
+            // With several leaders since the last look, or a snapshot whose last entry the log did not hold, so that
+            // all of it went (Raft, figure 13), the check of log matching is enough.
             return;
         }
 
