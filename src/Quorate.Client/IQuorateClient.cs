@@ -6,6 +6,9 @@ public interface IQuorateClient : IAsyncDisposable
     /// <summary>Keys.</summary>
     IKvClient Kv { get; }
 
+    /// <summary>Transactions that are repeated until they commit, and their conflicts.</summary>
+    ITransactionClient Transactions { get; }
+
     /// <summary>Who is told of changes.</summary>
     IWatchClient Watch { get; }
 
@@ -26,4 +29,8 @@ public interface IQuorateClient : IAsyncDisposable
 
     /// <summary>Where members are asked.</summary>
     IReadOnlyList<string> Endpoints { get; }
+
+    /// <summary>Begins a transaction, without waiting for a member. Dispose of it in any case.</summary>
+    /// <exception cref="ArgumentException">The options cannot be; the message says why.</exception>
+    ITransaction BeginTransaction(TransactionOptions? options = null);
 }

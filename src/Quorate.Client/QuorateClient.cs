@@ -13,6 +13,8 @@ public sealed class QuorateClient : IQuorateClient
     private readonly LeaderFinder _leader;
     private readonly LeaseKeeper _keeper;
     private readonly WatchStream _stream;
+    private readonly WatchStream _keyStream;
+    private readonly TransactionClient _transactions;
     private bool _isDisposed;
 
     /// <summary>A client of the members at these endpoints.</summary>
@@ -52,10 +54,14 @@ public sealed class QuorateClient : IQuorateClient
         _leader = new LeaderFinder(endpoints, options);
         _keeper = new LeaseKeeper(endpoints);
         var caller = new Caller(endpoints, _leader, options);
-        _stream = new WatchStream(caller, options);
+        _stream = new WatchStream(caller, options, Caller.LeaderNeeded);
+        _keyStream = new WatchStream(caller, options, KeyWatches.UntilSnapshot);
         var kv = new KvClient(caller);
         Kv = kv;
         Watch = new WatchClient(_stream);
+        var calls = new TransactionCalls(caller);
+        var keyWatches = new KeyWatches(new WatchClient(_keyStream), calls, options);
+        _transactions = new TransactionClient(calls, Watch, keyWatches);
         Lease = new LeaseClient(caller, _keeper);
         var candidates = new Candidates(kv, Watch, Lease);
         Lock = new LockClient(candidates);
@@ -66,6 +72,9 @@ public sealed class QuorateClient : IQuorateClient
 
     /// <inheritdoc/>
     public IKvClient Kv { get; }
+
+    /// <inheritdoc/>
+    public ITransactionClient Transactions => _transactions;
 
     /// <inheritdoc/>
     public IWatchClient Watch { get; }
@@ -88,6 +97,9 @@ public sealed class QuorateClient : IQuorateClient
     /// <inheritdoc/>
     public IReadOnlyList<string> Endpoints => _endpoints.Names;
 
+    /// <inheritdoc/>
+    public ITransaction BeginTransaction(TransactionOptions? options = null) => _transactions.Begin(options);
+
     /// <summary>Ends all watches, and renews no lease any more.</summary>
     public async ValueTask DisposeAsync()
     {
@@ -97,6 +109,7 @@ public sealed class QuorateClient : IQuorateClient
         }
 
         await _stream.DisposeAsync().ConfigureAwait(false);
+        await _keyStream.DisposeAsync().ConfigureAwait(false);
         await _keeper.DisposeAsync().ConfigureAwait(false);
         await _leader.DisposeAsync().ConfigureAwait(false);
         _endpoints.Dispose();
@@ -112,6 +125,8 @@ public sealed class QuorateClient : IQuorateClient
         Require(options.LeaderTimeout >= TimeSpan.Zero, "the leader timeout must not be negative");
         Require(options.SilenceMax >= TimeSpan.FromSeconds(1), "a silence of less than a second tells nothing");
         Require(options.WatchAnswersMax > 0, "a watch must be allowed to have an answer waiting");
+        Require(options.KeyWatchesMax > 0, "at least one key watch must be allowed");
+        Require(options.KeyWatchLifetime.TotalDays is > 0 and <= 30, "a key watch lives more than 0, up to 30 days");
         return options;
 
         static void Require(bool condition, string fault)

@@ -44,4 +44,10 @@ public sealed record QuorateClientOptions
     /// are read.
     /// </summary>
     public int WatchAnswersMax { get; init; } = 64;
+
+    /// <summary>How many key watches may wait at a time. One more makes the oldest fire.</summary>
+    public int KeyWatchesMax { get; init; } = 10_000;
+
+    /// <summary>How long a key watch waits before it fires all the same; 30 days at most.</summary>
+    public TimeSpan KeyWatchLifetime { get; init; } = TimeSpan.FromDays(30);
 }

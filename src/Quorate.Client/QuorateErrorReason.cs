@@ -65,4 +65,13 @@ public enum QuorateErrorReason
 
     /// <summary>A fault of the server.</summary>
     Internal,
+
+    /// <summary>What a transaction has read no longer holds. Run it again.</summary>
+    Conflict,
+
+    /// <summary>A transaction was open for longer than its time limit.</summary>
+    Expired,
+
+    /// <summary>A key that is used as a counter holds something else.</summary>
+    NotCounter,
 }

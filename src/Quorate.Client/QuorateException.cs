@@ -21,4 +21,7 @@ public sealed class QuorateException : Exception
 
     /// <summary>The oldest revision that is still kept: of a watch whose history is gone.</summary>
     public long? CompactRevision { get; init; }
+
+    /// <summary>The range and the revision that broke a transaction; null for all other failures.</summary>
+    public TransactionConflict? Conflict { get; init; }
 }

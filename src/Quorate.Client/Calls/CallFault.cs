@@ -55,6 +55,10 @@ internal sealed record CallFault(QuorateErrorReason Reason, bool IsNotDone, bool
         "etcdserver: mvcc: required revision is a future revision" =>
             Refused(QuorateErrorReason.FutureRevision, cause),
         "etcdserver: mvcc: database space exceeded" => Refused(QuorateErrorReason.NoSpace, cause),
+        "quorate: not a counter" => Refused(QuorateErrorReason.NotCounter, cause),
+        "quorate: basis lost" => Refused(QuorateErrorReason.Conflict, cause),
+        "quorate: range reserved" => Passing(QuorateErrorReason.TooManyRequests, cause),
+        "quorate: member behind" => Passing(QuorateErrorReason.Timeout, cause),
         _ => OfCode(cause),
     };
 

@@ -28,6 +28,9 @@ internal sealed class Endpoint(string name, CallInvoker calls, IDisposable? conn
     /// <summary>The service Maintenance.</summary>
     public Maintenance.MaintenanceClient Maintenance { get; } = new(calls);
 
+    /// <summary>The service Transactions, which etcd does not have.</summary>
+    public Protocol.V1.Transactions.TransactionsClient Transactions { get; } = new(calls);
+
     /// <summary>An endpoint at the other end of a connection.</summary>
     public static Endpoint At(string address, QuorateClientOptions options)
     {

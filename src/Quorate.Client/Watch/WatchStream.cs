@@ -10,7 +10,10 @@ namespace Quorate.Client;
 /// The stream that all watches of a client share. When it breaks, they go on over another one, at another member. A
 /// slow reader holds up nobody: his watch leaves the stream, and comes back when he has caught up.
 /// </summary>
-internal sealed class WatchStream(Caller caller, QuorateClientOptions options) : IAsyncDisposable
+/// <param name="caller">Where members are asked.</param>
+/// <param name="options">The bounds.</param>
+/// <param name="headers">They must ask for a leader: a member that knows none may not hear of changes.</param>
+internal sealed class WatchStream(Caller caller, QuorateClientOptions options, Metadata headers) : IAsyncDisposable
 {
     private const long NoWatcher = -1;
 
@@ -107,8 +110,7 @@ internal sealed class WatchStream(Caller caller, QuorateClientOptions options) :
 
     private async Task TalkAsync(Endpoint endpoint, ChannelReader<WatchRequest> requests)
     {
-        // A member that knows no leader may not hear of changes.
-        using var stream = endpoint.Watch.Watch(Caller.LeaderNeeded, cancellationToken: _ends.Token);
+        using var stream = endpoint.Watch.Watch(headers, cancellationToken: _ends.Token);
         var writing = WriteAllAsync(stream.RequestStream, requests);
         try
         {

@@ -1,0 +1,23 @@
+namespace Quorate.Client;
+
+/// <summary>What a transaction will do to one key: put a value, or add to whatever the key holds then.</summary>
+/// <param name="Key">The key.</param>
+/// <param name="Value">The value of a put.</param>
+/// <param name="Lease">The lease of a put.</param>
+/// <param name="Delta">What an adjust adds; null for a put.</param>
+internal sealed record BufferedWrite(Bytes Key, Bytes Value = default, LeaseId Lease = default, long? Delta = null)
+{
+    /// <summary>How many bytes it takes in a commit.</summary>
+    public long Size => (long)Key.Length + Value.Length;
+
+    /// <summary>What a read sees.</summary>
+    /// <param name="stored">What the key holds beneath this write.</param>
+    /// <param name="keysOnly">Whether the value is left out.</param>
+    public KeyValue Over(KeyValue? stored, bool keysOnly = false)
+    {
+        var value = keysOnly ? Bytes.Empty
+            : Delta is { } delta ? Counter.Encode(unchecked(Counter.Decode(stored) + delta))
+            : Value;
+        return new KeyValue(Key, value, 0, 0, 0, Delta is null ? Lease : stored?.Lease ?? LeaseId.None);
+    }
+}

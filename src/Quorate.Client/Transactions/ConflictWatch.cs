@@ -1,0 +1,73 @@
+using Quorate.Protocol.V1;
+
+namespace Quorate.Client;
+
+/// <summary>
+/// Watches what one transaction has read, and reports the first change. It only saves time: whatever it misses, the
+/// commit finds.
+/// </summary>
+internal sealed class ConflictWatch(
+    TransactionCalls calls, IWatchClient watches, TransactionOptions options, Action<TransactionConflict> report)
+{
+    private const int WatchesMax = 1024;
+
+    private readonly Lock _gate = new();
+    private readonly CancellationTokenSource _stop = new();
+    private IntervalSet _watched = IntervalSet.Empty;
+    private int _count;
+    private bool _hasFired;
+
+    /// <summary>Watches keys that were read at a revision.</summary>
+    public void Add(Interval keys, long revision)
+    {
+        lock (_gate)
+        {
+            if (_count == WatchesMax || _watched.Covers(keys) || _stop.IsCancellationRequested)
+            {
+                return;
+            }
+
+            (_watched, _count) = (_watched.Add(keys), _count + 1);
+        }
+
+        _ = WatchAsync(keys, revision);
+    }
+
+    /// <summary>Ends all watches: before the commit, whose own writes they would take for a conflict.</summary>
+    public void Stop() => _ = _stop.CancelAsync();
+
+    private async Task WatchAsync(Interval keys, long revision)
+    {
+        try
+        {
+            var from = new WatchOptions { StartRevision = revision + 1 };
+            await watches.WatchAsync(keys.ToRange(), from).FirstAsync(_stop.Token).ConfigureAwait(false);
+            if (_stop.IsCancellationRequested || Interlocked.Exchange(ref _hasFired, true))
+            {
+                return;
+            }
+
+            // The member knows who has won, and counts the conflict unless a commit is still to come.
+            var check = new CheckRequest
+            {
+                BaseRevision = revision,
+                Local = true,
+                Counted = options.EarlyConflict == EarlyConflict.Fail,
+                Label = options.Label,
+            };
+            var conflict = await calls.CheckAsync(check, [keys], _stop.Token).ConfigureAwait(false)
+
+                // Another member has answered, which is behind the one that told of the change.
+                ?? await calls.CheckAsync(new CheckRequest(check) { Local = false }, [], _stop.Token)
+                    .ConfigureAwait(false);
+            if (conflict is not null)
+            {
+                report(conflict);
+            }
+        }
+        catch (Exception e) when (e is QuorateException or OperationCanceledException or ObjectDisposedException)
+        {
+            // The commit decides.
+        }
+    }
+}

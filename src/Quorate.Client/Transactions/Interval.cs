@@ -1,0 +1,79 @@
+using System.Text.Unicode;
+using Quorate.Protocol.V1;
+
+namespace Quorate.Client;
+
+/// <summary>A half-open range of keys, without the special cases that <see cref="KeyRange"/> has.</summary>
+/// <param name="First">The least key in it.</param>
+/// <param name="End">The first key behind it; empty when it has no end.</param>
+internal readonly record struct Interval(Bytes First, Bytes End)
+{
+    private const int ShownBytesMax = 128;
+
+    /// <summary>Whether no key can be in it.</summary>
+    public bool IsEmpty => !End.IsEmpty && End <= First;
+
+    /// <summary>Whether exactly one can.</summary>
+    public bool IsOneKey => End.Span is [.. var key, 0] && key.SequenceEqual(First.Span);
+
+    /// <summary>How many bytes its bounds take in a commit.</summary>
+    public long Size => First.Length + (IsOneKey ? 0 : Math.Max(1, End.Length));
+
+    /// <summary>The same keys, in bytes of its own. The empty key alone, which cannot exist, is no keys.</summary>
+    public static Interval Of(KeyRange keys) => new(
+        keys.Key.IsEmpty ? KeyRange.All.Key : (Bytes)keys.Key.Span,
+        keys.IsOneKey ? Successor(keys.Key) : keys.End == KeyRange.All.End ? Bytes.Empty : (Bytes)keys.End.Span);
+
+    /// <summary>A key for a message: text in quotes, anything else in hexadecimal.</summary>
+    public static string Show(Bytes key)
+    {
+        Bytes shown = key.Memory[..Math.Min(key.Length, ShownBytesMax)];
+        var more = shown.Length < key.Length ? "..." : "";
+        return Utf8.IsValid(key.Span) && !$"{shown}".Any(char.IsControl)
+            ? $"\"{shown}{more}\""
+            : $"0x{Convert.ToHexStringLower(shown.Span)}{more}";
+    }
+
+    /// <summary>Whether the key is in it.</summary>
+    public bool Contains(Bytes key) => First <= key && (End.IsEmpty || key < End);
+
+    /// <summary>Whether all of the other is in it.</summary>
+    public bool Covers(Interval other) => Hull(other) == this;
+
+    /// <summary>Whether the two overlap or are adjacent.</summary>
+    public bool Touches(Interval other) =>
+        (End.IsEmpty || other.First <= End) && (other.End.IsEmpty || First <= other.End);
+
+    /// <summary>The smallest interval that covers both.</summary>
+    public Interval Hull(Interval other) => new(
+        First < other.First ? First : other.First,
+        End.IsEmpty || other.End.IsEmpty ? Bytes.Empty : End > other.End ? End : other.End);
+
+    /// <summary>The part that a scan has passed when it returns this key, the key included.</summary>
+    public Interval Through(Bytes key, bool isReverse) => isReverse ? new(key, End) : new(First, Successor(key));
+
+    /// <summary>The part that is left then.</summary>
+    public Interval Beyond(Bytes key, bool isReverse) => isReverse ? new(First, key) : new(Successor(key), End);
+
+    /// <summary>As callers name keys.</summary>
+    public KeyRange ToRange() =>
+        End.IsEmpty ? KeyRange.From(First)
+        : IsOneKey ? new KeyRange(First, Bytes.Empty)
+
+        // As an end, the least key would mean "no end".
+        : End == KeyRange.All.End ? default
+        : KeyRange.Between(First, End);
+
+    /// <summary>As members are told.</summary>
+    public KeySpan ToWire()
+    {
+        var range = ToRange();
+        return new KeySpan { Key = range.Key.Wire, RangeEnd = range.End.Wire };
+    }
+
+    /// <inheritdoc/>
+    public override string ToString() =>
+        IsOneKey ? Show(First) : $"the range [{Show(First)}, {(End.IsEmpty ? "end" : Show(End))})";
+
+    private static Bytes Successor(Bytes key) => (byte[])[.. key.Span, 0];
+}

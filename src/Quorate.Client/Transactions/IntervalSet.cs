@@ -1,0 +1,55 @@
+using System.Collections.Immutable;
+
+namespace Quorate.Client;
+
+/// <summary>An immutable set of keys, kept as sorted intervals that neither overlap nor touch.</summary>
+internal sealed class IntervalSet
+{
+    private static readonly Comparer<Interval> ByFirst =
+        Comparer<Interval>.Create(static (left, right) => left.First.CompareTo(right.First));
+
+    private IntervalSet(ImmutableList<Interval> items, long size) => (Items, Size) = (items, size);
+
+    /// <summary>No keys.</summary>
+    public static IntervalSet Empty { get; } = new([], 0);
+
+    /// <summary>The intervals, in order.</summary>
+    public ImmutableList<Interval> Items { get; }
+
+    /// <summary>How many bytes their bounds take in a commit.</summary>
+    public long Size { get; }
+
+    /// <summary>Whether the key is in it.</summary>
+    public bool Contains(Bytes key) => LastUpTo(key) is >= 0 and var at && Items[at].Contains(key);
+
+    /// <summary>Whether all of these keys are.</summary>
+    public bool Covers(Interval keys) =>
+        keys.IsEmpty || (LastUpTo(keys.First) is >= 0 and var at && Items[at].Covers(keys));
+
+    /// <summary>The union with these keys.</summary>
+    public IntervalSet Add(Interval keys)
+    {
+        if (Covers(keys))
+        {
+            return this;
+        }
+
+        var before = LastUpTo(keys.First);
+        var start = before >= 0 && Items[before].Touches(keys) ? before : before + 1;
+        var (end, size) = (start, Size);
+        for (; end < Items.Count && Items[end].Touches(keys); end++)
+        {
+            keys = keys.Hull(Items[end]);
+            size -= Items[end].Size;
+        }
+
+        return new IntervalSet(Items.RemoveRange(start, end - start).Insert(start, keys), size + keys.Size);
+    }
+
+    // The last interval that begins at the key or before it; -1 for none.
+    private int LastUpTo(Bytes key)
+    {
+        var at = Items.BinarySearch(new Interval(key, key), ByFirst);
+        return at >= 0 ? at : ~at - 1;
+    }
+}

@@ -1,0 +1,110 @@
+using System.Diagnostics;
+using Quorate.Protocol.V1;
+
+namespace Quorate.Client;
+
+/// <summary>The revision that one transaction reads, and its claims on the cluster: a pin and a reservation.</summary>
+internal sealed class TransactionBasis(TransactionCalls calls, TransactionOptions options, ulong id)
+{
+    // Concurrent reads must agree on one basis. It has no wait handle, so there is nothing to dispose of.
+    private readonly SemaphoreSlim _turn = new(1);
+    private IntervalSet _reserved = IntervalSet.Empty;
+    private (long At, TimeSpan Time)? _pin;
+
+    /// <summary>What it reads; null until that is settled.</summary>
+    public BasisAnswer? Current { get; private set; }
+
+    /// <summary>Whether the cluster may hold a claim for it.</summary>
+    public bool HasClaims { get; private set; }
+
+    private bool IsPinDue => options.PinTime > TimeSpan.Zero
+        && (_pin is not { } pin || Stopwatch.GetElapsedTime(pin.At) > pin.Time / 2);
+
+    /// <summary>Settles the basis if that is still to do, and brings the claims up to date.</summary>
+    /// <param name="toRead">What is about to be read and checked, if anything is.</param>
+    /// <param name="cancellationToken">Ends the call.</param>
+    public async Task<BasisAnswer> SettleAsync(Interval? toRead, CancellationToken cancellationToken)
+    {
+        await _turn.WaitAsync(cancellationToken).ConfigureAwait(false);
+        try
+        {
+            Current ??= await calls.BeginAsync(options, cancellationToken).ConfigureAwait(false);
+            var limits = await calls.GetLimitsAsync(cancellationToken).ConfigureAwait(false);
+            if (IsPinDue)
+            {
+                await PinAsync(Current, limits, cancellationToken).ConfigureAwait(false);
+            }
+
+            if (options.HasPriority && toRead is { } keys && !_reserved.Covers(keys))
+            {
+                Current = await ReserveAsync(Current, keys, limits, cancellationToken).ConfigureAwait(false);
+            }
+
+            return Current;
+        }
+        finally
+        {
+            _turn.Release();
+        }
+    }
+
+    /// <summary>Waits until what was asked of it so far is done.</summary>
+    public async Task DrainAsync(CancellationToken cancellationToken)
+    {
+        await _turn.WaitAsync(cancellationToken).ConfigureAwait(false);
+        _turn.Release();
+    }
+
+    /// <summary>A commit has ended the claims.</summary>
+    public void OnVerdict() => HasClaims = false;
+
+    /// <summary>Gives the claims back. If that fails they end with their time to live.</summary>
+    public async Task ReleaseAsync()
+    {
+        if (options.HasPriority || options.PinTime > TimeSpan.Zero)
+        {
+            await DrainAsync(CancellationToken.None).ConfigureAwait(false);
+        }
+
+        if (HasClaims)
+        {
+            HasClaims = false;
+            await calls.ReleaseAsync(id).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    private async Task PinAsync(BasisAnswer basis, TransactionLimits limits, CancellationToken cancellationToken)
+    {
+        // No longer than the time limit, so that the pin of an abandoned transaction ends with it.
+        TimeSpan[] bounds = [options.PinTime, limits.PinTime, options.TimeLimit];
+        var time = bounds.Where(static bound => bound != Timeout.InfiniteTimeSpan).Min();
+        var asked = Stopwatch.GetTimestamp();
+        HasClaims = true;
+        await calls.PinAsync(id, options.Label, basis.Revision, time, cancellationToken).ConfigureAwait(false);
+        _pin = (asked, time);
+    }
+
+    // The new keys are safe only from the revision of the reservation on, so the transaction moves there. That is sound
+    // if nothing reserved before has changed, which must be checked: reservations run out, and leases end within them.
+    private async Task<BasisAnswer> ReserveAsync(
+        BasisAnswer basis, Interval keys, TransactionLimits limits, CancellationToken cancellationToken)
+    {
+        var wanted = _reserved.Add(keys);
+        if (wanted.Items.Count > limits.ReservationRanges)
+        {
+            wanted = wanted.Add(wanted.Items[0].Hull(wanted.Items[^1]));
+        }
+
+        HasClaims = true;
+        var moved = await calls.ReserveAsync(id, options.Label, wanted, cancellationToken).ConfigureAwait(false);
+        var check = new CheckRequest { BaseRevision = basis.Revision, Counted = true, Label = options.Label };
+        if (moved.Revision != basis.Revision && !_reserved.Items.IsEmpty
+            && await calls.CheckAsync(check, _reserved.Items, cancellationToken).ConfigureAwait(false) is { } conflict)
+        {
+            throw conflict.ToException();
+        }
+
+        _reserved = wanted;
+        return moved;
+    }
+}

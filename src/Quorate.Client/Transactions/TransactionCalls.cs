@@ -1,0 +1,178 @@
+using Grpc.Core;
+using Quorate.Client.Calls;
+using Quorate.Protocol.V1;
+using Service = Quorate.Protocol.V1.Transactions.TransactionsClient;
+
+namespace Quorate.Client;
+
+/// <summary>The calls of the service Transactions, and what all transactions of a client learn from them.</summary>
+internal sealed class TransactionCalls(Caller caller)
+{
+    private readonly Lock _gate = new();
+    private long _seenRevision;
+
+    /// <summary>The limits as a member last told them; null before any has.</summary>
+    public TransactionLimits? Limits { get; private set; }
+
+    /// <summary>The failure of a transaction whose reads can no longer be checked.</summary>
+    public static QuorateException BaseCompacted(long revision) => new(
+        QuorateErrorReason.Compacted,
+        $"revision {revision}, which the transaction has read, is compacted; nothing was written: run it again, with a "
+        + "pin if it stays open for long");
+
+    /// <summary>A conflict, as callers see it.</summary>
+    public static TransactionConflict ConflictOf(Conflict conflict) => new(
+        RangeOf(conflict.Span), new Bytes(conflict.Key), conflict.Deleted, conflict.BaseRevision, conflict.Revision)
+    {
+        Label = conflict.Label,
+        WinnerLabel = conflict.WinnerLabel,
+    };
+
+    /// <summary>The caller knows of this revision, so no later transaction may read an older one.</summary>
+    public void OnSeen(long revision)
+    {
+        lock (_gate)
+        {
+            _seenRevision = Math.Max(_seenRevision, revision);
+        }
+    }
+
+    /// <summary>The limits; a member is asked if none has told them yet.</summary>
+    public async ValueTask<TransactionLimits> GetLimitsAsync(CancellationToken cancellationToken) =>
+        Limits ?? (await DescribeAsync(cancellationToken).ConfigureAwait(false)).Limits;
+
+    /// <summary>Settles what a transaction reads.</summary>
+    public async Task<BasisAnswer> BeginAsync(TransactionOptions options, CancellationToken cancellationToken)
+    {
+        var isWeak = options.Isolation != Isolation.Linearizable;
+        var request = new BeginRequest
+        {
+            Isolation = (Protocol.V1.Isolation)options.Isolation,
+            MinRevision = Math.Max(options.MinRevision, isWeak ? Volatile.Read(ref _seenRevision) : 0),
+            MaxAgeMs = Milliseconds(options.MaxAge),
+        };
+        var (begun, from) = await AskAsync(
+            (at, call) => at.BeginAsync(request, isWeak ? Local(call) : call), cancellationToken).ConfigureAwait(false);
+        Learn(begun.Limits);
+        return new BasisAnswer(caller.HeaderOf(from, begun.Header), (Isolation)begun.Isolation, begun.Basis.Revision)
+        {
+            Tail = (begun.Basis.TailTerm, begun.Basis.TailIndex),
+        };
+    }
+
+    /// <summary>Reads a page.</summary>
+    public async Task<ReadResponse> ReadAsync(
+        BasisAnswer basis, ReadRequest request, CancellationToken cancellationToken)
+    {
+        request.Basis = basis.ToWire();
+        return (await AskAsync((at, call) => at.ReadAsync(request, Local(call)), cancellationToken)
+            .ConfigureAwait(false)).Value;
+    }
+
+    /// <summary>What has broken these reads; null if they still hold.</summary>
+    public async Task<TransactionConflict?> CheckAsync(
+        CheckRequest request, IEnumerable<Interval> reads, CancellationToken cancellationToken)
+    {
+        request.Reads.AddRange(reads.Select(static keys => keys.ToWire()));
+        var (answer, _) = await AskAsync(
+            (at, call) => at.CheckAsync(request, request.Local ? Local(call) : call), cancellationToken)
+            .ConfigureAwait(false);
+        return answer.Verdict switch
+        {
+            Verdict.Ok => null,
+            Verdict.Conflict => ConflictOf(answer.Conflict),
+            _ => throw BaseCompacted(request.BaseRevision),
+        };
+    }
+
+    /// <summary>Waits until all that a basis takes in is committed.</summary>
+    public Task ConfirmAsync(BasisAnswer basis, CancellationToken cancellationToken) => AskAsync(
+        (at, call) => at.ConfirmAsync(new ConfirmRequest { Basis = basis.ToWire() }, call), cancellationToken).AsTask();
+
+    /// <summary>Pins a revision, or with 0 the newest.</summary>
+    public async Task<BasisAnswer> PinAsync(
+        ulong id, string label, long revision, TimeSpan time, CancellationToken cancellationToken)
+    {
+        var pin = new PinRequest { TransactionId = id, Label = label, Revision = revision, TtlMs = Milliseconds(time) };
+        return BasisOf(await AskAsync((at, call) => at.PinAsync(pin, call), cancellationToken).ConfigureAwait(false));
+    }
+
+    /// <summary>Reserves keys for as long as the cluster allows.</summary>
+    public async Task<BasisAnswer> ReserveAsync(
+        ulong id, string label, IntervalSet keys, CancellationToken cancellationToken)
+    {
+        var request = new ReserveRequest
+        {
+            TransactionId = id, Label = label, Spans = { keys.Items.Select(static one => one.ToWire()) },
+        };
+        return BasisOf(
+            await AskAsync((at, call) => at.ReserveAsync(request, call), cancellationToken).ConfigureAwait(false));
+    }
+
+    /// <summary>Ends the pin and the reservation of a transaction.</summary>
+    public Task ReleaseAsync(ulong id) => AskAsync(
+        (at, call) => at.ReleaseAsync(new ReleaseRequest { TransactionId = id }, call), CancellationToken.None)
+        .AsTask();
+
+    /// <summary>Sends a commit until a member gives its verdict.</summary>
+    public async Task<(CommitResponse Response, AnswerHeader Header)> CommitAsync(
+        PendingCommit commit, CancellationToken cancellationToken)
+    {
+        var (response, from) = await caller.AskAsync(
+            static (endpoint, commit, call) => commit.SendAsync(endpoint, call), commit, isHarmlessTwice: true,
+            cancellationToken).ConfigureAwait(false);
+        OnSeen(response.Revision);
+        return (response, caller.HeaderOf(from, response.Header));
+    }
+
+    /// <summary>The limits and the claims.</summary>
+    public async Task<TransactionsAnswer> DescribeAsync(CancellationToken cancellationToken)
+    {
+        var (told, from) = await AskAsync(
+            static (at, call) => at.DescribeAsync(new DescribeRequest(), Local(call)), cancellationToken)
+            .ConfigureAwait(false);
+        return new TransactionsAnswer(
+            caller.HeaderOf(from, told.Header),
+            Learn(told.Limits),
+            [.. told.Claims.Select(ClaimOf)],
+            told.LastLinearizableUnixMs is > 0 and var last ? DateTimeOffset.FromUnixTimeMilliseconds(last) : null);
+    }
+
+    /// <summary>The conflicts that a member has seen.</summary>
+    public async Task<ConflictsAnswer> GetConflictsAsync(CancellationToken cancellationToken)
+    {
+        var (told, from) = await AskAsync(
+            static (at, call) => at.ConflictsAsync(new ConflictsRequest(), Local(call)), cancellationToken)
+            .ConfigureAwait(false);
+        return new ConflictsAnswer(
+            caller.HeaderOf(from, told.Header),
+            told.Commits,
+            told.Conflicts,
+            [.. told.Prefixes.Select(static count => (new Bytes(count.Prefix), count.Conflicts))],
+            [.. told.Recent.Select(ConflictOf)]);
+    }
+
+    private ValueTask<Answered<T>> AskAsync<T>(
+        Func<Service, CallOptions, AsyncUnaryCall<T>> ask, CancellationToken cancellationToken) => caller.AskAsync(
+        static (endpoint, ask, call) => ask(endpoint.Transactions, call).ResponseAsync, ask, isHarmlessTwice: true,
+        cancellationToken);
+
+    private TransactionLimits Learn(Limits limits) => Limits = new TransactionLimits(
+        limits.CommitBytes, limits.ItemBytes, TimeSpan.FromMilliseconds(limits.ReservationMs), limits.ReservationSpans,
+        TimeSpan.FromMilliseconds(limits.PinMs), TimeSpan.FromMilliseconds(limits.RequestIdMs));
+
+    private BasisAnswer BasisOf(Answered<ClaimResponse> claim) =>
+        new(caller.HeaderOf(claim.From, claim.Value.Header), Isolation.Linearizable, claim.Value.Revision);
+
+    // What a member answers by itself must not be refused for want of a leader.
+    private static CallOptions Local(CallOptions call) => call.WithHeaders(Metadata.Empty);
+
+    // Rounded up, since 0 means "no bound".
+    private static long Milliseconds(TimeSpan time) => (long)Math.Ceiling(time.TotalMilliseconds);
+
+    private static KeyRange RangeOf(KeySpan span) => new(new Bytes(span.Key), new Bytes(span.RangeEnd));
+
+    private static TransactionClaim ClaimOf(Claim claim) => new(
+        claim.TransactionId, claim.Label, claim.Revision, [.. claim.Spans.Select(RangeOf)],
+        TimeSpan.FromMilliseconds(claim.TtlMs));
+}

@@ -1,0 +1,98 @@
+namespace Quorate.Client;
+
+/// <summary>Begins transactions, and decides which failures are safe to repeat, and how.</summary>
+internal sealed class TransactionClient(TransactionCalls calls, IWatchClient watches, KeyWatches keyWatches)
+    : ITransactionClient
+{
+    /// <summary>Begins a transaction.</summary>
+    /// <exception cref="ArgumentException">The options contradict each other.</exception>
+    public Transaction Begin(TransactionOptions? options) => options?.Fault is { } fault
+        ? throw new ArgumentException(fault)
+        : new Transaction(calls, watches, keyWatches, options ?? TransactionOptions.Default);
+
+    /// <inheritdoc/>
+    public async Task<CommitAnswer> RunAsync(
+        Func<ITransaction, Task> body, TransactionOptions? options = null,
+        CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(body);
+        var retry = (options ?? TransactionOptions.Default).Retry;
+        for (var tries = 1; ; tries++)
+        {
+            var transaction = Begin(options);
+            try
+            {
+                await RunBodyAsync(body, transaction, cancellationToken).ConfigureAwait(false);
+                for (; ; tries++)
+                {
+                    try
+                    {
+                        var answer = await transaction.CommitAsync(cancellationToken).ConfigureAwait(false);
+                        return answer with { Tries = tries };
+                    }
+                    catch (QuorateException) when (tries < retry.Tries && transaction.State == TransactionState.InDoubt)
+                    {
+                        await PauseAsync(retry, tries, cancellationToken).ConfigureAwait(false);
+                    }
+                }
+            }
+            catch (QuorateException fault) when (tries < retry.Tries && MayRunAnew(transaction, fault))
+            {
+                // The pause comes after its claims are given back.
+            }
+            finally
+            {
+                await transaction.DisposeAsync().ConfigureAwait(false);
+            }
+
+            await PauseAsync(retry, tries, cancellationToken).ConfigureAwait(false);
+        }
+    }
+
+    /// <inheritdoc/>
+    public async Task<(T Value, CommitAnswer Commit)> RunAsync<T>(
+        Func<ITransaction, Task<T>> body, TransactionOptions? options = null,
+        CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(body);
+        T value = default!;
+        var commit = await RunAsync(KeepAsync, options, cancellationToken).ConfigureAwait(false);
+        return (value, commit);
+
+        async Task KeepAsync(ITransaction transaction) => value = await body(transaction).ConfigureAwait(false);
+    }
+
+    /// <inheritdoc/>
+    public Task<TransactionsAnswer> DescribeAsync(CancellationToken cancellationToken = default) =>
+        calls.DescribeAsync(cancellationToken);
+
+    /// <inheritdoc/>
+    public Task<ConflictsAnswer> GetConflictsAsync(CancellationToken cancellationToken = default) =>
+        calls.GetConflictsAsync(cancellationToken);
+
+    // A body that gives up on the token Lost has failed for the reason that cancelled it.
+    private static async Task RunBodyAsync(
+        Func<ITransaction, Task> body, Transaction transaction, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await body(transaction).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (
+            !cancellationToken.IsCancellationRequested
+            && (transaction.Failure ?? transaction.Conflict?.ToException()) is { } failure)
+        {
+            throw failure;
+        }
+    }
+
+    private static bool MayRunAnew(Transaction transaction, QuorateException fault) =>
+        transaction.State is TransactionState.Open or TransactionState.Failed
+        && fault.Reason is QuorateErrorReason.Conflict or QuorateErrorReason.Compacted or QuorateErrorReason.Expired
+            or QuorateErrorReason.NoLeader or QuorateErrorReason.Unreachable or QuorateErrorReason.Timeout
+            or QuorateErrorReason.TooManyRequests;
+
+    // With jitter, so that those who lost together do not come back together.
+    private static Task PauseAsync(RetryOptions retry, int tries, CancellationToken cancellationToken) =>
+        Task.Delay(retry.PauseAfter(tries) * (1 - (Random.Shared.NextDouble() / 4)), cancellationToken);
+}

@@ -1,0 +1,109 @@
+using System.Collections.Immutable;
+using Quorate.Protocol.V1;
+
+namespace Quorate.Client;
+
+/// <summary>
+/// The buffered writes of a transaction, immutable. They are folded as they come, so that applying the removes first
+/// and then one write for each key gives what applying them in their order would.
+/// </summary>
+internal sealed class WriteSet
+{
+    private static readonly Comparer<BufferedWrite> ByKey =
+        Comparer<BufferedWrite>.Create(static (left, right) => left.Key.CompareTo(right.Key));
+
+    private readonly ImmutableList<BufferedWrite> _writes;
+    private readonly long _writeBytes;
+
+    private WriteSet(IntervalSet removed, ImmutableList<BufferedWrite> writes, long writeBytes) =>
+        (Removed, _writes, _writeBytes) = (removed, writes, writeBytes);
+
+    /// <summary>No writes.</summary>
+    public static WriteSet Empty { get; } = new(IntervalSet.Empty, [], 0);
+
+    /// <summary>The keys whose stored versions are deleted.</summary>
+    public IntervalSet Removed { get; }
+
+    /// <summary>How many items it is in a commit.</summary>
+    public int Count => Removed.Items.Count + _writes.Count;
+
+    /// <summary>How many bytes their keys and values take.</summary>
+    public long Size => Removed.Size + _writeBytes;
+
+    /// <summary>With a key written.</summary>
+    public WriteSet Put(Bytes key, Bytes value, LeaseId lease) => With(new BufferedWrite(key.Span, value.Span, lease));
+
+    /// <summary>With a counter added to.</summary>
+    public WriteSet Adjust(Bytes key, long delta)
+    {
+        var adjust = new BufferedWrite(key.Span, Delta: delta);
+        return With(Find(key) switch
+        {
+            null => adjust,
+            { Delta: { } earlier } => adjust with { Delta = unchecked(earlier + delta) },
+            var put => put with { Value = adjust.Over(put.Over(null)).Value },
+        });
+    }
+
+    /// <summary>With keys deleted.</summary>
+    public WriteSet Remove(Interval keys)
+    {
+        var (start, count) = PlaceOf(keys);
+        var freed = Within(keys, isReverse: false).Sum(static write => write.Size);
+        return new WriteSet(Removed.Add(keys), _writes.RemoveRange(start, count), _writeBytes - freed);
+    }
+
+    /// <summary>Whether what these keys hold follows from the writes alone, whatever the store has.</summary>
+    public bool Decides(Interval keys) =>
+        Removed.Covers(keys) || (keys.IsOneKey && Find(keys.First) is { Delta: null });
+
+    /// <summary>The puts and adjusts of these keys, in the order of a scan.</summary>
+    public IEnumerable<BufferedWrite> Within(Interval keys, bool isReverse)
+    {
+        var (start, count) = PlaceOf(keys);
+        return Enumerable.Range(0, count).Select(i => _writes[start + (isReverse ? count - 1 - i : i)]);
+    }
+
+    /// <summary>Adds them to a commit.</summary>
+    public void WriteTo(CommitRequest commit)
+    {
+        commit.Removes.AddRange(Removed.Items.Select(static keys => keys.ToWire()));
+        foreach (var write in _writes)
+        {
+            if (write.Delta is { } delta)
+            {
+                commit.Adjusts.Add(new Adjust { Key = write.Key.Wire, Delta = delta });
+            }
+            else
+            {
+                commit.Puts.Add(
+                    new Write { Key = write.Key.Wire, Value = write.Value.Wire, Lease = write.Lease.Value });
+            }
+        }
+    }
+
+    private WriteSet With(BufferedWrite write)
+    {
+        if (write.Key.IsEmpty)
+        {
+            throw new QuorateException(QuorateErrorReason.InvalidArgument, "a key is at least one byte long");
+        }
+
+        var at = Search(write.Key);
+        return at >= 0
+            ? new WriteSet(Removed, _writes.SetItem(at, write), _writeBytes - _writes[at].Size + write.Size)
+            : new WriteSet(Removed, _writes.Insert(~at, write), _writeBytes + write.Size);
+    }
+
+    private BufferedWrite? Find(Bytes key) => Search(key) is >= 0 and var at ? _writes[at] : null;
+
+    private (int Start, int Count) PlaceOf(Interval keys)
+    {
+        var start = CountBelow(keys.First);
+        return (start, Math.Max(0, (keys.End.IsEmpty ? _writes.Count : CountBelow(keys.End)) - start));
+    }
+
+    private int CountBelow(Bytes key) => Search(key) is var at && at >= 0 ? at : ~at;
+
+    private int Search(Bytes key) => _writes.BinarySearch(new BufferedWrite(key), ByKey);
+}

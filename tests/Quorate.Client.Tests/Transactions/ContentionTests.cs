@@ -1,0 +1,110 @@
+using Quorate.Client.Tests.Nodes;
+
+namespace Quorate.Client.Tests.Transactions;
+
+/// <summary>Many clients at all members of a cluster. <c>eng/contention.cs</c> does the same at full size.</summary>
+[Collection("real nodes")]
+public sealed class ContentionTests(ContentionTests.ThreeNodes nodes) : IClassFixture<ContentionTests.ThreeNodes>
+{
+    private static readonly TransactionOptions Stubborn = Patient.Options with
+    {
+        Retry = Patient.Options.Retry with { Tries = 2000, PauseMax = TimeSpan.FromMilliseconds(100) },
+    };
+
+    [Theory]
+    [InlineData("adjusted", 20)]
+    [InlineData("read-and-put", 2)]
+    public async Task Counter_of_32_clients_is_exact_and_adjusts_never_conflict(string key, int times)
+    {
+        await Task.WhenAll(Enumerable.Range(0, 32).Select(async i =>
+        {
+            for (var n = 0; n < times; n++)
+            {
+                await nodes[i].Transactions.RunAsync(AddOneAsync, Stubborn);
+            }
+        }));
+
+        Assert.Equal(32 * times, Counter.Decode((await nodes[0].Kv.GetAsync(key)).First));
+        Assert.DoesNotContain((await nodes[0].Transactions.GetConflictsAsync()).Prefixes, n => n.Prefix == "adjusted");
+
+        async Task AddOneAsync(ITransaction tx)
+        {
+            if (key == "adjusted")
+            {
+                tx.Adjust(key, 1);
+            }
+            else
+            {
+                tx.Put(key, Counter.Encode(Counter.Decode(await tx.GetAsync(key)) + 1));
+            }
+        }
+    }
+
+    [Fact]
+    public async Task Priority_commits_against_16_writers_who_go_on_afterwards()
+    {
+        var writers = new List<Task>();
+
+        // Each try sets the writers off after its read, and lets a later write overtake them.
+        var commit = await nodes[0].Transactions.RunAsync(
+            async tx =>
+            {
+                tx.Put("hot/count", $"{await tx.ScanAsync(KeyRange.Prefix("hot/")).CountAsync()}");
+                writers.AddRange(Enumerable.Range(0, 16).Select(i => AddAsync(i, $"hot/{i}")));
+                await AddAsync(0, "cold");
+            },
+            Patient.Options with { HasPriority = true });
+        await Task.WhenAll(writers);
+
+        var after = new GetOptions { MinModRevision = commit.Revision + 1 };
+        Assert.Equal(16, (await nodes[0].Kv.GetAsync(KeyRange.Prefix("hot/"), after)).KeyValues.Count);
+    }
+
+    [Fact]
+    public async Task Key_watch_outlives_its_transaction_and_its_change_is_seen_at_every_level()
+    {
+        var (watch, _) = await nodes[1].Transactions.RunAsync(
+            tx => Task.FromResult(tx.WatchKeyAsync("watched")), Stubborn);
+
+        var writing = AddAsync(2, "watched");
+
+        Assert.Equal(KeyWatchReason.Changed, await watch.WaitAsync(Eventually.Limit));
+        foreach (var level in Enum.GetValues<Isolation>())
+        {
+            var options = Stubborn with { Isolation = level };
+            Assert.NotNull((await nodes[1].Transactions.RunAsync(tx => tx.GetAsync("watched"), options)).Value);
+        }
+
+        await writing;
+    }
+
+    private Task<CommitAnswer> AddAsync(int client, string key) => nodes[client].Transactions.RunAsync(
+        tx =>
+        {
+            tx.Adjust(key, 1);
+            return Task.CompletedTask;
+        },
+        Stubborn);
+
+    /// <summary>A cluster, and a client at each member.</summary>
+    public sealed class ThreeNodes : IAsyncLifetime
+    {
+        private TestCluster _cluster = null!;
+        private QuorateClient[] _clients = [];
+
+        public QuorateClient this[int i] => _clients[i % _clients.Length];
+
+        public async Task InitializeAsync()
+        {
+            _cluster = await TestCluster.StartAsync(3);
+            var options = Patient.Client with { LeaderTimeout = Eventually.Limit };
+            _clients = [.. _cluster.Endpoints.Select(at => new QuorateClient(options with { Endpoints = [at] }))];
+        }
+
+        public async Task DisposeAsync()
+        {
+            await Task.WhenAll(_clients.Select(client => client.DisposeAsync().AsTask()));
+            await _cluster.DisposeAsync();
+        }
+    }
+}

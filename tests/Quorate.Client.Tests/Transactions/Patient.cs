@@ -1,0 +1,27 @@
+using Quorate.Client.Tests.Nodes;
+
+namespace Quorate.Client.Tests.Transactions;
+
+/// <summary>Options whose time limits no stalled machine reaches.</summary>
+internal static class Patient
+{
+    public static TransactionOptions Options { get; } = new()
+    {
+        TimeLimit = TimeSpan.FromHours(1),
+        Retry = new RetryOptions { FirstPause = TimeSpan.FromMilliseconds(1) },
+    };
+
+    public static QuorateClientOptions Client { get; } = new()
+    {
+        CallTimeout = Eventually.Limit,
+        ConnectTimeout = Eventually.Limit,
+    };
+
+    /// <summary>Demands that a call fails for this reason.</summary>
+    public static async Task<QuorateException> FailsAsync(QuorateErrorReason reason, Func<Task> call)
+    {
+        var fault = await Assert.ThrowsAsync<QuorateException>(call);
+        Assert.True(fault.Reason == reason, $"{fault.Reason}: {fault.Message}");
+        return fault;
+    }
+}

@@ -1,0 +1,142 @@
+using Grpc.Core;
+using Grpc.Core.Interceptors;
+using Quorate.Client.Tests.Nodes;
+using Quorate.Protocol.V1;
+using static Quorate.Client.Tests.Transactions.Patient;
+
+namespace Quorate.Client.Tests.Transactions;
+
+/// <summary>What is run anew, what is only sent again, and what is never sent.</summary>
+[Collection("real nodes")]
+public sealed class RetryTests : IClassFixture<OneNode>, IAsyncLifetime
+{
+    private static readonly Status AnswerLost = new(StatusCode.Unavailable, "reset", new IOException("reset"));
+    private static readonly Status NoLeader = new(StatusCode.Unavailable, "etcdserver: no leader");
+
+    private readonly FaultyLine _line = new();
+    private readonly QuorateClient _client;
+    private readonly string _key = $"{Guid.NewGuid()}";
+    private int _runs;
+
+    public RetryTests(OneNode node) => _client = new QuorateClient(
+        node.Server.CallInvoker.Intercept(_line), Patient.Client with { LeaderTimeout = TimeSpan.Zero });
+
+    public Task InitializeAsync() => Task.CompletedTask;
+
+    public async Task DisposeAsync() => await _client.DisposeAsync();
+
+    [Fact]
+    public void Pauses_double_from_100_ms_to_2500() => Assert.Equal(
+        [100, 200, 400, 800, 1600, 2500, 2500],
+        ((int[])[1, 2, 3, 4, 5, 6, 5000]).Select(tries => new RetryOptions().PauseAfter(tries).TotalMilliseconds));
+
+    [Fact]
+    public async Task Commit_whose_answer_is_lost_is_applied_once_also_if_a_refusal_follows()
+    {
+        _line.Faults = new([AnswerLost, NoLeader, AnswerLost]);
+
+        var commit = await _client.Transactions.RunAsync(AddOneAsync, Options);
+
+        Assert.Equal((1, 4, true, 1), (_runs, commit.Tries, commit.IsReplayed, await CountAsync()));
+    }
+
+    [Fact]
+    public async Task Outcome_stays_unknown_when_only_refusals_follow()
+    {
+        _line.Faults = new([AnswerLost, .. Enumerable.Repeat(NoLeader, 5)]);
+
+        await FailsAsync(QuorateErrorReason.OutcomeUnknown, () => _client.Transactions.RunAsync(AddOneAsync, Options));
+
+        Assert.Equal((1, 1), (_runs, await CountAsync()));
+    }
+
+    [Fact]
+    public async Task Commit_that_was_certainly_not_done_is_run_anew()
+    {
+        _line.Faults = new([NoLeader]);
+
+        await _client.Transactions.RunAsync(AddOneAsync, Options);
+
+        Assert.Equal((2, 1), (_runs, await CountAsync()));
+    }
+
+    [Fact]
+    public async Task Conflicts_are_tried_six_times_also_when_the_body_gives_up_early()
+    {
+        await FailsAsync(QuorateErrorReason.Conflict, () => _client.Transactions.RunAsync(
+            async tx =>
+            {
+                await tx.GetAsync(_key);
+                await _client.Kv.PutAsync(_key, $"{++_runs}");
+                await Task.Delay(Eventually.Limit, tx.Lost);
+            },
+            Options with { EarlyConflict = EarlyConflict.Fail }));
+
+        Assert.Equal(6, _runs);
+    }
+
+    [Fact]
+    public async Task Fault_that_no_try_would_mend_is_not_repeated()
+    {
+        await _client.Kv.PutAsync(_key, "text");
+
+        await FailsAsync(QuorateErrorReason.NotCounter, () => _client.Transactions.RunAsync(AddOneAsync, Options));
+
+        Assert.Equal(1, _runs);
+    }
+
+    [Fact]
+    public async Task Size_limit_is_named_before_anything_is_sent_and_is_that_of_the_member_to_the_byte()
+    {
+        await using var tx = _client.BeginTransaction(Options);
+        tx.Put("large", new byte[2 << 20]);
+        var atCommit = await FailsAsync(QuorateErrorReason.TooLarge, () => tx.CommitAsync());
+        var limits = (await _client.Transactions.DescribeAsync()).Limits;
+        await tx.GetAsync("read");
+        var room = limits.CommitBytes - (2 * limits.ItemBytes) - "large".Length - "read".Length;
+
+        var atWrite = Assert.Throws<QuorateException>(() => tx.Put("large", new byte[room + 1]));
+        tx.Put("large", new byte[room]);
+        await tx.CommitAsync();
+
+        Assert.All([atCommit, atWrite], fault => Assert.Contains($"the limit is {limits.CommitBytes}", fault.Message));
+        Assert.Equal(1, _line.Commits);
+    }
+
+    private Task AddOneAsync(ITransaction tx)
+    {
+        _runs++;
+        tx.Adjust(_key, 1);
+        return Task.CompletedTask;
+    }
+
+    private async Task<long> CountAsync() => Counter.Decode((await _client.Kv.GetAsync(_key)).First);
+
+    // Fails the next commits: with a refusal before the member has them, with a broken connection after.
+    private sealed class FaultyLine : Interceptor
+    {
+        public Queue<Status> Faults { get; set; } = [];
+
+        public int Commits { get; private set; }
+
+        public override AsyncUnaryCall<TResponse> AsyncUnaryCall<TRequest, TResponse>(
+            TRequest request, ClientInterceptorContext<TRequest, TResponse> context,
+            AsyncUnaryCallContinuation<TRequest, TResponse> continuation)
+        {
+            Commits += request is CommitRequest ? 1 : 0;
+            return request is CommitRequest && Faults.TryDequeue(out var fault)
+                ? new(FailAsync(fault), Task.FromResult(Metadata.Empty), () => fault, () => [], () => { })
+                : continuation(request, context);
+
+            async Task<TResponse> FailAsync(Status status)
+            {
+                if (status.DebugException is not null)
+                {
+                    await continuation(request, context);
+                }
+
+                throw new RpcException(status);
+            }
+        }
+    }
+}
