@@ -8,6 +8,8 @@ internal enum LineStyle
     Dim,
     Good,
     Bad,
+    Keyword,
+    Literal,
 }
 
 /// <summary>One line of the screen, before it is cut to the terminal's width.</summary>
@@ -24,6 +26,8 @@ internal readonly record struct ScreenLine(string Text, LineStyle Style = LineSt
         LineStyle.Dim => "\u001b[2m",
         LineStyle.Good => "\u001b[32m",
         LineStyle.Bad => "\u001b[31m",
+        LineStyle.Keyword => "\u001b[36m",
+        LineStyle.Literal => "\u001b[33m",
         _ => "",
     };
 }

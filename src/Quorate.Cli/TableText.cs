@@ -62,7 +62,8 @@ internal static class TableText
         return isNumber ? blanks + cut : cut + blanks;
     }
 
-    private static string Cut(string text, int width)
+    /// <summary>The text, or as much of it as fits with a mark behind it.</summary>
+    public static string Cut(string text, int width)
     {
         if (text.GetCellWidth() <= width)
         {

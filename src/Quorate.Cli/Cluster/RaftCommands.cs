@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Quorate.Cli.Commands;
 using Quorate.Cli.Http;
+using ITransaction = Quorate.Client.ITransaction;
 
 namespace Quorate.Cli.Cluster;
 
@@ -13,8 +14,9 @@ internal static class RaftCommands
     private const string SeeStatus = "try \"raft-status\" for more info";
 
     /// <summary>All of them, made anew: a command belongs to one parser.</summary>
-    public static IReadOnlyList<RaftVerb> All() =>
-        [Add(), Remove(), StepDown(), StartElection(), RaftStatusCommand.Create()];
+    /// <param name="open">The transaction of the shell that they are for.</param>
+    public static IReadOnlyList<RaftVerb> All(Func<ITransaction?>? open = null) =>
+        [Add(), Remove(), StepDown(), StartElection(), RaftStatusCommand.Create(open)];
 
     // Adds a member, or changes where one is reached; on an unconfigured node begins a cluster.
     private static RaftVerb Add()
@@ -34,6 +36,7 @@ internal static class RaftCommands
         })
         {
             ChangesMembers = true,
+            Examples = "raft-add nodeB 10.0.0.2\nraft-add nodeC 127.0.0.1:9662",
             Details =
                 """
                 ADDRESS is a host, and a port if it is not 9660. Any member may be asked.
@@ -60,6 +63,7 @@ internal static class RaftCommands
         })
         {
             ChangesMembers = true,
+            Examples = "raft-remove nodeB",
             Details = "Any member may be asked, also the one that goes. The last member stays.",
         };
     }

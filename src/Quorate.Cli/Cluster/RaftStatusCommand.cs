@@ -4,13 +4,14 @@ using System.Text;
 using System.Text.Json;
 using Quorate.Cli.Commands;
 using Quorate.Cli.Http;
+using Quorate.Client;
 
 namespace Quorate.Cli.Cluster;
 
 /// <summary><c>raft-status</c>: one node in Permazen's layout.</summary>
 internal static class RaftStatusCommand
 {
-    public static RaftVerb Create()
+    public static RaftVerb Create(Func<ITransaction?>? open)
     {
         var command = new Command("raft-status", "Show one node: the first endpoint that answers.");
         return new RaftVerb(command, async (_, call, cancellationToken) =>
@@ -25,13 +26,31 @@ internal static class RaftStatusCommand
             {
                 var report = new RaftStatusReport(call.Surroundings.Out, HttpCluster.ReadStatus(body), list);
                 report.Print(call.Surroundings.Time.GetLocalNow());
+                var known = await DescribeAsync(call, list.Header.Endpoint, cancellationToken);
+                report.PrintTransactions(open?.Invoke(), known);
             }
 
             return ExitCodes.Ok;
         })
         {
-            Details = "Its settings, the members as it knows them, how far its log is, and its role.",
+            Details = "Its settings, the members as it knows them, how far its log is, its role, and\n"
+                + "the open transactions: this shell's, and all that have a pin or priority.",
         };
+    }
+
+    // Null where the node cannot say, as one that belongs to no cluster; the rest of its status is wanted all the more.
+    private static async Task<TransactionsAnswer?> DescribeAsync(
+        ClientCall call, Endpoint endpoint, CancellationToken cancellationToken)
+    {
+        await using var client = new QuorateClient((call.Options with { Endpoints = [endpoint] }).ToClientOptions());
+        try
+        {
+            return await client.Transactions.DescribeAsync(cancellationToken);
+        }
+        catch (QuorateException)
+        {
+            return null;
+        }
     }
 
     // The node's own document, and the members as it knows them.

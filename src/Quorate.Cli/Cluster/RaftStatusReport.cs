@@ -1,15 +1,21 @@
 using System.Globalization;
 using Quorate.Cli.Http;
+using Quorate.Cli.Repl;
+using Quorate.Client;
+using ClusterMember = Quorate.Cli.Http.ClusterMember;
 
 namespace Quorate.Cli.Cluster;
 
 /// <summary>
-/// One node in the layout of Permazen's <c>raft-status</c>. What Quorate does not have is left out: a limit for open
-/// transactions, entries one by one, the commit index as followers were told it.
+/// One node in the layout of Permazen's <c>raft-status</c>. What Quorate does not have is left out: a time limit of
+/// the node's for transactions, entries one by one, the commit index as followers were told it.
 /// </summary>
 internal sealed class RaftStatusReport(TextWriter output, NodeStatus status, MemberList list)
 {
     private const string Unconfigured = "Unconfigured";
+
+    private static readonly TableColumn[] TransactionColumns =
+        [new("  ID"), new("State"), new("Type"), new("Consistency"), new("Base"), new("Holds"), new("Label")];
 
     private bool Leads => status.Role == "leader";
 
@@ -33,9 +39,45 @@ internal sealed class RaftStatusReport(TextWriter output, NodeStatus status, Mem
         {
             PrintFollower();
         }
-
-        output.WriteLine();
     }
+
+    /// <summary>Prints the last section.</summary>
+    /// <param name="own">The transaction of the shell that asks, if there is one.</param>
+    /// <param name="known">What the node knows of transactions; null if it did not say.</param>
+    public void PrintTransactions(ITransaction? own, TransactionsAnswer? known)
+    {
+        Title("Open Transactions");
+        Line("Last linearizable commit", known?.LastLinearizable is { } last
+            ? Date(last.ToLocalTime())
+            : known is null ? "Unknown" : "Never");
+        var claims = (known?.Claims ?? []).ToLookup(claim => claim.Id);
+        List<string[]> rows = own is null ? [] : [RowOf(own, claims[own.Id])];
+        rows.AddRange(claims.Where(held => held.Key != own?.Id).Select(held => (string[])
+        [
+            $"  {held.Key:x16}", "Open", "-", IsolationWords.Of(Isolation.Linearizable),
+            $"{held.Max(claim => claim.Revision)}", KindsOf(held), TablePrinter.Word(held.First().Label),
+        ]));
+        Line("Open transactions", known is null && own is null ? "Unknown" : $"{rows.Count}");
+        output.WriteLine();
+        if (rows.Count > 0)
+        {
+            output.WriteLine(string.Join('\n', TableText.Lay(TransactionColumns, rows, int.MaxValue)));
+            output.WriteLine();
+        }
+    }
+
+    private static string[] RowOf(ITransaction own, IEnumerable<TransactionClaim> claims) =>
+    [
+        $"* {own.Id:x16}", $"{own.State}", own.Options.IsReadOnly ? "R/O" : "R/W",
+        IsolationWords.Of(own.Basis?.Isolation ?? own.Options.Isolation), $"{own.Basis?.Revision ?? 0}",
+        KindsOf(claims), TablePrinter.Word(own.Options.Label),
+    ];
+
+    private static string KindsOf(IEnumerable<TransactionClaim> claims) =>
+        TablePrinter.Word(string.Join(',', claims.Select(claim => claim.Reserved.Count > 0 ? "priority" : "pin")));
+
+    private static string Date(DateTimeOffset time) =>
+        time.ToString("yyyy-MM-dd HH:mm:ss zzz", CultureInfo.InvariantCulture);
 
     private void PrintConfiguration()
     {
@@ -81,8 +123,7 @@ internal sealed class RaftStatusReport(TextWriter output, NodeStatus status, Mem
         Line("Current term", $"{status.Term}");
         if (status.TermMs is { } age)
         {
-            var started = (now - TimeSpan.FromMilliseconds(age)).ToString(
-                "yyyy-MM-dd HH:mm:ss zzz", CultureInfo.InvariantCulture);
+            var started = Date(now - TimeSpan.FromMilliseconds(age));
             Line("Term started", $"{started} ({SpanText.OfMilliseconds(age)} ago)");
         }
 

@@ -14,6 +14,9 @@ internal sealed record RaftVerb(Command Syntax, Func<ParseResult, ClientCall, Ca
     /// <summary>What the shell's help says of it, in lines as they are to be shown.</summary>
     public required string Details { get; init; }
 
+    /// <summary>Lines that show how it is used; null where its name is all.</summary>
+    public string? Examples { get; init; }
+
     /// <summary>Whether it changes who belongs to the cluster.</summary>
     public bool ChangesMembers { get; init; }
 

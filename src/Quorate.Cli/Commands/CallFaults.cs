@@ -40,7 +40,8 @@ internal static class CallFaults
             return null;
         }
 
-        if (parsed.CommandResult == root && ServeArguments.IsFlagOfServe(args[0]))
+        if (parsed.CommandResult == root && root.Command.Name == QuorateCommand.Name
+            && ServeArguments.IsFlagOfServe(args[0]))
         {
             var line = string.Join(' ', args.Select(TypedCommand.Word));
             return (root, $"{args[0].Split('=')[0]} is a flag of serve: type `quorate {ServeCommand.Name} {line}`");

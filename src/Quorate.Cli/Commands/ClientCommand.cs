@@ -1,32 +1,45 @@
 using System.CommandLine;
+using System.CommandLine.Invocation;
 using Quorate.Cli.Http;
 
 namespace Quorate.Cli.Commands;
 
 /// <summary>Runs the body of a client command and turns failures into one line and an exit code.</summary>
-internal static class ClientCommand
+internal sealed class ClientCommand(
+    ClientOptions options,
+    Surroundings surroundings,
+    Func<ParseResult, ClientCall, CancellationToken, Task<int>> body) : AsynchronousCommandLineAction
 {
     public static void SetBody(
         Command command,
         ClientOptions options,
         Surroundings surroundings,
         Func<ParseResult, ClientCall, CancellationToken, Task<int>> body) =>
-        command.SetAction(async (parsed, cancellationToken) =>
+        command.Action = new ClientCommand(options, surroundings, body);
+
+    /// <inheritdoc/>
+    public override async Task<int> InvokeAsync(ParseResult parseResult, CancellationToken cancellationToken = default)
+    {
+        try
         {
-            try
-            {
-                await using var call = options.Begin(parsed, surroundings);
-                return await body(parsed, call, cancellationToken);
-            }
-            catch (NodeException e)
-            {
-                CommandError.Of(e).Tell(surroundings);
-                return e.ExitCode;
-            }
-            catch (CommandException e)
-            {
-                CommandError.Of(e).Tell(surroundings);
-                return e.ExitCode;
-            }
-        });
+            return await RunAsync(parseResult, options.Read(parseResult), cancellationToken);
+        }
+        catch (NodeException e)
+        {
+            CommandError.Of(e).Tell(surroundings);
+            return e.ExitCode;
+        }
+        catch (CommandException e)
+        {
+            CommandError.Of(e).Tell(surroundings);
+            return e.ExitCode;
+        }
+    }
+
+    /// <summary>Runs the body at these nodes, and leaves failures to the caller.</summary>
+    public async Task<int> RunAsync(ParseResult parsed, ConnectionOptions nodes, CancellationToken cancellationToken)
+    {
+        await using var call = options.Begin(parsed, nodes, surroundings);
+        return await body(parsed, call, cancellationToken);
+    }
 }

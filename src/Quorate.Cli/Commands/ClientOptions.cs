@@ -118,7 +118,7 @@ internal sealed class ClientOptions
     };
 
     /// <summary>Begins a command's talk with the nodes.</summary>
-    public ClientCall Begin(ParseResult parsed, Surroundings surroundings) => new(Read(parsed), surroundings)
+    public ClientCall Begin(ParseResult parsed, ConnectionOptions at, Surroundings around) => new(at, around)
     {
         Form = FormOf(parsed.CommandResult),
         IsHex = parsed.CommandResult.Command.Options.Contains(_hex) && parsed.GetValue(_hex),

@@ -11,7 +11,7 @@ namespace Quorate.Cli.Commands;
 /// <summary>The tree of commands, and how a wrong call is answered.</summary>
 internal static class QuorateCommand
 {
-    private const string Name = "quorate";
+    public const string Name = "quorate";
 
     private const string Description =
         "A strongly consistent, replicated key/value store. Client commands ask the nodes that --endpoints names, "

@@ -64,7 +64,7 @@ internal sealed class ShellCommand
     private async Task<int> RunAsync(ParseResult parsed, CancellationToken cancellationToken)
     {
         var shell = new ReplRun(ReadSettings(parsed), _surroundings);
-        var client = _client.Read(parsed) with { ElectionWait = ElectionWait };
+        var client = _client.Read(parsed) with { ElectionWait = ElectionWait, StaysWithEndpoint = true };
         try
         {
             if (_node.IsWanted(parsed))
@@ -72,8 +72,15 @@ internal sealed class ShellCommand
                 return await HostAsync(parsed, shell, client, cancellationToken);
             }
 
+            // A signal ends it in order, so that no lock, pin or half-written file stays behind.
+            using var interruption = new Interruption(_surroundings, cancellationToken);
             var greeting = new ReplGreeting($"node at {string.Join(", ", client.Endpoints)}", "to leave");
-            return await shell.RunAsync(client, greeting, cancellationToken);
+            return await shell.RunAsync(client, greeting, interruption.Token);
+        }
+        catch (OperationCanceledException)
+        {
+            _surroundings.Error.WriteLine($"quorate {Name}: interrupted; a write that was under way may be done");
+            return ExitCodes.Error;
         }
         catch (CommandException e)
         {
@@ -130,7 +137,8 @@ internal sealed class ShellCommand
         IsKvMode = _node.IsKvMode(parsed),
         IsReadOnly = parsed.GetValue(_readOnly),
         IsBatch = parsed.GetValue(_batch),
-        ShowsStacks = parsed.GetValue(_verbose),
+        ShowsStacks = parsed.GetValue(_verbose) || _node.LogLevelOf(parsed) is "trace" or "debug",
+        IsQuiet = _node.LogLevelOf(parsed) is "error" or "fatal" or "panic",
         Files = parsed.GetValue(_files) ?? [],
         Commands = parsed.GetValue(_commands) ?? [],
         HistoryFile = parsed.GetValue(_history) ?? HistoryFile.UsualPath(_surroundings.Environment),

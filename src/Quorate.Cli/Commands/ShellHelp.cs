@@ -12,7 +12,8 @@ internal sealed class ShellHelp(SynchronousCommandLineAction usual) : Synchronou
           At a terminal they are typed behind a prompt; `help` lists the commands there.
           Elsewhere standard input is a script: no prompt and no greeting. A command
           that fails is told in one line on standard error, the next line is done, and
-          the exit code is 1 in the end.
+          the exit code is 1 in the end. A transaction in which a command has failed
+          commits nothing.
           With -c or -f the first command that fails ends the shell with 1, and standard
           input is read only at a terminal, for the prompt that follows.
 

@@ -33,6 +33,10 @@ internal static class LeaseCommand
                 {
                     result.AddError($"TTL '{result.Tokens[0].Value}' is no whole number of seconds");
                 }
+                else if (number >= TimeSpan.MaxValue.TotalSeconds)
+                {
+                    result.AddError($"TTL {number} is more seconds than any lease lives");
+                }
 
                 return number;
             },

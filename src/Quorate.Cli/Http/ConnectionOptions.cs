@@ -26,6 +26,9 @@ internal sealed record ConnectionOptions
     /// </summary>
     public TimeSpan ElectionWait { get; init; }
 
+    /// <summary>Whether calls stay with the first endpoint that answers, instead of moving to the leader's.</summary>
+    public bool StaysWithEndpoint { get; init; }
+
     /// <summary>
     /// The same for the client library. It asks each endpoint once: how long to try again is decided here, by what went
     /// wrong.
@@ -42,6 +45,7 @@ internal sealed record ConnectionOptions
             CallTimeout = limit,
             LeaderTimeout = TimeSpan.Zero,
             NeedsLeader = true,
+            PreferLeader = !StaysWithEndpoint,
             SilenceMax = silence > LeastSilence ? silence : LeastSilence,
         };
     }

@@ -30,6 +30,9 @@ internal sealed class NodeException(NodeFault fault, string message) : Exception
     /// <summary>The code where what answers is no node.</summary>
     public const string BadAnswer = "bad_answer";
 
+    /// <summary>The code of a transaction that has lost a conflict or run out of time.</summary>
+    public const string TransactionLost = "transaction_lost";
+
     public NodeFault Fault { get; } = fault;
 
     /// <summary>What went wrong in a call of the client library; its codes are those of the HTTP API.</summary>
@@ -46,6 +49,7 @@ internal sealed class NodeException(NodeFault fault, string message) : Exception
             QuorateErrorReason.KeyNotFound => (NodeFault.Refused, "not_found"),
             QuorateErrorReason.LeaseNotFound => (NodeFault.Refused, "lease_not_found"),
             QuorateErrorReason.LeaseExists => (NodeFault.Refused, "conflict"),
+            QuorateErrorReason.Conflict or QuorateErrorReason.Expired => (NodeFault.Refused, TransactionLost),
             QuorateErrorReason.Compacted => (NodeFault.Refused, "compacted"),
             QuorateErrorReason.FutureRevision => (NodeFault.Refused, "future_revision"),
             QuorateErrorReason.TooLarge => (NodeFault.Refused, "too_large"),

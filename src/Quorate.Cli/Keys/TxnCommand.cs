@@ -13,7 +13,7 @@ internal static class TxnCommand
         var options = new ClientOptions(surroundings);
         var command = new Command("txn", "Do several things in one step, or others when a condition does not hold.")
         {
-            asks,
+            asks, TxnConflictsCommand.Create(surroundings),
         };
         options.AddTo(command, printsKeys: true);
         ClientCommand.SetBody(command, options, surroundings, async (parsed, call, cancellationToken) =>

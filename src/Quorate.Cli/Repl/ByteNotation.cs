@@ -1,4 +1,5 @@
 using System.Text;
+using Quorate.Client;
 
 namespace Quorate.Cli.Repl;
 
@@ -56,4 +57,41 @@ internal sealed class ByteNotation
 
     /// <summary>Whether bytes are shown as text.</summary>
     public bool ShowsText(bool asText) => asText || !_isHexadecimal;
+
+    /// <summary>Bytes as a word that can be typed back: in quotes only where it needs them.</summary>
+    public string WordOf(Bytes bytes)
+    {
+        if (_isHexadecimal && !bytes.IsEmpty)
+        {
+            return Convert.ToHexStringLower(bytes.Span);
+        }
+
+        var quoted = QuotedBytes.Write(bytes.Span, onlyAscii: false);
+        return quoted is not [_, '"' or '-', ..] && !quoted.AsSpan().ContainsAny("\\ ;") ? quoted[1..^1] : quoted;
+    }
+
+    /// <summary>Keys for people: <c>a</c>, the prefix <c>a*</c>, the ranges <c>a..c</c> and <c>a..</c>.</summary>
+    public string WordOf(KeyRange keys) =>
+        keys.IsOneKey ? WordOf(keys.Key)
+        : keys == KeyRange.All ? "*"
+        : keys == KeyRange.Prefix(keys.Key) ? $"{WordOf(keys.Key)}*"
+        : $"{WordOf(keys.Key)}..{(keys.End == KeyRange.All.End ? "" : WordOf(keys.End))}";
+
+    /// <summary>The keys that an unfinished word may become; null if it cannot be read.</summary>
+    public KeyRange? KeysThatBegin(string begun)
+    {
+        // Half a byte stands for sixteen.
+        var (least, greatest) = begun.StartsWith('"') ? ($"{begun}\"", $"{begun}\"")
+            : _isHexadecimal && begun.Length % 2 == 1 ? ($"{begun}0", $"{begun}f")
+            : (begun, begun);
+        return Read(least, out var first) is null && Read(greatest, out var last) is null
+            ? KeyRange.Prefix(first) with { End = KeyRange.Prefix(last).End }
+            : default(KeyRange?);
+    }
+
+    /// <summary>Keys as completions of a word: all in quotes if one is, and those of a folder left open.</summary>
+    public IReadOnlyList<string> Completions(string begun, IReadOnlyList<Bytes> keys) =>
+        keys.Select(WordOf).Append(begun).Any(word => word.StartsWith('"'))
+            ? [.. keys.Select(key => QuotedBytes.Write(key.Span, _isHexadecimal)[..^(key.Span[^1] == '/' ? 1 : 0)])]
+            : [.. keys.Select(WordOf)];
 }

@@ -11,8 +11,12 @@ namespace Quorate.Cli.Repl;
 /// </summary>
 internal sealed class NodeFlags
 {
+    // The shell has warnings and stacks of its own, so this one goes without a node too.
+    private const string LogLevel = "log-level";
+
     // Explained by the help of the shell; all others by that of serve.
-    private static readonly string[] Shown = [PermazenSpelling.KvMode, "raft-dir", "raft-identity", "raft-address"];
+    private static readonly string[] Shown =
+        [PermazenSpelling.KvMode, "raft-dir", "raft-identity", "raft-address", LogLevel];
 
     // These say how the shell speaks, and start no node.
     private static readonly string[] Modes = [PermazenSpelling.KvMode, PermazenSpelling.SessionMode];
@@ -44,6 +48,9 @@ internal sealed class NodeFlags
     /// <summary>Whether Permazen's key/value mode is wanted.</summary>
     public bool IsKvMode(ParseResult parsed) => Modes.Any(name => Find(parsed.CommandResult, name) is not null);
 
+    /// <summary>The log level that was given; null for none.</summary>
+    public string? LogLevelOf(ParseResult parsed) => Find(parsed.CommandResult, LogLevel);
+
     /// <summary>Whether a node is to run in the shell.</summary>
     public bool IsWanted(ParseResult parsed) => FirstOfNode(parsed.CommandResult) is not null;
 
@@ -71,8 +78,14 @@ internal sealed class NodeFlags
             result.AddError(fault);
         }
 
+        if (Find(result, LogLevel) is { } level && !CommonFlags.LogLevels.Contains(level))
+        {
+            result.AddError($"--{LogLevel} '{level}' is none of {string.Join(", ", CommonFlags.LogLevels)}");
+        }
+
         var own = FirstOfNode(result);
-        if (own is null && Others.FirstOrDefault(flag => Find(result, flag.Name) is not null) is { } other)
+        if (own is null
+            && Others.FirstOrDefault(flag => flag.Name != LogLevel && Find(result, flag.Name) is not null) is { } other)
         {
             result.AddError($"{other.Written} is for a node that runs in the shell: add --raft-dir");
         }
@@ -87,9 +100,12 @@ internal sealed class NodeFlags
     private static Option ToOption(ServeFlag flag)
     {
         Option option = flag.IsSwitch ? new Option<bool>(flag.Written) : new Option<string?>(flag.Written);
-        option.Description = flag.Name == PermazenSpelling.KvMode
-            ? "Permazen's key/value mode: its prompt, and bytes in hexadecimal."
-            : flag.Words;
+        option.Description = flag.Name switch
+        {
+            PermazenSpelling.KvMode => "Permazen's key/value mode: its prompt, and bytes in hexadecimal.",
+            LogLevel => "Of the shell and its node: trace, debug, info, warn, error or fatal. [default: warn]",
+            _ => flag.Words,
+        };
         option.HelpName = flag.IsSwitch ? null : flag.Value;
         option.Hidden = !Shown.Contains(flag.Name);
         return option;

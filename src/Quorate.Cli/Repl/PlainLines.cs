@@ -1,7 +1,7 @@
 namespace Quorate.Cli.Repl;
 
 /// <summary>Lines that a person types where nothing can be drawn: the terminal edits them, and we only ask.</summary>
-internal sealed class PlainLines(TextReader reader, TextWriter output, string prompt) : IReplLines
+internal sealed class PlainLines(TextReader reader, TextWriter output, ReplPrompt usual) : IReplLines
 {
     /// <inheritdoc/>
     public string Place => "";
@@ -11,6 +11,13 @@ internal sealed class PlainLines(TextReader reader, TextWriter output, string pr
 
     /// <inheritdoc/>
     public async Task<string?> ReadAsync(CancellationToken cancellationToken)
+    {
+        await usual.UpdateAsync(cancellationToken);
+        return await usual.FollowWhileAsync(ReadMoreAsync(usual.Text, cancellationToken), changed: null);
+    }
+
+    /// <inheritdoc/>
+    public async Task<string?> ReadMoreAsync(string prompt, CancellationToken cancellationToken)
     {
         output.Write(prompt);
         output.Flush();

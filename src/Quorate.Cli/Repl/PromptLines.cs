@@ -14,26 +14,31 @@ internal sealed class PromptLines : IReplLines, IDisposable
     private const int CharsMax = 64 * 1024;
 
     private readonly Surroundings _surroundings;
-    private readonly string _prompt;
-    private readonly Func<string, IReadOnlyList<string>> _complete;
+    private readonly ReplPrompt _prompt;
+    private readonly ReplCompletion _completion;
     private readonly LinePainter _painter;
     private readonly LineEditor _editor;
-    private readonly Channel<ConsoleKeyInfo> _keys = Channel.CreateUnbounded<ConsoleKeyInfo>();
+
+    // Null among the keys says that the prompt has changed.
+    private readonly Channel<ConsoleKeyInfo?> _keys = Channel.CreateUnbounded<ConsoleKeyInfo?>();
     private readonly SemaphoreSlim _room = new(KeysMax);
     private readonly Lock _gate = new();
     private HistoryFile? _history;
     private string? _last;
+    private string? _partPrompt;
     private CancellationTokenSource? _commands;
 
     /// <param name="surroundings">The terminal.</param>
     /// <param name="prompt">What stands before each line.</param>
     /// <param name="history">Where lines are kept; null for nowhere.</param>
-    /// <param name="complete">What the last word of a text may become.</param>
+    /// <param name="completion">What the last word of a text may become.</param>
+    /// <param name="colors">The syntax colours.</param>
     public PromptLines(
-        Surroundings surroundings, string prompt, HistoryFile? history, Func<string, IReadOnlyList<string>> complete)
+        Surroundings surroundings, ReplPrompt prompt, HistoryFile? history, ReplCompletion completion,
+        ReplColors colors)
     {
-        (_surroundings, _prompt, _history, _complete) = (surroundings, prompt, history, complete);
-        _painter = new LinePainter(surroundings);
+        (_surroundings, _prompt, _history, _completion) = (surroundings, prompt, history, completion);
+        _painter = new LinePainter(surroundings, text => _partPrompt is null ? colors.Of(text) : null);
         IReadOnlyList<string> kept = [];
         UseHistory(file => kept = file.Load());
         _last = kept.LastOrDefault();
@@ -48,18 +53,58 @@ internal sealed class PromptLines : IReplLines, IDisposable
     public bool EndAtFailure => false;
 
     /// <inheritdoc/>
+    public IReadOnlyList<string> History => _editor.History;
+
+    private string Prompt => _partPrompt ?? _prompt.Text;
+
+    /// <inheritdoc/>
     public async Task<string?> ReadAsync(CancellationToken cancellationToken)
     {
         EndCommands();
+        _partPrompt = null;
+        _editor.Clear();
+        await _prompt.UpdateAsync(cancellationToken);
+        return await _prompt.FollowWhileAsync(EditAsync(cancellationToken), () => _keys.Writer.TryWrite(null));
+    }
+
+    /// <inheritdoc/>
+    public Task<string?> ReadMoreAsync(string prompt, CancellationToken cancellationToken)
+    {
+        _partPrompt = prompt;
+        return EditAsync(cancellationToken);
+    }
+
+    /// <inheritdoc/>
+    public CancellationToken BeginCommands(CancellationToken cancellationToken)
+    {
+        lock (_gate)
+        {
+            _commands = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+            return _commands.Token;
+        }
+    }
+
+    /// <summary>Writes whole lines above what is being typed.</summary>
+    public void WriteAbove(TextWriter output, string lines) => _painter.WriteAbove(output, lines);
+
+    /// <summary>Ends what is under way. The thread that waits for a key ends with the process.</summary>
+    public void Dispose()
+    {
+        EndCommands();
+        _room.Dispose();
+    }
+
+    private async Task<string?> EditAsync(CancellationToken cancellationToken)
+    {
         while (true)
         {
             // Drawn when there is nothing more to take in: what is pasted is not drawn letter by letter.
-            if (!_keys.Reader.TryRead(out var key))
+            if (!_keys.Reader.TryRead(out var next) || next is not { } key)
             {
-                _painter.Paint(_prompt, _editor.Text, _editor.Cursor);
+                _painter.Paint(Prompt, _editor.Text, _editor.Cursor);
                 if (!await WaitForKeyAsync(cancellationToken))
                 {
-                    _painter.Leave(_prompt, _editor.Text);
+                    _painter.Leave(Prompt, _editor.Text);
                     return null;
                 }
 
@@ -74,38 +119,18 @@ internal sealed class PromptLines : IReplLines, IDisposable
                     break;
                 case EditResult.Entered when Enter() is { } line:
                     return line;
-                case EditResult.Completing:
-                    Complete();
+                case EditResult.Completing when _partPrompt is null:
+                    await CompleteAsync(cancellationToken);
                     break;
-                case EditResult.Interrupted:
-                    _painter.Leave(_prompt, $"{_editor.Text}^C");
+                case EditResult.Interrupted when _partPrompt is null:
+                    _painter.Leave(Prompt, $"{_editor.Text}^C");
                     _editor.Clear();
                     break;
-                case EditResult.Quit:
-                    _painter.Leave(_prompt, "");
+                case EditResult.Quit or EditResult.Interrupted:
+                    _painter.Leave(Prompt, "");
                     return null;
             }
         }
-    }
-
-    /// <inheritdoc/>
-    public CancellationToken BeginCommands(CancellationToken cancellationToken)
-    {
-        lock (_gate)
-        {
-            _commands = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-            return _commands.Token;
-        }
-    }
-
-    /// <summary>Writes whole lines to standard error, above what is being typed.</summary>
-    public void WriteAbove(string lines) => _painter.WriteAbove(_surroundings.Error, lines);
-
-    /// <summary>Ends what is under way. The thread that waits for a key ends with the process.</summary>
-    public void Dispose()
-    {
-        EndCommands();
-        _room.Dispose();
     }
 
     private void EndCommands()
@@ -151,7 +176,7 @@ internal sealed class PromptLines : IReplLines, IDisposable
     // Null when there is nothing to do.
     private string? Enter()
     {
-        _painter.Leave(_prompt, _editor.Text);
+        _painter.Leave(Prompt, _editor.Text);
         if (_editor.IsCut)
         {
             _editor.Clear();
@@ -163,7 +188,7 @@ internal sealed class PromptLines : IReplLines, IDisposable
         var line = _editor.TakeLine();
         if (line.Length == 0)
         {
-            return null;
+            return _partPrompt is null ? null : line;
         }
 
         if (line != _last)
@@ -175,10 +200,11 @@ internal sealed class PromptLines : IReplLines, IDisposable
         return line;
     }
 
-    private void Complete()
+    private async Task CompleteAsync(CancellationToken cancellationToken)
     {
-        var candidates = _complete(_editor.Text[.._editor.Cursor]);
-        if (!_editor.TryComplete(candidates) && candidates.Count > 1)
+        var typed = _editor.Text[.._editor.Cursor];
+        var candidates = await _completion.CompleteAsync(typed, cancellationToken);
+        if (!_editor.TryComplete(candidates, ReplParser.LastWordStart(typed)) && candidates.Count > 1)
         {
             _painter.WriteAbove(_surroundings.Out, $"{string.Join("  ", candidates)}\n");
         }

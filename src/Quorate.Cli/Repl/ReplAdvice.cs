@@ -34,6 +34,7 @@ internal static class ReplAdvice
     {
         "no_leader" or "not_leader" or "not_ready" =>
             "`raft-status` shows how this node stands; try again when a majority runs",
+        NodeException.TransactionLost => "`retry` runs its commands again",
         "removed" or "shutting_down" => "go on in a shell at another member",
         "change_under_way" or "busy" or "overloaded" => "try again in a moment",
         "would_lose_quorum" => "`quorate member remove --force` does it all the same",

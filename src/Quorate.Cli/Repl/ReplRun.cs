@@ -1,6 +1,7 @@
 using System.Text;
 using Quorate.Cli.Commands;
 using Quorate.Cli.Http;
+using Quorate.Client;
 
 namespace Quorate.Cli.Repl;
 
@@ -10,9 +11,6 @@ namespace Quorate.Cli.Repl;
 /// </summary>
 internal sealed class ReplRun(ReplSettings settings, Surroundings surroundings)
 {
-    private const string KvPrompt = "KeyValue> ";
-    private const string Prompt = "quorate> ";
-    private readonly ByteNotation _notation = settings.IsKvMode ? ByteNotation.Hexadecimal : ByteNotation.Text;
     private volatile PromptLines? _typed;
 
     private bool HasGiven => settings.Files.Count + settings.Commands.Count > 0;
@@ -25,42 +23,51 @@ internal sealed class ReplRun(ReplSettings settings, Surroundings surroundings)
     public async Task<int> RunAsync(ConnectionOptions node, ReplGreeting greeting, CancellationToken cancellationToken)
     {
         await using var call = new ClientCall(node, surroundings);
-        var session = new ReplSession(call, _notation)
-        {
-            IsReadOnly = settings.IsReadOnly,
-            ShowsStacks = settings.ShowsStacks,
-        };
-        var commands = new ReplCommands(_notation);
+        var notices = new ReplNotices(surroundings, WriteAbove) { IsQuiet = settings.IsQuiet };
+        await using var session = new ReplSession(call, settings, notices);
+        var commands = new ReplCommands(session);
         var loop = new ReplLoop(session, commands);
         if (!await RunGivenAsync(loop, cancellationToken))
         {
             return ExitCodes.Error;
         }
 
+        var isWell = true;
         if (surroundings.IsInteractive && !settings.IsBatch && !session.IsOver)
         {
             new ReplPrinter(surroundings).Greet(greeting);
-            await RunTypedAsync(loop, commands, cancellationToken);
+            await RunTypedAsync(loop, commands, session, cancellationToken);
         }
         else if (!surroundings.IsInteractive && !HasGiven)
         {
             using var input = StandardInput();
-            return await loop.RunAsync(new ScriptLines(input, ""), cancellationToken) ? ExitCodes.Ok : ExitCodes.Error;
+            isWell = await loop.RunAsync(new ScriptLines(input, ""), cancellationToken);
         }
 
-        return ExitCodes.Ok;
+        if (session.Transactions.Current is { WriteCount: > 0, State: not TransactionState.InDoubt } open)
+        {
+            // A script that has forgotten its commit must not pass for one that has done its work.
+            isWell &= session.Lines.IsTyped;
+            surroundings.Error.WriteLine(
+                $"{(isWell ? "warning" : "error")}: the shell has ended before `commit`; rolled back "
+                + Plural.Of(open.WriteCount, "write"));
+        }
+
+        return isWell ? ExitCodes.Ok : ExitCodes.Error;
     }
 
     /// <summary>Writes whole lines to standard error, and never into what is being typed.</summary>
-    public void WriteLog(string lines)
+    public void WriteLog(string lines) => WriteAbove(surroundings.Error, lines);
+
+    private void WriteAbove(TextWriter output, string lines)
     {
         if (_typed is { } typed)
         {
-            typed.WriteAbove(lines);
+            typed.WriteAbove(output, lines);
         }
         else
         {
-            surroundings.Error.Write(lines);
+            output.Write(lines);
         }
     }
 
@@ -94,9 +101,10 @@ internal sealed class ReplRun(ReplSettings settings, Surroundings surroundings)
         }
     }
 
-    private async Task RunTypedAsync(ReplLoop loop, ReplCommands commands, CancellationToken cancellationToken)
+    private async Task RunTypedAsync(
+        ReplLoop loop, ReplCommands commands, ReplSession session, CancellationToken cancellationToken)
     {
-        var prompt = settings.IsKvMode ? KvPrompt : Prompt;
+        using var prompt = new ReplPrompt(session);
         if (!surroundings.CanDraw)
         {
             using var input = StandardInput();
@@ -105,7 +113,8 @@ internal sealed class ReplRun(ReplSettings settings, Surroundings surroundings)
         }
 
         var history = settings.HistoryFile is { Length: > 0 } path ? new HistoryFile(path) : null;
-        using var typed = new PromptLines(surroundings, prompt, history, commands.Complete);
+        using var typed = new PromptLines(
+            surroundings, prompt, history, new ReplCompletion(commands, session), new ReplColors(commands));
         _typed = typed;
         await loop.RunAsync(typed, cancellationToken);
         _typed = null;

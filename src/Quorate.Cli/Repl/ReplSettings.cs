@@ -6,6 +6,12 @@ internal sealed record ReplSettings
     /// <summary>Permazen's key/value mode: its prompt, and bytes in hexadecimal.</summary>
     public bool IsKvMode { get; init; }
 
+    /// <summary>How keys and values are written.</summary>
+    public ByteNotation Notation => IsKvMode ? ByteNotation.Hexadecimal : ByteNotation.Text;
+
+    /// <summary>Leaves warnings out.</summary>
+    public bool IsQuiet { get; init; }
+
     /// <summary>Refuses what changes something.</summary>
     public bool IsReadOnly { get; init; }
 

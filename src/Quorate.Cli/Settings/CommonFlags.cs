@@ -5,6 +5,9 @@ internal static class CommonFlags
 {
     public const string ConfigFile = "config-file";
 
+    /// <summary>The words of <c>--log-level</c>, the default first.</summary>
+    public static readonly string[] LogLevels = ["info", "trace", "debug", "warn", "error", "fatal", "panic"];
+
     public static IReadOnlyList<ServeFlag> All { get; } =
     [
         new("join", "HOST:PORT,...", "Ask these members to take this node in, until one does."),

@@ -244,8 +244,7 @@ internal sealed class ServeSettingsReader(RawReader raw, SettingDraft draft, Fun
     private LogFormat ReadLogFormat() =>
         raw.Word("log-format", "simple", "json", "console") == "json" ? LogFormat.Json : LogFormat.Simple;
 
-    private LogLevel ReadLogLevel() => raw.Word(
-        "log-level", "info", "trace", "debug", "warn", "error", "fatal", "panic") switch
+    private LogLevel ReadLogLevel() => raw.Word("log-level", CommonFlags.LogLevels) switch
     {
         "trace" => LogLevel.Trace,
         "debug" => LogLevel.Debug,

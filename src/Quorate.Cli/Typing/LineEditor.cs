@@ -38,6 +38,9 @@ internal sealed class LineEditor(IEnumerable<string>? history = null, int charsM
 
     public string Text { get; private set; } = "";
 
+    /// <summary>What was entered, the oldest first.</summary>
+    public IReadOnlyList<string> History => _history;
+
     public int Cursor { get; private set; }
 
     /// <summary>Something of this line did not fit: what stands there is not what was meant.</summary>
@@ -104,10 +107,12 @@ internal sealed class LineEditor(IEnumerable<string>? history = null, int charsM
     }
 
     /// <summary>
-    /// Completes the word before the cursor as far as all candidates agree, and ends it where there is only one. False
-    /// when that changes nothing.
+    /// Completes the word before the cursor as far as all candidates agree, and ends it where there is only one, unless
+    /// that ends in a slash. False when that changes nothing.
     /// </summary>
-    public bool TryComplete(IReadOnlyList<string> candidates)
+    /// <param name="candidates">Whole words, which take its place.</param>
+    /// <param name="wordStart">Where the word begins, if that is not behind the last blank.</param>
+    public bool TryComplete(IReadOnlyList<string> candidates, int? wordStart = null)
     {
         if (candidates.Count == 0)
         {
@@ -115,19 +120,24 @@ internal sealed class LineEditor(IEnumerable<string>? history = null, int charsM
         }
 
         var shared = candidates.Aggregate((one, other) => one[..SharedLength(one, other)]);
-        var start = Text.LastIndexOf(' ', Math.Max(0, Cursor - 1)) + 1;
-        var completed = candidates.Count == 1 ? $"{shared} " : shared;
+        var start = wordStart ?? Text.LastIndexOf(' ', Math.Max(0, Cursor - 1)) + 1;
+        var completed = candidates.Count == 1 && !shared.EndsWith('/') ? $"{shared} " : shared;
         if (start > Cursor || completed.Length <= Cursor - start)
         {
             return false;
         }
 
         var rest = Text[Cursor..];
-        Insert(completed[(Cursor - start)..], rest.StartsWith(' ') && completed.EndsWith(' ') ? 1 : 0);
+        Remove(start, Cursor);
+        Insert(completed, rest.StartsWith(' ') && completed.EndsWith(' ') ? 1 : 0);
         return true;
     }
 
-    private static int SharedLength(string one, string other) => one.AsSpan().CommonPrefixLength(other);
+    private static int SharedLength(string one, string other)
+    {
+        var length = one.AsSpan().CommonPrefixLength(other);
+        return length > 0 && char.IsHighSurrogate(one[length - 1]) ? length - 1 : length;
+    }
 
     private EditResult PressControl(ConsoleKey key)
     {

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text;
 using Spectre.Console;
 
 namespace Quorate.Cli.Typing;
@@ -7,7 +8,9 @@ namespace Quorate.Cli.Typing;
 /// Shows one line of input behind its prompt, on one row however long it is; what others have to say meanwhile stands
 /// above it. Safe to use from several threads.
 /// </summary>
-internal sealed class LinePainter(Surroundings surroundings)
+/// <param name="surroundings">The terminal.</param>
+/// <param name="stylesOf">A style for each character of a line; null for none.</param>
+internal sealed class LinePainter(Surroundings surroundings, Func<string, LineStyle[]?>? stylesOf = null)
 {
     private const string EraseRow = "\r\u001b[K";
     private readonly Lock _gate = new();
@@ -20,7 +23,7 @@ internal sealed class LinePainter(Surroundings surroundings)
         var (seen, column) = Window(text, cursor, surroundings.WindowSize().Columns - promptWidth);
         lock (_gate)
         {
-            _shown = $"{EraseRow}{Painted(prompt)}{seen}\r\u001b[{promptWidth + column}C";
+            _shown = $"{EraseRow}{Painted(prompt)}{Painted(text, seen)}\r\u001b[{promptWidth + column}C";
             Write(_shown);
         }
     }
@@ -31,7 +34,7 @@ internal sealed class LinePainter(Surroundings surroundings)
         lock (_gate)
         {
             _shown = null;
-            Write($"{EraseRow}{Painted(prompt)}{text}\n");
+            Write($"{EraseRow}{Painted(prompt)}{Painted(text, ..)}\n");
         }
     }
 
@@ -67,7 +70,7 @@ internal sealed class LinePainter(Surroundings surroundings)
     /// The part of a text that is seen in fewer than <paramref name="room"/> columns, and the column of the cursor. Of
     /// a long text, what stands before the cursor gets two thirds, and more at the end of the text.
     /// </summary>
-    internal static (string Seen, int Column) Window(string text, int cursor, int room)
+    internal static (Range Seen, int Column) Window(string text, int cursor, int room)
     {
         var (before, behind) = (Characters(text[..cursor]), Characters(text[cursor..]));
         var kept = Math.Min(behind.Sum(one => one.GetCellWidth()), room / 3);
@@ -83,7 +86,8 @@ internal sealed class LinePainter(Surroundings surroundings)
             width += behind[end++].GetCellWidth();
         }
 
-        return (string.Concat(before.Skip(start).Concat(behind.Take(end))), column);
+        var first = before.Take(start).Sum(one => one.Length);
+        return (first..(cursor + behind.Take(end).Sum(one => one.Length)), column);
     }
 
     private static List<string> Characters(string text)
@@ -99,6 +103,25 @@ internal sealed class LinePainter(Surroundings surroundings)
 
     private string Painted(string prompt) =>
         new ScreenLine(prompt, LineStyle.Bold).Painted(surroundings.HasColor);
+
+    private string Painted(string text, Range part)
+    {
+        if (!surroundings.HasColor || stylesOf?.Invoke(text)?[part] is not { } styles)
+        {
+            return text[part];
+        }
+
+        var (seen, painted) = (text[part], new StringBuilder());
+        for (var at = 0; at < seen.Length;)
+        {
+            var other = Array.FindIndex(styles, at, style => style != styles[at]);
+            var end = other < 0 ? seen.Length : other;
+            painted.Append(new ScreenLine(seen[at..end], styles[at]).Painted(withColor: true));
+            at = end;
+        }
+
+        return $"{painted}";
+    }
 
     private void Write(string text)
     {

@@ -27,6 +27,7 @@ internal sealed class Transaction : ITransaction
     private WriteSet _writes = WriteSet.Empty;
     private PendingCommit? _commit;
     private bool _isCommitting;
+    private bool _hasKeyWatches;
 
     /// <summary>Begins one; its time runs from now.</summary>
     public Transaction(TransactionCalls calls, IWatchClient watches, KeyWatches keyWatches, TransactionOptions options)
@@ -149,6 +150,7 @@ internal sealed class Transaction : ITransaction
     public async Task<KeyWatchReason> WatchKeyAsync(Bytes key, CancellationToken cancellationToken = default)
     {
         RequireOpen();
+        _hasKeyWatches = true;
         Bytes own = key.Span;
         var basis = Basis ?? await _basis.SettleAsync(toRead: null, cancellationToken).ConfigureAwait(false);
 
@@ -246,8 +248,12 @@ internal sealed class Transaction : ITransaction
     // Closes the transaction. Returns what is to be sent; null when it has no writes, and is committed with that.
     private async Task<PendingCommit?> PrepareAsync(CancellationToken cancellationToken)
     {
-        // A key watch that is still settling its revision must get one from before the writes.
-        await _basis.DrainAsync(cancellationToken).ConfigureAwait(false);
+        if (_hasKeyWatches || _writes.Count > 0)
+        {
+            // A key watch must have its revision before the commit, and a pin must not arrive after it.
+            await _basis.DrainAsync(cancellationToken).ConfigureAwait(false);
+        }
+
         if (Basis is { Isolation: Isolation.Eventual, Tail.Index: > 0 } basis)
         {
             await _calls.ConfirmAsync(basis, cancellationToken).ConfigureAwait(false);

@@ -280,6 +280,12 @@ public sealed class RaftCommandTests
           "n2"             Synced   40         41         0.020s ago
           "n3"             Unknown  0          0          Never
 
+        Open Transactions
+        =================
+
+        Last linearizable commit: Unknown
+        Open transactions       : Unknown
+
 
         """;
 }

@@ -13,6 +13,8 @@ public class RealNode : IAsyncLifetime
     /// <summary>Whether it belongs to no cluster.</summary>
     public bool IsUnconfigured { get; init; }
 
+    public string Name { get; init; } = "n1";
+
     public string Endpoint => new Uri(_server.ClientUrls[0]).Authority;
 
     /// <summary>Where members speak to each other.</summary>
@@ -25,10 +27,10 @@ public class RealNode : IAsyncLifetime
             new ServerOptions { ListenClientUrls = ["http://127.0.0.1:0"], ListenPeerUrls = [peerUrl] },
             new MemberOptions
             {
-                Name = "n1",
+                Name = Name,
                 DataDirectory = "/in-memory",
                 InMemory = true,
-                InitialCluster = IsUnconfigured ? [] : [new StartMember("n1", [peerUrl])],
+                InitialCluster = IsUnconfigured ? [] : [new StartMember(Name, [peerUrl])],
                 StartsUnconfigured = IsUnconfigured,
                 AdvertisePeerUrls = [peerUrl],
             },
@@ -41,6 +43,10 @@ public class RealNode : IAsyncLifetime
 
     /// <summary>Runs a command line at this node, once it leads.</summary>
     internal Task<TestRun> RunAsync(params string[] words) => RunWithAsync("", words);
+
+    /// <summary>Runs a script in a shell at this node.</summary>
+    internal Task<TestRun> RunScriptAsync(string script, params string[] options) =>
+        RunWithAsync(script, ["shell", "--timeout", "2m", .. options]);
 
     /// <summary>The same with a standard input.</summary>
     internal Task<TestRun> RunWithAsync(string input, params string[] words) =>

@@ -75,6 +75,23 @@ public sealed class ShellTests(RealNode node) : IClassFixture<RealNode>
     [InlineData("kvput 12", "VALUE is missing")]
     [InlineData("raft-add nodeA", "ADDRESS is missing; usage: raft-add ID ADDRESS")]
     [InlineData("raft-add \"\" 10.0.0.1", "ID is empty")]
+    [InlineData("kvremove -range 12 00", "no key is below this MAXKEY")]
+    [InlineData("commit", "no transaction is open")]
+    [InlineData("retry", "no open or failed transaction")]
+    [InlineData("begin sometimes", "'sometimes' is no level; there are linearizable")]
+    [InlineData("begin eventual --priority", "only a linearizable transaction")]
+    [InlineData("begin --time-limit soon", "'soon' is not a duration")]
+    [InlineData("incr 01 1.5", "DELTA '1.5' is no whole number")]
+    [InlineData("member", "say what to do: list")]
+    [InlineData("member lst", "did you mean 'list'?")]
+    [InlineData("lease grant 99999999999999999", "more seconds than any lease lives")]
+    [InlineData("lease grant", "TTL is missing; usage: lease grant TTL")]
+    [InlineData("status --endpoints x", "unknown option '--endpoints'")]
+    [InlineData("txn conflcts", "did you mean 'conflicts'?")]
+    [InlineData("unwatch 1", "no watch has the number '1'")]
+    [InlineData("unlock 01", "does not hold 01")]
+    [InlineData("kvload /no/such/file", "cannot be read")]
+    [InlineData("kvsave /no/such/file", "cannot be written")]
     [InlineData("help kvgt", "unknown command 'kvgt', did you mean 'kvget'?")]
     [InlineData("kvget \"12", "has no quote at its end")]
     public async Task A_wrong_line_is_told_in_one_with_what_would_be_right(string line, string expected)
@@ -173,10 +190,12 @@ public sealed class ShellTests(RealNode node) : IClassFixture<RealNode>
     {
         var unconfigured = new RealNode { IsUnconfigured = true };
         await unconfigured.InitializeAsync();
+        const string script = "begin --read-only --time-limit 1h; commit; put a b";
 
-        var run = await TestRun.OfAsync(["shell", "-n", "-c", "put a b", "--endpoints", unconfigured.Endpoint]);
+        var run = await TestRun.OfAsync(["shell", "-c", script, "--endpoints", unconfigured.Endpoint]);
         await unconfigured.DisposeAsync();
 
+        Assert.Contains("Committed 0 writes", run.Out);
         Assert.Contains("`raft-add ID ADDRESS` here, with its own, begins one", run.Error);
     }
 
@@ -226,13 +245,13 @@ public sealed class ShellTests(RealNode node) : IClassFixture<RealNode>
     public async Task A_command_is_given_up_with_control_c()
     {
         await using var store = (await FakeStore.StartAsync()).ThatHangs();
-        var keys = new TypedKeys("put slow 1\n\u0003get color\n\u0004") { BeforeInterrupt = store.IsAsked };
+        var keys = new TypedKeys("put 01 02\n\u0003get 03\n\u0004") { BeforeInterrupt = store.IsAsked };
 
-        var run = await TypeAsync(store.Endpoint, keys);
+        var run = await TypeAsync(store.Endpoint, keys, "--kv-mode");
 
         Assert.Equal((0, "error: given up; whether it was done is unknown: read before repeating\n"),
             (run.ExitCode, run.Error));
-        Assert.EndsWith("quorate> get color\nnull\nquorate>\n", TerminalScreen.Of(run.Out));
+        Assert.EndsWith("KeyValue> get 03\nnull\nKeyValue>\n", TerminalScreen.Of(run.Out));
     }
 
     [Fact]

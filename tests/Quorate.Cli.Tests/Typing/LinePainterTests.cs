@@ -61,6 +61,10 @@ public sealed class LinePainterTests
     [InlineData("0123456789abcdef", 8, "23456789a", 6)]
     [InlineData("0123456789abcdef", 0, "012345678", 0)]
     [InlineData("日本語日本語", 6, "語日本語", 8)]
-    public void A_long_line_shows_the_part_around_the_cursor(string text, int cursor, string seen, int column) =>
-        Assert.Equal((seen, column), LinePainter.Window(text, cursor, room: 10));
+    public void A_long_line_shows_the_part_around_the_cursor(string text, int cursor, string seen, int column)
+    {
+        var window = LinePainter.Window(text, cursor, room: 10);
+
+        Assert.Equal((seen, column), (text[window.Seen], window.Column));
+    }
 }

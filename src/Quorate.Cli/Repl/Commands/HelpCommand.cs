@@ -18,7 +18,10 @@ internal sealed class HelpCommand : ReplCommand
     public override Command Syntax { get; }
 
     /// <inheritdoc/>
-    public override string Details => "Tab completes the names of commands.";
+    public override string Details => "Tab completes commands, options and keys.";
+
+    /// <inheritdoc/>
+    public override string Examples => "help\nhelp begin";
 
     /// <inheritdoc/>
     public override Task RunAsync(ParseResult parsed, ReplSession session, CancellationToken cancellationToken)
@@ -26,11 +29,11 @@ internal sealed class HelpCommand : ReplCommand
         var printer = new ReplPrinter(session.Call.Surroundings);
         if (parsed.GetValue(_named) is { } name)
         {
-            printer.Explain(_all.Find(name));
+            printer.Explain(_all.Find(name), session.Notation);
         }
         else
         {
-            printer.List(_all.All);
+            printer.List(_all.Groups);
         }
 
         return Task.CompletedTask;

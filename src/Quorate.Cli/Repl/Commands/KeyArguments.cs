@@ -26,7 +26,23 @@ internal sealed class KeyArguments(ByteNotation notation)
     }
 
     /// <summary>A switch; it takes no word behind it.</summary>
-    public static Option<bool> Flag(string name) => new(name) { Arity = ArgumentArity.Zero };
+    public static Option<bool> Flag(string name, string description) =>
+        new(name) { Arity = ArgumentArity.Zero, Description = description };
+
+    /// <summary>The switch for weak reads.</summary>
+    public static Option<bool> Weak() => Flag("--weak", "in a transaction: not checked at the commit");
+
+    /// <summary>Whether the keys of the store are worth offering for it.</summary>
+    public static bool IsKey(Symbol? argument) => argument is Argument { Name: "KEY" or "MINKEY" or "MAXKEY" };
+
+    /// <summary>The keys from one up to another; either may be empty for no bound.</summary>
+    /// <exception cref="CommandException">The end is the least key, which the store would take for no end.</exception>
+    public static KeyRange Between(byte[] first, byte[] end) => end switch
+    {
+        [] => KeyRange.From(first),
+        [0] => throw new CommandException("no key is below this MAXKEY; \"\" stands for no end"),
+        _ => KeyRange.From(first) with { End = end },
+    };
 
     /// <summary>A number of keys.</summary>
     public static Argument<string?> Limit()
@@ -68,13 +84,7 @@ internal sealed class KeyArguments(ByteNotation notation)
     public KeyRange Range(ParseResult parsed, Argument<string?> key, Argument<string?> maxKey)
     {
         var first = Find(parsed, key) ?? [];
-        return Find(parsed, maxKey) switch
-        {
-            null when first.Length == 0 => KeyRange.All,
-            null => KeyRange.Prefix(first),
-            [] => KeyRange.From(first),
-            var end => KeyRange.Between(first, end),
-        };
+        return Find(parsed, maxKey) is { } end ? Between(first, end) : KeyRange.Prefix(first);
     }
 
     private static bool TryReadLimit(string text, out long limit) =>

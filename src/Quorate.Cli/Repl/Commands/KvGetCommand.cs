@@ -6,25 +6,18 @@ namespace Quorate.Cli.Repl.Commands;
 /// <summary><c>kvget [-n] [-s] [-range] KEY [MAXKEY] [LIMIT]</c></summary>
 internal sealed class KvGetCommand : ReplCommand
 {
-    private readonly Option<bool> _keysOnly = KeyArguments.Flag("-n");
-    private readonly Option<bool> _asText = KeyArguments.Flag("-s");
-    private readonly Option<bool> _range = KeyArguments.Flag("-range");
-    private readonly ByteNotation _notation;
-    private readonly KeyArguments _arguments;
-    private readonly Argument<string?> _key;
-    private readonly Argument<string?> _maxKey;
+    private readonly Option<bool> _keysOnly = KeyArguments.Flag("-n", "no values, only keys");
+    private readonly Option<bool> _asText = KeyArguments.Flag("-s", "text in quotes instead of hexadecimal bytes");
+    private readonly Option<bool> _counter = KeyArguments.Flag("--counter", "the number that `incr` keeps in one key");
+    private readonly Option<bool> _weak = KeyArguments.Weak();
     private readonly Argument<string?> _limit = KeyArguments.Limit();
+    private readonly KeySelection _keys;
 
-    public KvGetCommand(ByteNotation notation)
+    public KvGetCommand(KeyArguments keys)
     {
-        _notation = notation;
-        _arguments = new KeyArguments(notation);
-        _key = _arguments.Bytes("KEY");
-        _maxKey = _arguments.Bytes("MAXKEY", isOptional: true);
-        Syntax = new Command("kvget", "Read a key, or a range of keys.")
-        {
-            _keysOnly, _asText, _range, _key, _maxKey, _limit,
-        };
+        _keys = new KeySelection(keys);
+        Syntax = _keys.AddTo(
+            new Command("kvget", "Read a key, or a range of keys.") { _keysOnly, _asText, _counter, _weak, _limit });
         Syntax.Aliases.Add("get");
     }
 
@@ -32,47 +25,55 @@ internal sealed class KvGetCommand : ReplCommand
     public override Command Syntax { get; }
 
     /// <inheritdoc/>
+    public override string Details => "Prints the value of KEY, or null if there is none; of a range LIMIT at most.";
+
+    /// <inheritdoc/>
+    public override string Examples => "kvget 1234\nkvget -s -range \"users/\"";
+
+    /// <inheritdoc/>
     public override bool TakesBytes => true;
 
     /// <inheritdoc/>
-    public override string Details =>
-        $"""
-        Prints the value of KEY, or null when there is no such key.
-          -range  keys from KEY up to MAXKEY, which is left out, and LIMIT at most;
-                  without MAXKEY those that begin with KEY, with "" all from KEY on
-          -n      no values, only keys
-          -s      text in quotes instead of hexadecimal bytes
-        {_notation.Details}
-        """;
+    public override bool JoinsTransaction => true;
 
     /// <inheritdoc/>
-    public override async Task RunAsync(
-        ParseResult parsed, ReplSession session, CancellationToken cancellationToken)
+    public override async Task RunAsync(ParseResult parsed, ReplSession session, CancellationToken cancellationToken)
     {
-        var asText = parsed.GetValue(_asText);
-        if (parsed.GetValue(_range))
+        var open = session.Transactions.FindOpen();
+        var reader = parsed.GetValue(_weak) ? open?.Weak : open;
+        if (_keys.IsRange(parsed))
         {
-            var printer = new RangePrinter(session, asText, parsed.GetValue(_keysOnly));
-            await PrintRangeAsync(parsed, session, printer, cancellationToken);
+            await PrintRangeAsync(parsed, session, reader, cancellationToken);
             return;
         }
 
-        var key = _arguments.One(parsed, _key, _maxKey);
-        var answer = await session.Call.AskAsync(
-            client => client.Kv.GetAsync(key, cancellationToken: cancellationToken), cancellationToken);
+        var key = _keys.Read(parsed).Key;
+        var found = await session.Call.AskAsync(
+            async client => reader is null
+                ? (await client.Kv.GetAsync(key, cancellationToken: cancellationToken)).First
+                : await reader.GetAsync(key, cancellationToken),
+            cancellationToken);
         session.Out.WriteLine(
-            answer.First is { } found ? session.Notation.Write(found.Value.ToArray(), asText) : "null");
+            parsed.GetValue(_counter) ? $"{Counter.Decode(found)}"
+            : found is null ? "null"
+            : session.Notation.Write(found.Value.ToArray(), parsed.GetValue(_asText)));
     }
 
     private async Task PrintRangeAsync(
-        ParseResult parsed, ReplSession session, RangePrinter printer, CancellationToken cancellationToken)
+        ParseResult parsed, ReplSession session, ITransactionReader? reader, CancellationToken cancellationToken)
     {
-        var limit = KeyArguments.LimitOf(parsed, _limit);
-        var options = new GetOptions { Limit = limit ?? 0, KeysOnly = parsed.GetValue(_keysOnly) };
-        if (limit != 0)
+        if (parsed.GetValue(_counter))
+        {
+            throw new CommandException("--counter reads one key, and not a range");
+        }
+
+        var (keys, keysOnly) = (_keys.Read(parsed), parsed.GetValue(_keysOnly));
+        var printer = new RangePrinter(session, parsed.GetValue(_asText), keysOnly);
+        if (KeyArguments.LimitOf(parsed, _limit) is var limit and not 0)
         {
             var pairs = session.Call.StreamAsync(
-                client => client.Kv.ScanAsync(_arguments.Range(parsed, _key, _maxKey), options, cancellationToken),
+                client => reader?.ScanAsync(keys, new() { Limit = limit ?? 0, KeysOnly = keysOnly }, cancellationToken)
+                    ?? client.Kv.ScanAsync(keys, new() { Limit = limit ?? 0, KeysOnly = keysOnly }, cancellationToken),
                 cancellationToken);
             await foreach (var pair in pairs)
             {

@@ -1,22 +1,21 @@
 using System.CommandLine;
+using Quorate.Cli.Holding;
+using Quorate.Client;
 
 namespace Quorate.Cli.Repl.Commands;
 
 /// <summary><c>kvput KEY VALUE</c></summary>
 internal sealed class KvPutCommand : ReplCommand
 {
-    private readonly ByteNotation _notation;
+    private readonly Option<LeaseId> _lease = LeaseWord.Option("--lease", "the key is deleted when this lease ends");
     private readonly KeyArguments _arguments;
     private readonly Argument<string?> _key;
     private readonly Argument<string?> _value;
 
-    public KvPutCommand(ByteNotation notation)
+    public KvPutCommand(KeyArguments keys)
     {
-        _notation = notation;
-        _arguments = new KeyArguments(notation);
-        _key = _arguments.Bytes("KEY");
-        _value = _arguments.Bytes("VALUE");
-        Syntax = new Command("kvput", "Write a key.") { _key, _value };
+        (_arguments, _key, _value) = (keys, keys.Bytes("KEY"), keys.Bytes("VALUE"));
+        Syntax = new Command("kvput", "Write a key.") { _lease, _key, _value };
         Syntax.Aliases.Add("put");
     }
 
@@ -24,19 +23,32 @@ internal sealed class KvPutCommand : ReplCommand
     public override Command Syntax { get; }
 
     /// <inheritdoc/>
-    public override string Details => $"Prints nothing when it is done.\n{_notation.Details}";
+    public override string Details => "Prints nothing when it is done.";
+
+    /// <inheritdoc/>
+    public override string Examples => "kvput 1234 5678\nput \"greeting\" \"hello world\"";
 
     /// <inheritdoc/>
     public override bool TakesBytes => true;
 
     /// <inheritdoc/>
-    public override bool Changes => true;
+    public override bool JoinsTransaction => true;
 
     /// <inheritdoc/>
-    public override Task RunAsync(ParseResult parsed, ReplSession session, CancellationToken cancellationToken)
+    public override bool Changes(ParseResult parsed) => true;
+
+    /// <inheritdoc/>
+    public override async Task RunAsync(ParseResult parsed, ReplSession session, CancellationToken cancellationToken)
     {
         var (key, value) = (_arguments.One(parsed, _key), _arguments.Find(parsed, _value) ?? []);
-        return session.Call.AskAsync(
-            client => client.Kv.PutAsync(key, value, cancellationToken: cancellationToken), cancellationToken);
+        var how = new PutOptions { Lease = parsed.GetValue(_lease) };
+        if (session.Transactions.FindOpen() is { } open)
+        {
+            open.Put(key, value, how.Lease);
+            return;
+        }
+
+        await session.Call.AskAsync(
+            client => client.Kv.PutAsync(key, value, how, cancellationToken), cancellationToken);
     }
 }

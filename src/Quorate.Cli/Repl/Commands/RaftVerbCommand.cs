@@ -13,7 +13,10 @@ internal sealed class RaftVerbCommand(RaftVerb verb) : ReplCommand
     public override string Details => verb.Details;
 
     /// <inheritdoc/>
-    public override bool Changes => verb.ChangesMembers;
+    public override string Examples => verb.Examples ?? base.Examples;
+
+    /// <inheritdoc/>
+    public override bool Changes(ParseResult parsed) => verb.ChangesMembers;
 
     /// <inheritdoc/>
     public override Task RunAsync(ParseResult parsed, ReplSession session, CancellationToken cancellationToken) =>

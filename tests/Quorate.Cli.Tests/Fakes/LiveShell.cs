@@ -1,0 +1,139 @@
+using System.Collections.Concurrent;
+using System.Text;
+using System.Text.RegularExpressions;
+using Quorate.Cli.Commands;
+
+namespace Quorate.Cli.Tests.Fakes;
+
+/// <summary>
+/// A shell that a test talks to line by line, at a terminal of 80 columns or through pipes. It waits for what is shown
+/// and never for a time, and the shell's own time limits are out of reach.
+/// </summary>
+internal sealed class LiveShell : IAsyncDisposable
+{
+    private static readonly TimeSpan Limit = TimeSpan.FromMinutes(2);
+
+    private readonly BlockingCollection<char> _typed = [];
+    private readonly SharedOutput _output = new();
+    private readonly Task<int> _exit;
+    private int _linesAsked;
+    private int _rowsTaken;
+
+    private LiveShell(RealNode node, string? variable)
+    {
+        IsTerminal = variable is not null;
+        var text = TextWriter.Synchronized(new StreamWriter(_output) { AutoFlush = true });
+        var surroundings = new Surroundings
+        {
+            Out = text,
+            Error = text,
+            RawOut = _output,
+            RawIn = new Input(this),
+            OutputIsTerminal = IsTerminal,
+            IsInteractive = IsTerminal,
+            Environment = name => name == "TERM" ? "xterm" : name == variable ? "1" : null,
+            ReadKey = () => new TypedKeys($"{_typed.Take()}").Read(),
+        };
+        string[] words = ["shell", "--endpoints", node.Endpoint, "--timeout", "2m"];
+        _exit = OnOwnThread(() => QuorateCommand.Run(words, surroundings));
+    }
+
+    public bool IsTerminal { get; }
+
+    // Without ports and terms, which differ from run to run, and without a sequence that is half written.
+    private string[] Rows
+    {
+        get
+        {
+            var text = Regex.Replace($"{_output}", @"\e(\[\d*)?\z", "");
+            text = Regex.Replace(Regex.Replace(text, @"\) t\d+ ", ") t2 "), @"(?<=127\.0\.0\.1:)\d+", "PORT");
+            text = text.Replace(ProductVersion.Number, "VERSION", StringComparison.Ordinal);
+            return TerminalScreen.Of(text, IsTerminal ? 80 : 400).Split('\n')[..^1];
+        }
+    }
+
+    /// <summary>Starts one, and waits until it wants a line.</summary>
+    /// <param name="node">Whom it asks.</param>
+    /// <param name="variable">A variable that is set at its terminal, or empty; null for pipes.</param>
+    public static async Task<LiveShell> StartAsync(RealNode node, string? variable)
+    {
+        var shell = new LiveShell(node, variable);
+        await shell.AwaitPromptAsync(0, 0);
+        return shell;
+    }
+
+    /// <summary>Types without waiting.</summary>
+    public void Type(string keys) => keys.ToList().ForEach(_typed.Add);
+
+    /// <summary>Enters lines, and after each waits until the next one is wanted.</summary>
+    public async Task EnterAsync(params string[] lines)
+    {
+        foreach (var line in lines)
+        {
+            var (rows, asked) = (Rows.Length, Volatile.Read(ref _linesAsked));
+            Type($"{line}\n");
+            await AwaitPromptAsync(rows, asked);
+        }
+    }
+
+    /// <summary>Waits until a text is shown; what only a terminal shows is not waited for in a pipe.</summary>
+    public Task SeeAsync(string text, bool onlyAtTerminal = false) => AwaitAsync(() =>
+        (onlyAtTerminal && !IsTerminal)
+        || Plain(string.Concat(Rows.Skip(_rowsTaken))).Contains(text, StringComparison.Ordinal));
+
+    /// <summary>What was shown since the last picture, with the line that is being typed.</summary>
+    public string TakePicture()
+    {
+        var rows = Rows;
+        var picture = string.Join('\n', rows[_rowsTaken..]);
+        _rowsTaken = rows.Length - (IsTerminal || rows is [""] ? 1 : 0);
+        return picture;
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        _typed.CompleteAdding();
+        await _exit.WaitAsync(Limit);
+    }
+
+    private static string Plain(string row) => Regex.Replace(row, "‹.*?›", "");
+
+    private static Task<int> OnOwnThread(Func<int> blocking) =>
+        Task.Factory.StartNew(blocking, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+
+    private Task AwaitPromptAsync(int rows, int asked) => AwaitAsync(() => IsTerminal
+        ? Rows is var now && now.Length > rows && Regex.IsMatch(Plain(now[^1]), @"^\S+( t2 r\d+)?( tx)?> ?$")
+        : Volatile.Read(ref _linesAsked) > asked);
+
+    private async Task AwaitAsync(Func<bool> condition)
+    {
+        using var limit = new CancellationTokenSource(Limit);
+        using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(10));
+        for (var seen = (-1L, -1); ; await timer.WaitForNextTickAsync())
+        {
+            var now = (_output.Length, Volatile.Read(ref _linesAsked));
+            if (now != seen && condition())
+            {
+                return;
+            }
+
+            seen = now;
+            if (_exit.IsCompleted || limit.IsCancellationRequested)
+            {
+                Assert.Fail($"The shell shows:\n{string.Join('\n', Rows)}\n{_exit.Exception}");
+            }
+        }
+    }
+
+    // A line for each read, so that the next read shows that its commands are done.
+    private sealed class Input(LiveShell shell) : MemoryStream
+    {
+        public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default) =>
+            new(OnOwnThread(() =>
+            {
+                Interlocked.Increment(ref shell._linesAsked);
+                var line = string.Concat(shell._typed.GetConsumingEnumerable().TakeWhile(key => key != '\n'));
+                return shell._typed.IsCompleted ? 0 : Encoding.UTF8.GetBytes($"{line}\n", buffer.Span);
+            }));
+    }
+}
