@@ -9,6 +9,25 @@ public sealed class Arguments
 
     public Arguments(IEnumerable<string> arguments) => _left = [.. arguments];
 
+    /// <summary>Reads all options of a script; false when one is wrong, which is told on standard error.</summary>
+    public static bool TryRead<T>(string[] words, string script, Func<Arguments, T> read, out T options)
+        where T : struct
+    {
+        try
+        {
+            var arguments = new Arguments(words);
+            options = read(arguments);
+            arguments.RefuseOthers();
+            return true;
+        }
+        catch (ArgumentException e)
+        {
+            Console.Error.WriteLine($"{script}: {e.Message}");
+            options = default;
+            return false;
+        }
+    }
+
     public bool Switch(string name) => _left.Remove(name);
 
     public int Number(string name, int otherwise)
