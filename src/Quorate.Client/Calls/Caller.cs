@@ -15,6 +15,9 @@ internal sealed class Caller(EndpointPool endpoints, LeaderFinder leader, Quorat
 
     private readonly Metadata _wishes = options.NeedsLeader ? LeaderNeeded : Metadata.Empty;
 
+    /// <summary>The revision in the header of a recent answer: the store has come at least so far.</summary>
+    public long HeardRevision { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); }
+
     /// <summary>Where members are asked.</summary>
     public EndpointPool Endpoints => endpoints;
 
@@ -76,6 +79,7 @@ internal sealed class Caller(EndpointPool endpoints, LeaderFinder leader, Quorat
     public AnswerHeader HeaderOf(Endpoint endpoint, Protocol.ResponseHeader header)
     {
         leader.Heard(header.RaftTerm);
+        HeardRevision = header.Revision;
         return new AnswerHeader(
             endpoint.Name, header.ClusterId, header.MemberId, header.Revision, header.RaftTerm);
     }

@@ -11,7 +11,8 @@ namespace Quorate.Client;
 /// </summary>
 /// <param name="request">The commit, with its request id.</param>
 /// <param name="remembered">How long the cluster remembers a request id.</param>
-internal sealed class PendingCommit(CommitRequest request, TimeSpan remembered)
+/// <param name="after">A revision from before the first sending, by which it knows if the id was pushed out.</param>
+internal sealed class PendingCommit(CommitRequest request, TimeSpan remembered, long after)
 {
     private long? _doubtSince;
 
@@ -22,7 +23,7 @@ internal sealed class PendingCommit(CommitRequest request, TimeSpan remembered)
     public bool IsInDoubt => _doubtSince is not null;
 
     /// <summary>Whether the cluster would still recognise it. Half the time is left for the way there.</summary>
-    public bool MayBeRepeated => _doubtSince is not { } since || Stopwatch.GetElapsedTime(since) < remembered / 2;
+    private bool MayBeRepeated => _doubtSince is not { } since || Stopwatch.GetElapsedTime(since) < remembered / 2;
 
     /// <summary>Sends it once.</summary>
     public async Task<CommitResponse> SendAsync(Endpoint endpoint, CallOptions call)
@@ -32,6 +33,7 @@ internal sealed class PendingCommit(CommitRequest request, TimeSpan remembered)
             throw new QuorateException(QuorateErrorReason.Timeout, "its request id may be forgotten by now");
         }
 
+        request.FirstTriedAfter = IsInDoubt ? Math.Max(1, after) : 0;
         var before = _doubtSince;
         _doubtSince ??= Stopwatch.GetTimestamp();
         try

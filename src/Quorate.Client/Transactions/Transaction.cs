@@ -284,7 +284,7 @@ internal sealed class Transaction : ITransaction
             };
             _writes.WriteTo(request);
             Become(TransactionState.InDoubt);
-            return new PendingCommit(request, limits.RequestIdTime);
+            return new PendingCommit(request, limits.RequestIdTime, _calls.HeardRevision);
         }
     }
 

@@ -14,6 +14,9 @@ internal sealed class TransactionCalls(Caller caller)
     /// <summary>The limits as a member last told them; null before any has.</summary>
     public TransactionLimits? Limits { get; private set; }
 
+    /// <summary>A recent revision that is committed.</summary>
+    public long HeardRevision => caller.HeardRevision;
+
     /// <summary>The failure of a transaction whose reads can no longer be checked.</summary>
     public static QuorateException BaseCompacted(long revision) => new(
         QuorateErrorReason.Compacted,

@@ -38,6 +38,8 @@ public sealed class RetryTests : IClassFixture<OneNode>, IAsyncLifetime
         var commit = await _client.Transactions.RunAsync(AddOneAsync, Options);
 
         Assert.Equal((1, 4, true, 1), (_runs, commit.Tries, commit.IsReplayed, await CountAsync()));
+        var before = commit.Revision - 1;
+        Assert.Equal([0, before, before, before], _line.Commits.Select(sent => sent.FirstTriedAfter));
     }
 
     [Fact]
@@ -100,7 +102,7 @@ public sealed class RetryTests : IClassFixture<OneNode>, IAsyncLifetime
         await tx.CommitAsync();
 
         Assert.All([atCommit, atWrite], fault => Assert.Contains($"the limit is {limits.CommitBytes}", fault.Message));
-        Assert.Equal(1, _line.Commits);
+        Assert.Single(_line.Commits);
     }
 
     private Task AddOneAsync(ITransaction tx)
@@ -117,13 +119,13 @@ public sealed class RetryTests : IClassFixture<OneNode>, IAsyncLifetime
     {
         public Queue<Status> Faults { get; set; } = [];
 
-        public int Commits { get; private set; }
+        public List<CommitRequest> Commits { get; } = [];
 
         public override AsyncUnaryCall<TResponse> AsyncUnaryCall<TRequest, TResponse>(
             TRequest request, ClientInterceptorContext<TRequest, TResponse> context,
             AsyncUnaryCallContinuation<TRequest, TResponse> continuation)
         {
-            Commits += request is CommitRequest ? 1 : 0;
+            Commits.AddRange(request is CommitRequest commit ? [commit.Clone()] : []);
             return request is CommitRequest && Faults.TryDequeue(out var fault)
                 ? new(FailAsync(fault), Task.FromResult(Metadata.Empty), () => fault, () => [], () => { })
                 : continuation(request, context);
