@@ -1,0 +1,166 @@
+using System.Runtime.InteropServices;
+using System.Text;
+using static Quorate.Storage.BoltFormat;
+
+namespace Quorate.Storage;
+
+/// <summary>
+/// Reads the top-level buckets of a bbolt file, a node at a time. Nothing in the file is trusted: whatever breaks the
+/// format is an <see cref="InvalidDataException"/>, also while entries are enumerated.
+/// </summary>
+public sealed class BoltReader
+{
+    private const int PageBytesMin = 1 << 10;
+    private const int PageBytesMax = 1 << 16;
+    private const int NodeBytesMax = 1 << 28;
+
+    private readonly IFile _file;
+    private readonly Meta _meta;
+
+    /// <summary>Finds the buckets of a file, which must stay open while they are read.</summary>
+    public BoltReader(IFile file)
+    {
+        _file = file;
+        var metas = ReadMetas().ToArray();
+        Require(metas.Length > 0, "it is no bbolt file");
+        _meta = metas.MaxBy(static meta => meta.Transaction);
+        Require(_meta.Pages <= file.Length / _meta.PageBytes, $"it is cut off after {file.Length} of {Bytes} bytes");
+        Buckets = [.. Walk(ReadNode(_meta.Root), BucketFlag).Select(OpenBucket)];
+    }
+
+    /// <summary>The buckets, by ascending name.</summary>
+    public IReadOnlyList<BoltBucket> Buckets { get; }
+
+    /// <summary>The size of the database. The file may go on behind it.</summary>
+    public long Bytes => _meta.Pages * _meta.PageBytes;
+
+    /// <summary>CRC-32C over all names, keys and values in order, however they are laid out in pages.</summary>
+    public uint ComputeChecksum()
+    {
+        var state = Crc32C.Start;
+        foreach (var (name, entries) in Buckets)
+        {
+            state = Crc32C.Append(state, Encoding.Latin1.GetBytes(name));
+            foreach (var (key, value) in entries)
+            {
+                state = Crc32C.Append(Crc32C.Append(state, key.Span), value.Span);
+            }
+        }
+
+        return Crc32C.Finish(state);
+    }
+
+    private static void Require(bool holds, string otherwise)
+    {
+        if (!holds)
+        {
+            throw new InvalidDataException(otherwise);
+        }
+    }
+
+    private static ReadOnlyMemory<byte> Slice(ReadOnlyMemory<byte> node, long offset, long length)
+    {
+        Require(offset + length <= node.Length, "an entry reaches beyond its page");
+        return node.Slice((int)offset, (int)length);
+    }
+
+    private static int OffsetOf(int element) => HeadBytes + (element * ElementBytes);
+
+    private static T ReadElement<T>(ReadOnlyMemory<byte> node, int element)
+        where T : struct => MemoryMarshal.Read<T>(Slice(node, OffsetOf(element), ElementBytes).Span);
+
+    private static PageHead HeadOf(ReadOnlyMemory<byte> node) =>
+        MemoryMarshal.Read<PageHead>(Slice(node, 0, HeadBytes).Span);
+
+    // Where the second one lies depends on the page size, and the first one, which says it, may be torn.
+    private IEnumerable<Meta> ReadMetas()
+    {
+        for (var offset = 0; offset <= PageBytesMax; offset = Math.Max(PageBytesMin, 2 * offset))
+        {
+            var meta = MemoryMarshal.Read<Meta>(Read(offset + HeadBytes, MetaBytes));
+            if (meta is { Magic: Magic, Version: BoltFormat.Version, PageBytes: >= PageBytesMin and <= PageBytesMax }
+                && (offset == 0 || offset == meta.PageBytes) && meta.Checksum == meta.ComputeChecksum())
+            {
+                yield return meta;
+
+                // Further on are values, and one of them may look like a meta page.
+                if (offset > 0)
+                {
+                    yield break;
+                }
+            }
+        }
+    }
+
+    private BoltBucket OpenBucket(BoltEntry entry)
+    {
+        var root = MemoryMarshal.Read<long>(Slice(entry.Value, 0, BucketBytes).Span);
+        var node = root == 0 ? entry.Value[BucketBytes..] : ReadNode(root);
+        return new BoltBucket(Encoding.Latin1.GetString(entry.Key.Span), Walk(node, flags: 0));
+    }
+
+    private IEnumerable<BoltEntry> Walk(ReadOnlyMemory<byte> root, uint flags)
+    {
+        var last = ReadOnlyMemory<byte>.Empty;
+        foreach (var leaf in ReadLeaves(root))
+        {
+            for (var i = 0; i < HeadOf(leaf).Count; i++)
+            {
+                var element = ReadElement<LeafElement>(leaf, i);
+                var at = OffsetOf(i) + element.Offset;
+                var key = Slice(leaf, at, element.KeyBytes);
+                Require(element.Flags == flags, "it has a bucket inside a bucket, or a value outside of one");
+                Require(key.Span.SequenceCompareTo(last.Span) > 0, "its keys are out of order");
+                last = key;
+                yield return new BoltEntry(key, Slice(leaf, at + key.Length, element.ValueBytes));
+            }
+        }
+    }
+
+    private IEnumerable<ReadOnlyMemory<byte>> ReadLeaves(ReadOnlyMemory<byte> root)
+    {
+        var (waiting, met) = (new Stack<long>(), 0L);
+        for (var node = root; ; node = ReadNode(waiting.Pop()))
+        {
+            var head = HeadOf(node);
+            if (head.Kind == PageKind.Leaf)
+            {
+                yield return node;
+            }
+            else
+            {
+                met += head.Count;
+                Require(head.Kind == PageKind.Branch, $"page {head.Id} is neither a branch nor a leaf");
+                Require(met <= _meta.Pages, "its pages refer to each other in a circle");
+                for (var i = head.Count - 1; i >= 0; i--)
+                {
+                    waiting.Push(ReadElement<BranchElement>(node, i).Child);
+                }
+            }
+
+            if (waiting.Count == 0)
+            {
+                yield break;
+            }
+        }
+    }
+
+    private byte[] ReadNode(long page)
+    {
+        Require(page >= MetaPages && page < _meta.Pages, $"it refers to page {page}, and has {_meta.Pages} pages");
+        var first = Read(page * _meta.PageBytes, _meta.PageBytes);
+        var head = HeadOf(first);
+        var bytes = (1L + head.Overflow) * _meta.PageBytes;
+        Require(
+            head.Id == page && page + head.Overflow < _meta.Pages && bytes <= NodeBytesMax, $"page {page} is damaged");
+        return head.Overflow == 0 ? first : Read(page * _meta.PageBytes, (int)bytes);
+    }
+
+    // Zeros stand for what lies behind the end of the file.
+    private byte[] Read(long offset, int length)
+    {
+        var bytes = new byte[length];
+        _file.Read(offset, bytes);
+        return bytes;
+    }
+}

@@ -1,0 +1,112 @@
+using System.Text;
+
+namespace Quorate.Storage.Tests;
+
+/// <summary>bbolt files by themselves. That bbolt agrees is shown with real etcd, in Quorate.Compat.Tests.</summary>
+public sealed class BoltTests
+{
+    [Theory]
+    [InlineData(0, 0)]
+    [InlineData(1, 0)]
+    [InlineData(3, 2000)]
+    [InlineData(5, 100_000)]
+    [InlineData(2000, 1000)]
+    public void What_is_written_is_read_again(int count, int valueBytes)
+    {
+        var entries = Entries(count, valueBytes);
+        var writer = new BoltWriter([new("z", entries), new("empty", [])]);
+
+        using var file = FileOf(writer);
+        var reader = new BoltReader(file);
+
+        Assert.Equal((writer.Bytes, writer.Bytes), (file.Length, reader.Bytes));
+        Assert.Equal(["empty", "z"], reader.Buckets.Select(static bucket => bucket.Name));
+        Assert.Empty(reader.Buckets[0].Entries);
+        Assert.Equal(entries.Select(Text), reader.Buckets[1].Entries.Select(Text));
+    }
+
+    // bbolt panics when it deletes below such a branch. 170 of these keys fill one.
+    [Fact]
+    public void No_branch_has_a_single_child()
+    {
+        var children = Enumerable.Range(338, 8)
+            .SelectMany(static count => new BoltWriter([new("b", Entries(count, 2000))]).Write())
+            .Where(static node => node[8] == (byte)BoltFormat.PageKind.Branch)
+            .Select(static node => (int)BitConverter.ToUInt16(node, 10)).ToList();
+
+        Assert.Equal((2, 171), (children.Min(), children.Max()));
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    public void One_torn_meta_page_does_no_harm(int page)
+    {
+        using var file = FileOf(new BoltWriter([new("b", Entries(3, 1))]));
+
+        file.Write((page * BoltWriter.PageBytes) + 32, [0xFF]);
+
+        Assert.Equal(3, new BoltReader(file).Buckets[0].Entries.Count());
+    }
+
+    [Fact]
+    public void File_that_is_cut_is_refused()
+    {
+        using var file = FileOf(new BoltWriter([new("b", Entries(9, 1000))]));
+
+        for (var length = file.Length - 1; length >= 0; length -= 511)
+        {
+            file.SetLength(length);
+            Assert.Throws<InvalidDataException>(() => new BoltReader(file));
+        }
+    }
+
+    [Fact]
+    public void Damaged_structure_neither_crashes_nor_hangs_the_reader()
+    {
+        // Three leaves, their branch on page 6, and the root.
+        using var file = FileOf(new BoltWriter([new("b", Entries(9, 1000))]));
+        var (was, complaints) = (new byte[1], new HashSet<string>());
+
+        foreach (var at in Enumerable.Range(0, (int)file.Length).Where(static at => at % BoltWriter.PageBytes < 64))
+        {
+            file.Read(at, was);
+            foreach (var wrong in new byte[] { 0, 6, 0xFF })
+            {
+                file.Write(at, [wrong]);
+                if (Record.Exception(() => new BoltReader(file).ComputeChecksum()) is { } fault)
+                {
+                    complaints.Add(Assert.IsType<InvalidDataException>(fault).Message);
+                }
+            }
+
+            file.Write(at, was);
+        }
+
+        Assert.Contains("its pages refer to each other in a circle", complaints);
+        Assert.Contains("its keys are out of order", complaints);
+        Assert.Contains("an entry reaches beyond its page", complaints);
+    }
+
+    private static BoltEntry[] Entries(int count, int valueBytes) =>
+    [
+        .. Enumerable.Range(0, count).Select(i =>
+            new BoltEntry(Encoding.ASCII.GetBytes($"{i:D8}"), Enumerable.Repeat((byte)i, valueBytes).ToArray())),
+    ];
+
+    private static string Text(BoltEntry entry) =>
+        $"{Convert.ToHexString(entry.Key.Span)}={Convert.ToHexString(entry.Value.Span)}";
+
+    private static IFile FileOf(BoltWriter writer)
+    {
+        var files = new MemoryFileSystem();
+        files.CreateDirectory("/backups");
+        var file = files.Create("/backups/db");
+        foreach (var pages in writer.Write())
+        {
+            file.Write(file.Length, pages);
+        }
+
+        return file;
+    }
+}
