@@ -46,6 +46,9 @@ public sealed class ReadView : IDisposable
     /// <summary>The replicated pins and reservations at that entry.</summary>
     public ClaimTable Claims => Root.Tables.Claims;
 
+    /// <summary>Whether a downgrade is enabled at that entry.</summary>
+    public bool IsDowngradeEnabled => DowngradeTable.IsEnabledIn(Root.Tables);
+
     /// <summary>Sizes at that entry.</summary>
     public StateMachineStats Stats => Root.Stats;
 
@@ -180,6 +183,30 @@ public sealed class ReadView : IDisposable
         return error == ReadError.None
             ? new KvHashScan(this, revision == 0 ? root.Revision.Value : revision)
             : null;
+    }
+
+    /// <summary>Copies of all versions that compaction has not given up, oldest first.</summary>
+    public IEnumerable<KeyVersion> ReadVersions()
+    {
+        var scan = new RecordScan(Root.Records);
+        while (NextKept(ref scan) is { } version)
+        {
+            yield return version;
+        }
+    }
+
+    private unsafe KeyVersion? NextKept(ref RecordScan scan)
+    {
+        var compact = CompactRevision.Value;
+        while (scan.Next() is var record && record is not null)
+        {
+            if (Record.IsKept(record, compact))
+            {
+                return new KeyVersion(Record.ToKeyValue(record), record->SubRevision, record->IsTombstone);
+            }
+        }
+
+        return null;
     }
 
     // What stood before the compact revision may be gone, and is no answer any more.

@@ -9,7 +9,10 @@ internal sealed class ReplicatedTables
 
     /// <summary>The tables of this build, empty. A table that is added is added here.</summary>
     public static IReadOnlyList<ReplicatedTable> All { get; } =
-        [MemberTable.Empty, AlarmTable.Empty, LeaseTable.Empty, SessionTable.Empty, ClaimTable.Empty];
+    [
+        MemberTable.Empty, AlarmTable.Empty, LeaseTable.Empty, SessionTable.Empty, ClaimTable.Empty,
+        DowngradeTable.Empty,
+    ];
 
     public int Count => _tables.Length;
 

@@ -137,6 +137,10 @@ public sealed record MemberPublishCommand(
 /// <param name="Level">The level; one that is not above the level in force changes nothing.</param>
 public sealed record FeatureLevelCommand(uint Level) : Command;
 
+/// <summary>Enables or cancels a downgrade, which members then show in their status.</summary>
+/// <param name="IsEnabled">Whether one is enabled from now on.</param>
+public sealed record DowngradeCommand(bool IsEnabled) : Command;
+
 /// <summary>Makes a lease. One that exists under that id is not touched.</summary>
 /// <param name="Id">Its id; not 0.</param>
 /// <param name="TimeToLive">How long it lives without being renewed, in seconds; at least 1.</param>

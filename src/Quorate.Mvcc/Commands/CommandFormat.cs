@@ -31,6 +31,7 @@ internal static class CommandFormat
     public const byte Claim = 13;
     public const byte Release = 14;
     public const byte Forget = 15;
+    public const byte Downgrade = 20;
 
     /// <summary>An alarm that feature level 2 does not know; the body is that of <see cref="Alarm"/>.</summary>
     public const byte AnyAlarm = 25;

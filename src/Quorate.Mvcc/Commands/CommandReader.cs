@@ -50,6 +50,7 @@ internal partial struct CommandReader(ReadOnlyMemory<byte> source)
         CommandFormat.Forget => new ForgetCommand((ulong)Int64()),
         CommandFormat.Compact => ReadCompact(),
         CommandFormat.MemberPublish => ReadPublish(),
+        CommandFormat.Downgrade => new DowngradeCommand(Choice(1, "downgrade action") == 1),
         CommandFormat.FeatureLevel => new FeatureLevelCommand(UInt32()),
         CommandFormat.Alarm or CommandFormat.AnyAlarm => ReadAlarm(),
         CommandFormat.LeaseGrant => new LeaseGrantCommand(Int64(), Int64()),

@@ -31,7 +31,7 @@ public static partial class CommandValidator
             ClaimCommand claim => JudgeClaim(claim),
             ReleaseCommand or ForgetCommand => null,
             TxnCommand txn => JudgeTxn(txn, bounds.TxnOperationsMax, depth: 1) ?? TxnKeyPaths.Judge(txn),
-            CompactCommand or AlarmCommand => null,
+            CompactCommand or AlarmCommand or DowngradeCommand => null,
             LeaseGrantCommand or LeaseRenewCommand or LeaseRevokeCommand => null,
             MemberPublishCommand publish => JudgePublish(publish),
             _ => throw new ArgumentException($"No rules for {command.GetType().Name}.", nameof(command)),

@@ -21,6 +21,7 @@ internal ref partial struct CommandWriter(Span<byte> target)
         ForgetCommand => sizeof(ulong),
         CompactCommand => CommandFormat.CompactBytes,
         MemberPublishCommand publish => PublishLength(publish),
+        DowngradeCommand => sizeof(byte),
         FeatureLevelCommand => CommandFormat.FeatureLevelBytes,
         AlarmCommand => CommandFormat.AlarmBytes,
         LeaseRenewCommand => sizeof(long),
@@ -66,6 +67,9 @@ internal ref partial struct CommandWriter(Span<byte> target)
             case FeatureLevelCommand level:
                 UInt32(level.Level);
                 break;
+            case DowngradeCommand downgrade:
+                Byte(downgrade.IsEnabled ? (byte)1 : (byte)0);
+                break;
             case AlarmCommand(var alarm, var isRaised, var clearsItself):
                 Byte(isRaised ? (byte)1 : (byte)0);
                 Byte(AlarmTable.ByteOf(alarm.Kind, clearsItself));
@@ -95,6 +99,7 @@ internal ref partial struct CommandWriter(Span<byte> target)
         ReleaseCommand => CommandFormat.Release,
         ForgetCommand => CommandFormat.Forget,
         CompactCommand => CommandFormat.Compact,
+        DowngradeCommand => CommandFormat.Downgrade,
         MemberPublishCommand => CommandFormat.MemberPublish,
         AlarmCommand { Alarm.Kind: AlarmKind.NoSpace, ClearsItself: false } => CommandFormat.Alarm,
         AlarmCommand => CommandFormat.AnyAlarm,

@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.Buffers.Binary;
 
 namespace Quorate.Mvcc;
 
@@ -55,7 +54,7 @@ public sealed class StateSnapshot : IDisposable
         switch (_stage)
         {
             case Stage.Head:
-                WriteHead(target);
+                _writer.BeginState(target, MetaRow.Of(_view.Root));
                 _stage = Stage.Records;
                 return true;
             case Stage.Records:
@@ -82,23 +81,6 @@ public sealed class StateSnapshot : IDisposable
     /// <summary>Lets go of the snapshot's memory.</summary>
     public void Dispose() => _view.Dispose();
 
-    private void WriteHead(IBufferWriter<byte> target)
-    {
-        var root = _view.Root;
-        _writer.Begin(target);
-        _writer.BeginTable(target, StateFormat.Meta, StateFormat.MetaVersion);
-        var meta = MetaRow.Of(root);
-        for (var at = 0; at < MetaRow.Count; at++)
-        {
-            var row = StateWriter.Row(target, MetaRow.LengthOf(at), out var body);
-            meta.Write(at, body);
-            _writer.Commit(target, row);
-        }
-
-        _writer.EndTable(target);
-        _writer.BeginTable(target, StateFormat.Kv, StateFormat.KvVersion);
-    }
-
     // Bounded by what is read, not only by what is written. Returns whether there are more.
     private unsafe bool WriteRecords(IBufferWriter<byte> target, int bytesMax)
     {
@@ -115,27 +97,11 @@ public sealed class StateSnapshot : IDisposable
             read += record->Bytes;
             if (Record.IsKept(record, compact))
             {
-                WriteRecord(target, record);
+                _writer.WriteVersion(target, Record.Show(record), record->SubRevision, record->IsTombstone);
             }
         }
 
         return true;
-    }
-
-    private unsafe void WriteRecord(IBufferWriter<byte> target, Record* record)
-    {
-        var bytes = StateFormat.KvFixedBytes + record->KeyLength + record->ValueLength;
-        var row = StateWriter.Row(target, bytes, out var body);
-        BinaryPrimitives.WriteInt64LittleEndian(body, record->ModRevision);
-        BinaryPrimitives.WriteUInt32LittleEndian(body[8..], record->SubRevision);
-        body[12] = record->IsTombstone ? StateFormat.TombstoneFlag : (byte)0;
-        BinaryPrimitives.WriteInt64LittleEndian(body[13..], record->CreateRevision);
-        BinaryPrimitives.WriteInt64LittleEndian(body[21..], record->Version);
-        BinaryPrimitives.WriteInt64LittleEndian(body[29..], record->Lease);
-        BinaryPrimitives.WriteInt32LittleEndian(body[37..], record->KeyLength);
-        Record.Key(record).CopyTo(body[StateFormat.KvFixedBytes..]);
-        Record.Value(record).CopyTo(body[(StateFormat.KvFixedBytes + record->KeyLength)..]);
-        _writer.Commit(target, row);
     }
 
     // A table of a later level than the one in force is not there yet, on any node. Returns whether there are more.
@@ -168,9 +134,7 @@ public sealed class StateSnapshot : IDisposable
                     return true;
                 }
 
-                var row = StateWriter.Row(target, table.RowLength(_row), out var body);
-                table.WriteRow(_row, body);
-                written += _writer.Commit(target, row);
+                written += _writer.WriteRow(target, table, _row);
             }
 
             _writer.EndTable(target);

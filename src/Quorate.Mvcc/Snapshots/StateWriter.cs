@@ -18,6 +18,45 @@ internal sealed class StateWriter
         Commit(target, span);
     }
 
+    /// <summary>Writes all that stands before the first version of a key.</summary>
+    public void BeginState(IBufferWriter<byte> target, in MetaRow meta)
+    {
+        Begin(target);
+        BeginTable(target, StateFormat.Meta, StateFormat.MetaVersion);
+        for (var at = 0; at < MetaRow.Count; at++)
+        {
+            var row = Row(target, MetaRow.LengthOf(at), out var body);
+            meta.Write(at, body);
+            Commit(target, row);
+        }
+
+        EndTable(target);
+        BeginTable(target, StateFormat.Kv, StateFormat.KvVersion);
+    }
+
+    public void WriteVersion(IBufferWriter<byte> target, in StoredKeyValue kv, uint subRevision, bool isTombstone)
+    {
+        var row = Row(target, StateFormat.KvFixedBytes + kv.Key.Length + kv.Value.Length, out var body);
+        BinaryPrimitives.WriteInt64LittleEndian(body, kv.ModRevision.Value);
+        BinaryPrimitives.WriteUInt32LittleEndian(body[8..], subRevision);
+        body[12] = isTombstone ? StateFormat.TombstoneFlag : (byte)0;
+        BinaryPrimitives.WriteInt64LittleEndian(body[13..], kv.CreateRevision.Value);
+        BinaryPrimitives.WriteInt64LittleEndian(body[21..], kv.Version);
+        BinaryPrimitives.WriteInt64LittleEndian(body[29..], kv.Lease);
+        BinaryPrimitives.WriteInt32LittleEndian(body[37..], kv.Key.Length);
+        kv.Key.CopyTo(body[StateFormat.KvFixedBytes..]);
+        kv.Value.CopyTo(body[(StateFormat.KvFixedBytes + kv.Key.Length)..]);
+        Commit(target, row);
+    }
+
+    /// <summary>Writes one row of a table; returns how many bytes it took.</summary>
+    public int WriteRow(IBufferWriter<byte> target, ReplicatedTable table, int at)
+    {
+        var row = Row(target, table.RowLength(at), out var body);
+        table.WriteRow(at, body);
+        return Commit(target, row);
+    }
+
     public void BeginTable(IBufferWriter<byte> target, string name, ushort version)
     {
         var bytes = 1 + name.Length + sizeof(ushort);

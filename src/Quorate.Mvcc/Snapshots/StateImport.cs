@@ -1,0 +1,67 @@
+using System.Buffers;
+
+namespace Quorate.Mvcc;
+
+/// <summary>A state that no log has made: what a backup holds.</summary>
+/// <param name="Revision">The store's revision.</param>
+/// <param name="CompactRevision">The least revision that can be read.</param>
+/// <param name="Versions">The history, oldest first. It may hold versions that compaction has given up.</param>
+/// <param name="Leases">The leases.</param>
+/// <param name="Hash">Tells this state from others; the rolling hash begins with it.</param>
+public sealed record StateImport(
+    Revision Revision, Revision CompactRevision, IEnumerable<KeyVersion> Versions, IReadOnlyList<Lease> Leases,
+    ulong Hash)
+{
+    /// <summary>
+    /// Builds a state machine that has applied nothing yet. It goes the way of a snapshot, so the same rules judge it.
+    /// </summary>
+    /// <exception cref="StateFormatException">It breaks a rule of the store.</exception>
+    public StateMachine Load(StateMachineOptions options)
+    {
+        using var loader = new StateLoader(options);
+        var (writer, buffer) = (new StateWriter(), new ArrayBufferWriter<byte>());
+        var leases = Leases.Aggregate(LeaseTable.Empty, static (table, lease) => table.With(lease));
+        writer.BeginState(buffer, new MetaRow
+        {
+            Revision = Revision,
+            CompactRevision = CompactRevision,
+            Hash = Hash,
+
+            // The least that holds all of it, so that every build makes the same state of one backup.
+            FeatureLevel = leases.Level,
+            Limits = StateLimits.Default,
+        });
+        foreach (var (kv, subRevision, isDelete) in Versions)
+        {
+            if (StateFormat.KvFixedBytes + kv.Key.Length + kv.Value.Length > StateFormat.RowBytesMax)
+            {
+                throw StateFormatException.Broken(StateFormat.Kv, $"has no row above {StateFormat.RowBytesMax} bytes");
+            }
+
+            writer.WriteVersion(buffer, StoredKeyValue.Of(kv), subRevision, isDelete);
+            loader.Feed(buffer.WrittenSpan);
+            buffer.ResetWrittenCount();
+        }
+
+        writer.EndTable(buffer);
+        foreach (var table in ReplicatedTables.All.Where(table => table.Level <= leases.Level))
+        {
+            WriteTable(writer, buffer, table is LeaseTable ? leases : table);
+        }
+
+        writer.End(buffer);
+        loader.Feed(buffer.WrittenSpan);
+        return loader.Complete();
+    }
+
+    private static void WriteTable(StateWriter writer, IBufferWriter<byte> target, ReplicatedTable table)
+    {
+        writer.BeginTable(target, table.Name, table.Version);
+        for (var row = 0; row < table.Rows; row++)
+        {
+            writer.WriteRow(target, table, row);
+        }
+
+        writer.EndTable(target);
+    }
+}
