@@ -201,6 +201,7 @@ public sealed partial class Member : IDisposable
             StateBytes = view.Stats.KeptBytes,
             QuotaBytes = _options.QuotaBytes,
             Claims = view.Claims,
+            IsDowngradeEnabled = view.IsDowngradeEnabled,
             History = _options.History,
             Alarms = Corruption is null
                 ? view.Alarms.Alarms

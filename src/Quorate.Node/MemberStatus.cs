@@ -43,6 +43,9 @@ public sealed record MemberStatus
     /// <summary>The size of the state from which on this member refuses puts; null for any size.</summary>
     public long? QuotaBytes { get; init; }
 
+    /// <summary>Whether a downgrade was enabled through etcd's API.</summary>
+    public bool IsDowngradeEnabled { get; init; }
+
     /// <summary>How much history stays before it is compacted by itself.</summary>
     public HistoryKept History { get; init; } = HistoryKept.All;
 

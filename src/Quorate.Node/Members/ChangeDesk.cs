@@ -346,9 +346,14 @@ internal sealed class ChangeDesk
     }
 
     // A node that is to be added, or has moved, must answer before anything is proposed. So a wrong address does no
-    // harm.
+    // harm. A forced update is etcd's way to move a member: first the record, then the restart.
     private bool IsReached(PendingChange pending)
     {
+        if (pending is { Force: true, Change: MemberChange.Update })
+        {
+            return true;
+        }
+
         if (pending.Urls.Count == 0)
         {
             pending.Urls = MemberChanger.UrlsToReach(pending.Change, Roster.Of(_core.Config.Config));

@@ -11,6 +11,9 @@ public abstract record MemberChange
     {
     }
 
+    /// <summary>What is wrong with it in any cluster, such as a URL that is none; null when nothing is.</summary>
+    public string? FindFault() => MemberChanger.FindFault(this);
+
     /// <summary>
     /// Adds a node that runs. It is reached first, at the first of its URLs that answers: what cannot be reached, or
     /// holds data, is refused. It enters as a learner and becomes a voter by itself once it has caught up.
@@ -33,7 +36,8 @@ public abstract record MemberChange
     public sealed record Announce(IReadOnlyList<string> PeerUrls, bool StaysLearner) : MemberChange;
 
     /// <summary>
-    /// Changes where a member is reached. The new address must answer with the member's own directory.
+    /// Changes where a member is reached. The new address must answer with the member's own directory, unless the
+    /// change is forced.
     /// </summary>
     public sealed record Update(NodeId Member, IReadOnlyList<string> PeerUrls) : MemberChange;
 

@@ -11,6 +11,9 @@ internal sealed class MemberKeeper
 {
     // A moved member whose new address cannot be verified asks again after this many election timeouts.
     private const int MoveRetryTimeouts = 5;
+
+    // Announced members are asked this often at least: a long election timeout is no reason to keep them waiting.
+    private const int ContactBeats = 10;
     private readonly GroupContext _context;
     private readonly CoreView _core;
     private readonly ChangeDesk _desk;
@@ -163,7 +166,7 @@ internal sealed class MemberKeeper
             return;
         }
 
-        _nextContact = Now + _context.Options.ElectionTicks;
+        _nextContact = Now + Math.Min(_context.Options.ElectionTicks, ContactBeats * _context.Options.HeartbeatTicks);
         _contactRound++;
         foreach (var member in _standing.Roster.Members)
         {
@@ -201,16 +204,23 @@ internal sealed class MemberKeeper
     private void AskForOwnAddress()
     {
         var urls = _context.Options.AdvertisePeerUrls;
-        if (!_cameBack || Now < _nextMove || urls.Count == 0 || _context.Options.AdvertisedIsAssumed
-            || _core.Leader == NodeId.None || _standing.Roster.Find(_context.Self) is not { } self
-            || self.PeerUrls.Order(StringComparer.Ordinal).SequenceEqual(urls.Order(StringComparer.Ordinal)))
+        if (!_cameBack || urls.Count == 0 || _context.Options.AdvertisedIsAssumed
+            || _core.Leader == NodeId.None || _standing.Roster.Find(_context.Self) is not { } self)
         {
             return;
         }
 
-        _nextMove = Now + (MoveRetryTimeouts * _context.Options.ElectionTicks);
-        var move = new MemberChange.Update(self.Id, urls);
-        _desk.Ask(move, force: false, _nextMove, new MoveWaiter(_context.Facts));
+        var later = Now + (MoveRetryTimeouts * _context.Options.ElectionTicks);
+        if (self.PeerUrls.Order(StringComparer.Ordinal).SequenceEqual(urls.Order(StringComparer.Ordinal)))
+        {
+            // Whoever records another address for a running member has that long to stop it.
+            _nextMove = later;
+        }
+        else if (Now >= _nextMove)
+        {
+            _nextMove = later;
+            _desk.Ask(new MemberChange.Update(self.Id, urls), force: false, later, new MoveWaiter(_context.Facts));
+        }
     }
 
     private sealed class MoveWaiter(FactTeller facts) : IChangeWaiter

@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Security.Cryptography;
 using System.Text;
+using Quorate.Mvcc;
 using Quorate.Raft;
 
 namespace Quorate.Node;
@@ -38,6 +39,18 @@ public static class MemberList
         var cluster = Hash($"cluster\n{token}\n{Convert.ToHexString(new Roster(members, []).ToBytes())}");
         return (cluster == UInt128.Zero ? UInt128.One : cluster, members);
     }
+
+    /// <summary>
+    /// The id of a cluster that begins with a restored state, which goes into the low half. So its members refuse those
+    /// of the cluster before, and one that was restored from another file.
+    /// </summary>
+    internal static UInt128 WithState(UInt128 cluster, StateImport state) => new(
+        (ulong)(cluster >> 64),
+        (ulong)Hash($"restored\n{cluster}\n{state.Hash}\n{state.Revision}\n{state.CompactRevision}") | 1);
+
+    /// <summary>Whether a cluster was started, or restored, from this list.</summary>
+    internal static bool IsFrom(UInt128 cluster, string token, IReadOnlyList<StartMember> list) =>
+        FromStartList(token, list).ClusterId >> 64 == cluster >> 64;
 
     private static UInt128 Hash(string text)
     {

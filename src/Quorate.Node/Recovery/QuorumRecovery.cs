@@ -1,4 +1,3 @@
-using System.Buffers;
 using Quorate.Mvcc;
 using Quorate.Raft;
 using Quorate.Storage;
@@ -33,24 +32,18 @@ public static class QuorumRecovery
         {
             Alias = directory.Identity.Alias,
         };
-        var snapshot = new SnapshotMetadata(EntryBehind(plan.Own), plan.Own.Last.Index.Next, ConfigOf(plan, identity));
-        using var machine = LoadState(directory, plan);
-        new LogReplay(machine).Apply(snapshot.Last, EntryKind.ConfigChange, snapshot.Config.ToBytes());
-        directory.Begin(identity, new DirectoryStart
+        var note = new RecoveryNote
         {
-            FirstFrame = FirstFrame(snapshot),
-            WriteSnapshot = snapshots => Write(machine, snapshots, snapshot),
-            Recovery = new RecoveryNote
-            {
-                At = at,
-                Cluster = identity.Cluster,
-                From = directory.Identity.Log,
-                Last = plan.Own.Last,
-                KnownCommitted = plan.KnownCommitted.Index,
-                Doubts = plan.Doubts,
-                Program = program,
-            },
-        });
+            At = at,
+            Cluster = identity.Cluster,
+            From = directory.Identity.Log,
+            Last = plan.Own.Last,
+            KnownCommitted = plan.KnownCommitted.Index,
+            Doubts = plan.Doubts,
+            Program = program,
+        };
+        using var machine = LoadState(directory, plan);
+        directory.Begin(identity, SnapshotStart.Of(machine, EntryBehind(plan.Own), ConfigOf(plan, identity), note));
         return new RecoveredCluster(identity, machine.CurrentRevision, machine.Stats.Keys);
     }
 
@@ -90,33 +83,10 @@ public static class QuorumRecovery
             throw;
         }
     }
-
-    private static WalBatch FirstFrame(SnapshotMetadata snapshot)
-    {
-        var batch = new WalBatch(GroupId.First);
-        batch.Begin(new WriteId(1), new HardState(snapshot.Last.Term, NodeId.None));
-        batch.AddInstall(snapshot, keepSuffix: false);
-        batch.CommitHint = snapshot.Last.Index;
-        return batch;
-    }
-
-    private static void Write(StateMachine machine, SnapshotDirectory snapshots, SnapshotMetadata metadata)
-    {
-        using var state = machine.BeginSnapshot();
-        using var writer = snapshots.Create(metadata);
-        var buffer = new ArrayBufferWriter<byte>();
-        while (state.WriteNext(buffer, StepBytes))
-        {
-            writer.Append(buffer.WrittenSpan);
-            buffer.ResetWrittenCount();
-        }
-
-        writer.Complete();
-    }
 }
 
-/// <summary>The cluster of one that a recovery has made.</summary>
-/// <param name="Identity">Its only member.</param>
+/// <summary>The cluster that a recovery or a restore has made.</summary>
+/// <param name="Identity">The member whose directory was made.</param>
 /// <param name="Revision">The revision of its store.</param>
 /// <param name="Keys">Keys in it.</param>
 public sealed record RecoveredCluster(DirectoryIdentity Identity, Revision Revision, long Keys);

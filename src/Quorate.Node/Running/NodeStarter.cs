@@ -11,6 +11,9 @@ namespace Quorate.Node;
 /// </summary>
 internal static class NodeStarter
 {
+    /// <summary>The entry with which every cluster begins.</summary>
+    internal static readonly EntryId FirstId = new(new Term(1), new LogIndex(1));
+
     /// <summary>Opens or makes the data directory and recovers what is in it.</summary>
     /// <exception cref="MemberStartException">The settings do not fit the directory.</exception>
     /// <exception cref="StorageException">The directory cannot be used; the message says why.</exception>
@@ -72,7 +75,7 @@ internal static class NodeStarter
     }
 
     // A list of two or more gives the ids; a cluster of one draws them.
-    private static (DirectoryIdentity Identity, IReadOnlyList<MemberInfo> Members) NewCluster(
+    internal static (DirectoryIdentity Identity, IReadOnlyList<MemberInfo> Members) NewCluster(
         MemberOptions options, IRandomSource random)
     {
         var directory = DirectoryIdentity.NewDirectoryId(random);
@@ -129,8 +132,7 @@ internal static class NodeStarter
         {
             logger.NoStartList(directory.Path);
         }
-        else if (MemberList.FromStartList(options.InitialClusterToken, options.InitialCluster).ClusterId
-            != identity.Cluster)
+        else if (!MemberList.IsFrom(identity.Cluster, options.InitialClusterToken, options.InitialCluster))
         {
             logger.OtherStartList(directory.Path);
         }
@@ -199,19 +201,19 @@ internal static class NodeStarter
         }
     }
 
+    internal static ClusterConfig FirstConfig(IReadOnlyList<MemberInfo> members) =>
+        new(members.Select(member => member.Id), attachment: new Roster(members, []).ToBytes());
+
     // The first entry, 1@1, is the configuration: the same bytes on every member of the list.
     internal static WalBatch FirstEntry(IReadOnlyList<MemberInfo> members)
     {
-        var config = new ClusterConfig(
-            members.Select(member => member.Id), attachment: new Roster(members, []).ToBytes());
-        var payload = config.ToBytes();
-        var first = new EntryId(new Term(1), new LogIndex(1));
+        var payload = FirstConfig(members).ToBytes();
         var record = new byte[EntryRecord.SizeOf(payload.Length)];
-        var header = new EntryHeader(first, EntryKind.ConfigChange, ProposalId.None, record.Length);
+        var header = new EntryHeader(FirstId, EntryKind.ConfigChange, ProposalId.None, record.Length);
         EntryRecord.Write(record, GroupId.First, header, payload);
 
         var batch = new WalBatch(GroupId.First);
-        batch.Begin(new WriteId(1), new HardState(first.Term, NodeId.None));
+        batch.Begin(new WriteId(1), new HardState(FirstId.Term, NodeId.None));
         batch.Add(header, record);
         return batch;
     }

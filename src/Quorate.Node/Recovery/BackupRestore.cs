@@ -1,0 +1,31 @@
+using Quorate.Mvcc;
+using Quorate.Raft;
+using Quorate.Storage;
+
+namespace Quorate.Node;
+
+/// <summary>
+/// Makes the data directory of one member of a new cluster that begins with the state of a backup. Members that are
+/// restored from the same state with the same list belong together, without having talked.
+/// </summary>
+public static class BackupRestore
+{
+    /// <summary>Makes the directory. It is a data directory only once all of it is durable.</summary>
+    /// <param name="state">What the cluster begins with.</param>
+    /// <param name="member">Name, data directory, start list and token; valid.</param>
+    /// <param name="files">The file system.</param>
+    /// <param name="random">Where new ids come from.</param>
+    /// <exception cref="StateFormatException">The state breaks a rule of the store; nothing was written.</exception>
+    /// <exception cref="StorageException">The directory is not empty, or cannot be written.</exception>
+    public static RecoveredCluster Run(StateImport state, MemberOptions member, IFileSystem files, IRandomSource random)
+    {
+        ArgumentNullException.ThrowIfNull(state);
+        ArgumentNullException.ThrowIfNull(member);
+        using var machine = state.Load(new StateMachineOptions());
+        var (identity, members) = NodeStarter.NewCluster(member, random);
+        identity = identity with { Cluster = MemberList.WithState(identity.Cluster, state) };
+        var start = SnapshotStart.Of(machine, NodeStarter.FirstId, NodeStarter.FirstConfig(members), note: null);
+        DataDirectory.Create(files, member.DataDirectory, identity, start).Dispose();
+        return new RecoveredCluster(identity, machine.CurrentRevision, machine.Stats.Keys);
+    }
+}

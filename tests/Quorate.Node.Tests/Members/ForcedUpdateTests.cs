@@ -1,0 +1,33 @@
+namespace Quorate.Node.Tests.Members;
+
+/// <summary>etcd's way to move a member: the new address is recorded while nobody answers there.</summary>
+public sealed class ForcedUpdateTests
+{
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Address_stays_if_the_member_is_restarted_there_and_is_taken_back_if_not(bool isRestarted)
+    {
+        using var cluster = TestCluster.OfList(3);
+        var leader = cluster.UntilSettled();
+        var mover = cluster.Follower;
+        var (id, url) = (mover.Member.Self, TestCluster.UrlOf(9));
+        mover.Stop();
+        mover.Start(mover.Url);
+        cluster.Tick(100);
+
+        Assert.True(cluster.Change(leader, new MemberChange.Update(id, [url]), force: true).IsDone);
+        cluster.Tick(100);
+        Assert.Equal([url], leader.Member.Status().Find(id)!.PeerUrls);
+        if (isRestarted)
+        {
+            mover.Stop();
+            mover.Url = url;
+            mover.Start(url);
+        }
+
+        cluster.Tick(1000);
+        cluster.Write(mover, "a");
+        Assert.Equal([mover.Url], leader.Member.Status().Find(id)!.PeerUrls);
+    }
+}
