@@ -39,6 +39,15 @@ public sealed record ClientLimits
     /// </summary>
     public int Unapplied { get; init; } = 5000;
 
+    /// <summary>With so many learners, etcd's API adds no further one: <c>--max-learners</c>.</summary>
+    public int Learners { get; init; } = 1;
+
+    /// <summary>
+    /// Whether etcd's API changes the members only while a majority of the voters, those not started yet included, is
+    /// connected: <c>--strict-reconfig-check</c>. A change that would cost the real quorum is refused in any case.
+    /// </summary>
+    public bool StrictReconfigCheck { get; init; } = true;
+
     internal IEnumerable<string> Faults()
     {
         if (RequestBytes is < 1024 or > RequestBytesMost)

@@ -61,6 +61,9 @@ public sealed class QuorateServer : INodeControl, IAsyncDisposable
         Stopped = WatchAsync();
     }
 
+    /// <summary>The version of etcd whose API is served.</summary>
+    public static Version ApiVersion => Service.MaintenanceCalls.ApiVersion;
+
     /// <summary>
     /// The member behind the API. It is another one after the node was taken into a cluster, so do not keep it.
     /// </summary>

@@ -16,7 +16,7 @@ public sealed partial class FloorsTests
         @"\b(HttpContext|HttpRequest|HttpResponse|StatusCodes|ServerCallContext|RpcException)\b|AspNetCore|Grpc\b");
 
     // Found as folders, so that a door that is added is judged without a word here.
-    private static readonly string[] NoDoors = ["Service", "Joining", "Peer"];
+    private static readonly string[] NoDoors = ["Service", "Backup", "Joining", "Peer"];
 
     [Theory]
     [InlineData(Service)]

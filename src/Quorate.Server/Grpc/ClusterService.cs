@@ -1,37 +1,70 @@
 using Grpc.Core;
 using Quorate.Mvcc;
 using Quorate.Protocol;
+using Quorate.Raft;
 using Quorate.Server.Service;
+using MemberStatus = Quorate.Node.MemberStatus;
 
 namespace Quorate.Server.Grpc;
 
-/// <summary>etcd's service Cluster, as far as clients need it to find the members.</summary>
+/// <summary>etcd's service Cluster.</summary>
 internal sealed class ClusterService(ServiceFloor floor, GrpcCalls calls) : Cluster.ClusterBase
 {
+    // etcd's answers about members name no revision.
+    private ResponseHeader Header => calls.HeaderAt(Revision.None);
+
     /// <inheritdoc/>
     public override async Task<MemberListResponse> MemberList(MemberListRequest request, ServerCallContext context)
     {
-        if (request.Linearizable)
-        {
-            calls.Settle(await floor.Kv.ViewAsync(calls.OptionsOf(context))).Dispose();
-        }
+        var level = request.Linearizable ? ReadLevel.Default : ReadLevel.Stale;
+        var status = calls.Settle(await floor.Reconfig.ListAsync(calls.OptionsOf(context, level)));
+        return new MemberListResponse { Header = Header, Members = { MembersOf(status) } };
+    }
 
-        var status = floor.Cluster.Status;
-        return new MemberListResponse
+    /// <inheritdoc/>
+    public override async Task<MemberAddResponse> MemberAdd(MemberAddRequest request, ServerCallContext context)
+    {
+        var added = calls.Settle(
+            await floor.Reconfig.AddAsync(request.PeerURLs, request.IsLearner, calls.OptionsOf(context)));
+        return new MemberAddResponse
         {
-            // etcd's answers about members name no revision.
-            Header = calls.HeaderAt(Revision.None),
-            Members =
-            {
-                status.Members.Select(member => new Member
-                {
-                    ID = member.Id.Value,
-                    Name = member.Name,
-                    PeerURLs = { member.PeerUrls },
-                    ClientURLs = { status.ClientUrlsOf(member.Id) },
-                    IsLearner = status.Raft.Config.IsLearner(member.Id),
-                }),
-            },
+            Header = Header,
+            Member = new Member { ID = added.Id.Value, PeerURLs = { added.PeerUrls }, IsLearner = request.IsLearner },
+            Members = { MembersOf(floor.Cluster.Status) },
         };
     }
+
+    /// <inheritdoc/>
+    public override async Task<MemberRemoveResponse> MemberRemove(
+        MemberRemoveRequest request, ServerCallContext context)
+    {
+        var status = calls.Settle(await floor.Reconfig.RemoveAsync(new NodeId(request.ID), calls.OptionsOf(context)));
+        return new MemberRemoveResponse { Header = Header, Members = { MembersOf(status) } };
+    }
+
+    /// <inheritdoc/>
+    public override async Task<MemberUpdateResponse> MemberUpdate(
+        MemberUpdateRequest request, ServerCallContext context)
+    {
+        var status = calls.Settle(
+            await floor.Reconfig.UpdateAsync(new NodeId(request.ID), [.. request.PeerURLs], calls.OptionsOf(context)));
+        return new MemberUpdateResponse { Header = Header, Members = { MembersOf(status) } };
+    }
+
+    /// <inheritdoc/>
+    public override async Task<MemberPromoteResponse> MemberPromote(
+        MemberPromoteRequest request, ServerCallContext context)
+    {
+        var status = calls.Settle(await floor.Reconfig.PromoteAsync(new NodeId(request.ID), calls.OptionsOf(context)));
+        return new MemberPromoteResponse { Header = Header, Members = { MembersOf(status) } };
+    }
+
+    private static IEnumerable<Member> MembersOf(MemberStatus status) => status.Members.Select(member => new Member
+    {
+        ID = member.Id.Value,
+        Name = member.Name,
+        PeerURLs = { member.PeerUrls },
+        ClientURLs = { status.ClientUrlsOf(member.Id) },
+        IsLearner = ReconfigRules.IsLearner(status, member.Id),
+    });
 }

@@ -106,7 +106,8 @@ internal sealed class GrpcEdge(
         }
 
         var raft = floor.Cluster.Raft;
-        if (!isForLearners && raft.Config.IsLearner(raft.Self) && IsEtcds(context))
+        if (!isForLearners && raft.Config.IsLearner(raft.Self) && IsEtcds(context)
+            && ReconfigRules.IsLearner(floor.Cluster.Status, raft.Self))
         {
             throw Refused(StatusCode.FailedPrecondition, "etcdserver: rpc not supported for learner");
         }

@@ -17,6 +17,7 @@ internal static class GrpcErrors
     {
         var (code, text) = refusal.Code switch
         {
+            _ when AdminErrors.Of(refusal.Reason) is { } admin => (admin.Code, Prefix + admin.Text),
             RefusalCode.InvalidArgument => (StatusCode.InvalidArgument, refusal.Message),
             RefusalCode.KeyNotFound => (StatusCode.InvalidArgument, ErrorTexts.Of(ApplyError.KeyNotFound)),
             RefusalCode.TooLarge => (StatusCode.InvalidArgument, Prefix + "request is too large"),

@@ -19,8 +19,14 @@ internal sealed class AlarmCalls(KvCalls kv)
         }
     }
 
-    /// <summary>Disarms all that are raised, and tells which: puts go on, as long as there is room for them.</summary>
-    public async ValueTask<Outcome<Alarm[]>> DisarmAsync(CallOptions options)
+    /// <summary>Raises one by hand, and tells it.</summary>
+    public async ValueTask<Outcome<Alarm[]>> RaiseAsync(Alarm alarm, CallOptions options) =>
+        (await kv.WriteAsync(new AlarmCommand(alarm, IsRaised: true), options)).Refused is { } refused
+            ? refused
+            : new[] { alarm };
+
+    /// <summary>Disarms all that are raised, or only one, and tells which: puts go on while there is room.</summary>
+    public async ValueTask<Outcome<Alarm[]>> DisarmAsync(CallOptions options, Alarm? only = null)
     {
         var listed = await ListAsync(options);
         if (!listed.TryGet(out var alarms, out _))
@@ -28,6 +34,7 @@ internal sealed class AlarmCalls(KvCalls kv)
             return listed;
         }
 
+        alarms = Array.FindAll(alarms, alarm => only is null || alarm == only);
         foreach (var alarm in alarms)
         {
             var outcome = await kv.WriteAsync(new AlarmCommand(alarm, IsRaised: false), options);
@@ -37,6 +44,6 @@ internal sealed class AlarmCalls(KvCalls kv)
             }
         }
 
-        return listed;
+        return alarms;
     }
 }

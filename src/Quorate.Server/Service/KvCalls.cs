@@ -94,13 +94,15 @@ internal sealed class KvCalls(
         var outcome = await WriteJudgedAsync(command, options);
         if (waitsForRoom && outcome.Refused is null)
         {
-            await attempts.UnlessStoppedAsync(
-                either => member.SeesAsync(static status => !status.IsReclaiming, Unlimited, either),
-                options.CallerGone);
+            await WaitForRoomAsync(options.CallerGone);
         }
 
         return outcome;
     }
+
+    /// <summary>Waits until this member has taken back the room of compacted history.</summary>
+    public Task WaitForRoomAsync(CancellationToken callerGone) => attempts.UnlessStoppedAsync(
+        either => member.SeesAsync(static status => !status.IsReclaiming, Unlimited, either), callerGone);
 
     /// <summary>A view of the store, as fresh as the caller wants it; dispose it.</summary>
     public async ValueTask<Outcome<ReadView>> ViewAsync(CallOptions options)

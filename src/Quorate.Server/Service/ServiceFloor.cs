@@ -39,6 +39,8 @@ internal sealed class ServiceFloor : IDisposable
         Holders = new HolderCalls(Kv, Leases, Watches, time);
         _vigil = new LeaderVigil(member, settings.ElectionTimeout, time);
         Cluster = new ClusterCalls(member, guard, attempts, plights, node.BeginStop);
+        Reconfig = new ReconfigCalls(member, Cluster, Kv, options.Limits, time);
+        Maintenance = new MaintenanceCalls(member, guard, Kv);
         Setup = new SetupCalls(member, guard, settings, time);
         Ends = new EndCalls(member, guard, settings);
         Health = new HealthCalls(member, plights, UsualTimeout);
@@ -64,6 +66,12 @@ internal sealed class ServiceFloor : IDisposable
 
     /// <summary>Who belongs to the cluster, and who leads it.</summary>
     public ClusterCalls Cluster { get; }
+
+    /// <summary>The same by etcd's rules.</summary>
+    public ReconfigCalls Reconfig { get; }
+
+    /// <summary>Backups, reclaimed space, downgrades.</summary>
+    public MaintenanceCalls Maintenance { get; }
 
     /// <summary>Several nodes at once.</summary>
     public SetupCalls Setup { get; }

@@ -78,6 +78,13 @@ public sealed class GrpcEdgeTests : IAsyncLifetime
         var config = new ClusterConfig([new NodeId(FakeMember.Other)], learners: [new NodeId(FakeMember.Self)]);
         _api.Member.Status = status with { Raft = status.Raft with { Config = config } };
 
+        // One that was added as a voter, and is only catching up, is no learner to etcd's clients.
+        await Kv.RangeAsync(new RangeRequest { Key = Bytes("a") });
+        _api.Member.Status = _api.Member.Status with
+        {
+            Members = [.. status.Members.Select(one => one with { StaysLearner = config.IsLearner(one.Id) })],
+        };
+
         Assert.Equal(
             (StatusCode.FailedPrecondition, Words),
             await RefusalOfAsync(Kv.RangeAsync(new RangeRequest { Key = Bytes("a") })));
@@ -180,6 +187,17 @@ public sealed class GrpcEdgeTests : IAsyncLifetime
         var refused = await RefusalOfAsync(Kv.PutAsync(new PutRequest { Key = Bytes("a") }));
 
         Assert.Equal((StatusCode.Unavailable, "etcdserver: request timed out" + cause), refused);
+    }
+
+    [Fact]
+    public async Task Leadership_that_is_not_taken_in_time_is_told_as_etcd_tells_it()
+    {
+        _api.Member.Transfer = static _ => TransferRefusal.UnderWay;
+        var move = new MoveLeaderRequest { TargetID = _api.Member.Status.Raft.Followers[0].Id.Value };
+
+        var refused = await RefusalOfAsync(new Maintenance.MaintenanceClient(_channel).MoveLeaderAsync(move));
+
+        Assert.Equal((StatusCode.Unknown, "etcdserver: request timed out, leader transfer took too long"), refused);
     }
 
     private void SetBacklog(ulong entries)

@@ -1,0 +1,109 @@
+using System.Security.Cryptography;
+using System.Text;
+using Google.Protobuf;
+using Quorate.Mvcc;
+using Quorate.Storage;
+
+namespace Quorate.Server;
+
+/// <summary>
+/// A snapshot file of etcd or of Quorate. Every member throws <see cref="InvalidDataException"/> for a damaged file,
+/// with a clause that says what is wrong.
+/// </summary>
+public sealed class BackupFile
+{
+    private const int SectorBytes = 512;
+    private const int StepBytes = 1 << 20;
+
+    private readonly IFile _file;
+    private readonly BoltReader _bolt;
+
+    /// <summary>Reads through a file, which must stay open while this is used.</summary>
+    public BackupFile(IFile file)
+    {
+        _file = file;
+        _bolt = new BoltReader(file);
+        if (_bolt.Buckets.All(static bucket => bucket.Name != BackupSchema.Keys))
+        {
+            throw new InvalidDataException("it is a bbolt file of another program");
+        }
+
+        Hash = _bolt.ComputeChecksum();
+
+        // A compaction counts from when it was scheduled, and may have dropped the newest change if that was a delete.
+        CompactRevision = new[] { BackupSchema.FinishedCompaction, BackupSchema.ScheduledCompaction }
+            .Max(name => RevisionOf(Find(BackupSchema.Meta, name)));
+        var newest = RevisionOf(EntriesOf(BackupSchema.Keys).LastOrDefault().Key.Span);
+        Revision = new[] { Revision.Empty, CompactRevision, newest }.Max();
+    }
+
+    /// <summary>The checksum over its content, which <c>etcdctl snapshot status</c> prints too.</summary>
+    public uint Hash { get; }
+
+    /// <summary>The store's revision.</summary>
+    public Revision Revision { get; }
+
+    /// <summary>The least revision that can be read.</summary>
+    public Revision CompactRevision { get; }
+
+    /// <summary>The size of the database in it.</summary>
+    public long Bytes => _bolt.Bytes;
+
+    /// <summary>The storage version that it names; empty for Quorate, and for etcd before 3.6.</summary>
+    public string StorageVersion => Encoding.ASCII.GetString(Find(BackupSchema.Meta, "storageVersion"));
+
+    /// <summary>Whether its cluster had authentication enabled.</summary>
+    public bool HadAuthentication => Find(BackupSchema.Auth, "authEnabled") is [1];
+
+    /// <summary>Whether it ends with a SHA-256. A copy out of etcd's data directory does not.</summary>
+    public bool HasDigest => _file.Length % SectorBytes == SHA256.HashSizeInBytes;
+
+    // etcd marks a bumped revision with an entry that has no key.
+    private IEnumerable<KeyVersion> Versions => EntriesOf(BackupSchema.Keys)
+        .Select(BackupSchema.DecodeVersion).Where(static version => !version.Kv.Key.IsEmpty);
+
+    /// <summary>Throws unless it ends with the SHA-256 of all that comes before.</summary>
+    /// <param name="progress">Told how many bytes have been read.</param>
+    public void VerifyDigest(Action<long>? progress = null)
+    {
+        using var digest = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+        var (buffer, end) = (new byte[StepBytes], _file.Length - SHA256.HashSizeInBytes);
+        for (var at = 0L; at < end; at += StepBytes)
+        {
+            progress?.Invoke(at);
+            digest.AppendData(buffer, 0, _file.Read(at, buffer.AsSpan(0, (int)Math.Min(StepBytes, end - at))));
+        }
+
+        if (!buffer.AsSpan(0, _file.Read(end, buffer)).SequenceEqual(digest.GetHashAndReset()))
+        {
+            throw new InvalidDataException("its sha256 does not match its content");
+        }
+    }
+
+    /// <summary>Counts the keys that exist at its revision.</summary>
+    public int CountKeys()
+    {
+        var keys = new HashSet<ByteString>();
+        foreach (var (kv, _, isDelete) in Versions)
+        {
+            var key = UnsafeByteOperations.UnsafeWrap(kv.Key);
+            _ = isDelete ? keys.Remove(key) : keys.Add(key);
+        }
+
+        return keys.Count;
+    }
+
+    /// <summary>Its keys with their history, and its leases. The keys are read when the state is loaded.</summary>
+    public StateImport ToState() => new(
+        Revision, CompactRevision, Versions, [.. EntriesOf(BackupSchema.Leases).Select(BackupSchema.DecodeLease)],
+        Hash);
+
+    private static Revision RevisionOf(ReadOnlySpan<byte> key) =>
+        key.IsEmpty ? Revision.NeverCompacted : BackupSchema.DecodeRevision(key).Revision;
+
+    private IEnumerable<BoltEntry> EntriesOf(string name) =>
+        _bolt.Buckets.FirstOrDefault(bucket => bucket.Name == name)?.Entries ?? [];
+
+    private ReadOnlySpan<byte> Find(string bucket, string key) =>
+        EntriesOf(bucket).FirstOrDefault(entry => Ascii.Equals(entry.Key.Span, key)).Value.Span;
+}

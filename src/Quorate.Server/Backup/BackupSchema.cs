@@ -1,0 +1,132 @@
+using System.Buffers.Binary;
+using System.Text;
+using Google.Protobuf;
+using Quorate.Mvcc;
+using Quorate.Storage;
+using SavedKeyValue = Quorate.Protocol.KeyValue;
+using SavedLease = Quorate.Protocol.SavedLease;
+
+namespace Quorate.Server;
+
+/// <summary>
+/// How a state lies in the buckets of etcd's snapshot file; see docs/format/backup.md.
+/// <code>revision key: | revision i64 | '_' | sub-revision i64 | 't' if deleted |  big endian</code>
+/// </summary>
+internal static class BackupSchema
+{
+    public const string Keys = "key";
+    public const string Leases = "lease";
+    public const string Meta = "meta";
+    public const string Auth = "auth";
+
+    public const string FinishedCompaction = "finishedCompactRev";
+    public const string ScheduledCompaction = "scheduledCompactRev";
+
+    private const int RevisionBytes = 17;
+    private const byte Separator = (byte)'_';
+    private const byte DeleteMark = (byte)'t';
+
+    // etcd expects them. A restored cluster has other members, so neither members nor their alarms are saved.
+    private static readonly string[] EmptyBuckets =
+        ["alarm", Auth, "authRoles", "authUsers", "cluster", "members", "members_removed"];
+
+    /// <summary>The buckets that hold a view, which must stay open while they are read.</summary>
+    public static IEnumerable<BoltBucket> BucketsOf(ReadView view, CancellationToken cancellationToken) =>
+    [
+        new(Keys, view.ReadVersions().Select(version =>
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            return Encode(version);
+        })),
+        new(Leases, view.Leases.Leases.OrderBy(static lease => (ulong)lease.Id).Select(Encode)),
+        new(Meta, MetaOf(view)),
+        .. EmptyBuckets.Select(static name => new BoltBucket(name, [])),
+    ];
+
+    /// <exception cref="InvalidDataException">It is no revision key.</exception>
+    public static (Revision Revision, uint Sub) DecodeRevision(ReadOnlySpan<byte> key) =>
+        key.Length >= RevisionBytes && key[sizeof(long)] == Separator && key[RevisionBytes..] is [] or [DeleteMark]
+        && BinaryPrimitives.ReadInt64BigEndian(key) is var revision and >= 0
+        && BinaryPrimitives.ReadUInt64BigEndian(key[(sizeof(long) + 1)..]) is var sub and <= uint.MaxValue
+            ? (new Revision(revision), (uint)sub)
+            : throw new InvalidDataException("it holds something else where a revision belongs");
+
+    /// <exception cref="InvalidDataException">It is no version of a key.</exception>
+    public static KeyVersion DecodeVersion(BoltEntry entry)
+    {
+        var (revision, sub) = DecodeRevision(entry.Key.Span);
+        var saved = Parse(SavedKeyValue.Parser, entry);
+        var kv = new KeyValue
+        {
+            Key = saved.Key.Memory,
+            Value = saved.Value.Memory,
+            CreateRevision = new Revision(saved.CreateRevision),
+            ModRevision = revision,
+            Version = saved.Version,
+            Lease = saved.Lease,
+        };
+        return new KeyVersion(kv, sub, IsDelete: entry.Key.Length > RevisionBytes);
+    }
+
+    /// <summary>A lease whose time begins anew with the first entry of the restored cluster.</summary>
+    /// <exception cref="InvalidDataException">It is no lease.</exception>
+    public static Lease DecodeLease(BoltEntry entry)
+    {
+        var saved = Parse(SavedLease.Parser, entry);
+        return new Lease(saved.ID, saved.TTL, RenewedAt: 1);
+    }
+
+    private static T Parse<T>(MessageParser<T> parser, BoltEntry entry)
+        where T : IMessage<T>
+    {
+        try
+        {
+            return parser.ParseFrom(entry.Value.Span);
+        }
+        catch (InvalidProtocolBufferException fault)
+        {
+            throw new InvalidDataException($"the entry {Convert.ToHexString(entry.Key.Span)} is damaged", fault);
+        }
+    }
+
+    // No storage version is named: etcd refuses a file that names a later one than its own, and this one suits all.
+    private static IEnumerable<BoltEntry> MetaOf(ReadView view)
+    {
+        yield return new BoltEntry("consistent_index"u8.ToArray(), BigEndian((long)view.Applied.Index));
+        if (view.CompactRevision != Revision.NeverCompacted)
+        {
+            var revision = EncodeRevision(view.CompactRevision, sub: 0);
+            yield return new BoltEntry(Encoding.ASCII.GetBytes(FinishedCompaction), revision);
+            yield return new BoltEntry(Encoding.ASCII.GetBytes(ScheduledCompaction), revision);
+        }
+    }
+
+    private static BoltEntry Encode(KeyVersion version)
+    {
+        var (kv, sub, isDelete) = version;
+        var key = EncodeRevision(kv.ModRevision, sub);
+        var saved = new SavedKeyValue
+        {
+            Key = UnsafeByteOperations.UnsafeWrap(kv.Key),
+            Value = UnsafeByteOperations.UnsafeWrap(kv.Value),
+            CreateRevision = kv.CreateRevision.Value,
+            ModRevision = isDelete ? 0 : kv.ModRevision.Value,
+            Version = kv.Version,
+            Lease = kv.Lease,
+        };
+        return new BoltEntry(isDelete ? [.. key, DeleteMark] : key, saved.ToByteArray());
+    }
+
+    private static BoltEntry Encode(Lease lease) =>
+        new(BigEndian(lease.Id), new SavedLease { ID = lease.Id, TTL = lease.TimeToLive }.ToByteArray());
+
+    private static byte[] EncodeRevision(Revision revision, uint sub) =>
+        [.. BigEndian(revision.Value), Separator, .. BigEndian(sub)];
+
+    private static byte[] BigEndian(long number)
+    {
+        var bytes = new byte[sizeof(long)];
+        BinaryPrimitives.WriteInt64BigEndian(bytes, number);
+        return bytes;
+    }
+}

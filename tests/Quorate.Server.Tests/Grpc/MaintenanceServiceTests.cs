@@ -1,0 +1,72 @@
+using System.Security.Cryptography;
+using Grpc.Core;
+using Quorate.Protocol;
+using static Quorate.Server.Tests.Grpc.GrpcNode;
+
+namespace Quorate.Server.Tests.Grpc;
+
+/// <summary>What of the services Maintenance and Auth cannot be compared with etcd 3.4.</summary>
+public sealed class MaintenanceServiceTests(GrpcNode node) : IClassFixture<GrpcNode>
+{
+    private readonly Maintenance.MaintenanceClient _maintenance = new(node.Channel);
+
+    [Fact]
+    public async Task Snapshot_counts_down_and_ends_with_its_digest_whatever_is_written_meanwhile()
+    {
+        for (var i = 0; i < 4; i++)
+        {
+            await node.PutAsync("large", new string('x', 1 << 20));
+        }
+
+        using var call = _maintenance.Snapshot(new SnapshotRequest());
+        Assert.True(await call.ResponseStream.MoveNext());
+        var first = call.ResponseStream.Current;
+        await node.Kv.CompactAsync(new CompactionRequest { Revision = await node.PutAsync("large", "") });
+        SnapshotResponse[] pieces = [first, .. await call.ResponseStream.ReadAllAsync().ToListAsync()];
+
+        byte[] file = [.. pieces[..^1].SelectMany(static piece => piece.Blob.ToByteArray())];
+        Assert.InRange(file.Length, 4 << 20, 5 << 20);
+        Assert.Equal(SHA256.HashData(file), pieces[^1].Blob.ToByteArray());
+        Assert.All(pieces, (piece, i) => Assert.Equal(
+            (Math.Max(0, file.Length - ((i + 1) * 32768)), "3.7.0"), ((int)piece.RemainingBytes, piece.Version)));
+    }
+
+    [Fact]
+    public async Task Status_has_the_fields_of_3_7_and_never_a_size_of_0()
+    {
+        var status = await _maintenance.StatusAsync(new StatusRequest());
+
+        Assert.Equal(("3.7.0", "3.7.0", false), (status.Version, status.StorageVersion, status.DowngradeInfo.Enabled));
+        Assert.InRange(status.DbSizeInUse, 1, status.DbSize);
+    }
+
+    [Fact]
+    public async Task Hash_follows_the_content()
+    {
+        var before = await _maintenance.HashAsync(new HashRequest());
+        var again = await _maintenance.HashAsync(new HashRequest());
+        await node.PutAsync("hashed", "1");
+
+        Assert.Equal(before.Hash, again.Hash);
+        Assert.NotEqual(before.Hash, (await _maintenance.HashAsync(new HashRequest())).Hash);
+    }
+
+    [Theory]
+    [InlineData(1, 257)]
+    [InlineData(9, 1)]
+    public async Task Alarm_or_action_that_does_not_exist_is_refused(int action, int type)
+    {
+        var request = new AlarmRequest { Action = (AlarmRequest.Types.AlarmAction)action, Alarm = (AlarmType)type };
+
+        Assert.Equal(StatusCode.InvalidArgument, (await RefusalOfAsync(_maintenance.AlarmAsync(request))).Code);
+    }
+
+    [Fact]
+    public async Task Authentication_is_off_and_cannot_be_enabled()
+    {
+        var auth = new Auth.AuthClient(node.Channel);
+
+        Assert.False((await auth.AuthStatusAsync(new AuthStatusRequest())).Enabled);
+        Assert.Equal(StatusCode.Unimplemented, (await RefusalOfAsync(auth.AuthEnableAsync(new()))).Code);
+    }
+}
