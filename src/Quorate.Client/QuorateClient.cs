@@ -67,7 +67,7 @@ public sealed class QuorateClient : IQuorateClient
         Lock = new LockClient(candidates);
         Election = new ElectionClient(candidates, Kv, Watch);
         Cluster = new ClusterClient(caller);
-        Maintenance = new MaintenanceClient(caller);
+        Maintenance = new MaintenanceClient(caller, options);
     }
 
     /// <inheritdoc/>

@@ -43,7 +43,10 @@ internal sealed record CallFault(QuorateErrorReason Reason, bool IsNotDone, bool
     {
         "etcdserver: no leader" or "etcdserver: leader changed" => Passing(QuorateErrorReason.NoLeader, cause),
         "etcdserver: too many requests" => Passing(QuorateErrorReason.TooManyRequests, cause),
-        "etcdserver: rpc not supported for learner" => Passing(QuorateErrorReason.Refused, cause),
+        "etcdserver: rpc not supported for learner" or "etcdserver: not leader" =>
+            Passing(QuorateErrorReason.Refused, cause),
+        "etcdserver: unhealthy cluster" or "etcdserver: re-configuration failed due to not enough started members" =>
+            Refused(QuorateErrorReason.Refused, cause),
 
         // etcd says so too of a write that it has proposed already.
         Stopped => Passing(QuorateErrorReason.Unreachable, cause) with { IsNotDone = SentenceOf(cause) is not null },

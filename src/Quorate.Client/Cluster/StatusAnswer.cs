@@ -31,6 +31,9 @@ public sealed record StatusAnswer(AnswerHeader Header) : Answer(Header)
     /// <summary>How much it may take; 0 is no limit.</summary>
     public long DbSizeQuotaBytes { get; init; }
 
+    /// <summary>The version that a downgrade is enabled to; null when none is.</summary>
+    public string? DowngradeTarget { get; init; }
+
     /// <summary>What is wrong, a sentence each.</summary>
     public IReadOnlyList<string> Errors { get; init; } = [];
 }

@@ -80,7 +80,7 @@ internal sealed class TestCluster : IAsyncDisposable
     public async ValueTask DisposeAsync() =>
         await Task.WhenAll(_running.Select(static node => node.DisposeAsync().AsTask()));
 
-    private static int[] FreePorts(int count)
+    public static int[] FreePorts(int count)
     {
         var listeners = Enumerable.Range(0, count).Select(_ => new TcpListener(IPAddress.Loopback, 0)).ToArray();
         foreach (var listener in listeners)

@@ -1,0 +1,46 @@
+using System.Security.Cryptography;
+using Google.Protobuf;
+using Grpc.Core;
+using Quorate.Client.Calls;
+using Quorate.Protocol;
+
+namespace Quorate.Client;
+
+/// <summary>Copies a snapshot stream, whose last piece must be the SHA-256 of those before it.</summary>
+internal sealed class SnapshotDownload(Stream destination, Action<long, long>? progress, TimeSpan pieceTimeout)
+{
+    /// <exception cref="RpcException">The stream broke, stalled, or did not end with its digest.</exception>
+    public async Task<SavedSnapshot> RunAsync(Endpoint endpoint, CancellationToken cancellationToken)
+    {
+        using var call = endpoint.Maintenance.Snapshot(new SnapshotRequest(), cancellationToken: cancellationToken);
+        using var digest = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+        var (last, bytes, version) = (ByteString.Empty, 0L, "");
+        while (await MoveNextAsync(call.ResponseStream, cancellationToken).ConfigureAwait(false))
+        {
+            var piece = call.ResponseStream.Current;
+            digest.AppendData(last.Span);
+            (last, bytes, version) = (piece.Blob, bytes + piece.Blob.Length, piece.Version);
+            await destination.WriteAsync(last.Memory, cancellationToken).ConfigureAwait(false);
+            progress?.Invoke(bytes, bytes + (long)piece.RemainingBytes);
+        }
+
+        return last.Span.SequenceEqual(digest.GetHashAndReset())
+            ? new SavedSnapshot(bytes, version)
+            : throw new RpcException(new Status(
+                StatusCode.DataLoss, $"the snapshot from {endpoint.Name} does not match its sha256; save it again"));
+    }
+
+    private async Task<bool> MoveNextAsync(
+        IAsyncStreamReader<SnapshotResponse> pieces, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await pieces.MoveNext(cancellationToken).WaitAsync(pieceTimeout, cancellationToken)
+                .ConfigureAwait(false);
+        }
+        catch (TimeoutException)
+        {
+            throw new RpcException(new Status(StatusCode.DeadlineExceeded, ""));
+        }
+    }
+}

@@ -1,0 +1,138 @@
+using Grpc.Core;
+using Quorate.Client.Tests.Nodes;
+using static Grpc.Core.StatusCode;
+
+namespace Quorate.Client.Tests;
+
+/// <summary>The services Cluster and Maintenance on real nodes, as operators' tools use them.</summary>
+public sealed class AdministrationTests
+{
+    private const string TooFewStarted = "re-configuration failed due to not enough started members";
+
+    [Fact]
+    public async Task Member_joins_as_kubeadm_joins_it()
+    {
+        await using var nodes = new CalmNodes();
+        var (first, url) = (await nodes.StartFirstAsync(), CalmNodes.NewPeerUrl());
+        var cluster = first.Client.Cluster;
+
+        var (header, added, members) = await cluster.AddMemberAsync(["http://127.0.0.1:1"], isLearner: true);
+        Assert.Single((await cluster.UpdateMemberAsync(added.Id, [url])).Members, member => member.IsLearner);
+        Assert.Equal((0, "", true, 2), (header.Revision, added.Name, added.IsLearner, members.Count));
+        await RefusedAsync(
+            FailedPrecondition, "can only promote a learner member which is in sync with leader",
+            cluster.PromoteMemberAsync(added.Id));
+
+        var second = await nodes.StartAsync("n2", url);
+        await Eventually.HoldsAsync(() => second.Raft.Config.IsLearner(new(added.Id)));
+        Assert.True((await second.Client.Maintenance.GetStatusAsync(second.Endpoint)).IsLearner);
+        Assert.Equal(32, (await second.Client.Maintenance.SaveSnapshotAsync(second.Endpoint, Stream.Null)).Bytes % 512);
+        await RefusedAsync(FailedPrecondition, "rpc not supported for learner", second.Client.Kv.PutAsync("a", "1"));
+
+        var promoted = await cluster.PromoteMemberAsync(added.Id);
+        Assert.Equal([("n1", false), ("n2", false)], promoted.Members.Select(one => (one.Name, one.IsLearner)).Order());
+        Assert.Equal(2, first.Raft.Config.Voters.Length);
+    }
+
+    [Fact]
+    public async Task Any_member_changes_the_members_and_only_the_leader_hands_over()
+    {
+        await using var nodes = new CalmNodes();
+        var first = await nodes.StartFirstAsync();
+        var second = await nodes.GrowAsync(first, "n2");
+        var third = await nodes.GrowAsync(second, "n3");
+
+        await RefusedAsync(FailedPrecondition, "not leader", second.Client.Maintenance.MoveLeaderAsync(second.Id));
+        await nodes.NewClient(third.Endpoint, first.Endpoint).Maintenance.MoveLeaderAsync(second.Id);
+        Assert.Equal(second.Id, first.Raft.Leader.Value);
+
+        var moved = await first.Client.Cluster.UpdateMemberAsync(third.Id, ["http://127.0.0.1:1"]);
+        Assert.Equal(["http://127.0.0.1:1"], moved.Members.Single(member => member.Id == third.Id).PeerUrls);
+
+        var rest = await first.Client.Cluster.RemoveMemberAsync(third.Id);
+        Assert.Equal(["n1", "n2"], rest.Members.Select(member => member.Name).Order());
+        Assert.Equal("n2", Assert.Single((await first.Client.Cluster.RemoveMemberAsync(first.Id)).Members).Name);
+    }
+
+    [Fact]
+    public async Task With_a_voter_down_only_that_one_can_be_removed()
+    {
+        await using var nodes = new CalmNodes();
+        var first = await nodes.StartFirstAsync();
+        var second = await nodes.GrowAsync(first, "n2");
+        var third = await nodes.GrowAsync(first, "n3");
+        var (cluster, gone) = (first.Client.Cluster, third.Id);
+
+        await third.Server.StopAsync();
+        await Eventually.HoldsAsync(() => first.Server.Member.Status().Away.Count == 1);
+
+        await RefusedAsync(Unavailable, "unhealthy cluster", cluster.AddMemberAsync(["http://127.0.0.1:1"]));
+        await RefusedAsync(Unavailable, "unhealthy cluster", cluster.RemoveMemberAsync(second.Id));
+        Assert.Equal(2, (await cluster.RemoveMemberAsync(gone)).Members.Count);
+    }
+
+    [Fact]
+    public async Task Voter_that_never_starts_holds_up_the_next_one_and_costs_no_quorum()
+    {
+        await using var nodes = new CalmNodes();
+        var (_, client) = await nodes.StartFirstAsync();
+
+        var added = await client.Cluster.AddMemberAsync(["http://127.0.0.1:1"]);
+
+        await RefusedAsync(Unknown, TooFewStarted, client.Cluster.AddMemberAsync(["http://127.0.0.1:2"]));
+        Assert.Equal(3, (await client.Kv.PutAsync("a", "1")).Header.Revision);
+        Assert.Single((await client.Cluster.RemoveMemberAsync(added.Member.Id)).Members);
+    }
+
+    [Fact]
+    public async Task Checks_can_be_loosened_but_the_last_voter_stays()
+    {
+        await using var nodes = new CalmNodes { Limits = new() { StrictReconfigCheck = false, Learners = 2 } };
+        var first = await nodes.StartFirstAsync();
+        var cluster = first.Client.Cluster;
+
+        for (var port = 1; port <= 4; port++)
+        {
+            await cluster.AddMemberAsync([$"http://127.0.0.1:{port}"], isLearner: port > 2);
+        }
+
+        await RefusedAsync(
+            FailedPrecondition, "too many learner members in cluster",
+            cluster.AddMemberAsync(["http://127.0.0.1:5"], isLearner: true));
+        await RefusedAsync(Unknown, TooFewStarted, cluster.RemoveMemberAsync(first.Id));
+    }
+
+    [Fact]
+    public async Task Downgrade_is_validated_enabled_and_cancelled_for_all_members()
+    {
+        await using var nodes = new CalmNodes();
+        var first = await nodes.StartFirstAsync();
+        var second = await nodes.GrowAsync(first, "n2");
+        var waiting = await nodes.StartAsync("n3", CalmNodes.NewPeerUrl());
+
+        await RefusedAsync(InvalidArgument, "wrong downgrade target version format", Enable(first, "three"));
+        await RefusedAsync(InvalidArgument, "invalid downgrade target version", Enable(first, "3.5"));
+        await RefusedAsync(FailedPrecondition, "cluster version not found during downgrade", Enable(waiting, "3.6"));
+        await first.Client.Maintenance.DowngradeAsync(DowngradeStep.Validate, "3.6.2");
+        await RefusedAsync(FailedPrecondition, "no inflight downgrade job", Cancel());
+
+        Assert.Equal("3.7", (await Enable(first, "3.6")).ClusterVersion);
+        await RefusedAsync(FailedPrecondition, "cluster has a downgrade job in progress", Enable(second, "3.6"));
+        Assert.Equal("3.6.0", (await second.Client.Maintenance.GetStatusAsync(second.Endpoint)).DowngradeTarget);
+
+        await Cancel();
+        Assert.Null((await second.Client.Maintenance.GetStatusAsync(second.Endpoint)).DowngradeTarget);
+
+        Task Cancel() => second.Client.Maintenance.DowngradeAsync(DowngradeStep.Cancel);
+
+        static Task<DowngradeAnswer> Enable(CalmNode node, string version) =>
+            node.Client.Maintenance.DowngradeAsync(DowngradeStep.Enable, version);
+    }
+
+    private static async Task RefusedAsync(StatusCode code, string text, Task call)
+    {
+        var refused = await Assert.ThrowsAsync<QuorateException>(() => call);
+        Assert.Equal(new Status(code, $"etcdserver: {text}"), ((RpcException)refused.InnerException!).Status);
+        Assert.NotEqual(QuorateErrorReason.OutcomeUnknown, refused.Reason);
+    }
+}
