@@ -14,6 +14,12 @@ internal static class ExitCodes
     /// <summary>The key is missing, and <c>--fail-missing</c> asked for this code.</summary>
     public const int NotFound = 3;
 
+    /// <summary>There are keys where <c>check</c> would write its own; etcdctl's code.</summary>
+    public const int PrefixInUse = 3;
+
+    /// <summary><c>snapshot save</c> has failed, for whatever reason; etcdctl's code.</summary>
+    public const int NotSaved = 5;
+
     /// <summary>No answer, or none in time; a write may or may not have happened.</summary>
     public const int Timeout = 5;
 

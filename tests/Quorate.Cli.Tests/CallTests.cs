@@ -5,6 +5,18 @@ namespace Quorate.Cli.Tests;
 /// <summary>How commands are called, rightly and wrongly.</summary>
 public sealed class CallTests
 {
+    [Theory]
+    [InlineData("get", "--timeout")]
+    [InlineData("get", "a", "-w")]
+    [InlineData("check", "perf", "--duration")]
+    public async Task Option_without_its_value_is_a_wrong_call(params string[] words)
+    {
+        var run = await TestRun.OfAsync(words);
+
+        Assert.Equal(2, run.ExitCode);
+        Assert.Contains(words[^1], run.Error, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task Version_is_one_line()
     {
@@ -89,7 +101,8 @@ public sealed class CallTests
     public async Task Help_and_version_work_without_dashes()
     {
         Assert.Equal(await TestRun.OfAsync(["--help"]), await TestRun.OfAsync(["help"]));
-        Assert.Equal(await TestRun.OfAsync(["--version"]), await TestRun.OfAsync(["version"]));
+        var version = await TestRun.OfAsync(["--version"]);
+        Assert.Equal(version with { Out = $"{version.Out}API version: 3.7\n" }, await TestRun.OfAsync(["version"]));
         var unknown = await TestRun.OfAsync(["help", "stauts"]);
         Assert.Equal(2, unknown.ExitCode);
         Assert.Equal("quorate: unknown command 'stauts', did you mean 'status'?\n", unknown.Error);

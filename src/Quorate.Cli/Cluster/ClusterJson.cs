@@ -1,6 +1,4 @@
-using System.Buffers;
 using System.Globalization;
-using System.Text;
 using System.Text.Json;
 using Quorate.Cli.Commands;
 using Quorate.Cli.Http;
@@ -54,7 +52,7 @@ internal static class ClusterJson
     }
 
     /// <summary>One element a node, as <c>etcdctl endpoint status</c>, and the node's own document beside it.</summary>
-    public static string Status(IReadOnlyList<NodeReport> reports) => Write(json =>
+    public static string Status(IReadOnlyList<NodeReport> reports) => EtcdJson.Text(json =>
     {
         json.WriteStartArray();
         foreach (var report in reports)
@@ -73,9 +71,8 @@ internal static class ClusterJson
         {
             json.WriteStartObject();
             json.WriteNumber("memberID", LowHalf(alarm.MemberId));
-
-            // The number of NOSPACE, the only one there is.
-            json.WriteNumber("alarm", 1);
+            _ = Enum.TryParse<Client.AlarmCause>(alarm.Alarm, ignoreCase: true, out var cause);
+            json.WriteNumber("alarm", (int)cause);
             json.WriteEndObject();
         }
 
@@ -86,26 +83,15 @@ internal static class ClusterJson
     public static ulong LowHalf(string? hexadecimal) =>
         UInt128.TryParse(hexadecimal, NumberStyles.HexNumber, CultureInfo.InvariantCulture, out var id) ? (ulong)id : 0;
 
-    private static string Write(Action<Utf8JsonWriter> write)
-    {
-        var buffer = new ArrayBufferWriter<byte>();
-        using (var json = new Utf8JsonWriter(buffer, EtcdJson.Form))
+    private static string Write(ReplyHeader header, NodeStatus? node, Action<Utf8JsonWriter> rest) =>
+        EtcdJson.Object(json =>
         {
-            write(json);
-        }
+            EtcdJson.WriteHeader(json, ToHeader(header, node));
+            rest(json);
+        });
 
-        return Encoding.UTF8.GetString(buffer.WrittenSpan);
-    }
-
-    private static string Write(ReplyHeader header, NodeStatus? node, Action<Utf8JsonWriter> rest) => Write(json =>
-    {
-        json.WriteStartObject();
-        EtcdJson.WriteHeader(json, ToHeader(header, node));
-        rest(json);
-        json.WriteEndObject();
-    });
-
-    private static AnswerHeader ToHeader(ReplyHeader header, NodeStatus? node) => new(
+    /// <summary>Who has answered, as etcd says it.</summary>
+    public static AnswerHeader ToHeader(ReplyHeader header, NodeStatus? node) => new(
         $"{header.Endpoint}", LowHalf(node?.ClusterId), LowHalf(node?.MemberId), header.Revision, header.Term);
 
     private static void Write(Utf8JsonWriter json, NodeReport report)
@@ -149,29 +135,13 @@ internal static class ClusterJson
             json.WriteString("name", member.Name);
         }
 
-        WriteTexts(json, "peerURLs", member.PeerUrls);
-        WriteTexts(json, "clientURLs", member.ClientUrls);
+        EtcdJson.WriteTexts(json, "peerURLs", member.PeerUrls);
+        EtcdJson.WriteTexts(json, "clientURLs", member.ClientUrls);
         if (member.IsLearner)
         {
             json.WriteBoolean("isLearner", true);
         }
 
         json.WriteEndObject();
-    }
-
-    private static void WriteTexts(Utf8JsonWriter json, string name, IReadOnlyList<string> texts)
-    {
-        if (texts.Count == 0)
-        {
-            return;
-        }
-
-        json.WriteStartArray(name);
-        foreach (var text in texts)
-        {
-            json.WriteStringValue(text);
-        }
-
-        json.WriteEndArray();
     }
 }

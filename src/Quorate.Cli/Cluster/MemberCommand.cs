@@ -44,15 +44,29 @@ internal static class MemberCommand
 
     private static Command List(Surroundings surroundings)
     {
-        var options = new ClientOptions(surroundings);
-        var command = new Command("list", "List the members, as the node that is asked knows them.");
+        var options = new ClientOptions(surroundings) { HasFields = true };
+        var consistency = new Option<string>("--consistency") { Description = "l asks a majority first; s does not." };
+        consistency.AcceptOnlyFromAmong("l", "s");
+        var command = new Command("list", "List the members, as the node that is asked knows them.") { consistency };
         options.AddTo(command);
-        ClientCommand.SetBody(command, options, surroundings, async (_, call, cancellationToken) =>
+        ClientCommand.SetBody(command, options, surroundings, async (parsed, call, cancellationToken) =>
         {
-            await MemberPrinter.PrintAsync(call, await call.Cluster.ListAsync(cancellationToken), cancellationToken);
+            var list = parsed.GetValue(consistency) == "l"
+                ? await ListConfirmedAsync(call, cancellationToken)
+                : await call.Cluster.ListAsync(cancellationToken);
+            await MemberPrinter.PrintAsync(call, list, cancellationToken);
             return ExitCodes.Ok;
         });
         return command;
+    }
+
+    // The node that has confirmed its list is asked for it again, with the lag and contact that etcd's API lacks.
+    private static async Task<MemberList> ListConfirmedAsync(ClientCall call, CancellationToken cancellationToken)
+    {
+        var (header, _) = await call.AskAsync(
+            client => client.Cluster.GetMembersAsync(isStaleAllowed: false, cancellationToken), cancellationToken);
+        await using var confirmed = call.At(header.Endpoint);
+        return await confirmed.Cluster.ListAsync(cancellationToken);
     }
 
     private static Command Remove(Surroundings surroundings)
@@ -66,6 +80,7 @@ internal static class MemberCommand
     private static Command Update(Surroundings surroundings)
     {
         var (named, urls, force) = (Named(), PeerUrls.Option(), Force());
+        force.Description = "As etcd: record the address although the member does not answer there yet.";
         var command = new Command("update", "Change where a member is reached.") { named, urls, force };
         var options = new ClientOptions(surroundings);
         return Changing(command, options, surroundings, "updated in", (parsed, call, cancellationToken) =>

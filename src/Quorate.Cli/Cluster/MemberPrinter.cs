@@ -1,6 +1,7 @@
 using System.Globalization;
 using Quorate.Cli.Commands;
 using Quorate.Cli.Http;
+using Quorate.Cli.Printing;
 
 namespace Quorate.Cli.Cluster;
 
@@ -13,6 +14,8 @@ internal static class MemberPrinter
         new("contact", 4) { IsNumber = true }, new("percent", 5) { IsNumber = true },
     ];
 
+    private static readonly string[] EtcdTitles = ["id", "status", "name", "peer addrs", "client addrs", "is learner"];
+
     /// <summary>Prints the list in the form that is wanted.</summary>
     public static async Task PrintAsync(ClientCall call, MemberList list, CancellationToken cancellationToken)
     {
@@ -20,6 +23,19 @@ internal static class MemberPrinter
         if (call.WantsJson)
         {
             output.WriteLine(await ClusterJson.MembersAsync(call, list, changed: null, cancellationToken));
+        }
+        else if (call.Form == OutputForm.Fields)
+        {
+            var fields = await call.BeginFieldsAsync(list.Header, cancellationToken);
+            foreach (var member in list.Members)
+            {
+                PrintFields(fields, member);
+                output.WriteLine();
+            }
+        }
+        else if (call.Form == OutputForm.Table)
+        {
+            BoxedTable.Print(output, EtcdTitles, list.Members.Select(EtcdCells));
         }
         else if (call.WantsTable)
         {
@@ -54,14 +70,26 @@ internal static class MemberPrinter
     }
 
     /// <summary>As etcdctl: ID, status, name, peer URLs, client URLs, learner.</summary>
-    public static string Line(ClusterMember member) => string.Join(
-        ", ",
+    public static string Line(ClusterMember member) => string.Join(", ", EtcdCells(member));
+
+    private static string[] EtcdCells(ClusterMember member) =>
+    [
         member.Id,
         member.Name.Length > 0 ? "started" : "unstarted",
         member.Name,
         string.Join(',', member.PeerUrls),
         string.Join(',', member.ClientUrls),
-        member.IsLearner ? "true" : "false");
+        GoUnits.Truth(member.IsLearner),
+    ];
+
+    private static void PrintFields(FieldPrinter fields, ClusterMember member)
+    {
+        fields.Print("ID", member.Number);
+        fields.PrintText("Name", member.Name);
+        member.PeerUrls.ToList().ForEach(url => fields.PrintText("PeerURL", url));
+        member.ClientUrls.ToList().ForEach(url => fields.PrintText("ClientURL", url));
+        fields.Print("IsLearner", GoUnits.Truth(member.IsLearner));
+    }
 
     private static void PrintTable(ClientCall call, MemberList list)
     {

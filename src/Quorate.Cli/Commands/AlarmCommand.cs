@@ -25,7 +25,7 @@ internal static class AlarmCommand
         string words,
         Func<ClientCall, CancellationToken, Task<AlarmsAnswer>> ask)
     {
-        var options = new ClientOptions(surroundings);
+        var options = new ClientOptions(surroundings) { HasFields = true };
         var command = new Command(name, words);
         options.AddTo(command);
         ClientCommand.SetBody(command, options, surroundings, async (_, call, cancellationToken) =>
@@ -35,6 +35,16 @@ internal static class AlarmCommand
             {
                 var node = await call.IdentifyAsync(answer.Header.Endpoint, cancellationToken);
                 call.Surroundings.Out.WriteLine(ClusterJson.Alarms(answer, node));
+            }
+            else if (call.Form == OutputForm.Fields)
+            {
+                var fields = await call.BeginFieldsAsync(answer.Header, cancellationToken);
+                foreach (var alarm in answer.Alarms)
+                {
+                    fields.Print("MemberID", ClusterJson.LowHalf(alarm.MemberId));
+                    fields.Print("AlarmType", alarm.Alarm);
+                    call.Surroundings.Out.WriteLine();
+                }
             }
             else
             {

@@ -108,7 +108,7 @@ internal static class CallFaults
     {
         var known = parsed.CommandResult.Command.Options
             .Concat(parsed.RootCommandResult.Command.Options)
-            .Select(option => option.Name)
+            .SelectMany(option => option.Aliases.Prepend(option.Name))
             .Distinct()
             .ToArray();
         return

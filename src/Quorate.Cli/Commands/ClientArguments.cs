@@ -22,7 +22,12 @@ internal static class ClientArguments
             {
                 var words = takesWord && !args[at].Contains('=', StringComparison.Ordinal) ? 2 : 1;
                 shared.AddRange(args.Skip(at).Take(words));
-                at += words;
+                at = Math.Min(at + words, args.Length);
+            }
+            else if (command.Name == "endpoint" && args[at] == "--cluster")
+            {
+                // etcdctl has it at "endpoint", for all that is below.
+                shared.Add(args[at++]);
             }
             else if (command.Subcommands.FirstOrDefault(
                 known => known.Name == args[at] || known.Aliases.Contains(args[at])) is { } next)

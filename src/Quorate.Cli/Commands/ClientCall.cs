@@ -1,5 +1,6 @@
 using System.Net.Sockets;
 using System.Runtime.CompilerServices;
+using Quorate.Cli.Cluster;
 using Quorate.Cli.Http;
 using Quorate.Cli.Printing;
 using Quorate.Client;
@@ -38,6 +39,20 @@ internal sealed class ClientCall : IAsyncDisposable
     /// <summary>Whether a table is: asked for, or because a person reads.</summary>
     public bool WantsTable =>
         Form is OutputForm.Table or OutputForm.Wide || (Form == OutputForm.Usual && Surroundings.OutputIsTerminal);
+
+    /// <summary>A call with the same time limits to other endpoints, which have commas between them.</summary>
+    /// <exception cref="CommandException">They are no endpoints.</exception>
+    public ClientCall At(string endpoints) => Endpoint.TryParseList(endpoints, out var parsed, out var fault)
+        ? new ClientCall(Options with { Endpoints = parsed }, Surroundings)
+        : throw CommandException.Usage(fault!);
+
+    /// <summary>Prints the header of what the HTTP API answered as fields, and gives what prints more.</summary>
+    public async Task<FieldPrinter> BeginFieldsAsync(ReplyHeader header, CancellationToken cancellationToken)
+    {
+        var fields = new FieldPrinter(Surroundings.Out);
+        fields.PrintHeader(ClusterJson.ToHeader(header, await IdentifyAsync(header.Endpoint, cancellationToken)));
+        return fields;
+    }
 
     /// <summary>Asks, and again while <c>--wait</c> allows it and nothing was done.</summary>
     /// <param name="ask">One call of the client.</param>

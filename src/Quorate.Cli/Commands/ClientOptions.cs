@@ -8,15 +8,12 @@ namespace Quorate.Cli.Commands;
 internal sealed class ClientOptions
 {
     private const string DefaultEndpoints = "127.0.0.1:2379";
-    private static readonly string[] EndpointVariables = ["QUORATE_ENDPOINTS", "ETCDCTL_ENDPOINTS"];
+    private static readonly string[] VariablePrefixes = ["QUORATE_", "ETCDCTL_"];
 
-    private readonly Option<string> _endpoints;
-    private readonly Option<string> _timeout = new("--timeout", "--command-timeout")
-    {
-        Description = "How long one request may take.",
-        HelpName = "DURATION",
-        DefaultValueFactory = _ => "5s",
-    };
+    private readonly Option<string> _endpoints = new("--endpoints") { HelpName = "HOST:PORT,..." };
+    private readonly Option<string> _timeout = new("--timeout", "--command-timeout") { HelpName = "DURATION" };
+    private readonly Option<string> _dialTimeout = new("--dial-timeout") { HelpName = "DURATION" };
+    private readonly string? _usualForm;
 
     private readonly Option<string> _wait = new("--wait")
     {
@@ -27,25 +24,34 @@ internal sealed class ClientOptions
 
     private readonly Option<string?> _writeOut = new("--write-out", "-w", "-o")
     {
-        Description = "Print lines, JSON or fields as etcdctl does, or a table; wide: with all its columns.",
+        Description = "Print lines, JSON or fields as etcdctl does, or a table; wide: with all its columns. "
+            + "Also QUORATE_WRITE_OUT, ETCDCTL_WRITE_OUT.",
     };
 
     private readonly Option<bool> _hex = new("--hex") { Description = "Print keys and values in hexadecimal." };
     private readonly Option<bool> _json = new("--json") { Description = "The same as --write-out json." };
 
-    public ClientOptions(Surroundings surroundings)
+    public ClientOptions(Surroundings surroundings, string usualTimeout = "5s")
     {
-        _endpoints = new Option<string>("--endpoints")
-        {
-            Description = "Nodes to ask, in this order; also QUORATE_ENDPOINTS, ETCDCTL_ENDPOINTS.",
-            HelpName = "HOST:PORT,...",
-            DefaultValueFactory = _ => FromEnvironment(surroundings),
-        };
+        Describe(_endpoints, "Nodes to ask, in this order", "ENDPOINTS", DefaultEndpoints);
+        Describe(_timeout, "How long one request may take", "COMMAND_TIMEOUT", usualTimeout);
+        Describe(_dialTimeout, "How long connecting may take", "DIAL_TIMEOUT", "2s");
+        _usualForm = FromEnvironment(surroundings, "WRITE_OUT");
+        _dialTimeout.Validators.Add(result => RefuseBadDuration(result, smallest: TimeSpan.FromMilliseconds(1)));
         _endpoints.Validators.Add(RefuseBadEndpoints);
         _timeout.Validators.Add(result => RefuseBadDuration(result, smallest: TimeSpan.FromMilliseconds(1)));
         _wait.Validators.Add(result => RefuseBadDuration(result, smallest: TimeSpan.Zero));
         _writeOut.AcceptOnlyFromAmong("simple", "json", "fields", "table", "wide");
+
+        void Describe(Option<string> option, string words, string variable, string usual)
+        {
+            option.Description = $"{words}; also QUORATE_{variable}, ETCDCTL_{variable}.";
+            option.DefaultValueFactory = _ => FromEnvironment(surroundings, variable) ?? usual;
+        }
     }
+
+    /// <summary>Whether the command can print fields although it prints no keys.</summary>
+    public bool HasFields { get; init; }
 
     /// <summary>
     /// The names of these options, and whether a word belongs to each: they may stand before the command too.
@@ -55,6 +61,7 @@ internal sealed class ClientOptions
         ["--endpoints"] = true,
         ["--timeout"] = true,
         ["--command-timeout"] = true,
+        ["--dial-timeout"] = true,
         ["--wait"] = true,
         ["--write-out"] = true,
         ["-w"] = true,
@@ -78,6 +85,12 @@ internal sealed class ClientOptions
     public void AddTo(Command command, bool printsKeys = false)
     {
         AddConnectionTo(command);
+        AddFormsTo(command, printsKeys);
+    }
+
+    /// <summary>Adds those that say how to print.</summary>
+    public void AddFormsTo(Command command, bool printsKeys = false)
+    {
         command.Options.Add(_writeOut);
         command.Options.Add(_json);
         if (printsKeys)
@@ -91,7 +104,7 @@ internal sealed class ClientOptions
             {
                 result.AddError($"--json and --write-out {form} exclude each other");
             }
-            else if (FormOf(result) == OutputForm.Fields && !printsKeys)
+            else if (result.GetValue(_writeOut) == "fields" && !printsKeys && !HasFields)
             {
                 result.AddError("--write-out fields is for keys and leases; here are simple, json, table and wide");
             }
@@ -103,18 +116,19 @@ internal sealed class ClientOptions
     {
         command.Options.Add(_endpoints);
         command.Options.Add(_timeout);
+        command.Options.Add(_dialTimeout);
         command.Options.Add(_wait);
     }
 
     /// <summary>How the answer is to be printed.</summary>
-    public OutputForm FormOf(CommandResult result) => result.GetValue(_writeOut) switch
+    public OutputForm FormOf(CommandResult result) => NameOfForm(result) switch
     {
         "simple" => OutputForm.Simple,
         "fields" => OutputForm.Fields,
         "table" => OutputForm.Table,
         "wide" => OutputForm.Wide,
         "json" => OutputForm.Json,
-        _ => result.GetValue(_json) ? OutputForm.Json : OutputForm.Usual,
+        _ => OutputForm.Usual,
     };
 
     /// <summary>Begins a command's talk with the nodes.</summary>
@@ -129,12 +143,17 @@ internal sealed class ClientOptions
         _ = Endpoint.TryParseList(parsed.GetRequiredValue(_endpoints), out var endpoints, out _);
         _ = Duration.TryParse(parsed.GetRequiredValue(_timeout), out var timeout);
         _ = Duration.TryParse(parsed.GetRequiredValue(_wait), out var wait);
-        return new ConnectionOptions { Endpoints = endpoints, Timeout = timeout, Wait = wait };
+        _ = Duration.TryParse(parsed.GetRequiredValue(_dialTimeout), out var dial);
+        return new ConnectionOptions { Endpoints = endpoints, Timeout = timeout, Wait = wait, DialTimeout = dial };
     }
 
-    private static string FromEnvironment(Surroundings surroundings) => EndpointVariables
-        .Select(surroundings.Environment)
-        .FirstOrDefault(value => !string.IsNullOrWhiteSpace(value)) ?? DefaultEndpoints;
+    private static string? FromEnvironment(Surroundings surroundings, string name) => VariablePrefixes
+        .Select(prefix => surroundings.Environment(prefix + name))
+        .FirstOrDefault(value => !string.IsNullOrWhiteSpace(value));
+
+    // Flags go before the environment.
+    private string? NameOfForm(CommandResult result) =>
+        result.GetValue(_writeOut) ?? (result.GetValue(_json) ? "json" : _usualForm);
 
     private static void RefuseBadEndpoints(OptionResult result)
     {

@@ -37,13 +37,14 @@ internal static class HelpCommand
         return command;
     }
 
-    /// <summary>The same as <c>--version</c>.</summary>
+    /// <summary><c>--version</c>, and the line about the API that etcdctl prints.</summary>
     public static Command CreateVersion(Surroundings surroundings)
     {
         var command = new Command("version", "Print the version.");
         command.SetAction(_ =>
         {
             surroundings.Out.WriteLine(ProductVersion.Line);
+            surroundings.Out.WriteLine($"API version: {Server.QuorateServer.ApiVersion.ToString(2)}");
             return ExitCodes.Ok;
         });
         return command;

@@ -1,9 +1,14 @@
 using System.CommandLine;
 using System.CommandLine.Help;
 using System.CommandLine.Parsing;
+using Quorate.Cli.Backup;
+using Quorate.Cli.Checks;
 using Quorate.Cli.Cluster;
+using Quorate.Cli.Completion;
 using Quorate.Cli.Holding;
 using Quorate.Cli.Keys;
+using Quorate.Cli.Maintenance;
+using Quorate.Cli.Mirroring;
 using Quorate.Cli.Repl;
 
 namespace Quorate.Cli.Commands;
@@ -29,9 +34,19 @@ internal static class QuorateCommand
     {
         surroundings = surroundings with { ErrorsAreJson = ClientOptions.AskForJson(args) };
         var root = Create(surroundings);
+        if (args is [Candidates.CommandName, var line])
+        {
+            return Candidates.PrintAsync(line, root, surroundings).GetAwaiter().GetResult();
+        }
+
         args = NodeFlags.AreAlone(args) ? [ShellCommand.Name, .. args] : args;
         args = ServeArguments.Normalize(ClientArguments.Normalize(args, root));
-        var parsed = root.Parse(args, Parsing);
+        if (TryParse(root, args, out var fault) is not { } parsed)
+        {
+            new CommandError("invalid_argument", fault).Tell(surroundings, Name);
+            return ExitCodes.Usage;
+        }
+
         var (at, faults) = CallFaults.Of(parsed, args);
         if (faults.Count > 0 && !AsksForHelp(parsed))
         {
@@ -45,6 +60,21 @@ internal static class QuorateCommand
             EnableDefaultExceptionHandler = false,
             ProcessTerminationTimeout = null,
         });
+    }
+
+    /// <summary>Reads a line; null where a validator has met an option whose value is missing or wrong.</summary>
+    public static ParseResult? TryParse(Command root, string[] args, out string fault)
+    {
+        try
+        {
+            fault = "";
+            return root.Parse(args, Parsing);
+        }
+        catch (InvalidOperationException unreadable)
+        {
+            fault = Logging.LogText.OneLine(unreadable.Message).TrimEnd('.');
+            return null;
+        }
     }
 
     private static Command Create(Surroundings surroundings)
@@ -69,6 +99,11 @@ internal static class QuorateCommand
             MemberCommand.Create(surroundings),
             LeaderCommand.Create(surroundings),
             LeaderCommand.CreateMove(surroundings),
+            EndpointCommand.Create(surroundings),
+            SnapshotCommand.Create(surroundings),
+            MirrorCommand.Create(surroundings),
+            CheckCommand.Create(surroundings),
+            DefragCommand.Create(surroundings),
             version,
         };
         foreach (var verb in RaftCommands.All())
@@ -79,6 +114,7 @@ internal static class QuorateCommand
         root.Subcommands.Add(ReaddressCommand.Create(surroundings));
         root.Subcommands.Add(RecoverCommand.Create(surroundings));
         root.Subcommands.Add(ResetCommand.Create(surroundings));
+        root.Subcommands.Add(CompletionCommand.Create(surroundings));
         root.Subcommands.Add(HelpCommand.Create(root, surroundings));
         root.Subcommands.Add(HelpCommand.CreateVersion(surroundings));
 

@@ -17,6 +17,12 @@ internal sealed record ConnectionOptions
     /// <summary>For one request, over all endpoints.</summary>
     public TimeSpan Timeout { get; init; } = DefaultTimeout;
 
+    /// <summary>For one connection to come about.</summary>
+    public TimeSpan DialTimeout { get; init; } = TimeSpan.FromSeconds(2);
+
+    /// <summary>Whether a node that knows no leader is to refuse at once, whatever it is asked.</summary>
+    public bool NeedsLeader { get; init; } = true;
+
     /// <summary>How long to wait for a node and a leader before the request is given up as not done.</summary>
     public TimeSpan Wait { get; init; }
 
@@ -44,8 +50,9 @@ internal sealed record ConnectionOptions
             Endpoints = [.. Endpoints.Select(endpoint => $"{endpoint}")],
             CallTimeout = limit,
             LeaderTimeout = TimeSpan.Zero,
-            NeedsLeader = true,
             PreferLeader = !StaysWithEndpoint,
+            NeedsLeader = NeedsLeader,
+            ConnectTimeout = DialTimeout,
             SilenceMax = silence > LeastSilence ? silence : LeastSilence,
         };
     }

@@ -37,7 +37,6 @@ internal sealed class HttpExchange : IDisposable
 
     // The node answers "timeout" itself, with the outcome; only a node that hangs is left by our own clock.
     private static readonly TimeSpan Grace = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan ConnectLimit = TimeSpan.FromSeconds(2);
 
     private readonly ConnectionOptions _options;
     private readonly HttpClient _http;
@@ -53,7 +52,7 @@ internal sealed class HttpExchange : IDisposable
             UseProxy = false,
             AllowAutoRedirect = false,
             PooledConnectionIdleTimeout = TimeSpan.Zero,
-            ConnectTimeout = options.Timeout < ConnectLimit ? options.Timeout : ConnectLimit,
+            ConnectTimeout = options.Timeout < options.DialTimeout ? options.Timeout : options.DialTimeout,
         })
         {
             Timeout = Timeout.InfiniteTimeSpan,

@@ -45,7 +45,7 @@ internal static class OfflineCommand
             catch (Exception e) when (e is CommandException or StorageException or RecoveryRefusedException)
             {
                 ErrorOf(e).Tell(surroundings);
-                return ExitCodes.Error;
+                return (e as CommandException)?.ExitCode ?? ExitCodes.Error;
             }
         });
 

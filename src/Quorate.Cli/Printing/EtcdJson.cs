@@ -1,3 +1,5 @@
+using System.Buffers;
+using System.Text;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using Quorate.Client;
@@ -11,6 +13,43 @@ internal static class EtcdJson
 {
     /// <summary>Text stays readable, and so does the "+" of base64.</summary>
     public static readonly JsonWriterOptions Form = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
+
+    /// <summary>A document as text.</summary>
+    public static string Text(Action<Utf8JsonWriter> write)
+    {
+        var buffer = new ArrayBufferWriter<byte>();
+        using (var json = new Utf8JsonWriter(buffer, Form))
+        {
+            write(json);
+        }
+
+        return Encoding.UTF8.GetString(buffer.WrittenSpan);
+    }
+
+    /// <summary>An object with these properties as text.</summary>
+    public static string Object(Action<Utf8JsonWriter> properties) => Text(json =>
+    {
+        json.WriteStartObject();
+        properties(json);
+        json.WriteEndObject();
+    });
+
+    /// <summary>Texts, if there are any.</summary>
+    public static void WriteTexts(Utf8JsonWriter json, string name, IReadOnlyList<string> texts)
+    {
+        if (texts.Count == 0)
+        {
+            return;
+        }
+
+        json.WriteStartArray(name);
+        foreach (var text in texts)
+        {
+            json.WriteStringValue(text);
+        }
+
+        json.WriteEndArray();
+    }
 
     /// <summary>Who answered, and at which revision: an object called <c>header</c>.</summary>
     public static void WriteHeader(Utf8JsonWriter json, AnswerHeader header, string name = "header")
@@ -110,7 +149,26 @@ internal static class EtcdJson
         }
     }
 
-    private static void WriteIfSet(Utf8JsonWriter json, string name, ulong number)
+    /// <summary>A text, if it is not empty.</summary>
+    public static void WriteIfSet(Utf8JsonWriter json, string name, string? text)
+    {
+        if (!string.IsNullOrEmpty(text))
+        {
+            json.WriteString(name, text);
+        }
+    }
+
+    /// <summary>A truth value, if it is true.</summary>
+    public static void WriteIfSet(Utf8JsonWriter json, string name, bool isTrue)
+    {
+        if (isTrue)
+        {
+            json.WriteBoolean(name, true);
+        }
+    }
+
+    /// <summary>An unsigned number, if it is not zero.</summary>
+    public static void WriteIfSet(Utf8JsonWriter json, string name, ulong number)
     {
         if (number != 0)
         {

@@ -1,3 +1,4 @@
+using System.Text;
 using Quorate.Client;
 
 namespace Quorate.Cli.Printing;
@@ -109,6 +110,19 @@ internal sealed class FieldPrinter(TextWriter output) : AnswerPrinter
         }
     }
 
+    public void PrintHeader(AnswerHeader header)
+    {
+        Print("ClusterID", header.ClusterId);
+        Print("MemberID", header.MemberId);
+        Print("Revision", header.Revision);
+        Print("RaftTerm", header.Term);
+    }
+
+    public void Print(string name, object value) => Print(output, name, value);
+
+    /// <summary>A field whose value stands in quotes.</summary>
+    public void PrintText(string name, string text) => Print(name, GoText.Quote(Encoding.UTF8.GetBytes(text)));
+
     private static void PrintKey(TextWriter lines, string prefix, KeyValue key)
     {
         Print(lines, $"{prefix}Key", GoText.Quote(key.Key.Span));
@@ -121,21 +135,11 @@ internal sealed class FieldPrinter(TextWriter output) : AnswerPrinter
 
     private static void Print(TextWriter lines, string name, object value) => lines.WriteLine($"\"{name}\" : {value}");
 
-    private void Print(string name, object value) => Print(output, name, value);
-
     private void PrintPrevious(KeyValue? previous)
     {
         if (previous is not null)
         {
             PrintKey(output, "Prev", previous);
         }
-    }
-
-    private void PrintHeader(AnswerHeader header)
-    {
-        Print("ClusterID", header.ClusterId);
-        Print("MemberID", header.MemberId);
-        Print("Revision", header.Revision);
-        Print("RaftTerm", header.Term);
     }
 }

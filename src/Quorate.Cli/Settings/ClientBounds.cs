@@ -7,6 +7,7 @@ namespace Quorate.Cli.Settings;
 internal static class ClientBounds
 {
     private const string RequestBytes = "max-request-bytes";
+    private const string Strict = "strict-reconfig-check";
     private const string Progress = "watch-progress-notify-interval";
 
     // As etcd, which takes a shorter one for this.
@@ -24,6 +25,8 @@ internal static class ClientBounds
         {
             RequestBytes = requestBytes,
             TxnOperations = ReadCount(raw, "max-txn-ops", usual.TxnOperations),
+            Learners = ReadCount(raw, raw.OrExperimental("max-learners"), usual.Learners),
+            StrictReconfigCheck = raw.Find(Strict) is null || raw.Switch(Strict),
             ConcurrentStreams = ReadCount(raw, "max-concurrent-streams", usual.ConcurrentStreams),
             KeepAliveInterval = OrNever(raw.Span("grpc-keepalive-interval", usual.KeepAliveInterval)),
             KeepAliveTimeout = OrNever(raw.Span("grpc-keepalive-timeout", usual.KeepAliveTimeout)),

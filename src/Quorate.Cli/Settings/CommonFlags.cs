@@ -26,6 +26,8 @@ internal static class CommonFlags
         new("auto-compaction-retention", "N", "What history stays: 30m, hours, or revisions; 0: all. [default: 1h]"),
         new("max-request-bytes", "N", "The largest request that is taken. [default: 1572864]"),
         new("max-txn-ops", "N", "The most operations in a branch of a transaction. [default: 128]"),
+        new("max-learners", "N", "How many learners etcd's API may add. [default: 1]"),
+        ServeFlag.Switch("strict-reconfig-check", "etcd's checks before its API changes members. [default: true]"),
         new("max-concurrent-streams", "N", "Calls of one connection at one time. [default: 20000]"),
         new("grpc-keepalive-interval", "TIME", "Silence after which a client is asked if it is there. [default: 2h]"),
         new("grpc-keepalive-timeout", "TIME", "How long it has to answer that. [default: 20s]"),

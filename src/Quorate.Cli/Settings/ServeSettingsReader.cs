@@ -15,7 +15,7 @@ internal sealed class ServeSettingsReader(RawReader raw, SettingDraft draft, Fun
     private const int NameBytesMax = 256;
     private const string DefaultName = "default";
     private const string DefaultClientUrl = "http://127.0.0.1:2379";
-    private const string DefaultPeerUrl = "http://127.0.0.1:2380";
+    internal const string DefaultPeerUrl = "http://127.0.0.1:2380";
 
     public ServeSettings Read()
     {

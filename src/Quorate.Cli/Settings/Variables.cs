@@ -13,7 +13,11 @@ internal sealed class Variables
     public const string EtcdPrefix = "ETCD_";
 
     // Ours that are no settings of a node: those of client commands, and what the launcher says.
-    private static readonly string[] OfOthers = ["QUORATE_ENDPOINTS", CallName.Variable];
+    private static readonly string[] OfOthers =
+    [
+        "QUORATE_ENDPOINTS", "QUORATE_COMMAND_TIMEOUT", "QUORATE_DIAL_TIMEOUT", "QUORATE_WRITE_OUT", CallName.Variable,
+    ];
+
     private static readonly string[] Transports = ["TCP", "UDP", "SCTP"];
 
     /// <summary>Judges names.</summary>

@@ -44,7 +44,7 @@ internal static class EtcdOthers
 
     private static readonly string[] HarmlessSwitches =
     [
-        "initial-election-tick-advance", "strict-reconfig-check", "pre-vote", "enable-v2",
+        "initial-election-tick-advance", "pre-vote", "enable-v2",
         "enable-pprof", "enable-log-rotation", "disable-log-sampling", "socket-reuse-port", "socket-reuse-address",
         "unsafe-no-fsync", "discovery-insecure-transport", "discovery-insecure-skip-tls-verify",
     ];
@@ -53,7 +53,7 @@ internal static class EtcdOthers
     private static readonly string[] Experiments =
     [
         "corrupt-check-time", "compact-hash-check-time", "compaction-batch-limit", "compaction-sleep-interval",
-        "downgrade-check-time", "bootstrap-defrag-threshold-megabytes", "max-learners",
+        "downgrade-check-time", "bootstrap-defrag-threshold-megabytes",
         "snapshot-catchup-entries", "enable-v2v3",
     ];
 
@@ -67,6 +67,7 @@ internal static class EtcdOthers
     /// <summary>All of them, by the names of flags; those that stand in a section of the config file with it.</summary>
     public static IReadOnlyList<ForeignSetting> All { get; } =
     [
+        new("experimental-max-learners") { IsUsed = true },
         new("experimental-watch-progress-notify-interval") { IsUsed = true },
         .. Monitoring.Flags.Select(static flag =>
             new ForeignSetting($"experimental-{flag.Name}") { IsUsed = true, IsSwitch = flag.IsSwitch }),

@@ -1,0 +1,113 @@
+using System.CommandLine;
+using Quorate.Cli.Commands;
+using Quorate.Cli.Http;
+using Quorate.Cli.Printing;
+using Quorate.Cli.Progress;
+using Quorate.Client;
+using Quorate.Storage;
+
+namespace Quorate.Cli.Backup;
+
+/// <summary><c>quorate snapshot save FILE</c>. An older file is replaced only by a whole and durable one.</summary>
+internal static class SaveCommand
+{
+    // A member reads through all that it has before it sends the first piece.
+    private const string UsualTimeout = "5m";
+
+    public static Command Create(Surroundings surroundings)
+    {
+        var (file, options) = (SnapshotCommand.FileArgument(), new ClientOptions(surroundings, UsualTimeout));
+        var command = new Command("save", "Save what one member has, while it goes on serving.") { file };
+        options.AddTo(command);
+        ClientCommand.SetBody(command, options, surroundings, async (parsed, call, cancellationToken) =>
+        {
+            var path = parsed.GetRequiredValue(file);
+            if (call.Client.Endpoints is not [var endpoint])
+            {
+                throw CommandException.Usage(
+                    $"a snapshot is taken from one member: name one, as in --endpoints {call.Client.Endpoints[0]}");
+            }
+
+            using var stop = new Interruption(surroundings, cancellationToken);
+            try
+            {
+                Print(call, path, await SaveAsync(call, endpoint, Path.GetFullPath(path), stop.Token));
+                return ExitCodes.Ok;
+            }
+            catch (NodeException fault)
+            {
+                CommandError.Of(fault).Tell(surroundings);
+            }
+            catch (Exception fault) when (
+                fault is IOException or UnauthorizedAccessException or StorageException or OperationCanceledException)
+            {
+                var why = stop.HasCome ? "interrupted" : fault.Message;
+                new CommandError("precondition_failed", $"{path} was not saved: {why}").Tell(surroundings);
+            }
+
+            return ExitCodes.NotSaved;
+        });
+        return command;
+    }
+
+    private static async Task<SavedSnapshot> SaveAsync(
+        ClientCall call, string endpoint, string path, CancellationToken cancellationToken)
+    {
+        // Of its own, so that two saves to one path do not write into each other.
+        var part = $"{path}.{Guid.NewGuid():N}.part";
+        using var progress = new ProgressDisplay(call.Surroundings);
+        try
+        {
+            var saved = await call.AskAsync(DownloadAsync, cancellationToken);
+            File.Move(part, path, overwrite: true);
+            new RealFileSystem().SyncDirectory(Path.GetDirectoryName(path)!);
+            return saved;
+        }
+        finally
+        {
+            File.Delete(part);
+        }
+
+        async Task<SavedSnapshot> DownloadAsync(IQuorateClient client)
+        {
+            await using var stream = CreatePrivate(part);
+            var saved = await client.Maintenance.SaveSnapshotAsync(
+                endpoint, stream, (done, total) => progress.Report("saving", done, total), cancellationToken);
+            stream.Flush(flushToDisk: true);
+            return saved;
+        }
+    }
+
+    // It holds every secret of the store.
+    private static FileStream CreatePrivate(string path)
+    {
+        var options = new FileStreamOptions { Mode = FileMode.Create, Access = FileAccess.Write };
+        if (!OperatingSystem.IsWindows())
+        {
+            options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
+        }
+
+        return new FileStream(path, options);
+    }
+
+    private static void Print(ClientCall call, string path, SavedSnapshot saved)
+    {
+        var output = call.Surroundings.Out;
+        if (call.WantsJson)
+        {
+            output.WriteLine(EtcdJson.Object(json =>
+            {
+                json.WriteString("path", path);
+                json.WriteNumber("bytes", saved.Bytes);
+                json.WriteString("version", saved.StorageVersion);
+            }));
+            return;
+        }
+
+        output.WriteLine($"Snapshot saved at {path}");
+        if (saved.StorageVersion.Length > 0)
+        {
+            output.WriteLine($"Server version {saved.StorageVersion}");
+        }
+    }
+}

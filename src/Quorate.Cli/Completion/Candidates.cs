@@ -1,0 +1,104 @@
+using System.CommandLine;
+using System.CommandLine.Completions;
+using System.Text;
+using Quorate.Cli.Commands;
+
+namespace Quorate.Cli.Completion;
+
+/// <summary><c>quorate __complete LINE</c>: what the last word of a half-typed line may become, a line each.</summary>
+internal static class Candidates
+{
+    public const string CommandName = "__complete";
+
+    public static async Task<int> PrintAsync(string line, Command root, Surroundings surroundings)
+    {
+        if (Split(line) is [_, .. var before, var word])
+        {
+            var all = await FindAsync(before, word, root, surroundings);
+            foreach (var found in all.Distinct().Order(StringComparer.Ordinal))
+            {
+                if (found.StartsWith(word, StringComparison.Ordinal) && !found.Any(char.IsControl))
+                {
+                    surroundings.Out.WriteLine(found);
+                }
+            }
+        }
+
+        return ExitCodes.Ok;
+    }
+
+    private static async Task<IEnumerable<string>> FindAsync(
+        string[] before, string word, Command root, Surroundings surroundings)
+    {
+        // An option at the end may still lack its value.
+        var whole = before is [.. var others, ['-', ..]] ? others : before;
+        if (QuorateCommand.TryParse(root, ClientArguments.Normalize(whole, root), out _) is not { } parsed)
+        {
+            return [];
+        }
+
+        var command = parsed.CommandResult.Command;
+        if (word.Split('=') is [var name, _] && FindOption(command, name) is { } joined)
+        {
+            return ValuesOf(joined).Select(value => $"{name}={value}");
+        }
+
+        if (before is [.., var last] && FindOption(command, last) is { Arity.MinimumNumberOfValues: > 0 } option)
+        {
+            return ValuesOf(option);
+        }
+
+        if (word.StartsWith('-'))
+        {
+            return NamesOf(command.Options).Append("--help");
+        }
+
+        var argument = command.Arguments.FirstOrDefault(known => parsed.GetResult(known) is not { Tokens.Count: > 0 });
+        return argument?.Name switch
+        {
+            null => NamesOf(command.Subcommands),
+            "KEY" or "RANGE_END" => await new LiveNames(before, surroundings).KeysAsync(word),
+            "NAME|ID" => await new LiveNames(before, surroundings).MembersAsync(word),
+            "ID" when command.Name is "move-leader" or "raft-remove" =>
+                await new LiveNames(before, surroundings).MembersAsync(word),
+            "COMMAND" when command.Name == HelpCommand.Name => NamesOf(root.Subcommands),
+            _ => ValuesOf(argument),
+        };
+    }
+
+    private static Option? FindOption(Command command, string name) =>
+        command.Options.FirstOrDefault(option => option.Name == name || option.Aliases.Contains(name));
+
+    private static IEnumerable<string> NamesOf(IEnumerable<Symbol> symbols) =>
+        symbols.Where(static symbol => !symbol.Hidden).Select(static symbol => symbol.Name);
+
+    private static IEnumerable<string> ValuesOf(Symbol symbol) =>
+        symbol.GetCompletions(CompletionContext.Empty).Select(static item => item.Label);
+
+    // As a shell would, but a quote may still be open, and the last word is there even if it is empty.
+    private static string[] Split(string line)
+    {
+        var (words, word, quote, isBegun) = (new List<string>(), new StringBuilder(), '\0', false);
+        for (var i = 0; i < line.Length; i++)
+        {
+            var isGap = quote == '\0' && char.IsWhiteSpace(line[i]);
+            if (isGap && isBegun)
+            {
+                words.Add($"{word}");
+                word.Clear();
+            }
+            else if (line[i] == quote || (quote == '\0' && line[i] is '"' or '\''))
+            {
+                quote = quote == '\0' ? line[i] : '\0';
+            }
+            else if (!isGap)
+            {
+                word.Append(line[i] == '\\' && quote != '\'' && i + 1 < line.Length ? line[++i] : line[i]);
+            }
+
+            isBegun = !isGap;
+        }
+
+        return [.. words, $"{word}"];
+    }
+}

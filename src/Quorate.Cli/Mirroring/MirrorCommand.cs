@@ -1,0 +1,76 @@
+using System.CommandLine;
+using Quorate.Cli.Commands;
+using Quorate.Cli.Http;
+using Quorate.Cli.Keys;
+
+namespace Quorate.Cli.Mirroring;
+
+/// <summary><c>quorate make-mirror DESTINATION</c>, with etcdctl's flags. Either side may be etcd.</summary>
+internal sealed class MirrorCommand
+{
+    private static readonly TimeSpan ElectionWait = TimeSpan.FromMinutes(1);
+
+    private readonly Argument<string> _destination = new("DESTINATION")
+    {
+        Description = "The cluster to write to: HOST:PORT, or several with commas between them.",
+    };
+
+    private readonly Option<string> _prefix = new("--prefix") { Description = "Only keys that begin with this." };
+    private readonly Option<string> _newPrefix = new("--dest-prefix") { Description = "Write this for --prefix." };
+    private readonly Option<bool> _noPrefix = new("--no-dest-prefix") { Description = "Leave --prefix off the keys." };
+    private readonly Option<long> _revision = NumberOption.Create(
+        "--rev", "Copy nothing first, and begin with the changes of this revision.");
+
+    private readonly Option<long> _operations = NumberOption.Create(
+        "--max-txn-ops", "The most operations that the destination takes in one transaction.", usual: 128);
+
+    public static Command Create(Surroundings surroundings)
+    {
+        var (own, options) = (new MirrorCommand(), new ClientOptions(surroundings, usualTimeout: "1m"));
+        var command = new Command("make-mirror", "Copy keys to another cluster, then every change, until Ctrl-C.")
+        {
+            own._destination, own._prefix, own._newPrefix, own._noPrefix, own._revision, own._operations,
+        };
+        options.AddConnectionTo(command);
+        ClientCommand.SetBody(command, options, surroundings, own.RunAsync);
+        return command;
+    }
+
+    private async Task<int> RunAsync(ParseResult parsed, ClientCall call, CancellationToken cancellationToken)
+    {
+        var prefix = parsed.GetValue(_prefix) ?? "";
+        var newPrefix = (parsed.GetValue(_newPrefix), parsed.GetValue(_noPrefix)) switch
+        {
+            (null or "", var isLeftOff) => isLeftOff ? "" : prefix,
+            (var given, false) => given,
+            _ => throw CommandException.Usage("--dest-prefix and --no-dest-prefix exclude each other"),
+        };
+        await using var source = new ClientCall(call.Options with { ElectionWait = ElectionWait }, call.Surroundings);
+        await using var destination = source.At(parsed.GetRequiredValue(_destination));
+        if (destination.Options.Endpoints.Any(source.Options.Endpoints.Contains)
+            && newPrefix.StartsWith(prefix, StringComparison.Ordinal))
+        {
+            throw CommandException.Usage("the mirror would copy its own writes for ever: name another destination");
+        }
+
+        var writer = new MirrorWriter(
+            destination, WordBytes.Of(prefix).Length, WordBytes.Of(newPrefix), parsed.GetValue(_operations));
+        var mirror = new Mirror(source, WordBytes.Of(prefix), writer, parsed.GetValue(_revision));
+        using var stop = new Interruption(call.Surroundings, cancellationToken);
+        try
+        {
+            await mirror.RunAsync(stop.Token);
+        }
+        catch (OperationCanceledException) when (stop.HasCome)
+        {
+            call.Surroundings.Out.WriteLine(mirror.HowToGoOn);
+        }
+        catch (NodeException fault) when (fault.Code != "compacted")
+        {
+            call.Surroundings.Out.WriteLine(mirror.HowToGoOn);
+            throw;
+        }
+
+        return ExitCodes.Ok;
+    }
+}

@@ -1,0 +1,31 @@
+using Quorate.Cli.Tests.Fakes;
+
+namespace Quorate.Cli.Tests.Maintenance;
+
+/// <summary>A mirror from one prefix of a node to another. Those to and from etcd are in Compat.Tests.</summary>
+public sealed class MirrorCommandTests(RealNode node) : IClassFixture<RealNode>
+{
+    [Fact]
+    public async Task Mirror_that_was_stopped_goes_on_where_it_says()
+    {
+        string[] mirror = ["make-mirror", node.Endpoint, "--prefix=from/", "--no-dest-prefix"];
+        await node.RunAsync("put", "from/a", "1");
+        using var first = LongRun.Start(node, mirror);
+        await first.AwaitAsync("Copied 1 keys as of revision 2");
+        Assert.EndsWith("--rev 3 goes on from there\n", (await first.StopAsync()).Out);
+
+        await node.RunAsync("del", "from/a");
+        await node.RunAsync("put", "from/b", "2");
+        using var second = LongRun.Start(node, [.. mirror, "--rev=3"]);
+        using var watch = LongRun.Start(node, "watch", "a", "c", "--rev=1");
+
+        await watch.AwaitAsync("PUT\na\n1\nDELETE\na\n\nPUT\nb\n2\n");
+        Assert.Equal((0, 0), ((await second.StopAsync()).ExitCode, (await watch.StopAsync()).ExitCode));
+    }
+
+    [Theory]
+    [InlineData("its own writes", "--dest-prefix=copy/")]
+    [InlineData("exclude each other", "--dest-prefix=a", "--no-dest-prefix")]
+    public async Task Mirror_that_cannot_work_is_refused(string words, params string[] flags) =>
+        Assert.Contains(words, (await node.RunAsync(["make-mirror", node.Endpoint, .. flags])).Error);
+}

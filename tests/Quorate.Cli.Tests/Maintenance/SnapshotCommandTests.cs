@@ -1,0 +1,137 @@
+using System.Text.Json;
+using Microsoft.Extensions.Logging.Abstractions;
+using Quorate.Cli.Tests.Fakes;
+using Quorate.Node;
+using Quorate.Server;
+
+namespace Quorate.Cli.Tests.Maintenance;
+
+/// <summary>Backups of a real node, and the clusters that are made of them.</summary>
+public sealed class SnapshotCommandTests : IAsyncLifetime
+{
+    private const string List = "--initial-cluster=a=http://127.0.0.1:1,b=http://127.0.0.1:2";
+
+    private readonly string _folder = Directory.CreateTempSubdirectory("quorate-test-").FullName;
+    private readonly RealNode _node = new();
+
+    private string Saved => Path.Combine(_folder, "saved.db");
+
+    public async Task InitializeAsync()
+    {
+        await _node.InitializeAsync();
+        foreach (var line in new[] { "put a 1", "put a 2", "put b 1", "del b" })
+        {
+            await _node.RunAsync(line.Split(' '));
+        }
+
+        var saved = await _node.RunAsync("snapshot", "save", Saved);
+        Assert.Equal($"Snapshot saved at {Saved}\nServer version 3.7.0\n", saved.Out);
+    }
+
+    public async Task DisposeAsync()
+    {
+        await _node.DisposeAsync();
+        Directory.Delete(_folder, recursive: true);
+    }
+
+    [Fact]
+    public async Task Status_counts_the_keys_that_exist() =>
+        Assert.Matches(@"^[0-9a-f]+, 5, 1, 57 kB, \n$", (await TestRun.OfAsync(["snapshot", "status", Saved])).Out);
+
+    [Fact]
+    public async Task Restored_members_form_a_cluster_at_the_bumped_revision()
+    {
+        var (a, b) = ($"http://{TestRun.NobodyThere()}", $"http://{TestRun.NobodyThere()}");
+        string[] flags = [$"--initial-cluster=a={a},b={b}", "--bump-revision=1000", "--mark-compacted"];
+        await RestoreAsync("a", ["--name=a", .. flags]);
+        await RestoreAsync("b", ["--name=b", .. flags]);
+
+        await using var first = await StartAsync("a", a);
+        await using var second = await StartAsync("b", b);
+
+        string[] at = ["--endpoints", second.ClientUrls[0], "--wait", "2m"];
+        var read = await TestRun.OfAsync(["get", "a", "--json", .. at]);
+        Assert.Matches("\"revision\":1005.*\"mod_revision\":3", read.Out);
+        Assert.Contains("is compacted", (await TestRun.OfAsync(["get", "a", "--rev=1004", .. at])).Error);
+    }
+
+    [Fact]
+    public async Task Members_belong_together_only_if_they_were_restored_from_the_same_state()
+    {
+        var (one, same) = (await ClusterOfAsync("1", "--name=a"), await ClusterOfAsync("2", "--name=b"));
+        var bumped = await ClusterOfAsync("3", "--name=b", "--bump-revision=1", "--mark-compacted");
+        await _node.RunAsync("lease", "grant", "3600");
+        await _node.RunAsync("snapshot", "save", Saved);
+        var later = await ClusterOfAsync("4", "--name=b");
+
+        Assert.Equal(one, same);
+        Assert.Distinct([one, bumped, later]);
+
+        async Task<string?> ClusterOfAsync(string directory, params string[] flags) => JsonDocument
+            .Parse((await RestoreAsync(directory, [List, "--json", .. flags])).Out)
+            .RootElement.GetProperty("clusterId").GetString();
+    }
+
+    [Fact]
+    public async Task What_is_refused_leaves_no_directory()
+    {
+        await RefusedAsync(2, "go together", "--bump-revision=5");
+        await RefusedAsync(2, "at most", $"--bump-revision={long.MaxValue}", "--mark-compacted");
+        await RefusedAsync(2, "does not name this member", List);
+        await RefusedAsync(2, "differs from", List, "--name=a", "--initial-advertise-peer-urls=http://127.0.0.1:3");
+
+        var bytes = await File.ReadAllBytesAsync(Saved);
+        bytes[^40] ^= 1;
+        await File.WriteAllBytesAsync(Saved, bytes);
+        await RefusedAsync(1, "sha256 does not match");
+        Assert.Equal(1, (await TestRun.OfAsync(["snapshot", "status", Saved])).ExitCode);
+        await File.WriteAllBytesAsync(Saved, bytes[..20_000]);
+        await RefusedAsync(1, "cut off");
+        await File.WriteAllBytesAsync(Saved, bytes[..^32]);
+        await RefusedAsync(1, "--skip-hash-check");
+
+        Assert.Equal(0, (await RestoreAsync("data", "--skip-hash-check")).ExitCode);
+        Assert.Contains("move it aside", (await RestoreAsync("data", "--skip-hash-check")).Error);
+
+        async Task RefusedAsync(int exitCode, string words, params string[] flags)
+        {
+            var run = await RestoreAsync("data", flags);
+            Assert.Contains(words, run.Error);
+            Assert.Equal(exitCode, run.ExitCode);
+            Assert.Empty(Directory.GetDirectories(_folder));
+        }
+    }
+
+    [Fact]
+    public async Task Save_that_fails_leaves_the_older_file_and_nothing_else()
+    {
+        var before = await File.ReadAllBytesAsync(Saved);
+
+        var run = await TestRun.OfAsync(["snapshot", "save", Saved, "--endpoints", "127.0.0.1:1"]);
+
+        Assert.Equal(5, run.ExitCode);
+        Assert.Equal([Saved], Directory.GetFiles(_folder));
+        Assert.Equal(before, await File.ReadAllBytesAsync(Saved));
+    }
+
+    private Task<TestRun> RestoreAsync(string directory, params string[] flags) =>
+        TestRun.OfAsync(["snapshot", "restore", Saved, "--data-dir", Path.Combine(_folder, directory), .. flags]);
+
+    private Task<QuorateServer> StartAsync(string name, string peerUrl) => QuorateServer.StartAsync(
+        new ServerOptions
+        {
+            ListenClientUrls = ["http://127.0.0.1:0"],
+            ListenPeerUrls = [peerUrl],
+            RequestTimeout = TimeSpan.FromMinutes(2),
+        },
+        new MemberOptions
+        {
+            Name = name,
+            DataDirectory = Path.Combine(_folder, name),
+            InitialCluster = [],
+            AdvertisePeerUrls = [peerUrl],
+        },
+        NullLoggerFactory.Instance,
+        meters: null,
+        CancellationToken.None);
+}
