@@ -27,6 +27,19 @@ internal static class AnswerText
                 // Told since 3.6.
                 hash.HashRevision = 0;
                 break;
+            case HashResponse whole:
+                whole.Hash = 0;
+                break;
+            case StatusResponse status:
+                return $"{{ {status.Header} {status.Errors} learner={status.IsLearner} led={status.Leader != 0} }}";
+            case MemberAddResponse added:
+                added.Member.ID = 0;
+                break;
+        }
+
+        if (response.Descriptor.FindFieldByName("members")?.Accessor.GetValue(response) is RepeatedField<Member> all)
+        {
+            SettleMembers(all);
         }
 
         return response.ToString()!;
@@ -60,6 +73,23 @@ internal static class AnswerText
 
     /// <summary>What the header names; 0 where there is none.</summary>
     public static long RevisionOf(IMessage response) => HeaderOf(response)?.Revision ?? 0;
+
+    // Each cluster has ids of its own, and ports of its own for the members that run.
+    private static void SettleMembers(RepeatedField<Member> members)
+    {
+        Assert.Equal(members.OrderBy(static member => member.ID), members.AsEnumerable());
+        foreach (var member in members)
+        {
+            member.ID = 0;
+            if (member.Name.Length > 0)
+            {
+                member.PeerURLs.Clear();
+                member.ClientURLs.Clear();
+            }
+        }
+
+        Sort(members, static member => member.Name);
+    }
 
     private static ResponseHeader? HeaderOf(IMessage response) =>
         response.Descriptor.FindFieldByName("header")?.Accessor.GetValue(response) as ResponseHeader;

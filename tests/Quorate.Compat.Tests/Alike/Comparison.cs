@@ -22,9 +22,11 @@ internal sealed class Comparison(Side etcd, Side quorate, Findings findings)
         await watchers.BeginAsync();
         var holders = new Holders(etcd, quorate, _seen, findings);
         var random = new RandomCalls(seed, _seen);
+        var operators = new Operators(etcd, quorate, findings, seed);
         for (var i = 0; i < calls && !findings.IsEnough; i++)
         {
             await AskAsync(random.Next(), watchers, holders);
+            await operators.SometimesAsync();
             Look();
         }
 

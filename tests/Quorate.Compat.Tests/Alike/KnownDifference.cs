@@ -17,6 +17,8 @@ internal sealed record KnownDifference(
     [
         new("the compacted revision itself can be read, and has a hash", new Version(3, 5), static (request, etcd, _) =>
             request is HashKVRequest && etcd.EndsWith("has been compacted", StringComparison.Ordinal)),
+        new("answers about alarms have a header", new Version(3, 5), static (request, etcd, quorate) =>
+            request is AlarmRequest && etcd == "{" + BodyOf(quorate).TrimStart(',')),
         new("an order that does not exist is refused", new Version(3, 5), static (request, _, quorate) =>
             request is RangeRequest && quorate.EndsWith("invalid sort option", StringComparison.Ordinal)),
         new("a lock or a campaign that fails has the code of what has failed; etcd's server asks itself as a client, "

@@ -139,6 +139,17 @@ internal sealed class Side : IDisposable
         ProclaimRequest proclaim => await _election.ProclaimAsync(proclaim, options),
         ResignRequest resign => await _election.ResignAsync(resign, options),
         LeaderRequest leader => await _election.LeaderAsync(leader, options),
+        MemberAddRequest add => await _cluster.MemberAddAsync(add, options),
+        MemberRemoveRequest remove => await _cluster.MemberRemoveAsync(remove, options),
+        MemberUpdateRequest update => await _cluster.MemberUpdateAsync(update, options),
+        MemberPromoteRequest promote => await _cluster.MemberPromoteAsync(promote, options),
+        MemberListRequest list => await _cluster.MemberListAsync(list, options),
+        AlarmRequest alarm => await _maintenance.AlarmAsync(alarm, options),
+        StatusRequest status => await _maintenance.StatusAsync(status, options),
+        HashRequest hash => await _maintenance.HashAsync(hash, options),
+        DefragmentRequest defragment => await _maintenance.DefragmentAsync(defragment, options),
+        MoveLeaderRequest move => await _maintenance.MoveLeaderAsync(move, options),
+        AuthenticateRequest login => await new Auth.AuthClient(_channel).AuthenticateAsync(login, options),
         _ => throw new ArgumentException($"nobody takes a {request.Descriptor.Name}", nameof(request)),
     };
 

@@ -3,7 +3,8 @@ namespace Quorate.Compat.Tests.Etcdctl;
 /// <summary>One call of etcdctl.</summary>
 /// <param name="Words">
 /// The command with its arguments, parted by blanks. {lease} is the lease that was granted, {begin} the first revision
-/// of this sequence, {revision} the newest one.
+/// of this sequence, {revision} the newest one, {self} the first member, {own} its peer URL, {learner} the one that
+/// was added, {url} a URL that no member had before, {folder} a folder for files.
 /// </param>
 /// <param name="Input">What it reads.</param>
 /// <param name="Until">What it prints last before it is interrupted, where it does not end by itself.</param>
@@ -34,7 +35,7 @@ internal sealed record EtcdctlCall(string Words, string Input = "", string? Unti
 
         """;
 
-    /// <summary>Every command for keys, leases, locks and elections, and those that ask how members are.</summary>
+    /// <summary>Every command but those for users and roles, and those that put a cluster under load.</summary>
     public static readonly IReadOnlyList<EtcdctlCall> All =
     [
         new("put a 1"),
@@ -96,5 +97,21 @@ internal sealed record EtcdctlCall(string Words, string Input = "", string? Unti
         new("endpoint status --cluster"),
         new("endpoint hashkv"),
         new("endpoint hashkv --cluster"),
+        new("alarm list"),
+        new("alarm disarm"),
+        new("defrag --cluster"),
+        new("snapshot save {folder}/saved.db"),
+        new("snapshot status {folder}/saved.db"),
+        new("member add new --learner --peer-urls={url}"),
+        new("member add other --learner --peer-urls={url}"),
+        new("member update {self} --peer-urls={own}"),
+        new("member list"),
+        new("member promote {learner}"),
+        new("member remove {learner}"),
+        new("member remove dead"),
+        new("move-leader {self}"),
     ];
+
+    /// <summary>The first word.</summary>
+    public string Command => Words.Split(' ')[0];
 }

@@ -8,36 +8,85 @@ namespace Quorate.Compat.Tests.Etcdctl;
 /// <summary>One of the two clusters as etcdctl sees it.</summary>
 internal sealed class EtcdctlSide(Side side, IReadOnlyList<string> urls, string form) : IDisposable
 {
-    private Masks? _masks;
+    // What passes by itself: etcd changes no members in the first seconds of a connection, and leaders change.
+    private static readonly string[] Passing = ["unhealthy cluster", "not leader", "no leader endpoint", "too long"];
+
+    private readonly string _folder = Directory.CreateTempSubdirectory("quorate-compat-").FullName;
+    private readonly Masks _masks = new();
+    private MemberListResponse _members = new();
     private long _begin;
+    private int _urls;
 
     /// <summary>Looks who the members are, and begins with an empty store.</summary>
     public async Task BeginAsync()
     {
-        _masks = new Masks(await side.ReadMembersAsync());
         await side.ClearAsync();
+        await LookAtMembersAsync();
         _begin = side.Revision;
     }
 
     /// <summary>What a call prints, and its exit code.</summary>
     public async Task<string> AskAsync(EtcdctlCall call)
     {
+        var (answer, url) = ("", $"http://127.1.{(int)form[0]}.{++_urls}:1");
+        var self = _members.Members.Single(member => member.ID == _members.Header.MemberId);
+        var learner = _members.Members.FirstOrDefault(static member => member.IsLearner);
+        var words = call.Words
+            .Replace("{self}", $"{self.ID:x}", StringComparison.Ordinal)
+            .Replace("{own}", self.PeerURLs[0], StringComparison.Ordinal)
+            .Replace("{learner}", $"{learner?.ID:x}", StringComparison.Ordinal)
+            .Replace("{url}", url, StringComparison.Ordinal)
+            .Replace("{folder}", _folder, StringComparison.Ordinal);
+        await Eng.Cluster.WaitAsync($"settled answer to {words}", TimeSpan.FromMinutes(2), async () =>
+        {
+            answer = await AskOnceAsync(call with { Words = words });
+            return !Passing.Any(answer.Contains);
+        });
+        return answer;
+    }
+
+    public void Dispose()
+    {
+        side.Dispose();
+        Directory.Delete(_folder, recursive: true);
+    }
+
+    private async Task LookAtMembersAsync()
+    {
+        // It goes through etcd's log, so that the last change is over at this member before the next one is asked for.
+        await side.AskAsync(new AlarmRequest());
+        _members = await side.ReadMembersAsync();
+        _masks.Learn(_members);
+    }
+
+    private async Task<string> AskOnceAsync(EtcdctlCall call)
+    {
         var lease = (await side.ReadLeasesAsync()).FirstOrDefault();
         var words = call.Words
             .Replace("{lease}", lease.ToString("x", CultureInfo.InvariantCulture), StringComparison.Ordinal)
             .Replace("{begin}", (_begin + 1).ToString(CultureInfo.InvariantCulture), StringComparison.Ordinal)
             .Replace("{revision}", side.Revision.ToString(CultureInfo.InvariantCulture), StringComparison.Ordinal);
-        var endpoints = string.Join(',', urls.Select(static url => new Uri(url).Authority));
+
+        // A snapshot is of one member; and etcd 3.4 lists the members as the one that is asked knows them.
+        var asked = call.Command is "snapshot" or "member" ? urls.Take(1) : urls;
+        var endpoints = string.Join(',', asked.Select(static url => new Uri(url).Authority));
+
+        // etcd 3.4 sends alarms without the header that the other forms print.
+        var shown = call.Command == "alarm" ? "simple" : form;
         var run = await EtcdctlRun.OfAsync(
-            [.. words.Split(' '), "--endpoints", endpoints, "-w", form], call.Input, call.Until);
+            [.. words.Split(' '), "--endpoints", endpoints, "-w", shown, "--command-timeout=1m", "--dial-timeout=1m"],
+            call.Input, call.Until);
+        if (call.Command == "member")
+        {
+            await LookAtMembersAsync();
+        }
 
         // A lease that was granted just now is to be found in what was printed.
         lease = lease == 0 ? (await side.ReadLeasesAsync()).FirstOrDefault() : lease;
         await side.ReadAsync(new RangeRequest { Key = ByteString.CopyFromUtf8("a") });
+        var output = run.Output.Replace(_folder, "FOLDER", StringComparison.Ordinal);
         var errors = run.Errors.Split('\n').Where(static line => !line.StartsWith('{'));
-        return $"{_masks!.Apply(call, run.Output, lease)}\n{_masks.Apply(call, string.Join('\n', errors), lease)}\n"
+        return $"{_masks.Apply(call, output, lease)}\n{_masks.Apply(call, string.Join('\n', errors), lease)}\n"
             + $"exit code {run.ExitCode}";
     }
-
-    public void Dispose() => side.Dispose();
 }

@@ -12,7 +12,8 @@ internal sealed partial class Masks
 {
     private readonly List<(string Text, string Instead)> _known = [];
 
-    public Masks(MemberListResponse members)
+    /// <summary>Masks these members too from now on.</summary>
+    public void Learn(MemberListResponse members)
     {
         Add(members.Header.ClusterId, "CLUSTER");
         foreach (var member in members.Members)
@@ -49,9 +50,15 @@ internal sealed partial class Masks
         masked = Session().Replace(masked, "$1/LEASE");
         masked = Changing().Replace(masked, "$1N");
         masked = Blanks().Replace(masked, " ");
-        return call.Words.StartsWith("endpoint", StringComparison.Ordinal)
-            ? InOrder(Figure().Replace(masked, "N"))
-            : masked;
+        return call.Command switch
+        {
+            "endpoint" => InOrder(Figure().Replace(masked, "N")),
+            "snapshot" => HashAndSize().Replace(masked, "N"),
+
+            // Members come in the order of their ids, also within a line.
+            "member" => InOrder(Punctuation().Replace(masked, "\n")),
+            _ => masked,
+        };
     }
 
     // Who leads stands in one line of several.
@@ -66,6 +73,13 @@ internal sealed partial class Masks
 
     [GeneratedRegex("(?<name>\"(key|value)\":\")(?<text>[A-Za-z0-9+/]+=*)\"")]
     private static partial Regex Base64();
+
+    // Of a snapshot file. Its revision is left to compare.
+    [GeneratedRegex("""(?<=^|\n\| |[hH]ash" ?: ?)[0-9a-f]+|(?<=(Key|Keys|Size)" ?: ?)\d+|\d+[ ,|]+[\d.]+ [kM]B""")]
+    private static partial Regex HashAndSize();
+
+    [GeneratedRegex(@"[\n,{}\[\]]|(?<==)""|""$", RegexOptions.Multiline)]
+    private static partial Regex Punctuation();
 
     [GeneratedRegex(@"\bn[123]\b")]
     private static partial Regex Name();

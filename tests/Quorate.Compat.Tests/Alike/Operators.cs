@@ -1,0 +1,95 @@
+using Google.Protobuf;
+using Quorate.Protocol;
+using AlarmAction = Quorate.Protocol.AlarmRequest.Types.AlarmAction;
+
+namespace Quorate.Compat.Tests.Alike;
+
+/// <summary>
+/// Random calls of the services Cluster and Maintenance, between those of clients. Only learners are added: a voter
+/// that never starts would cost a lone etcd its quorum.
+/// </summary>
+internal sealed class Operators(Side etcd, Side quorate, Findings findings, int seed)
+{
+    private const ulong Nobody = 0xdead;
+
+    private static readonly string[][] WrongUrls =
+        [[], [""], ["127.0.0.1:1"], ["http://127.0.0.1"], ["ftp://127.0.0.1:1"], ["http://127.0.0.1:1/"]];
+
+    private readonly Random _random = new(seed);
+    private int _urls;
+
+    /// <summary>Asks something, now and then. No alarm is left raised.</summary>
+    public Task SometimesAsync() => _random.Next(200) switch
+    {
+        0 => AlarmAsync(),
+        < 11 => AskAboutMembersAsync(),
+        11 => AskAsync(new StatusRequest()),
+        12 => AskAsync(new HashRequest()),
+        13 => AskAsync(new AuthenticateRequest { Name = "root", Password = "secret" }),
+        14 when _random.Next(4) == 0 => AskAsync(new DefragmentRequest()),
+        _ => Task.CompletedTask,
+    };
+
+    private async Task AskAboutMembersAsync()
+    {
+        // etcd 3.4 may drop a change that follows another at once. This goes through its log in between.
+        await AskAsync(new AlarmRequest());
+        var (call, whom, wrong) = (_random.Next(9), _random.Next(4), WrongUrls[_random.Next(WrongUrls.Length)]);
+
+        // Never one twice: etcd derives the id of a member from its URLs and the second in which it is added.
+        var fresh = $"http://127.{1 + (seed / 250 % 250)}.{seed % 250}.{++_urls}:1";
+        await AskAsync(await RequestForAsync(etcd), await RequestForAsync(quorate));
+
+        async Task<IMessage> RequestForAsync(Side side)
+        {
+            var members = (await side.ReadMembersAsync()).Members;
+            var self = members.Single(static member => !member.IsLearner);
+            var learner = members.FirstOrDefault(static member => member.IsLearner)?.ID ?? Nobody;
+            var id = new[] { self.ID, Nobody, learner, learner }[whom];
+            var url = whom == 0 ? self.PeerURLs[0] : fresh;
+            return call switch
+            {
+                0 => new MemberAddRequest { PeerURLs = { wrong } },
+                1 or 2 => new MemberAddRequest { PeerURLs = { url }, IsLearner = true },
+
+                // Never one that moves the learner: etcd 3.4 would forget that it is one.
+                3 => new MemberUpdateRequest { ID = id, PeerURLs = { self.PeerURLs } },
+                4 => new MemberPromoteRequest { ID = id },
+                5 or 6 => new MemberRemoveRequest { ID = id },
+                7 => new MoveLeaderRequest { TargetID = id },
+                _ => new MemberListRequest { Linearizable = whom < 2 },
+            };
+        }
+    }
+
+    private async Task AlarmAsync()
+    {
+        var (member, key) = ((ulong)_random.Next(3), ByteString.CopyFromUtf8("alarmed"));
+        IMessage[] requests =
+        [
+            Alarm(AlarmAction.Activate, member),
+            Alarm(AlarmAction.Activate, member),
+            Alarm(AlarmAction.Deactivate, member + 1),
+            new AlarmRequest { Alarm = (AlarmType)_random.Next(3) },
+            new StatusRequest(),
+            new PutRequest { Key = key },
+            new TxnRequest { Failure = { new RequestOp { RequestPut = new PutRequest { Key = key } } } },
+            new LeaseGrantRequest { ID = 99, TTL = 3600 },
+            new DeleteRangeRequest { Key = key },
+            Alarm(AlarmAction.Deactivate, member),
+        ];
+        foreach (var request in requests)
+        {
+            await AskAsync(request);
+        }
+
+        static AlarmRequest Alarm(AlarmAction action, ulong member) =>
+            new() { Action = action, MemberID = member, Alarm = AlarmType.Nospace };
+    }
+
+    private async Task AskAsync(IMessage theirs, IMessage? ours = null)
+    {
+        var answers = await Task.WhenAll(etcd.AskAsync(theirs), quorate.AskAsync(ours ?? theirs));
+        findings.Judge(theirs, answers[0], answers[1]);
+    }
+}

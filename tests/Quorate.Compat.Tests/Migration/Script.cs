@@ -1,0 +1,85 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
+using Quorate.Client;
+using Quorate.Compat.Tests.Servers;
+
+namespace Quorate.Compat.Tests.Migration;
+
+/// <summary>
+/// Commands in a bash that knows <c>quorate</c>, <c>etcd</c> and <c>etcdctl</c>, in a folder of their own. What they
+/// put into the background runs until this is disposed.
+/// </summary>
+internal sealed class Script : IAsyncDisposable
+{
+    public static readonly TimeSpan Patience = TimeSpan.FromMinutes(3);
+
+    private const string Done = "all commands have run";
+
+    // An alias, so that a job is the program itself.
+    private const string Head = """
+        set -e
+        shopt -s expand_aliases
+        alias quorate='dotnet "$0"'
+        trap 'kill -KILL $(jobs -p) || true; wait' EXIT
+        """;
+
+    private readonly string _folder = Directory.CreateTempSubdirectory("quorate-compat-").FullName;
+    private readonly ConcurrentQueue<string> _lines = [];
+    private readonly Process _bash;
+
+    public Script(string commands)
+    {
+        var quorate = Path.Combine(AppContext.BaseDirectory, "quorate.dll");
+        var script = $"exec 2>&1\n{Head}\n{commands}\necho {Done}\nread";
+        _bash = Process.Start(new ProcessStartInfo("bash", ["-c", script, quorate])
+        {
+            WorkingDirectory = _folder,
+            RedirectStandardInput = true,
+            RedirectStandardOutput = true,
+            Environment =
+            {
+                ["PATH"] = $"{Path.GetDirectoryName(EtcdPrograms.Etcd)}:{Environment.GetEnvironmentVariable("PATH")}",
+                ["ETCDCTL_DIAL_TIMEOUT"] = "2m",
+            },
+        })!;
+        _bash.OutputDataReceived += (_, line) => _lines.Enqueue(line.Data ?? "");
+        _bash.BeginOutputReadLine();
+    }
+
+    /// <summary>All that was printed so far.</summary>
+    public string Output => string.Join('\n', _lines);
+
+    /// <summary>A client, of either kind of server, for which a busy machine is no reason to fail.</summary>
+    public static QuorateClient ClientOf(string endpoint) => new(new QuorateClientOptions
+    {
+        Endpoints = [endpoint], CallTimeout = Patience, LeaderTimeout = Patience, ConnectTimeout = Patience,
+    });
+
+    /// <summary>Waits until the last command has succeeded.</summary>
+    public Task FinishAsync() => AwaitAsync(() => Task.FromResult(Output.Contains(Done, StringComparison.Ordinal)));
+
+    /// <summary>Waits for something that the commands bring about.</summary>
+    public async Task AwaitAsync(Func<Task<bool>> isSo)
+    {
+        var clock = Stopwatch.StartNew();
+        await Eng.Cluster.WaitAsync("effect of the commands", TimeSpan.MaxValue, () =>
+        {
+            Assert.False(_bash.HasExited || clock.Elapsed > Patience, Output);
+            return isSo();
+        });
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        // One that has not come to its end does not read.
+        if (!Output.Contains(Done, StringComparison.Ordinal))
+        {
+            _bash.Kill(entireProcessTree: true);
+        }
+
+        _bash.StandardInput.Close();
+        await _bash.WaitForExitAsync();
+        _bash.Dispose();
+        Directory.Delete(_folder, recursive: true);
+    }
+}
