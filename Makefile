@@ -39,4 +39,5 @@ nightly:
 	dotnet run eng/kill-leader.cs
 	dotnet run eng/kill-leader.cs -- --in-order
 	dotnet run eng/grow-and-shrink.cs
+	tests/compat/run
 	$(MAKE) bench

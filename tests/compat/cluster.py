@@ -1,0 +1,109 @@
+"""Members as real processes on loopback, and ways to wait for them."""
+
+import json
+import os
+import random
+import socket
+import subprocess
+import time
+import urllib.request
+
+import etcd3
+
+PATIENCE = 120
+
+# Below the range from which the system takes the ports of outgoing connections.
+_ports = iter(random.sample(range(26000, 32000), 6000))
+
+
+def free_port():
+    for port in _ports:
+        with socket.socket() as probe:
+            if probe.connect_ex(("127.0.0.1", port)) != 0:
+                return port
+
+
+def until(what, look, limit=PATIENCE):
+    """Returns the first true answer. A look that fails counts as 'not yet': servers come and go here."""
+    end, fault = time.monotonic() + limit, None
+    while time.monotonic() < end:
+        try:
+            if answer := look():
+                return answer
+        except Exception as error:
+            fault = error
+        time.sleep(0.05)
+    raise TimeoutError(f"no {what} within {limit} s") from fault
+
+
+def get_json(url):
+    with urllib.request.urlopen(url, timeout=10) as answer:
+        return json.load(answer)
+
+
+class Member:
+    def __init__(self, folder, name):
+        self.name, self.data, self.log = name, folder / name, folder / f"{name}.log"
+        self.port = free_port()
+        self.address = f"127.0.0.1:{self.port}"
+        self.url, self.peer_url = f"http://{self.address}", f"http://127.0.0.1:{free_port()}"
+        self.command = self.process = None
+
+    def start(self):
+        with self.log.open("a") as log:
+            self.process = subprocess.Popen(self.command, stdout=log, stderr=log)
+
+    def kill(self):
+        if self.process:
+            self.process.kill()
+            self.process.wait()
+            self.process = None
+
+    def client(self):
+        return etcd3.client("127.0.0.1", self.port, timeout=30)
+
+    def is_healthy(self):
+        return get_json(f"{self.url}/health")["health"] == "true"
+
+    def leads(self):
+        with self.client() as client:
+            return client.status().leader.name == self.name
+
+
+class Cluster:
+    """Quorate or real etcd, started by the same flags."""
+
+    def __init__(self, folder, server, *flags, size=3):
+        program = ["etcd"] if server == "etcd" else [os.environ["QUORATE"], "serve"]
+        self.members = [Member(folder, f"{server}{number + 1}") for number in range(size)]
+        listed = ",".join(f"{member.name}={member.peer_url}" for member in self.members)
+        for member in self.members:
+            member.command = [
+                *program, "--name", member.name, "--data-dir", member.data, "--initial-cluster", listed,
+                "--listen-client-urls", member.url, "--advertise-client-urls", member.url,
+                "--listen-peer-urls", member.peer_url, "--initial-advertise-peer-urls", member.peer_url, *flags,
+            ]
+
+    def __enter__(self):
+        try:
+            for member in self.members:
+                member.start()
+            until("healthy cluster", lambda: all(member.is_healthy() for member in self.members))
+        except BaseException:
+            self.__exit__()
+            raise
+        return self
+
+    def __exit__(self, *_):
+        for member in self.members:
+            member.kill()
+
+    def running(self):
+        return [member for member in self.members if member.process]
+
+    def leader(self):
+        return until("leader", lambda: next(member for member in self.running() if member.leads()))
+
+    def followers(self):
+        leader = self.leader()
+        return [member for member in self.running() if member is not leader]

@@ -1,0 +1,13 @@
+"""etcd3 from npm; what it does is in node_client.js."""
+
+import subprocess
+from pathlib import Path
+
+from cluster import PATIENCE
+
+
+def test_npm_etcd3(cluster):
+    script = Path(__file__).with_name("node_client.js")
+    urls = [member.url for member in cluster.members]
+
+    subprocess.run(["node", script, str(cluster.leader().process.pid), *urls], check=True, timeout=3 * PATIENCE)
