@@ -50,6 +50,13 @@ public sealed class ServeSettingsTests
     }
 
     [Theory]
+    [InlineData("--name n1", 1L << 30)]
+    [InlineData("--disk-reserve-bytes 0", 0)]
+    public void Reserve_on_the_disk_can_be_given_up(string line, long bytes) =>
+        Assert.Equal(bytes, StartLineRun.Of(line).Settings.DiskReserveBytes);
+
+    [Theory]
+    [InlineData("--disk-reserve-bytes 5%", "--disk-reserve-bytes '5%' is not a number of bytes")]
     [InlineData("--quota-backend-bytes 2GB", "--quota-backend-bytes '2GB' is not a number of bytes")]
     [InlineData("--auto-compaction-retention soon", "'soon' is neither a time, as in 30m, nor a number of hours")]
     [InlineData("--auto-compaction-mode revision", "needs --auto-compaction-retention: how many revisions stay")]
