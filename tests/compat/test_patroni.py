@@ -108,7 +108,7 @@ class Database:
             cursor.execute("select number from numbers")
             lost = acknowledged - {number for (number,) in cursor}
         print(f"\n  {after}: 200 more rows after {time.monotonic() - begun:.0f} s;",
-              f"{len(acknowledged)} acknowledged, {len(lost)} lost", end="")
+              f"{len(acknowledged)} acknowledged, {len(lost)} lost", end=" ")
         assert not lost
 
 
