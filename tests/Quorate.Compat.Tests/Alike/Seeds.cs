@@ -24,6 +24,9 @@ internal sealed record Seeds(int First, int Last)
         return new Seeds(ends[0], ends[^1]);
     }
 
+    /// <summary>Whether the calls of a seed go through the JSON gateway.</summary>
+    public static bool SpeaksJson(int seed) => seed % 3 == 0;
+
     /// <summary>What to type to see one seed again.</summary>
     public static string Replay(int seed) =>
         $"{Variable}={seed} dotnet test tests/Quorate.Compat.Tests --filter {nameof(RandomCallsTests)}";

@@ -1,5 +1,6 @@
 using Google.Protobuf;
 using Grpc.Core;
+using Grpc.Core.Interceptors;
 using Grpc.Net.Client;
 using Quorate.Protocol;
 
@@ -9,7 +10,8 @@ namespace Quorate.Compat.Tests.Alike;
 internal sealed class Side : IDisposable
 {
     private readonly GrpcChannel _channel;
-    private readonly HttpClient _http = new();
+    private readonly CallInvoker _calls;
+    private readonly HttpClient _http = new() { Timeout = TimeSpan.FromMinutes(30) };
     private readonly Cluster.ClusterClient _cluster;
     private readonly KV.KVClient _kv;
     private readonly Lease.LeaseClient _lease;
@@ -17,17 +19,18 @@ internal sealed class Side : IDisposable
     private readonly Protocol.Lock.LockClient _lock;
     private readonly Election.ElectionClient _election;
 
-    public Side(string name, string url)
+    public Side(string name, string url, bool speaksJson = false)
     {
         Name = name;
         _http.BaseAddress = new Uri(url);
         _channel = GrpcChannel.ForAddress(url, new GrpcChannelOptions { MaxReceiveMessageSize = null });
-        _cluster = new Cluster.ClusterClient(_channel);
-        _kv = new KV.KVClient(_channel);
-        _lease = new Lease.LeaseClient(_channel);
-        _maintenance = new Maintenance.MaintenanceClient(_channel);
-        _lock = new Protocol.Lock.LockClient(_channel);
-        _election = new Election.ElectionClient(_channel);
+        _calls = speaksJson ? _channel.Intercept(new JsonCalls(_http)) : _channel.CreateCallInvoker();
+        _cluster = new Cluster.ClusterClient(_calls);
+        _kv = new KV.KVClient(_calls);
+        _lease = new Lease.LeaseClient(_calls);
+        _maintenance = new Maintenance.MaintenanceClient(_calls);
+        _lock = new Protocol.Lock.LockClient(_calls);
+        _election = new Election.ElectionClient(_calls);
     }
 
     public string Name { get; }
@@ -36,7 +39,7 @@ internal sealed class Side : IDisposable
     public long Revision { get; private set; } = 1;
 
     /// <summary>Opens a stream of watchers.</summary>
-    public WatchLog OpenWatches() => new(new Watch.WatchClient(_channel));
+    public WatchLog OpenWatches() => new(new Watch.WatchClient(_calls));
 
     /// <summary>
     /// The answer without what belongs to the server and not to the state, or the code and words of a refusal.
