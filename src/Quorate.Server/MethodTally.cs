@@ -25,7 +25,7 @@ internal sealed class MethodTally(string fullName, MethodType type)
     /// <summary>Calls begun.</summary>
     public long Started => Volatile.Read(ref _started);
 
-    /// <summary>Calls begun and not ended.</summary>
+    /// <summary>Calls begun and not ended. The ends are read first, so that it is never below zero.</summary>
     public long UnderWay => -_byCode.Sum() + Started;
 
     /// <summary>Requests.</summary>

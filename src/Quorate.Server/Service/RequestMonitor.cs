@@ -29,7 +29,6 @@ internal sealed class RequestMonitor(
     private long _slowReads;
     private long _slowRequests;
     private long _quietUntil;
-    private long _lastConfirmed;
     private long _eventsQueued;
     private long _eventsGone;
 
@@ -47,12 +46,9 @@ internal sealed class RequestMonitor(
     public long SlowRequests => Volatile.Read(ref _slowRequests);
 
     /// <summary>Changes for watchers: those that still wait in the queues of streams, and all.</summary>
+    /// <remarks>What has gone is read first, so that the difference is never below zero.</remarks>
     public (long Pending, long All) Events =>
         (-Volatile.Read(ref _eventsGone) + Volatile.Read(ref _eventsQueued), Volatile.Read(ref _eventsQueued));
-
-    /// <summary>When a majority last confirmed a write or a read of this member; null for never.</summary>
-    public DateTimeOffset? LastConfirmed =>
-        Volatile.Read(ref _lastConfirmed) is var at and not 0 ? time.GetUtcNow() - time.GetElapsedTime(at) : null;
 
     /// <inheritdoc cref="IHostedMember.FindFigures"/>
     public MemberFigures? FindFigures() => member.FindFigures();
@@ -66,9 +62,13 @@ internal sealed class RequestMonitor(
     /// <summary>A proposal is decided.</summary>
     public void Proposed(Command command, in ProposeOutcome outcome, in Deadline deadline)
     {
+        if (!outcome.IsDone)
+        {
+            Interlocked.Increment(ref _failedProposals);
+        }
+
         var now = time.GetTimestamp();
-        Count(outcome.IsDone, now, ref _failedProposals);
-        var isLogged = IsSlow(deadline, now) && TakesLine(now);
+        var isLogged = IsSlow(deadline, now) && CountSlow(now);
         if (isLogged || IsTraced)
         {
             var steps = StepsOf("commit", outcome.At.Index, deadline.StartedAt, now);
@@ -85,13 +85,17 @@ internal sealed class RequestMonitor(
             return;
         }
 
+        if (!outcome.Confirmed)
+        {
+            Interlocked.Increment(ref _failedReads);
+        }
+
         var now = time.GetTimestamp();
-        Count(outcome.Confirmed, now, ref _failedReads);
         var isLogged = false;
         if (IsSlow(options.Deadline, now))
         {
             Interlocked.Increment(ref _slowReads);
-            isLogged = TakesLine(now);
+            isLogged = CountSlow(now);
         }
 
         if (isLogged || IsTraced)
@@ -128,21 +132,10 @@ internal sealed class RequestMonitor(
         return $"\"{text.Replace("%2F", "/", StringComparison.Ordinal)}{(key.Length > shown.Length ? "..." : "")}\"";
     }
 
-    private void Count(bool isConfirmed, long now, ref long failures)
-    {
-        if (isConfirmed)
-        {
-            Volatile.Write(ref _lastConfirmed, now);
-        }
-        else
-        {
-            Interlocked.Increment(ref failures);
-        }
-    }
-
     private bool IsSlow(in Deadline deadline, long now) => time.GetElapsedTime(deadline.StartedAt, now) > slow;
 
-    private bool TakesLine(long now)
+    // True when it is to be logged too.
+    private bool CountSlow(long now)
     {
         Interlocked.Increment(ref _slowRequests);
         return MayLog(now);

@@ -13,7 +13,7 @@ internal sealed class MetricsEndpoint(ServiceFloor floor, ServerMetrics metrics,
     {
         var page = new MetricsPage();
         MemberSeries.Write(page, floor.Cluster.Status, floor.Monitor.Node, floor.Monitor.FindFigures());
-        RequestSeries.Write(page, floor.Monitor, metrics, routes());
+        RequestSeries.Write(page, floor, metrics, routes());
         ProcessSeries.Write(page);
         var text = await page.PrintAsync(http.RequestAborted);
         http.Response.ContentType = "text/plain; version=0.0.4; charset=utf-8";

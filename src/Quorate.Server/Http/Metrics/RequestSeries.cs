@@ -7,9 +7,9 @@ namespace Quorate.Server.Http.Metrics;
 internal static class RequestSeries
 {
     /// <summary>Writes them.</summary>
-    public static void Write(MetricsPage page, RequestMonitor monitor, ServerMetrics metrics, IEnumerable<Route> routes)
+    public static void Write(MetricsPage page, ServiceFloor floor, ServerMetrics metrics, IEnumerable<Route> routes)
     {
-        WriteFloor(page, monitor);
+        WriteFloor(page, floor);
         WriteHealth(page, metrics);
         foreach (var method in metrics.Methods)
         {
@@ -28,8 +28,9 @@ internal static class RequestSeries
         }
     }
 
-    private static void WriteFloor(MetricsPage page, RequestMonitor monitor)
+    private static void WriteFloor(MetricsPage page, ServiceFloor floor)
     {
+        var (monitor, transactions) = (floor.Monitor, floor.Transactions.Conflicts.Report());
         var (reads, events) = (monitor.Reads, monitor.Events);
         page.Counter("etcd_server_proposals_failed_total", "Proposals refused or undecided.", monitor.FailedProposals);
         page.Counter("etcd_mvcc_range_total", "Reads of the store.", reads.All);
@@ -38,9 +39,11 @@ internal static class RequestSeries
         page.Counter("quorate_slow_requests_total", "Writes and reads that waited too long.", monitor.SlowRequests);
         page.Counter("etcd_debugging_mvcc_events_total", "Changes given to streams of watchers.", events.All);
         page.Untyped("etcd_debugging_mvcc_pending_events_total", "Those of them not sent yet.", events.Pending);
+        page.Counter("quorate_transaction_commits_total", "Commits of transactions applied.", transactions.Commits);
+        page.Counter("quorate_transaction_conflicts_total", "Transactions that lost.", transactions.Conflicts);
         page.Gauge(
             "quorate_last_confirmed_timestamp_seconds", "When a majority last confirmed a write or read of a client.",
-            monitor.LastConfirmed?.ToUnixTimeMilliseconds() / 1000.0 ?? 0);
+            floor.Kv.Freshness.FindLastProof(TimeProvider.System)?.ToUnixTimeMilliseconds() / 1000.0 ?? 0);
     }
 
     private static void WriteHealth(MetricsPage page, ServerMetrics metrics)

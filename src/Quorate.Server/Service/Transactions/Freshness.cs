@@ -19,6 +19,10 @@ internal sealed class Freshness(IHostedMember member)
         Volatile.Write(ref _provedFor, member.Raft.Self.Value);
     }
 
+    /// <summary>That moment by the wall clock, for monitoring; null before the first such call.</summary>
+    public DateTimeOffset? FindLastProof(TimeProvider time) =>
+        Volatile.Read(ref _provedAt) is var at and not 0 ? time.GetUtcNow() - time.GetElapsedTime(at) : null;
+
     /// <summary>Whether the state here has all that was acknowledged longer ago than this.</summary>
     public bool IsWithin(long ageMs, TimeProvider time) => Volatile.Read(ref _provedFor) == member.Raft.Self.Value
         && time.GetElapsedTime(Volatile.Read(ref _provedAt)).TotalMilliseconds <= ageMs;
