@@ -15,8 +15,7 @@ internal sealed class ServerMetrics : IDisposable
     /// <summary>Stands for <c>/health</c> among the checks.</summary>
     public static readonly Check Health = ("health", "");
 
-    // Paths are routed in any case of letters, which must not make new series.
-    private readonly ConcurrentDictionary<string, MethodTally> _methods = new(StringComparer.OrdinalIgnoreCase);
+    private readonly ConcurrentDictionary<string, MethodTally> _methods = [];
     private readonly ConcurrentDictionary<Check, CheckTally> _checks = [];
     private readonly Meter _meter;
     private readonly bool _owned;
@@ -37,9 +36,9 @@ internal sealed class ServerMetrics : IDisposable
     /// <summary>The health checks that were asked for.</summary>
     public IReadOnlyDictionary<Check, CheckTally> Checks => _checks;
 
-    /// <summary>Where a method is counted.</summary>
-    public MethodTally Of(string method, MethodType type) =>
-        _methods.GetOrAdd(method, static (name, type) => new MethodTally(name, type), type);
+    /// <summary>Where a method is counted; asked when it is bound, not for each call.</summary>
+    public MethodTally Of(IMethod method) =>
+        _methods.GetOrAdd(method.FullName, name => new MethodTally(name, method.Type));
 
     /// <summary>A health check was made.</summary>
     public void Checked(Check check, bool isGood)

@@ -22,22 +22,61 @@ internal sealed class GrpcEdge(
     /// <summary>The header with the version of the caller's library.</summary>
     public const string ClientVersion = "client-api-version";
 
-    /// <summary>A method is served: its series stand at zero before its first call.</summary>
-    public void Expect(IMethod method) => metrics.Of(method.FullName, method.Type);
-
-    /// <summary>Serves a call with one request and one answer.</summary>
-    public async Task<TResponse> UnaryServerHandler<TRequest, TResponse>(
-        TRequest request, ServerCallContext context, UnaryServerMethod<TRequest, TResponse> continuation)
+    /// <summary>Wraps the handler of a method with one request and one answer.</summary>
+    public UnaryServerMethod<TRequest, TResponse> Around<TRequest, TResponse>(
+        IMethod method, UnaryServerMethod<TRequest, TResponse> handler)
         where TRequest : class
         where TResponse : class
     {
-        var call = Begin(context, MethodType.Unary, request);
+        var tally = metrics.Of(method);
+        return (request, context) => AnswerAsync(tally, request, context, handler);
+    }
+
+    /// <summary>The same for a stream of answers.</summary>
+    public ServerStreamingServerMethod<TRequest, TResponse> Around<TRequest, TResponse>(
+        IMethod method, ServerStreamingServerMethod<TRequest, TResponse> handler)
+        where TRequest : class
+        where TResponse : class
+    {
+        var tally = metrics.Of(method);
+        return (request, responses, context) => StreamAsync(context, tally, request, () => handler(
+            request, new CountedMessages.Writer<TResponse>(responses, tally), context));
+    }
+
+    /// <summary>The same for a stream each way.</summary>
+    public DuplexStreamingServerMethod<TRequest, TResponse> Around<TRequest, TResponse>(
+        IMethod method, DuplexStreamingServerMethod<TRequest, TResponse> handler)
+        where TRequest : class
+        where TResponse : class
+    {
+        var tally = metrics.Of(method);
+        return (requests, responses, context) => StreamAsync(context, tally, request: null, () => handler(
+            new CountedMessages.Reader<TRequest>(requests, tally),
+            new CountedMessages.Writer<TResponse>(responses, tally), context));
+    }
+
+    private static RpcException Refused(StatusCode code, string words) => new(new Status(code, words));
+
+    // Our own services work at a learner too, as the HTTP API does.
+    private static bool IsEtcds(ServerCallContext context) =>
+        !context.Method.StartsWith("/quorate.", StringComparison.Ordinal);
+
+    // Our listener gives the bytes of this header as they are, a character each.
+    private static bool IsUtf8(string? text) =>
+        text is null || Ascii.IsValid(text) || Utf8.IsValid(Encoding.Latin1.GetBytes(text));
+
+    private async Task<TResponse> AnswerAsync<TRequest, TResponse>(
+        MethodTally tally, TRequest request, ServerCallContext context, UnaryServerMethod<TRequest, TResponse> handler)
+        where TRequest : class
+        where TResponse : class
+    {
+        var call = Begin(context, tally, request);
         try
         {
             Judge(context, request);
-            var response = await continuation(request, context);
+            var response = await handler(request, context);
             var bytes = CountedMessages.SizeOf(response);
-            call.Tally.Send(bytes);
+            tally.Send(bytes);
             var elapsed = End(call, context, StatusCode.OK);
             if (request is RangeRequest range)
             {
@@ -52,43 +91,13 @@ internal sealed class GrpcEdge(
         }
     }
 
-    /// <summary>Serves a call with a stream of answers.</summary>
-    public Task ServerStreamingServerHandler<TRequest, TResponse>(
-        TRequest request, IServerStreamWriter<TResponse> responseStream, ServerCallContext context,
-        ServerStreamingServerMethod<TRequest, TResponse> continuation)
-        where TRequest : class
-        where TResponse : class =>
-        StreamAsync(context, MethodType.ServerStreaming, request, tally => continuation(
-            request, new CountedMessages.Writer<TResponse>(responseStream, tally), context));
-
-    /// <summary>Serves a call with a stream each way.</summary>
-    public Task DuplexStreamingServerHandler<TRequest, TResponse>(
-        IAsyncStreamReader<TRequest> requestStream, IServerStreamWriter<TResponse> responseStream,
-        ServerCallContext context, DuplexStreamingServerMethod<TRequest, TResponse> continuation)
-        where TRequest : class
-        where TResponse : class =>
-        StreamAsync(context, MethodType.DuplexStreaming, request: null, tally => continuation(
-            new CountedMessages.Reader<TRequest>(requestStream, tally),
-            new CountedMessages.Writer<TResponse>(responseStream, tally), context));
-
-    private static RpcException Refused(StatusCode code, string words) => new(new Status(code, words));
-
-    // Our own services work at a learner too, as the HTTP API does.
-    private static bool IsEtcds(ServerCallContext context) =>
-        !context.Method.StartsWith("/quorate.", StringComparison.Ordinal);
-
-    // Our listener gives the bytes of this header as they are, a character each.
-    private static bool IsUtf8(string? text) =>
-        text is null || Ascii.IsValid(text) || Utf8.IsValid(Encoding.Latin1.GetBytes(text));
-
-    private async Task StreamAsync(
-        ServerCallContext context, MethodType type, object? request, Func<MethodTally, Task> serve)
+    private async Task StreamAsync(ServerCallContext context, MethodTally tally, object? request, Func<Task> serve)
     {
-        var call = Begin(context, type, request);
+        var call = Begin(context, tally, request);
         try
         {
             Judge(context, request);
-            await serve(call.Tally);
+            await serve();
             End(call, context, StatusCode.OK);
         }
         catch (Exception exception) when (IsOnlySeen(call, context, exception))
@@ -124,9 +133,8 @@ internal sealed class GrpcEdge(
         }
     }
 
-    private Call Begin(ServerCallContext context, MethodType type, object? request)
+    private Call Begin(ServerCallContext context, MethodTally tally, object? request)
     {
-        var tally = metrics.Of(context.Method, type);
         tally.Begin();
         if (request is not null)
         {

@@ -54,7 +54,11 @@ public sealed class EdgeTests
 
         // The answer to a watch has no end to wait for.
         Assert.Equal("text/event-stream", (await api.SendAsync(HttpMethod.Head, "/watch")).Header("Content-Type"));
-        foreach (var target in targets.Except(["/watch"]))
+
+        // Two scrapes differ in length.
+        var metrics = await api.SendAsync(HttpMethod.Head, "/metrics");
+        Assert.Equal((HttpStatusCode.OK, 0), (metrics.Status, metrics.Bytes.Length));
+        foreach (var target in targets.Except(["/watch", "/metrics"]))
         {
             var get = await api.GetAsync(target);
             var head = await api.SendAsync(HttpMethod.Head, target);

@@ -113,7 +113,7 @@ public sealed class MonitoringTests(GrpcNode node) : IClassFixture<GrpcNode>
     {
         await using var api = await ApiUnderTest.StartAsync(
             new ServerOptions { ListenClientUrls = ["http://127.0.0.1:0"], SlowRequest = TimeSpan.FromHours(1) });
-        using var metrics = new ServerMetrics(meterFactory: null);
+        var tally = new MethodTally("/etcdserverpb.KV/Put", MethodType.Unary);
         var options = new Server.Service.CallOptions(Deadline.After(TimeProvider.System, TimeSpan.FromHours(1)));
         var command = new Mvcc.CompactCommand();
 
@@ -121,7 +121,7 @@ public sealed class MonitoringTests(GrpcNode node) : IClassFixture<GrpcNode>
         var bytes = Enumerable.Range(0, 10).Min(_ =>
         {
             var before = GC.GetAllocatedBytesForCurrentThread();
-            metrics.Of("/etcdserverpb.KV/Put", MethodType.Unary).End(StatusCode.OK, TimeSpan.FromMilliseconds(3));
+            tally.End(StatusCode.OK, TimeSpan.FromMilliseconds(3));
             api.Floor.Monitor.Proposed(command, ProposeOutcome.Done(default, default), options.Deadline);
             api.Floor.Monitor.Confirmed(new ReadOutcome(Confirmed: true, Refused: null, default), options);
             return GC.GetAllocatedBytesForCurrentThread() - before;

@@ -18,26 +18,15 @@ internal sealed class InProcessHandlers(GrpcEdge edge) : ServiceBinderBase
     /// <inheritdoc/>
     public override void AddMethod<TRequest, TResponse>(
         Method<TRequest, TResponse> method, UnaryServerMethod<TRequest, TResponse>? handler) =>
-        Add(method, new UnaryServerMethod<TRequest, TResponse>(
-            (request, context) => edge.UnaryServerHandler(request, context, handler!)));
+        _all[method.FullName] = edge.Around(method, handler!);
 
     /// <inheritdoc/>
     public override void AddMethod<TRequest, TResponse>(
         Method<TRequest, TResponse> method, ServerStreamingServerMethod<TRequest, TResponse>? handler) =>
-        Add(method, new ServerStreamingServerMethod<TRequest, TResponse>(
-            (request, responses, context) =>
-                edge.ServerStreamingServerHandler(request, responses, context, handler!)));
+        _all[method.FullName] = edge.Around(method, handler!);
 
     /// <inheritdoc/>
     public override void AddMethod<TRequest, TResponse>(
         Method<TRequest, TResponse> method, DuplexStreamingServerMethod<TRequest, TResponse>? handler) =>
-        Add(method, new DuplexStreamingServerMethod<TRequest, TResponse>(
-            (requests, responses, context) =>
-                edge.DuplexStreamingServerHandler(requests, responses, context, handler!)));
-
-    private void Add(IMethod method, Delegate handler)
-    {
-        _all[method.FullName] = handler;
-        edge.Expect(method);
-    }
+        _all[method.FullName] = edge.Around(method, handler!);
 }

@@ -34,7 +34,8 @@ internal sealed class WireMethods(GrpcServices services, GrpcEdge edge) : IServi
                 return;
             }
 
-            context.AddUnaryMethod(method, [], (_, request, call) => edge.UnaryServerHandler(request, call, handler!));
+            var serve = edge.Around(method, handler!);
+            context.AddUnaryMethod(method, [], (_, request, call) => serve(request, call));
         }
 
         public override void AddMethod<TRequest, TResponse>(
@@ -49,8 +50,9 @@ internal sealed class WireMethods(GrpcServices services, GrpcEdge edge) : IServi
                 return;
             }
 
+            var serve = edge.Around(method, handler!);
             context.AddServerStreamingMethod(method, [], (_, request, responses, call) =>
-                edge.ServerStreamingServerHandler(request, responses, call, handler!));
+                serve(request, responses, call));
         }
 
         public override void AddMethod<TRequest, TResponse>(
@@ -65,8 +67,9 @@ internal sealed class WireMethods(GrpcServices services, GrpcEdge edge) : IServi
                 return;
             }
 
+            var serve = edge.Around(method, handler!);
             context.AddDuplexStreamingMethod(method, [], (_, requests, responses, call) =>
-                edge.DuplexStreamingServerHandler(requests, responses, call, handler!));
+                serve(requests, responses, call));
         }
     }
 }

@@ -1,3 +1,4 @@
+using System.Text;
 using Microsoft.AspNetCore.Http;
 using Quorate.Server.Service;
 
@@ -15,8 +16,9 @@ internal sealed class MetricsEndpoint(ServiceFloor floor, ServerMetrics metrics,
         MemberSeries.Write(page, floor.Cluster.Status, floor.Monitor.Node, floor.Monitor.FindFigures());
         RequestSeries.Write(page, floor, metrics, routes());
         ProcessSeries.Write(page);
-        var text = await page.PrintAsync(http.RequestAborted);
+        var text = Encoding.UTF8.GetBytes(await page.PrintAsync(http.RequestAborted));
         http.Response.ContentType = "text/plain; version=0.0.4; charset=utf-8";
-        await http.Response.WriteAsync(text, http.RequestAborted);
+        http.Response.ContentLength = text.Length;
+        await http.Response.Body.WriteAsync(text, http.RequestAborted);
     }
 }
