@@ -152,7 +152,7 @@ internal sealed class Side : IDisposable
         HashRequest hash => await _maintenance.HashAsync(hash, options),
         DefragmentRequest defragment => await _maintenance.DefragmentAsync(defragment, options),
         MoveLeaderRequest move => await _maintenance.MoveLeaderAsync(move, options),
-        AuthenticateRequest login => await new Auth.AuthClient(_channel).AuthenticateAsync(login, options),
+        AuthenticateRequest login => await new Auth.AuthClient(_calls).AuthenticateAsync(login, options),
         _ => throw new ArgumentException($"nobody takes a {request.Descriptor.Name}", nameof(request)),
     };
 
