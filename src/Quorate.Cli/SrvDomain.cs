@@ -18,7 +18,8 @@ internal sealed record SrvDomain(string Domain, string? Cluster)
     public IPEndPoint? NameServer { get; init; }
 
     /// <summary>As in <c>_etcd-server._tcp.example.com</c>.</summary>
-    public string NameOf(string service) => $"_{service}{(Cluster is null ? "" : $"-{Cluster}")}._tcp.{Domain}";
+    public string NameOf(string service) =>
+        $"_{service}{(string.IsNullOrEmpty(Cluster) ? "" : $"-{Cluster}")}._tcp.{Domain}";
 
     /// <summary>The URLs of a service, in an order that is the same for everybody who asks.</summary>
     /// <exception cref="CommandException">There is none.</exception>
@@ -42,6 +43,7 @@ internal sealed record SrvDomain(string Domain, string? Cluster)
             return
             [
                 .. dns.Query(NameOf(service), QueryType.SRV).Answers.SrvRecords()
+                    .Where(static srv => srv.Port > 0)
                     .Select(static srv => $"http://{srv.Target.Value.TrimEnd('.').ToLowerInvariant()}:{srv.Port}")
                     .Where(static url => Uri.IsWellFormedUriString(url, UriKind.Absolute))
                     .Distinct()

@@ -14,6 +14,20 @@ internal sealed class ClientOptions
     private readonly Option<string> _timeout = new("--timeout", "--command-timeout") { HelpName = "DURATION" };
     private readonly Option<string> _dialTimeout = new("--dial-timeout") { HelpName = "DURATION" };
     private readonly string? _usualForm;
+    private readonly (string? Name, string? Cluster) _usualDomain;
+
+    private readonly Option<string?> _domain = new("--discovery-srv", "-d")
+    {
+        Description = "Without --endpoints: ask the nodes of the SRV records _etcd-client._tcp.DOMAIN; "
+            + "also ETCDCTL_DISCOVERY_SRV.",
+        HelpName = "DOMAIN",
+    };
+
+    private readonly Option<string?> _domainCluster = new("--discovery-srv-name")
+    {
+        Description = "The same with _etcd-client-NAME._tcp.DOMAIN; also ETCDCTL_DISCOVERY_SRV_NAME.",
+        HelpName = "NAME",
+    };
 
     private readonly Option<string> _wait = new("--wait")
     {
@@ -37,6 +51,10 @@ internal sealed class ClientOptions
         Describe(_timeout, "How long one request may take", "COMMAND_TIMEOUT", usualTimeout);
         Describe(_dialTimeout, "How long connecting may take", "DIAL_TIMEOUT", "2s");
         _usualForm = FromEnvironment(surroundings, "WRITE_OUT");
+
+        // Not QUORATE_DISCOVERY_SRV: that is a node's setting, and its domain may have no records for clients.
+        _usualDomain = (
+            surroundings.Environment("ETCDCTL_DISCOVERY_SRV"), surroundings.Environment("ETCDCTL_DISCOVERY_SRV_NAME"));
         _dialTimeout.Validators.Add(result => RefuseBadDuration(result, smallest: TimeSpan.FromMilliseconds(1)));
         _endpoints.Validators.Add(RefuseBadEndpoints);
         _timeout.Validators.Add(result => RefuseBadDuration(result, smallest: TimeSpan.FromMilliseconds(1)));
@@ -59,6 +77,9 @@ internal sealed class ClientOptions
     public static IReadOnlyDictionary<string, bool> Names { get; } = new Dictionary<string, bool>
     {
         ["--endpoints"] = true,
+        ["--discovery-srv"] = true,
+        ["-d"] = true,
+        ["--discovery-srv-name"] = true,
         ["--timeout"] = true,
         ["--command-timeout"] = true,
         ["--dial-timeout"] = true,
@@ -115,6 +136,8 @@ internal sealed class ClientOptions
     public void AddConnectionTo(Command command)
     {
         command.Options.Add(_endpoints);
+        command.Options.Add(_domain);
+        command.Options.Add(_domainCluster);
         command.Options.Add(_timeout);
         command.Options.Add(_dialTimeout);
         command.Options.Add(_wait);
@@ -140,7 +163,7 @@ internal sealed class ClientOptions
 
     public ConnectionOptions Read(ParseResult parsed)
     {
-        _ = Endpoint.TryParseList(parsed.GetRequiredValue(_endpoints), out var endpoints, out _);
+        _ = Endpoint.TryParseList(FindEndpoints(parsed), out var endpoints, out _);
         _ = Duration.TryParse(parsed.GetRequiredValue(_timeout), out var timeout);
         _ = Duration.TryParse(parsed.GetRequiredValue(_wait), out var wait);
         _ = Duration.TryParse(parsed.GetRequiredValue(_dialTimeout), out var dial);
@@ -150,6 +173,15 @@ internal sealed class ClientOptions
     private static string? FromEnvironment(Surroundings surroundings, string name) => VariablePrefixes
         .Select(prefix => surroundings.Environment(prefix + name))
         .FirstOrDefault(value => !string.IsNullOrWhiteSpace(value));
+
+    private string FindEndpoints(ParseResult parsed)
+    {
+        var domain = parsed.GetValue(_domain) ?? _usualDomain.Name;
+        var cluster = parsed.GetValue(_domainCluster) ?? _usualDomain.Cluster;
+        return string.IsNullOrEmpty(domain) || parsed.GetResult(_endpoints) is { Implicit: false }
+            ? parsed.GetRequiredValue(_endpoints)
+            : string.Join(',', new SrvDomain(domain, cluster).Find(SrvDomain.Clients));
+    }
 
     // Flags go before the environment.
     private string? NameOfForm(CommandResult result) =>

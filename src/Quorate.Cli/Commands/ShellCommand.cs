@@ -64,9 +64,9 @@ internal sealed class ShellCommand
     private async Task<int> RunAsync(ParseResult parsed, CancellationToken cancellationToken)
     {
         var shell = new ReplRun(ReadSettings(parsed), _surroundings);
-        var client = _client.Read(parsed) with { ElectionWait = ElectionWait, StaysWithEndpoint = true };
         try
         {
+            var client = _client.Read(parsed) with { ElectionWait = ElectionWait, StaysWithEndpoint = true };
             if (_node.IsWanted(parsed))
             {
                 return await HostAsync(parsed, shell, client, cancellationToken);
