@@ -31,6 +31,9 @@ internal sealed class SimLogDisk(
         {
             Complete();
         }
+
+        // Its end may have brought the next one, which a stopped log thread does not begin.
+        _outstanding = null;
     }
 
     /// <summary>The process was killed in the middle of a write: some of its calls may have been made.</summary>
