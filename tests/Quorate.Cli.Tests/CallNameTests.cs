@@ -52,7 +52,7 @@ public sealed class CallNameTests : IDisposable
     [Fact]
     public async Task Advice_names_the_program_as_it_was_called()
     {
-        var nobody = TestRun.NobodyThere();
+        var nobody = FreePorts.TakeAddress();
 
         var run = await TestRun.OfAsync(["get", "a", "--endpoints", nobody], called: "./quorate");
         var wrong = await TestRun.OfAsync(["get"], called: "./quorate");

@@ -41,7 +41,7 @@ public sealed class ErrorJsonTests
     [MemberData(nameof(Commands))]
     public async Task Node_out_of_reach(string[] words)
     {
-        var nobody = TestRun.NobodyThere();
+        var nobody = FreePorts.TakeAddress();
 
         var plain = await TestRun.OfAsync([.. words, "--endpoints", nobody]);
         var run = await TestRun.OfAsync([.. words, "--endpoints", nobody, "--json"]);
@@ -131,7 +131,7 @@ public sealed class ErrorJsonTests
     [Fact]
     public async Task Status_of_several_nodes_is_one_error()
     {
-        var (first, second) = (TestRun.NobodyThere(), TestRun.NobodyThere());
+        var (first, second) = (FreePorts.TakeAddress(), FreePorts.TakeAddress());
 
         var run = await TestRun.OfAsync(["status", "--json", "--endpoints", $"{first},{second}"]);
 
@@ -147,7 +147,7 @@ public sealed class ErrorJsonTests
     [InlineData("--write-out=json")]
     public async Task Json_by_its_other_names(params string[] words)
     {
-        var nobody = TestRun.NobodyThere();
+        var nobody = FreePorts.TakeAddress();
 
         var behind = await TestRun.OfAsync(["get", "a", "--endpoints", nobody, .. words]);
         var before = await TestRun.OfAsync([.. words, "get"]);
@@ -159,7 +159,7 @@ public sealed class ErrorJsonTests
     [Fact]
     public async Task Json_behind_the_end_of_options_is_a_key()
     {
-        var run = await TestRun.OfAsync(["get", "--endpoints", TestRun.NobodyThere(), "--", "--json"]);
+        var run = await TestRun.OfAsync(["get", "--endpoints", FreePorts.TakeAddress(), "--", "--json"]);
 
         Assert.StartsWith("error: cannot reach", run.Error);
     }

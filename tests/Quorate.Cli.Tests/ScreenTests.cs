@@ -39,7 +39,7 @@ public sealed class ScreenTests
     public async Task Node_that_does_not_answer_is_shown_as_in_its_picture()
     {
         await using var cluster = await ScreenCluster.StartAsync();
-        string[] words = ["status", "--endpoints", $"{cluster.Endpoints},{TestRun.NobodyThere()}"];
+        string[] words = ["status", "--endpoints", $"{cluster.Endpoints},{FreePorts.TakeAddress()}"];
 
         ScreenFile.Demand(
             "status-no-answer",

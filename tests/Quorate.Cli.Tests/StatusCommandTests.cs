@@ -16,7 +16,7 @@ public sealed class StatusCommandTests
     public async Task Status_prints_a_line_for_each_endpoint()
     {
         await using var node = await FakeNode.StartAsync(200, Status);
-        var dead = TestRun.NobodyThere();
+        var dead = FreePorts.TakeAddress();
 
         var run = await TestRun.OfAsync(["status", "--endpoints", $"{node.Endpoint},{dead}"]);
 

@@ -13,7 +13,7 @@ public sealed class RepetitionTests(OneNode node) : IClassFixture<OneNode>
     [Fact]
     public async Task Nothing_is_lost_where_nobody_listens()
     {
-        await using var client = new QuorateClient(ClosedPort(), _good);
+        await using var client = new QuorateClient(FreePorts.TakeAddress(), _good);
 
         var put = await client.Kv.PutAsync("elsewhere", "1");
 
@@ -64,7 +64,7 @@ public sealed class RepetitionTests(OneNode node) : IClassFixture<OneNode>
     [Fact]
     public async Task Where_nobody_answers_the_caller_is_told_whom_was_asked()
     {
-        var closed = ClosedPort();
+        var closed = FreePorts.TakeAddress();
         await using var client = new QuorateClient(new QuorateClientOptions
         {
             Endpoints = [closed], LeaderTimeout = TimeSpan.Zero,
@@ -101,12 +101,5 @@ public sealed class RepetitionTests(OneNode node) : IClassFixture<OneNode>
             }
         });
         await Assert.ThrowsAsync<ObjectDisposedException>(() => client.Kv.GetAsync("unread"));
-    }
-
-    private static string ClosedPort()
-    {
-        using var listener = new TcpListener(IPAddress.Loopback, 0);
-        listener.Start();
-        return $"{listener.LocalEndpoint}";
     }
 }

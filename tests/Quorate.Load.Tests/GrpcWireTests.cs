@@ -1,5 +1,3 @@
-using System.Net;
-using System.Net.Sockets;
 using System.Text.Json;
 using Microsoft.Extensions.Logging.Abstractions;
 using Quorate.Node;
@@ -14,7 +12,7 @@ public sealed class GrpcWireTests : IAsyncLifetime
 
     public async Task InitializeAsync()
     {
-        string peers = FreeUrl(), clients = FreeUrl();
+        string peers = $"http://{FreePorts.TakeAddress()}", clients = $"http://{FreePorts.TakeAddress()}";
         _node = await QuorateServer.StartAsync(
             new ServerOptions { ListenClientUrls = [clients], ListenPeerUrls = [peers] },
             new MemberOptions
@@ -97,11 +95,4 @@ public sealed class GrpcWireTests : IAsyncLifetime
         ValueBytes = 32,
         Outstanding = 4,
     };
-
-    private static string FreeUrl()
-    {
-        using var listener = new TcpListener(IPAddress.Loopback, 0);
-        listener.Start();
-        return $"http://{listener.LocalEndpoint}";
-    }
 }

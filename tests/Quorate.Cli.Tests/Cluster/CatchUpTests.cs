@@ -86,7 +86,7 @@ public sealed class CatchUpTests
     [Fact]
     public async Task Leader_out_of_reach_leaves_only_the_figures_out()
     {
-        var gone = FakeCluster.N1.Replace("127.0.0.1:2379", TestRun.NobodyThere(), StringComparison.Ordinal);
+        var gone = FakeCluster.N1.Replace("127.0.0.1:2379", FreePorts.TakeAddress(), StringComparison.Ordinal);
         await using var node = await NodeAsync(
             FakeCluster.List(gone, Unmeasured), FakeCluster.List(gone, FakeCluster.Promoted));
 

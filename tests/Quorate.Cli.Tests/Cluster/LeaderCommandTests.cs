@@ -131,7 +131,7 @@ public sealed class LeaderCommandTests
     [Fact]
     public async Task Leader_that_cannot_be_reached_is_named_with_who_named_it()
     {
-        var gone = TestRun.NobodyThere();
+        var gone = FreePorts.TakeAddress();
         await using var follower = await RedirectingAsync(gone);
 
         var run = await TestRun.OfAsync(["leader", "transfer", "n2", "--endpoints", follower.Endpoint]);

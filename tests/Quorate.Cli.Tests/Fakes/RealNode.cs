@@ -18,7 +18,7 @@ public class RealNode : IAsyncLifetime
     public string Endpoint => new Uri(_server.ClientUrls[0]).Authority;
 
     /// <summary>Where members speak to each other.</summary>
-    public string PeerEndpoint { get; } = TestRun.NobodyThere();
+    public string PeerEndpoint { get; } = FreePorts.TakeAddress();
 
     public async Task InitializeAsync()
     {

@@ -1,5 +1,3 @@
-using System.Net;
-using System.Net.Sockets;
 using System.Text;
 using Quorate.Cli.Commands;
 
@@ -53,13 +51,5 @@ internal sealed record TestRun(int ExitCode, string Out, string Error)
             TaskCreationOptions.LongRunning,
             TaskScheduler.Default);
         return new TestRun(exitCode, Encoding.UTF8.GetString(raw.ToArray()), error.ToString());
-    }
-
-    /// <summary>A loopback endpoint where nobody listens.</summary>
-    public static string NobodyThere()
-    {
-        using var listener = new TcpListener(IPAddress.Loopback, 0);
-        listener.Start();
-        return $"{listener.LocalEndpoint}";
     }
 }

@@ -136,7 +136,7 @@ public sealed class KeyCommandTests(RealNode node) : IClassFixture<RealNode>
     {
         await using var store = await FakeStore.StartAsync("foo");
 
-        var run = await TestRun.OfAsync([.. words, "--endpoints", $"{TestRun.NobodyThere()},{store.Endpoint}"]);
+        var run = await TestRun.OfAsync([.. words, "--endpoints", $"{FreePorts.TakeAddress()},{store.Endpoint}"]);
 
         Assert.Equal((0, ""), (run.ExitCode, run.Error));
     }
@@ -234,7 +234,7 @@ public sealed class KeyCommandTests(RealNode node) : IClassFixture<RealNode>
     [InlineData("elect", "foo", "-l")]
     public async Task Nobody_there_exits_with_1_and_says_what_to_do(params string[] words)
     {
-        var run = await TestRun.OfAsync([.. words, "--endpoints", TestRun.NobodyThere()]);
+        var run = await TestRun.OfAsync([.. words, "--endpoints", FreePorts.TakeAddress()]);
 
         Assert.Equal((1, ""), (run.ExitCode, run.Out));
         Assert.Contains("connection refused; start a node with `quorate serve`", run.Error);

@@ -41,7 +41,7 @@ public sealed class SnapshotCommandTests : IAsyncLifetime
     [Fact]
     public async Task Restored_members_form_a_cluster_at_the_bumped_revision()
     {
-        var (a, b) = ($"http://{TestRun.NobodyThere()}", $"http://{TestRun.NobodyThere()}");
+        var (a, b) = ($"http://{FreePorts.TakeAddress()}", $"http://{FreePorts.TakeAddress()}");
         string[] flags = [$"--initial-cluster=a={a},b={b}", "--bump-revision=1000", "--mark-compacted"];
         await RestoreAsync("a", ["--name=a", .. flags]);
         await RestoreAsync("b", ["--name=b", .. flags]);

@@ -88,7 +88,7 @@ public sealed class ClusterProcessTests : IDisposable
 
     private Node Start(string name)
     {
-        var node = new Node($"127.0.0.1:{QuorateProcess.FreePort()}", $"127.0.0.1:{QuorateProcess.FreePort()}");
+        var node = new Node($"127.0.0.1:{FreePorts.Take()}", $"127.0.0.1:{FreePorts.Take()}");
         var process = QuorateProcess.Start(
             "serve", "--name", name, "--data-dir", Path.Combine(_directory, name),
             "--initial-cluster", $"{name}=http://{node.Peer}", "--initial-cluster-state", "existing",

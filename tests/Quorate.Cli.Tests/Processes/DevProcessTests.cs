@@ -12,7 +12,7 @@ public sealed partial class DevProcessTests : IDisposable
 {
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(30);
     private readonly string _directory = Directory.CreateTempSubdirectory("quorate-dev-test-").FullName;
-    private readonly int _base = FreeBase();
+    private readonly int _base = FreePorts.TakeRow(30);
 
     [Fact]
     public async Task Three_nodes_run_survive_one_and_end_together()
@@ -97,16 +97,6 @@ public sealed partial class DevProcessTests : IDisposable
                 // It has ended already.
             }
         }
-    }
-
-    private static int FreeBase()
-    {
-        var candidate = QuorateProcess.FreePort();
-        return candidate <= DevPlan.PortBaseMax && new DevPlan("", candidate).Nodes
-            .SelectMany(node => new[] { node.ClientPort, node.PeerPort })
-            .All(port => PortOwner.WhyTaken(IPAddress.Loopback, port) is null)
-            ? candidate
-            : FreeBase();
     }
 
     [GeneratedRegex(@"(?<=pid )\d+")]

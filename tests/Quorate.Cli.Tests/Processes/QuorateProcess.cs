@@ -1,7 +1,5 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
-using System.Net;
-using System.Net.Sockets;
 using System.Runtime.Versioning;
 
 namespace Quorate.Cli.Tests.Processes;
@@ -39,14 +37,6 @@ internal sealed class QuorateProcess : IDisposable
 
     /// <summary>What is started.</summary>
     public static string Executable => Path.Combine(AppContext.BaseDirectory, "quorate.dll");
-
-    /// <summary>A port that nobody listens on now.</summary>
-    public static int FreePort()
-    {
-        using var listener = new TcpListener(IPAddress.Loopback, 0);
-        listener.Start();
-        return ((IPEndPoint)listener.LocalEndpoint).Port;
-    }
 
     /// <summary>Waits for a line that holds <paramref name="text"/> and returns it.</summary>
     public string AwaitLine(string text)

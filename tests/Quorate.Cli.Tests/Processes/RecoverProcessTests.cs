@@ -10,8 +10,8 @@ public sealed class RecoverProcessTests : IDisposable
 {
     private const int Members = 3;
     private readonly string _directory = Directory.CreateTempSubdirectory("quorate-recover-").FullName;
-    private readonly int[] _clients = [.. Enumerable.Range(0, Members).Select(_ => QuorateProcess.FreePort())];
-    private readonly int[] _peers = [.. Enumerable.Range(0, Members).Select(_ => QuorateProcess.FreePort())];
+    private readonly int[] _clients = [.. Enumerable.Range(0, Members).Select(_ => FreePorts.Take())];
+    private readonly int[] _peers = [.. Enumerable.Range(0, Members).Select(_ => FreePorts.Take())];
 
     [Fact]
     public async Task Last_directory_of_three_brings_all_its_data_back_and_deleted_ones_are_refused()

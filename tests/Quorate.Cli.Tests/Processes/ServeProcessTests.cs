@@ -9,8 +9,8 @@ namespace Quorate.Cli.Tests.Processes;
 public sealed class ServeProcessTests : IDisposable
 {
     private readonly string _directory = Directory.CreateTempSubdirectory("quorate-serve-").FullName;
-    private readonly int _clients = QuorateProcess.FreePort();
-    private readonly int _peers = QuorateProcess.FreePort();
+    private readonly int _clients = FreePorts.Take();
+    private readonly int _peers = FreePorts.Take();
 
     [Fact]
     public async Task A_node_answers_keeps_what_it_was_told_and_stops_in_order()
@@ -36,8 +36,8 @@ public sealed class ServeProcessTests : IDisposable
 
         using var second = QuorateProcess.Start(
             "serve", "--data-dir", _directory,
-            "--listen-client-urls", $"http://127.0.0.1:{QuorateProcess.FreePort()}",
-            "--listen-peer-urls", $"http://127.0.0.1:{QuorateProcess.FreePort()}");
+            "--listen-client-urls", $"http://127.0.0.1:{FreePorts.Take()}",
+            "--listen-peer-urls", $"http://127.0.0.1:{FreePorts.Take()}");
 
         var holder = OperatingSystem.IsLinux() ? $"process {node.Pid} " : "another process";
         await AssertRefused(second, $"{_directory} is in use by {holder}");

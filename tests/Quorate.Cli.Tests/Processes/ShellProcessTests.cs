@@ -7,7 +7,7 @@ namespace Quorate.Cli.Tests.Processes;
 public sealed class ShellProcessTests : IDisposable
 {
     private readonly string _directory = Directory.CreateTempSubdirectory("quorate-shell-").FullName;
-    private readonly string _address = $"127.0.0.1:{QuorateProcess.FreePort()}";
+    private readonly string _address = $"127.0.0.1:{FreePorts.Take()}";
     private readonly List<QuorateProcess> _processes = [];
 
     [Fact]
@@ -36,7 +36,7 @@ public sealed class ShellProcessTests : IDisposable
     [Fact]
     public async Task A_shell_ends_with_its_node()
     {
-        var port = QuorateProcess.FreePort();
+        var port = FreePorts.Take();
         var shell = Start("--listen-client-urls", $"http://127.0.0.1:{port}");
         shell.Type("help quit");
         shell.AwaitLine("Usage: quit");

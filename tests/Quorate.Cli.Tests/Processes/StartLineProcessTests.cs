@@ -1,6 +1,4 @@
 using System.Globalization;
-using System.Net;
-using System.Net.Sockets;
 using System.Runtime.Versioning;
 
 namespace Quorate.Cli.Tests.Processes;
@@ -16,7 +14,7 @@ public sealed class StartLineProcessTests : IDisposable
     [Fact]
     public async Task Raftdb_nodes_join_and_come_back_at_other_addresses()
     {
-        var ports = Ports(6);
+        var ports = FreePorts.Take(6);
         var (clients, peers) = (ports[..3], ports[3..]);
         Raftdb("n1", clients[0], peers[0]);
         Raftdb("n2", clients[1], peers[1], "-join", $":{clients[0]}");
@@ -51,7 +49,7 @@ public sealed class StartLineProcessTests : IDisposable
     [Fact]
     public async Task Balsa_s_scripts_start_three_nodes_that_join_and_are_pumped()
     {
-        var ports = Ports(6);
+        var ports = FreePorts.Take(6);
         var (clients, peers) = (ports[..3], ports[3..]);
         for (var at = 0; at < 3; at++)
         {
@@ -88,7 +86,7 @@ public sealed class StartLineProcessTests : IDisposable
     [Fact]
     public async Task A_permazen_node_waits_and_finds_its_client_port_again()
     {
-        var peer = Ports(1)[0];
+        var peer = FreePorts.Take(1)[0];
         var first = Permazen(peer);
         var port = PortOf(first.AwaitLine("Clients are served on loopback at port"));
         await _calls.AwaitStatusAsync(port, "nodeState", "unconfigured");
@@ -146,17 +144,7 @@ public sealed class StartLineProcessTests : IDisposable
         Directory.Delete(_directory, recursive: true);
     }
 
-    // Held together until all are known, so that no two are the same.
-    private static int[] Ports(int count)
-    {
-        var listeners = Enumerable.Range(0, count).Select(_ => new TcpListener(IPAddress.Loopback, 0)).ToArray();
-        Array.ForEach(listeners, listener => listener.Start());
-        var ports = listeners.Select(listener => ((IPEndPoint)listener.LocalEndpoint).Port).ToArray();
-        Array.ForEach(listeners, listener => listener.Dispose());
-        return ports;
-    }
-
-    private static (int Client, int Peer) Pair() => Ports(2) is [var client, var peer] ? (client, peer) : default;
+    private static (int Client, int Peer) Pair() => FreePorts.Take(2) is [var client, var peer] ? (client, peer) : default;
 
     private static int PortOf(string line) => int.Parse(
         line.Split("at port ")[1].Split(',')[0], NumberStyles.None, CultureInfo.InvariantCulture);

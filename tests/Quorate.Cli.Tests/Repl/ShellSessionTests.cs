@@ -139,8 +139,8 @@ public sealed class ShellSessionTests(RealNode node) : IClassFixture<RealNode>, 
     [Fact]
     public async Task Prompt_names_who_answers_or_that_nobody_does()
     {
-        Assert.EndsWith("\nquorate(unreachable)>\n", await PromptAsync(TestRun.NobodyThere()));
-        Assert.Matches(@"\nn1\(leader\) t\d+ r\d+>\n$", await PromptAsync($"{TestRun.NobodyThere()},{node.Endpoint}"));
+        Assert.EndsWith("\nquorate(unreachable)>\n", await PromptAsync(FreePorts.TakeAddress()));
+        Assert.Matches(@"\nn1\(leader\) t\d+ r\d+>\n$", await PromptAsync($"{FreePorts.TakeAddress()},{node.Endpoint}"));
 
         static async Task<string> PromptAsync(string endpoints) => TerminalScreen.Of((await TestRun.OfAsync(
             ["shell", "--endpoints", endpoints, "--timeout", "2m"],

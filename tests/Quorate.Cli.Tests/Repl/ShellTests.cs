@@ -98,7 +98,7 @@ public sealed class ShellTests(RealNode node) : IClassFixture<RealNode>
     {
         // Whoever asked a node would tell that there is none.
         var run = await TestRun.OfAsync(
-            ["shell", "--kv-mode", "--endpoints", TestRun.NobodyThere()], input: Encoding.UTF8.GetBytes(line));
+            ["shell", "--kv-mode", "--endpoints", FreePorts.TakeAddress()], input: Encoding.UTF8.GetBytes(line));
 
         Assert.Equal((1, ""), (run.ExitCode, run.Out));
         Assert.Contains(expected, run.Error, StringComparison.Ordinal);

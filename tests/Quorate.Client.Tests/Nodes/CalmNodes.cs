@@ -13,7 +13,7 @@ internal sealed class CalmNodes : IAsyncDisposable
     /// <summary>What the nodes allow.</summary>
     public ClientLimits Limits { get; init; } = new();
 
-    public static string NewPeerUrl() => $"http://127.0.0.1:{TestCluster.FreePorts(1)[0]}";
+    public static string NewPeerUrl() => $"http://127.0.0.1:{FreePorts.Take(1)[0]}";
 
     /// <summary>Starts a cluster of one, and waits until it serves.</summary>
     public async Task<CalmNode> StartFirstAsync()

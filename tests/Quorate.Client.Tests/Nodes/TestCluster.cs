@@ -1,5 +1,3 @@
-using System.Net;
-using System.Net.Sockets;
 using Microsoft.Extensions.Logging.Abstractions;
 using Quorate.Node;
 using Quorate.Raft;
@@ -20,7 +18,7 @@ internal sealed class TestCluster : IAsyncDisposable
     /// <summary>Starts nodes and waits until all of them know their leader.</summary>
     public static async Task<TestCluster> StartAsync(int count)
     {
-        var ports = FreePorts(2 * count);
+        var ports = FreePorts.Take(2 * count);
         var members = ports[..count].Select((port, at) => new StartMember($"n{at + 1}", [$"http://127.0.0.1:{port}"]));
         StartMember[] all = [.. members];
         var cluster = new TestCluster { Endpoints = [.. ports[count..].Select(port => $"127.0.0.1:{port}")] };
@@ -79,21 +77,4 @@ internal sealed class TestCluster : IAsyncDisposable
 
     public async ValueTask DisposeAsync() =>
         await Task.WhenAll(_running.Select(static node => node.DisposeAsync().AsTask()));
-
-    public static int[] FreePorts(int count)
-    {
-        var listeners = Enumerable.Range(0, count).Select(_ => new TcpListener(IPAddress.Loopback, 0)).ToArray();
-        foreach (var listener in listeners)
-        {
-            listener.Start();
-        }
-
-        var ports = listeners.Select(listener => ((IPEndPoint)listener.LocalEndpoint).Port).ToArray();
-        foreach (var listener in listeners)
-        {
-            listener.Dispose();
-        }
-
-        return ports;
-    }
 }

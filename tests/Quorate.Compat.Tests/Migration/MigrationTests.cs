@@ -21,7 +21,7 @@ public sealed class MigrationTests(LoneMembers pair) : IClassFixture<LoneMembers
         await using var etcd = Script.ClientOf(pair.EtcdUrls[0]);
         var lease = await FillWithHistoryAsync(etcd);
         var original = await HashAsync(etcd);
-        var ports = FreePorts.FindRow(4);
+        var ports = FreePorts.TakeRow(4);
 
         await using var script = new Script(ReadPage(new Uri(pair.EtcdUrls[0]).Port, ports) + BothRead);
         await script.FinishAsync();

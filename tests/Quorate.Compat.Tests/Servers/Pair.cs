@@ -24,7 +24,7 @@ public abstract class Pair(int members) : IAsyncLifetime
 
     public async Task InitializeAsync()
     {
-        var ports = FreePorts.FindRow(2 * PortsOfNode * members);
+        var ports = FreePorts.TakeRow(2 * PortsOfNode * members);
         _etcd = NewCluster("etcd", ports, Build.OfEtcd(EtcdPrograms.Etcd));
         _etcd.Flags = ["--logger", "zap", "--log-level", "error", "--unsafe-no-fsync"];
         _quorate = NewCluster("quorate", ports + (PortsOfNode * members), Build.In(AppContext.BaseDirectory));

@@ -1,5 +1,4 @@
 using System.Net;
-using System.Net.Sockets;
 using System.Text;
 
 namespace Quorate.Server.Tests.Joining;
@@ -20,12 +19,7 @@ internal sealed class JoinTarget : IDisposable
         _status = status;
         _answer = answer;
         _accepted = accepted;
-        using (var free = new TcpListener(IPAddress.Loopback, 0))
-        {
-            free.Start();
-            Address = free.LocalEndpoint.ToString()!;
-        }
-
+        Address = FreePorts.TakeAddress();
         _listener.Prefixes.Add($"http://{Address}/");
         _listener.Start();
         _ = ServeAsync();

@@ -1,5 +1,3 @@
-using System.Net;
-using System.Net.Sockets;
 using System.Text;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -34,7 +32,7 @@ internal sealed class RunningNode(
 
     public static RunningNode[] Cluster(string directory, params string[] names)
     {
-        var ports = FreePorts(2 * names.Length);
+        var ports = FreePorts.Take(2 * names.Length);
         var members = names.Select((name, at) => new StartMember(name, [$"http://127.0.0.1:{ports[at]}"])).ToArray();
         return [.. names.Select((name, at) => new RunningNode(
             name, Path.Combine(directory, name), members, $"http://127.0.0.1:{ports[names.Length + at]}"))];
@@ -43,7 +41,7 @@ internal sealed class RunningNode(
     /// <summary>Nodes that know nothing of each other, each a cluster of one when it is started.</summary>
     public static RunningNode[] Lone(string directory, Compat compat, params string[] names)
     {
-        var ports = FreePorts(2 * names.Length);
+        var ports = FreePorts.Take(2 * names.Length);
         return [.. names.Select((name, at) => new RunningNode(
             name,
             Path.Combine(directory, name),
@@ -102,22 +100,5 @@ internal sealed class RunningNode(
     {
         await StopAsync();
         Client.Dispose();
-    }
-
-    private static int[] FreePorts(int count)
-    {
-        var listeners = Enumerable.Range(0, count).Select(_ => new TcpListener(IPAddress.Loopback, 0)).ToArray();
-        foreach (var listener in listeners)
-        {
-            listener.Start();
-        }
-
-        var ports = listeners.Select(listener => ((IPEndPoint)listener.LocalEndpoint).Port).ToArray();
-        foreach (var listener in listeners)
-        {
-            listener.Dispose();
-        }
-
-        return ports;
     }
 }
