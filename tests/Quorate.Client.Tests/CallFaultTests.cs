@@ -23,7 +23,7 @@ public sealed class CallFaultTests
     [InlineData(StatusCode.Unimplemented, "", QuorateErrorReason.Unsupported, true, false)]
     [InlineData(StatusCode.PermissionDenied, "x", QuorateErrorReason.PermissionDenied, true, false)]
     [InlineData(StatusCode.DataLoss, "etcdserver: corrupt cluster", QuorateErrorReason.DataLoss, true, false)]
-    [InlineData(StatusCode.FailedPrecondition, "etcdserver: not leader", QuorateErrorReason.Refused, true, false)]
+    [InlineData(StatusCode.FailedPrecondition, "etcdserver: not leader", QuorateErrorReason.Refused, true, true)]
     public void Words_of_a_server_are_judged(
         StatusCode code, string detail, QuorateErrorReason reason, bool isNotDone, bool mayPass)
     {
