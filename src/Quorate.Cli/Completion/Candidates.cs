@@ -30,31 +30,19 @@ internal static class Candidates
     private static async Task<IEnumerable<string>> FindAsync(
         string[] before, string word, Command root, Surroundings surroundings)
     {
-        // An option at the end may still lack its value.
-        var whole = before is [.. var others, ['-', ..]] ? others : before;
-        if (QuorateCommand.TryParse(root, ClientArguments.Normalize(whole, root), out _) is not { } parsed)
-        {
-            return [];
-        }
-
-        var command = parsed.CommandResult.Command;
-        if (word.Split('=') is [var name, _] && FindOption(command, name) is { } joined)
+        var words = ClientArguments.Normalize(before, root);
+        if (word.Split('=') is [var name, _] && WordPlace.Behind(root, [.. words, name]).Target is Option joined)
         {
             return ValuesOf(joined).Select(value => $"{name}={value}");
         }
 
-        if (before is [.., var last] && FindOption(command, last) is { Arity.MinimumNumberOfValues: > 0 } option)
-        {
-            return ValuesOf(option);
-        }
-
+        var (command, target) = WordPlace.Behind(root, words);
         if (word.StartsWith('-'))
         {
             return NamesOf(command.Options).Append("--help");
         }
 
-        var argument = command.Arguments.FirstOrDefault(known => parsed.GetResult(known) is not { Tokens.Count: > 0 });
-        return argument?.Name switch
+        return target?.Name switch
         {
             null => NamesOf(command.Subcommands),
             "KEY" or "RANGE_END" => await new LiveNames(before, surroundings).KeysAsync(word),
@@ -62,12 +50,9 @@ internal static class Candidates
             "ID" when command.Name is "move-leader" or "raft-remove" =>
                 await new LiveNames(before, surroundings).MembersAsync(word),
             "COMMAND" when command.Name == HelpCommand.Name => NamesOf(root.Subcommands),
-            _ => ValuesOf(argument),
+            _ => ValuesOf(target),
         };
     }
-
-    private static Option? FindOption(Command command, string name) =>
-        command.Options.FirstOrDefault(option => option.Name == name || option.Aliases.Contains(name));
 
     private static IEnumerable<string> NamesOf(IEnumerable<Symbol> symbols) =>
         symbols.Where(static symbol => !symbol.Hidden).Select(static symbol => symbol.Name);

@@ -1,5 +1,5 @@
-using System.CommandLine;
 using System.CommandLine.Completions;
+using Quorate.Cli.Completion;
 using Quorate.Cli.Repl.Commands;
 using Quorate.Client;
 
@@ -31,7 +31,7 @@ internal sealed class ReplCompletion(ReplCommands commands, ReplSession session)
             return [];
         }
 
-        var (syntax, argument) = PlaceOf(command.Syntax, words[1..^1]);
+        var (syntax, argument) = WordPlace.Behind(command.Syntax, words[1..^1]);
         return begun.StartsWith('-') ? Matching(syntax.Options.Select(option => option.Name), begun)
             : syntax.Subcommands.Count > 0 ? Matching(syntax.Subcommands.Select(known => known.Name), begun)
             : KeyArguments.IsKey(argument) ? await FindKeysAsync(begun, cancellationToken)
@@ -40,33 +40,6 @@ internal sealed class ReplCompletion(ReplCommands commands, ReplSession session)
 
     private static string[] Matching(IEnumerable<string> words, string begun) =>
         [.. words.Where(word => word.StartsWith(begun, StringComparison.Ordinal)).Order(StringComparer.Ordinal)];
-
-    // The command, and the argument or option of it, that the word behind these is for.
-    private static (Command Syntax, Symbol? Argument) PlaceOf(Command syntax, List<string> words)
-    {
-        var (position, wantsValue) = (0, (Option?)null);
-        foreach (var word in words)
-        {
-            if (wantsValue is not null)
-            {
-                wantsValue = null;
-            }
-            else if (syntax.Options.FirstOrDefault(known => known.Name == word) is { } option)
-            {
-                wantsValue = option.ValueType == typeof(bool) ? null : option;
-            }
-            else if (syntax.Subcommands.FirstOrDefault(known => known.Name == word) is { } inner)
-            {
-                syntax = inner;
-            }
-            else
-            {
-                position++;
-            }
-        }
-
-        return (syntax, (Symbol?)wantsValue ?? syntax.Arguments.ElementAtOrDefault(position));
-    }
 
     private async Task<IReadOnlyList<string>> FindKeysAsync(string begun, CancellationToken cancellationToken)
     {
