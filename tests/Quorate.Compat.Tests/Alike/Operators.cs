@@ -65,6 +65,7 @@ internal sealed class Operators(Side etcd, Side quorate, Findings findings, int 
     private async Task AlarmAsync()
     {
         var (member, key) = ((ulong)_random.Next(3), ByteString.CopyFromUtf8("alarmed"));
+        var type = _random.Next(2) == 0 ? AlarmType.Nospace : AlarmType.Corrupt;
         IMessage[] requests =
         [
             Alarm(AlarmAction.Activate, member),
@@ -83,8 +84,7 @@ internal sealed class Operators(Side etcd, Side quorate, Findings findings, int 
             await AskAsync(request);
         }
 
-        static AlarmRequest Alarm(AlarmAction action, ulong member) =>
-            new() { Action = action, MemberID = member, Alarm = AlarmType.Nospace };
+        AlarmRequest Alarm(AlarmAction action, ulong id) => new() { Action = action, MemberID = id, Alarm = type };
     }
 
     private async Task AskAsync(IMessage theirs, IMessage? ours = null)

@@ -24,6 +24,7 @@ public sealed class RandomCallsTests(LoneMembers pair, ITestOutputHelper output)
         "OutOfRange: etcdserver: mvcc: required revision is a future revision",
         "InvalidArgument: etcdserver: given member URLs are invalid",
         "NotFound: etcdserver: member not found",
+        "DataLoss: etcdserver: corrupt cluster",
         "ResourceExhausted: etcdserver: mvcc: database space exceeded",
         "Unknown: etcdserver: re-configuration failed due to not enough started members",
         "FailedPrecondition: etcdserver: Peer URLs already exists",

@@ -76,7 +76,7 @@ internal sealed class EtcdctlSide(Side side, IReadOnlyList<string> urls, string 
         var run = await EtcdctlRun.OfAsync(
             [.. words.Split(' '), "--endpoints", endpoints, "-w", shown, "--command-timeout=1m", "--dial-timeout=1m"],
             call.Input, call.Until);
-        if (call.Command == "member")
+        if (call.Command is "member" or "move-leader")
         {
             await LookAtMembersAsync();
         }
