@@ -228,7 +228,9 @@ public sealed class ShellTests(RealNode node) : IClassFixture<RealNode>
     {
         var history = Path.GetTempFileName();
         await File.WriteAllTextAsync(history, "kvput 01 02\n");
-        var keys = new TypedKeys("^\nkvg\t01\nkvput 01 \u0003\u0004");
+
+        // Ctrl-C comes first: typed ahead later, it could hit a command that still runs.
+        var keys = new TypedKeys("kvput 01 \u0003^\nkvg\t01\n\u0004");
 
         var run = await TypeAsync(node.Endpoint, keys, "--kv-mode", "--history-file", history);
         var kept = await File.ReadAllLinesAsync(history);
@@ -236,7 +238,7 @@ public sealed class ShellTests(RealNode node) : IClassFixture<RealNode>
 
         Assert.Equal((0, ""), (run.ExitCode, run.Error));
         Assert.EndsWith(
-            "KeyValue> kvput 01 02\nKeyValue> kvget 01\n02\nKeyValue> kvput 01 ^C\nKeyValue>\n",
+            "KeyValue> kvput 01 ^C\nKeyValue> kvput 01 02\nKeyValue> kvget 01\n02\nKeyValue>\n",
             TerminalScreen.Of(run.Out));
         Assert.Equal(["kvput 01 02", "kvget 01"], kept);
     }
