@@ -15,7 +15,7 @@ internal sealed class SeedPlan
         SnapshotCount = workload.SnapshotCount ?? random.Between(5, 500);
         KeepEntries = workload.KeepEntries ?? (random.Below(2) == 0 ? random.Below(20) : random.Below(500));
         SegmentBytes = 16_384 * random.Pick([1, 1, 2, 4, 8]);
-        SnapshotChunkBytes = random.Pick([256, 4096, 128 * 1024]);
+        SnapshotChunkBytes = workload.SnapshotChunkBytes ?? random.Pick([256, 4096, 128 * 1024]);
         SnapshotStepBytes = random.Pick([512, 4096, 256 * 1024]);
         EntryCacheBytes = random.Pick([1, 16 * 1024, 16 * 1024 * 1024]);
         Bounds = new SeedBounds(random.Fork("bounds"));

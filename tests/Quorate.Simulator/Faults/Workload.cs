@@ -34,6 +34,8 @@ internal sealed class Workload
 
     public int? SnapshotCount { get; init; }
 
+    public int? SnapshotChunkBytes { get; init; }
+
     public int? KeepEntries { get; init; }
 
     /// <summary>Faults of every seed.</summary>
