@@ -40,23 +40,20 @@ internal sealed class Entrance(WebAccess access, HttpApi api, GrpcDoor grpc)
             return Task.CompletedTask;
         }
 
-        if (!isForGateway)
-        {
-            return api.HandleAsync(http);
-        }
-
         // Browsers open a WebSocket, and send a plain POST, without asking first.
-        return isOriginAllowed || !IsFromElsewhere(request)
-            ? grpc.Gateway.HandleAsync(http)
-            : PlainText.SendAsync(
+        if (!isOriginAllowed && IsFromElsewhere(request) && (isForGateway || IsPostOfKeys(http)))
+        {
+            return PlainText.SendAsync(
                 http.Response, StatusCodes.Status403Forbidden,
                 $"Pages of {request.Headers.Origin} may not call this node; --cors names those that may.");
+        }
+
+        return isForGateway ? grpc.Gateway.HandleAsync(http) : api.HandleAsync(http);
     }
 
     /// <summary>Answers a request at a listener for monitoring, where no data can be reached.</summary>
     public Task HandleMonitoringAsync(HttpContext http) =>
-        RequestTarget.TryParse(RawTarget.Of(http), out var target)
-        && api.Routes.Match(target.Path, out _) is { Name: "metrics" or "health" or "livez" or "readyz" }
+        FindRouteName(http) is "metrics" or "health" or "livez" or "readyz"
             ? api.HandleAsync(http)
             : PlainText.SendAsync(
                 http.Response, StatusCodes.Status404NotFound,
@@ -72,6 +69,12 @@ internal sealed class Entrance(WebAccess access, HttpApi api, GrpcDoor grpc)
     private static bool IsFromElsewhere(HttpRequest request) => request.Headers.Origin.Count > 0
         && !(Uri.TryCreate(request.Headers.Origin, UriKind.Absolute, out var origin)
             && (origin.IsLoopback || origin.Host.Equals(HostOf(request), StringComparison.OrdinalIgnoreCase)));
+
+    private bool IsPostOfKeys(HttpContext http) =>
+        HttpMethods.IsPost(http.Request.Method) && FindRouteName(http) is "keys" or "txn";
+
+    private string? FindRouteName(HttpContext http) =>
+        RequestTarget.TryParse(RawTarget.Of(http), out var target) ? api.Routes.Match(target.Path, out _)?.Name : null;
 
     private bool TryAllowOrigin(HttpContext http)
     {
