@@ -22,6 +22,9 @@ public sealed class EndpointCommandTests(RealNode node) : IClassFixture<RealNode
     [InlineData("defrag", @"^Finished defragmenting etcd member\[\S+\]. took ")]
     public async Task Answers_have_the_forms_of_etcdctl(string line, string pattern)
     {
+        // A read waits for a leader, so that no status is of the time before the first election.
+        await node.RunAsync("get", "a");
+
         var run = await node.RunAsync(line.Split(' '));
 
         Assert.Equal((0, ""), (run.ExitCode, run.Error));

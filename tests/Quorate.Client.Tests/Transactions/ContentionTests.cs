@@ -46,6 +46,7 @@ public sealed class ContentionTests(ContentionTests.ThreeNodes nodes) : IClassFi
         var writers = new List<Task>();
 
         // Each try sets the writers off after its read, and lets a later write overtake them.
+        // A stall that outlasts the reservation costs a try, and so does a change of leader.
         var commit = await nodes[0].Transactions.RunAsync(
             async tx =>
             {
@@ -53,7 +54,7 @@ public sealed class ContentionTests(ContentionTests.ThreeNodes nodes) : IClassFi
                 writers.AddRange(Enumerable.Range(0, 16).Select(i => AddAsync(i, $"hot/{i}")));
                 await AddAsync(0, "cold");
             },
-            Patient.Options with { HasPriority = true });
+            Stubborn with { HasPriority = true, Retry = Stubborn.Retry with { Tries = 20 } });
         await Task.WhenAll(writers);
 
         var after = new GetOptions { MinModRevision = commit.Revision + 1 };

@@ -57,11 +57,15 @@ public sealed class MonitoringTests(GrpcNode node) : IClassFixture<GrpcNode>
             await call.RequestStream.WriteAsync(
                 new WatchRequest { CreateRequest = new() { Key = GrpcNode.Bytes("w"), StartRevision = 1 } });
             Assert.True(await call.ResponseStream.MoveNext() && await call.ResponseStream.MoveNext());
+
+            // The caller may have the event before the node has counted it as sent.
+            await Eventually.HoldsAsync(async () => (await WatchFiguresAsync()).Last() == 0);
             Assert.Equal([1, 1, 1, 0], await WatchFiguresAsync());
         }
 
         await Eventually.HoldsAsync(async () =>
             (await ScrapeAsync()).ContainsKey("grpc_server_handled_total{grpc_code=\"Canceled\"," + Watch));
+        await Eventually.HoldsAsync(async () => (await WatchFiguresAsync()).Take(2).Sum() == 0);
         Assert.Equal([0, 0, 1, 0], await WatchFiguresAsync());
     }
 
