@@ -76,9 +76,10 @@ public sealed class ClaimTable : ReplicatedTable
         return false;
     }
 
-    /// <summary>The same for several spans.</summary>
-    internal bool IsAnyReserved(IEnumerable<KeySpan> spans, ulong writer) =>
-        !_reservations.IsEmpty && spans.Any(span => IsReserved(span.Key.Span, span.RangeEnd.Span, writer));
+    /// <summary>The same for several spans. They are sorted first, since a commit may have tens of thousands.</summary>
+    internal bool IsAnyReserved(IEnumerable<KeySpan> spans, ulong writer) => !_reservations.IsEmpty
+        && _reservations.Where(claim => claim.Terms.TransactionId != writer)
+            .SelectMany(static claim => claim.Terms.Spans).Any(new SpanSet(spans).Overlaps);
 
     /// <summary>Adds a claim, in place of the one of its kind that its transaction has.</summary>
     internal ApplyError Grant(Claim claim, out ClaimTable table)

@@ -28,7 +28,18 @@ internal sealed class SpanSet
     /// <summary>In key order; each has a range end, and none is empty.</summary>
     public IReadOnlyList<KeySpan> Ranges => _ranges;
 
-    public bool Contains(ReadOnlySpan<byte> key)
+    public bool Contains(ReadOnlySpan<byte> key) => CountUpTo(key) is > 0 and var at && _ranges[at - 1].Contains(key);
+
+    /// <summary>Whether some key lies both in it and in a span.</summary>
+    public bool Overlaps(KeySpan span)
+    {
+        var next = CountUpTo(span.Key.Span);
+        return (next > 0 && _ranges[next - 1].Overlaps(span.Key.Span, span.RangeEnd.Span))
+            || (next < _ranges.Count && span.Contains(_ranges[next].Key.Span));
+    }
+
+    // How many ranges begin at a key or before it.
+    private int CountUpTo(ReadOnlySpan<byte> key)
     {
         var (low, high) = (0, _ranges.Count);
         while (low < high)
@@ -37,7 +48,7 @@ internal sealed class SpanSet
             (low, high) = key.SequenceCompareTo(_ranges[middle].Key.Span) >= 0 ? (middle + 1, high) : (low, middle);
         }
 
-        return low > 0 && _ranges[low - 1].Contains(key);
+        return low;
     }
 
     private static KeySpan AsRange(KeySpan span) =>

@@ -1,0 +1,23 @@
+namespace Quorate.Mvcc.Tests;
+
+public sealed class SpanSetTests
+{
+    [Fact]
+    public void A_set_overlaps_what_one_of_its_spans_overlaps()
+    {
+        // Single keys, ranges, empty ranges, and all from a key on.
+        KeySpan[] all =
+        [
+            .. from key in (byte[])[1, 2, 3, 4]
+                from end in (byte[][])[[], [0], [2], [3], [4]]
+                select new KeySpan((byte[])[key], end),
+        ];
+
+        foreach (var spans in all.SelectMany(_ => all, (one, other) => new[] { one, other }))
+        {
+            Assert.All(all, asked => Assert.Equal(
+                spans.Any(span => span.Overlaps(asked.Key.Span, asked.RangeEnd.Span)),
+                new SpanSet(spans).Overlaps(asked)));
+        }
+    }
+}
