@@ -81,6 +81,7 @@ internal sealed class RaftGroup : IDisposable
             {
                 Membership.FoundCorrupt();
                 requests.Stop();
+                snapshots.Halt();
                 Watches.Close();
             },
         };

@@ -80,6 +80,9 @@ internal sealed partial class NodeLoop
             case NodeInput.ToldWentBack:
                 _membership.ToldWentBack();
                 break;
+            case NodeInput.TransferAsked or NodeInput.ElectionAsked when !_membership.TakesPart:
+                _membership.Refuse(input);
+                break;
             case NodeInput.TransferAsked asked:
                 _membership.TransferAsked(asked.Told, _core.TransferLeadership(asked.Target));
                 break;

@@ -28,6 +28,7 @@ internal sealed class SnapshotKeeper : IDisposable
     private (StateSnapshot State, SnapshotMetadata Metadata)? _asked;
     private bool _busy;
     private bool _mayTake = true;
+    private volatile bool _isHalted;
 
     /// <param name="context">What the owners of the group share.</param>
     /// <param name="directory">Where snapshots are kept.</param>
@@ -61,7 +62,7 @@ internal sealed class SnapshotKeeper : IDisposable
         {
             lock (_gate)
             {
-                return _busy || _ticks > 0 || _control.Count > 0 || _asked is not null;
+                return !_isHalted && (_busy || _ticks > 0 || _control.Count > 0 || _asked is not null);
             }
         }
     }
@@ -120,6 +121,9 @@ internal sealed class SnapshotKeeper : IDisposable
     /// <summary>A receiver says how far a transfer has come.</summary>
     public void AckArrived(NodeId from, SnapshotAck ack) => Do(() => _sender.Arrived(from, ack));
 
+    /// <summary>The state is corrupt: nothing more of it is written over good snapshots, or sent to a peer.</summary>
+    public void Halt() => _isHalted = true;
+
     /// <summary>A tick has passed.</summary>
     public void Tick()
     {
@@ -132,6 +136,11 @@ internal sealed class SnapshotKeeper : IDisposable
     /// <summary>Does one bounded step; false when there was nothing to do.</summary>
     public bool Step()
     {
+        if (_isHalted)
+        {
+            return false;
+        }
+
         var worked = TakeControl() | BeginAsked() | _kinds.Step();
         lock (_gate)
         {
