@@ -389,7 +389,12 @@ internal sealed partial class SimNode : ISimHost, ISimLogDiskOwner, IDisposable
                 hasMore = host.Member.NodeHasWork;
                 break;
             case Pump.Apply:
-                host.PumpApply(max);
+                // As a runner does: a brief batch by itself, and then whatever is left.
+                if (max == 1 || host.PumpBriefApply())
+                {
+                    host.PumpApply(max);
+                }
+
                 CheckApplied(host.Member);
                 hasMore = host.Member.ApplyHasWork;
                 break;
