@@ -34,6 +34,7 @@ fix:
 
 nightly:
 	$(SIMULATOR) --from 1 --seeds 20000
+	$(SIMULATOR) --from 1 --seeds 5000 --workload membership
 	$(MAKE) mutants
 	dotnet run eng/kill-all.cs
 	dotnet run eng/kill-leader.cs

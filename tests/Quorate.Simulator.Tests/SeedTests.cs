@@ -17,11 +17,11 @@ public sealed class SeedTests
     }
 
     [Fact]
-    public void A_hundred_seeds_with_changing_members_are_clean()
+    public void Forty_seeds_with_changing_members_are_clean()
     {
         using var output = new StringWriter();
 
-        var exit = Entry.Run(["--from", "1", "--seeds", "100", "--workload", "membership"], output, TextWriter.Null);
+        var exit = Entry.Run(["--from", "1", "--seeds", "40", "--workload", "membership"], output, TextWriter.Null);
 
         Assert.True(exit == 0, output.ToString());
     }

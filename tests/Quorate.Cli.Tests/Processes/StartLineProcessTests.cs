@@ -144,7 +144,7 @@ public sealed class StartLineProcessTests : IDisposable
         Directory.Delete(_directory, recursive: true);
     }
 
-    private static (int Client, int Peer) Pair() => FreePorts.Take(2) is [var client, var peer] ? (client, peer) : default;
+    private static (int Client, int Peer) Pair() => (FreePorts.Take(), FreePorts.Take());
 
     private static int PortOf(string line) => int.Parse(
         line.Split("at port ")[1].Split(',')[0], NumberStyles.None, CultureInfo.InvariantCulture);

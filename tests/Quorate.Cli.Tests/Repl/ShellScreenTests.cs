@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using Quorate.Cli.Tests.Fakes;
 
 namespace Quorate.Cli.Tests.Repl;
@@ -40,7 +41,8 @@ public sealed class ShellScreenTests : IAsyncLifetime
         await Task.WhenAll(shells.Select(shell => shell.EnterAsync(
             "put app/color red", "begin read-committed --time-limit 1h", "get app/color", "commit")));
 
-        Demand("lost-leader", shells.Select(shell => shell.TakePicture()));
+        // On a stalled machine the two may have had another election.
+        Demand("lost-leader", shells.Select(shell => Regex.Replace(shell.TakePicture(), @"\) t\d+ ", ") t2 ")));
         await Task.WhenAll(shells.Select(shell => shell.DisposeAsync().AsTask()));
     }
 

@@ -140,7 +140,8 @@ public sealed class ShellSessionTests(RealNode node) : IClassFixture<RealNode>, 
     public async Task Prompt_names_who_answers_or_that_nobody_does()
     {
         Assert.EndsWith("\nquorate(unreachable)>\n", await PromptAsync(FreePorts.TakeAddress()));
-        Assert.Matches(@"\nn1\(leader\) t\d+ r\d+>\n$", await PromptAsync($"{FreePorts.TakeAddress()},{node.Endpoint}"));
+        Assert.Matches(
+            @"\nn1\(leader\) t\d+ r\d+>\n$", await PromptAsync($"{FreePorts.TakeAddress()},{node.Endpoint}"));
 
         static async Task<string> PromptAsync(string endpoints) => TerminalScreen.Of((await TestRun.OfAsync(
             ["shell", "--endpoints", endpoints, "--timeout", "2m"],

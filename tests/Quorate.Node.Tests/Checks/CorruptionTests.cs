@@ -1,5 +1,6 @@
 using Quorate.Mvcc;
 using Quorate.Node.Tests.Members;
+using Quorate.Raft;
 using Shared;
 
 namespace Quorate.Node.Tests.Checks;
@@ -122,6 +123,27 @@ public sealed class CorruptionTests
         node.Stop();
         node.Start();
         AssertRight(cluster.UntilSettled());
+    }
+
+    [Fact]
+    public void Corrupt_member_writes_no_snapshot_and_stands_for_no_election()
+    {
+        using var cluster = WithKeys(1);
+        var node = cluster.Leader;
+        cluster.Write(node, "fresh");
+        cluster.Tick(1100);
+        MemoryRot.Strike(node.Member.OpenView(), "fresh");
+        cluster.Until(() => node.Host.Status.IsCorrupt, Minute);
+        var snapshots = Rot.FilesOf(node, "snapshots", ".snap");
+        TransferRefusal? told = null;
+
+        // A damaged file is a reason to write the state anew.
+        Assert.True(Rot.FlipFirst(node.Files, snapshots[^1], "key-1"u8.ToArray()));
+        node.Member.ForceElection(answer => told = answer);
+        cluster.Tick(Minute);
+
+        Assert.Equal(snapshots.SkipLast(1), Rot.FilesOf(node, "snapshots", ".snap"));
+        Assert.Equal(TransferRefusal.NotAVoter, told);
     }
 
     [Fact]
