@@ -12,6 +12,7 @@ namespace Quorate.Cli.Settings;
 internal sealed class ConfigFile
 {
     private const int BytesMax = 1024 * 1024;
+    private const int DepthMax = 32;
     private readonly string _path;
     private readonly IReadOnlyList<string> _known;
     private readonly Dictionary<string, RawSetting> _settings = [];
@@ -196,13 +197,18 @@ internal sealed class ConfigFile
         return string.Join(',', parts);
     }
 
-    // One whole node, however deep.
+    // One whole node. The time that the parser takes grows with the square of its depth.
     private static void Skip(Parser parser)
     {
         var depth = 0;
         do
         {
             depth += parser.Current!.NestingIncrease;
+            if (depth > DepthMax)
+            {
+                throw new YamlException(parser.Current.Start, parser.Current.End, $"nested more than {DepthMax} deep");
+            }
+
             parser.MoveNext();
         }
         while (depth > 0);
