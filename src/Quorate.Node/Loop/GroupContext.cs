@@ -31,5 +31,5 @@ internal sealed record GroupContext(
 
     /// <summary>Everything that reaches the node loop.</summary>
     public Inbox Inbox { get; } = new(
-        new InboxBounds(Options.RequestsMax, Options.RequestBytesMax, Options.PeerBytesMax));
+        new InboxBounds(Options.RequestsMax, Options.RequestBytesMax, Options.PeerBytesMax), Dispatcher);
 }

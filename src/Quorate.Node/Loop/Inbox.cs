@@ -12,7 +12,7 @@ internal readonly record struct InboxBounds(int RequestsMax, long RequestBytesMa
 /// again; proposals and reads are refused, and the caller is told. So is a peer that forwards them: what it forwards
 /// has a lane of its own, and no vote or acknowledgement waits behind it.
 /// </summary>
-internal sealed class Inbox(InboxBounds bounds)
+internal sealed class Inbox(InboxBounds bounds, ICompletionDispatcher? dispatcher = null)
 {
     private readonly Lock _gate = new();
     private readonly Queue<NodeInput> _inputs = new();
@@ -29,6 +29,7 @@ internal sealed class Inbox(InboxBounds bounds)
     private int _ticks;
     private bool _acknowledged;
     private bool _woken;
+    private bool _isWakeDeferred;
     private bool _isClosed;
     private volatile bool _isCrowded;
 
@@ -39,8 +40,8 @@ internal sealed class Inbox(InboxBounds bounds)
     public Action<bool>? Signal { get; set; }
 
     /// <summary>
-    /// Whether several requests wait for their answers. Then who posts one more does not run the loop: its thread has
-    /// other requests to read, and what gathers until the next turn is done together.
+    /// Whether several requests wait for their answers. Then who posts one more does not run the loop: the next turn
+    /// takes its place behind the requests that are still to be read, and serves them all together.
     /// </summary>
     public bool IsCrowded
     {
@@ -169,7 +170,7 @@ internal sealed class Inbox(InboxBounds bounds)
             _proposals.Enqueue(proposal);
         }
 
-        Wake(mayRunLoop: !_isCrowded);
+        WakeForRequest();
         return true;
     }
 
@@ -186,7 +187,7 @@ internal sealed class Inbox(InboxBounds bounds)
             _reads.Enqueue(read);
         }
 
-        Wake(mayRunLoop: !_isCrowded);
+        WakeForRequest();
         return true;
     }
 
@@ -291,6 +292,23 @@ internal sealed class Inbox(InboxBounds bounds)
         {
             _proposalBytes -= proposal.Command.Length;
             turn.Proposals.Enqueue(proposal);
+        }
+    }
+
+    // Ticks and frames wake the loop all the same, so it never depends on a dispatcher that is behind.
+    private void WakeForRequest()
+    {
+        if (!_isCrowded || dispatcher is null)
+        {
+            Wake();
+        }
+        else if (!Interlocked.Exchange(ref _isWakeDeferred, true))
+        {
+            dispatcher.Defer(() =>
+            {
+                Interlocked.Exchange(ref _isWakeDeferred, false);
+                Wake();
+            });
         }
     }
 

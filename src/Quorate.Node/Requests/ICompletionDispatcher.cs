@@ -37,6 +37,9 @@ public interface ICompletionDispatcher
     /// <summary>Tells all of them and returns an empty list to gather into; the one given may be kept.</summary>
     List<T> Tell<T>(List<T> completions)
         where T : struct, ICompletion;
+
+    /// <summary>Does something where waiters are told, behind all that is to be done there already.</summary>
+    void Defer(Action work) => work();
 }
 
 /// <summary>Tells waiters on the calling thread, in order.</summary>

@@ -45,8 +45,8 @@ internal sealed class RequestDesk
         _termSeen = core.Term;
     }
 
-    /// <summary>Whether more proposals wait for their answers than one or two clients make.</summary>
-    public bool AreMany => _waiters.Proposals.Count > Few;
+    /// <summary>Whether more requests wait for their answers than one or two clients make.</summary>
+    public bool AreMany => _waiters.Proposals.Count + _waiters.Reads.Count > Few;
 
     /// <summary>The proposals of one call to the core.</summary>
     public IReadOnlyList<ProposalHeader> Headers => _headers;

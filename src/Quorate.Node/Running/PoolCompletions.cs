@@ -22,6 +22,10 @@ public sealed class PoolCompletions(int itemsMax) : ICompletionDispatcher
         return [];
     }
 
+    /// <inheritdoc/>
+    public void Defer(Action work) =>
+        ThreadPool.UnsafeQueueUserWorkItem(static deferred => deferred(), work, preferLocal: false);
+
     private sealed class Item<T>(List<T> completions, int from, int to) : IThreadPoolWorkItem
         where T : struct, ICompletion
     {

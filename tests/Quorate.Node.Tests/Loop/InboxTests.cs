@@ -32,19 +32,20 @@ public sealed class InboxTests
     }
 
     [Fact]
-    public void Who_posts_a_request_may_run_the_loop_until_several_wait_for_answers()
+    public void Requests_of_a_crowd_wake_the_loop_once_and_later_and_a_tick_does_not_wait_for_that()
     {
-        var signals = new List<bool>();
-        _inbox.Signal = signals.Add;
-        _inbox.TryPost(new ReadRequest(1, new Nobody()));
-        Assert.True(_inbox.TryTake(_turn));
+        var (later, signals) = (new Later(), 0);
+        var inbox = new Inbox(new InboxBounds(10, 100, 100), later) { Signal = _ => signals++, IsCrowded = true };
 
-        _inbox.IsCrowded = true;
-        _inbox.TryPost(new ReadRequest(1, new Nobody()));
-        Assert.True(_inbox.TryTake(_turn));
-        _inbox.PostTick();
+        inbox.TryPost(new ReadRequest(1, new Nobody()));
+        Assert.Equal(0, signals);
+        inbox.PostTick();
+        Assert.Equal(1, signals);
 
-        Assert.Equal([true, false, true], signals);
+        Assert.True(inbox.TryTake(_turn));
+        inbox.TryPost(new ReadRequest(1, new Nobody()));
+        Assert.Single(later.Work)();
+        Assert.Equal(2, signals);
     }
 
     [Fact]
@@ -146,6 +147,16 @@ public sealed class InboxTests
         Assert.True(_inbox.TryTake(_turn));
         _inbox.PostTick();
         Assert.Equal(2, wakes);
+    }
+
+    private sealed class Later : ICompletionDispatcher
+    {
+        public List<Action> Work { get; } = [];
+
+        public List<T> Tell<T>(List<T> completions)
+            where T : struct, ICompletion => new InlineCompletions().Tell(completions);
+
+        public void Defer(Action work) => Work.Add(work);
     }
 
     private sealed class Nobody : IProposalWaiter, IReadWaiter
