@@ -6,14 +6,15 @@ namespace Quorate.Cli.Serving;
 /// </summary>
 internal static class InlineSockets
 {
-    private const string Variable = "DOTNET_SYSTEM_NET_SOCKETS_INLINE_COMPLETIONS";
-
     /// <summary>Call before the first socket: the runtime looks once. What the user has set stays.</summary>
     public static void Prefer()
     {
-        if (Environment.GetEnvironmentVariable(Variable) is null)
-        {
-            Environment.SetEnvironmentVariable(Variable, "1");
-        }
+        SetUnlessSet("DOTNET_SYSTEM_NET_SOCKETS_INLINE_COMPLETIONS", 1);
+
+        // Most of the work is the thread pool's, and fewer threads find more sockets ready each time that they wake.
+        SetUnlessSet("DOTNET_SYSTEM_NET_SOCKETS_THREAD_COUNT", (Environment.ProcessorCount + 1) / 2);
     }
+
+    private static void SetUnlessSet(string variable, int value) =>
+        Environment.SetEnvironmentVariable(variable, Environment.GetEnvironmentVariable(variable) ?? $"{value}");
 }
