@@ -124,7 +124,9 @@ internal sealed class ClientListener : IHttpApplication<HttpContext>, IDisposabl
             rate.MinDataRate = SlowestReader;
         }
 
-        return _answer(context);
+        return context.Features.Get<ResetGuard>()?.Admits(context.RequestAborted) == false
+            ? Task.CompletedTask
+            : _answer(context);
     }
 
     /// <inheritdoc/>
@@ -188,6 +190,7 @@ internal sealed class ClientListener : IHttpApplication<HttpContext>, IDisposabl
                 case null:
                     return;
                 case true:
+                    connection.Features.Set(new ResetGuard(connection));
                     connection.Transport = new RejectingTransport(
                         new FirstBytesReader(connection.Transport.Input, UrlAuthority.MendFirst),
                         connection.Transport.Output);
