@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Quorate.Mvcc;
 using Quorate.Node;
 using Quorate.Raft;
@@ -570,11 +571,12 @@ internal sealed partial class ClusterChecker(int machines, int electionTicks, Hi
         }
     }
 
-    private static void Demand(bool condition, string checker, string because)
+    private static void Demand(
+        bool condition, string checker, [InterpolatedStringHandlerArgument(nameof(condition))] Because because)
     {
         if (!condition)
         {
-            throw new CheckerException(checker, because);
+            throw new CheckerException(checker, because.ToString());
         }
     }
 }

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Quorate.Mvcc;
 using Quorate.Node;
 using Quorate.Raft;
@@ -86,11 +87,12 @@ internal sealed class FeatureBook(int machines)
     public void TooOld(int node, string words) =>
         Demand(HasRisen, $"machine {node} meets a feature level that is not in force: {words}");
 
-    private static void Demand(bool condition, string because)
+    private static void Demand(
+        bool condition, [InterpolatedStringHandlerArgument(nameof(condition))] Because because)
     {
         if (!condition)
         {
-            throw new CheckerException(Name, because);
+            throw new CheckerException(Name, because.ToString());
         }
     }
 }

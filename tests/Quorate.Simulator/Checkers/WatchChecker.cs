@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Quorate.Mvcc;
 using Quorate.Node;
 
@@ -87,11 +88,12 @@ internal sealed class WatchChecker(ModelStore model, string low, string high)
             $"hears that {before} stood before {expected}, not {expected.Before}");
     }
 
-    private void Demand(bool condition, string because)
+    private void Demand(
+        bool condition, [InterpolatedStringHandlerArgument(nameof(condition))] Because because)
     {
         if (!condition)
         {
-            throw new CheckerException(Name, $"{this} {because}");
+            throw new CheckerException(Name, $"{this} {because.ToString()}");
         }
     }
 }

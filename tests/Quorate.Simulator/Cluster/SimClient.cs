@@ -242,7 +242,7 @@ internal sealed class SimClient(SimCluster cluster, int number, SimRandom random
         var operation = call.Operation;
         operation.Outcome = outcome;
         operation.ReturnedUs = cluster.Events.Now;
-        cluster.Trace($"{operation}");
+        cluster.Trace(operation);
         cluster.History.Returned(operation);
         if (call.IsOfTheLast && outcome == OperationOutcome.Done)
         {

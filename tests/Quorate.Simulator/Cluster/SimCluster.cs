@@ -290,7 +290,7 @@ internal sealed class SimCluster : IDisposable
     public void Trace(SimNode node, object what) =>
         _options.Trace?.Invoke($"{Clock()} n{node.Number + 1} {what}");
 
-    public void Trace(string what) => _options.Trace?.Invoke($"{Clock()} {what}");
+    public void Trace(object what) => _options.Trace?.Invoke($"{Clock()} {what}");
 
     public void RunFor(long us)
     {

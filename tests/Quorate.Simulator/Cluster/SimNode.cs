@@ -236,7 +236,11 @@ internal sealed partial class SimNode : ISimHost, ISimLogDiskOwner, IDisposable
 
     public void WriteIsDurable(DiskWrite write)
     {
-        _cluster.Trace(this, $"{write} is durable");
+        if (_cluster.IsTraced)
+        {
+            _cluster.Trace(this, $"{write} is durable");
+        }
+
         _segmentOfNewest = write.File.Path;
         Watched?.WriteEnds(Number);
     }

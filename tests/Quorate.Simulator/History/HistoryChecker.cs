@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Quorate.Mvcc;
 
 namespace Quorate.Simulator;
@@ -182,11 +183,12 @@ internal sealed class HistoryChecker
             $"saw {{{string.Join(' ', operation.Seen)}}}, not {{{string.Join(' ', expected)}}}");
     }
 
-    private static void Demand(bool condition, Operation? operation, string because)
+    private static void Demand(
+        bool condition, Operation? operation, [InterpolatedStringHandlerArgument(nameof(condition))] Because because)
     {
         if (!condition)
         {
-            throw new CheckerException(Name, $"{operation} {because}");
+            throw new CheckerException(Name, $"{operation} {because.ToString()}");
         }
     }
 }
