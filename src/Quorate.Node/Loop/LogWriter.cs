@@ -18,7 +18,7 @@ internal sealed class LogWriter : ILogDiskListener, IDisposable
     private readonly NodeMetrics _metrics;
     private readonly ILogDisk _disk;
     private bool _writing;
-    private bool _noRoom;
+    private volatile bool _noRoom;
     private long _syncs;
     private long _submittedAt;
 
@@ -39,16 +39,7 @@ internal sealed class LogWriter : ILogDiskListener, IDisposable
     public long Syncs => Interlocked.Read(ref _syncs);
 
     /// <summary>Writes wait because no segment has room and none can be made: refuse proposals, try again.</summary>
-    public bool NoSpace
-    {
-        get
-        {
-            lock (Gate)
-            {
-                return _noRoom && _wal.NoRoom;
-            }
-        }
-    }
+    public bool NoSpace => _noRoom && _wal.NoRoom;
 
     /// <summary>Guards the log and the queues of all groups.</summary>
     internal Lock Gate { get; } = new();

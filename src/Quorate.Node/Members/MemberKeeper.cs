@@ -150,7 +150,8 @@ internal sealed class MemberKeeper
 
     private void WantDirectories()
     {
-        if (Changer.PlanDirectories(DirectoryOf) is { } target)
+        if (_standing.Roster.Members.Any(static member => !member.IsAnnounced && member.Directory == UInt128.Zero)
+            && Changer.PlanDirectories(DirectoryOf) is { } target)
         {
             _wanted.Enqueue(target);
         }

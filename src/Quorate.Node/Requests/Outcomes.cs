@@ -64,7 +64,7 @@ public readonly struct ProposeOutcome
 /// <summary>What became of a linearizable read's question for an index.</summary>
 /// <param name="Confirmed">A view opened now shows at least everything acknowledged before the question.</param>
 /// <param name="Refused">Why not; null when it was confirmed or no answer came in time.</param>
-/// <param name="Index">The confirmed index, applied here.</param>
+/// <param name="Index">The index that a majority has vouched for, also if it was not applied in time; or zero.</param>
 public readonly record struct ReadOutcome(bool Confirmed, RefusalReason? Refused, LogIndex Index);
 
 /// <summary>Waits for a proposal. Called exactly once, from a pump or from the call that was refused.</summary>

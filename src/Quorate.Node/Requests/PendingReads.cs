@@ -168,7 +168,7 @@ internal sealed class PendingReads(LogIndex applied, int readsMax)
             var read = batch.Reads[i];
             if (read.DeadlineTick <= tick)
             {
-                completions.Add(read.Waiter, new ReadOutcome(false, null, LogIndex.Zero));
+                completions.Add(read.Waiter, new ReadOutcome(false, null, batch.Index ?? LogIndex.Zero));
                 continue;
             }
 

@@ -6,13 +6,16 @@ namespace Quorate.Storage;
 /// </summary>
 internal sealed class SegmentMaker : IDisposable
 {
+    // Linux caches a file in folios as large as the writes that made it, and each sync walks all of a folio that it
+    // finds dirty.
+    private static readonly byte[] Zeros = new byte[16 * 1024];
+
     private readonly WalOptions _options;
     private readonly IFileSystem _files;
     private readonly string _directory;
     private readonly LogIdentity _identity;
     private readonly LogSegments _segments;
     private readonly FactList _facts;
-    private readonly byte[] _zeros;
 
     private readonly Lock _gate = new();
     private readonly Queue<WalSegment> _prepared;
@@ -38,7 +41,6 @@ internal sealed class SegmentMaker : IDisposable
         _facts = facts;
         _prepared = new Queue<WalSegment>(prepared);
         _nextId = nextId;
-        _zeros = new byte[Math.Min(options.ZeroBytesPerStep, options.SegmentBytes)];
     }
 
     /// <summary>Whether the disk had no room for a segment at the last try.</summary>
@@ -189,9 +191,14 @@ internal sealed class SegmentMaker : IDisposable
     {
         if (_zeroed < _makingBytes)
         {
-            var step = Math.Min(_zeros.Length, _makingBytes - _zeroed);
-            file.Write(_zeroed, _zeros.AsSpan(0, step));
-            _zeroed += step;
+            var end = _zeroed + Math.Min(_options.ZeroBytesPerStep, _makingBytes - _zeroed);
+            while (_zeroed < end)
+            {
+                var piece = Math.Min(Zeros.Length, end - _zeroed);
+                file.Write(_zeroed, Zeros.AsSpan(0, piece));
+                _zeroed += piece;
+            }
+
             file.Sync();
             return;
         }
