@@ -191,6 +191,7 @@ internal sealed class ClientListener : IHttpApplication<HttpContext>, IDisposabl
                     return;
                 case true:
                     connection.Features.Set(new ResetGuard(connection));
+                    connection.Features.Set(new UnsentAnswers());
                     connection.Transport = new RejectingTransport(
                         new FirstBytesReader(connection.Transport.Input, UrlAuthority.MendFirst),
                         connection.Transport.Output);

@@ -24,6 +24,7 @@ internal static class AdminErrors
         NoClusterVersion => (StatusCode.FailedPrecondition, "cluster version not found during downgrade"),
         DowngradeEnabled => (StatusCode.FailedPrecondition, "cluster has a downgrade job in progress"),
         NoDowngrade => (StatusCode.FailedPrecondition, "no inflight downgrade job"),
+        NotCapable => (StatusCode.FailedPrecondition, "not capable"),
 
         // etcd's own table gives no code for these sentences.
         TooFewStarted or LastVoter => (StatusCode.Unknown, "re-configuration failed due to not enough started members"),

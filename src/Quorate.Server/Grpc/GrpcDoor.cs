@@ -91,7 +91,7 @@ internal sealed class GrpcDoor : IAsyncDisposable
         // Routing is left what is not simply a call of one of our methods.
         var request = http.Request;
         return HttpMethods.IsPost(request.Method) && _methods.TryGetValue(request.Path.Value ?? "", out var method)
-            ? method(http)
+            ? UnsentAnswers.SeeOffAsync(http, method(http))
             : _pipeline(http);
     }
 

@@ -76,6 +76,7 @@ internal sealed class GrpcEdge(
             Judge(context, request);
             var response = await handler(request, context);
             var bytes = CountedMessages.SizeOf(response);
+            UnsentAnswers.Hold(context, bytes);
             tally.Send(bytes);
             var elapsed = End(call, context, StatusCode.OK);
             if (request is RangeRequest range)

@@ -55,6 +55,7 @@ internal static class GrpcErrors
     {
         TimeoutCause.LeaderFailed => ", possibly due to previous leader failure",
         TimeoutCause.ConnectionLost => ", possibly due to connection lost",
+        TimeoutCause.NotApplied => ", waiting for the applied index took too long",
         _ => "",
     };
 

@@ -26,6 +26,13 @@ internal sealed class KvService(ServiceFloor floor, GrpcCalls calls) : KV.KVBase
     public async Task<EncodedRange> RangeEncodedAsync(RangeRequest request, ServerCallContext context)
     {
         var reading = await BeginAsync(request, context);
+        while (UnsentAnswers.FindWait(context) is { } wait)
+        {
+            // Begun anew: what was the newest revision may be compacted by then.
+            await wait;
+            reading = await BeginAsync(request, context);
+        }
+
         var answer = new EncodedRange(bytesMax: long.MaxValue);
         while (!reading.IsOver)
         {
@@ -63,7 +70,7 @@ internal sealed class KvService(ServiceFloor floor, GrpcCalls calls) : KV.KVBase
                 End(piece, reading);
             }
 
-            await writeAsync(piece);
+            await UnsentAnswers.HoldAsync(context, piece.MessageLength, () => writeAsync(piece));
         }
         while (!isLast);
     }

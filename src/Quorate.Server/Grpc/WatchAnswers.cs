@@ -39,7 +39,7 @@ internal static class WatchAnswers
         long id, WatchCreateRequest request, IReadOnlyList<WatchEvent> changes, ResponseHeader header,
         int fragmentBytes)
     {
-        var answer = new EncodedEvents(new WatchResponse { Header = header, WatchId = id });
+        var answer = new EncodedEvents(new WatchResponse { Header = header, WatchId = id }, changes.Count);
         for (var i = 0; i < changes.Count; i++)
         {
             var encoded = changes[i].EncodeOnce(request.PrevKv, Encode);

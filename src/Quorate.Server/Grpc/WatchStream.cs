@@ -166,20 +166,26 @@ internal sealed class WatchStream(WatchHub hub, GrpcCalls calls, int fragmentByt
     }
 
     /// <inheritdoc/>
-    public void Reached(Watcher? watcher, Revision revision) => Send(new WatchResponse
+    public void Reached(Watcher? watcher, Revision revision)
     {
-        Header = calls.HeaderAt(revision), WatchId = watcher is null ? AllWatchers : IdOf(watcher),
-    });
+        // A note for one that was cancelled meanwhile says nothing about the others.
+        if ((watcher is null ? AllWatchers : Find(watcher)?.Id) is { } id)
+        {
+            Send(new WatchResponse { Header = calls.HeaderAt(revision), WatchId = id });
+        }
+    }
 
     /// <inheritdoc/>
     public void Compacted(Watcher watcher, Revision oldest)
     {
-        var id = IdOf(watcher);
-        Forget(id);
-        Send(new WatchResponse
+        if (Find(watcher) is { Id: var id })
         {
-            Header = calls.HeaderAt(Revision.None), WatchId = id, Canceled = true, CompactRevision = oldest.Value,
-        });
+            Forget(id);
+            Send(new WatchResponse
+            {
+                Header = calls.HeaderAt(Revision.None), WatchId = id, Canceled = true, CompactRevision = oldest.Value,
+            });
+        }
     }
 
     private void Create(WatchCreateRequest request)

@@ -23,6 +23,8 @@ internal static class AdminReasons
     public const string NoClusterVersion = "no_cluster_version";
     public const string DowngradeEnabled = "downgrade_enabled";
     public const string NoDowngrade = "no_downgrade";
+    public const string NotCapable = "not_capable";
+    public const string NotApplied = "not_applied";
 
     /// <summary>A refusal for one of these reasons.</summary>
     public static Refusal Refuse(string reason, string message)

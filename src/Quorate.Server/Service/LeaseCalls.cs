@@ -52,7 +52,9 @@ internal sealed class LeaseCalls(IHostedMember member, KvCalls kv, long secondsM
     {
         if (!(await kv.ViewAsync(options)).TryGet(out var view, out var refused))
         {
-            return refused;
+            return refused.Reason == AdminReasons.NotApplied
+                ? refused with { Cause = TimeoutCause.NotApplied }
+                : refused;
         }
 
         using (view)

@@ -23,6 +23,14 @@ internal static class Refusals
         IsForWantOfQuorum = true,
     };
 
+    private static readonly Refusal ReadUnapplied = new(
+        RefusalCode.Timeout,
+        "a majority confirmed the read, and this member did not catch up in time; ask another, and check this disk")
+    {
+        HarmlessToRepeat = true,
+        Reason = AdminReasons.NotApplied,
+    };
+
     private static readonly Refusal ChangeReplaced = new(
         RefusalCode.NoLeader, "the leader changed before the change was committed, and dropped it; it was not done");
 
@@ -53,7 +61,10 @@ internal static class Refusals
 
     /// <summary>Why a read may not be answered; null when it may.</summary>
     public static Refusal? Of(in ReadOutcome outcome) =>
-        outcome.Confirmed ? null : outcome.Refused is { } reason ? Of(reason) : ReadTimeout;
+        outcome.Confirmed ? null
+        : outcome.Refused is { } reason ? Of(reason)
+        : outcome.Index == LogIndex.Zero ? ReadTimeout
+        : ReadUnapplied;
 
     /// <summary>Why a proposal or read was not taken.</summary>
     public static Refusal Of(RefusalReason reason) => reason switch
@@ -78,7 +89,10 @@ internal static class Refusals
         RefusalReason.Joining => new(RefusalCode.NoLeader, "this node is being taken into another cluster"),
         RefusalReason.FeatureLevel => new(
             RefusalCode.PreconditionFailed,
-            "not every member knows this yet: upgrade all of them, and the cluster goes on by itself"),
+            "not every member knows this yet: upgrade all of them, and the cluster goes on by itself")
+        {
+            Reason = AdminReasons.NotCapable,
+        },
         RefusalReason.ShuttingDown => new(RefusalCode.ShuttingDown, "this node is stopping"),
         _ => new(RefusalCode.Internal, $"refused for a reason that has no name here: {reason}"),
     };

@@ -14,6 +14,9 @@ internal enum TimeoutCause
 
     /// <summary>The leader, or a majority of its followers, was not heard since.</summary>
     ConnectionLost,
+
+    /// <summary>This member has not applied what is committed. etcd says so only of leases.</summary>
+    NotApplied,
 }
 
 /// <summary>Looks for what may have kept an answer from coming in time.</summary>

@@ -87,6 +87,18 @@ public sealed class PendingReadsTests
         Assert.True(patient.Told!.Value.Confirmed);
     }
 
+    [Fact]
+    public void A_read_that_was_not_applied_in_time_is_not_confirmed_and_names_its_index()
+    {
+        var waiter = new Waiter();
+        _reads.Confirmed(Begin([new ReadRequest(100, waiter)]), new LogIndex(7), _completions);
+
+        _reads.Advance(tick: 100, _completions);
+        _completions.Tell();
+
+        Assert.Equal(new ReadOutcome(Confirmed: false, Refused: null, new LogIndex(7)), waiter.Told);
+    }
+
     private ReadId Begin(ReadRequest[] reads)
     {
         Assert.True(_reads.TryBegin(new Queue<ReadRequest>(reads), out var question));

@@ -4,6 +4,8 @@ using Quorate.Mvcc;
 using Quorate.Node;
 using Quorate.Protocol;
 using Quorate.Raft;
+using Quorate.Server.Grpc;
+using Quorate.Server.Service;
 using Quorate.Server.Tests.Http;
 using static Quorate.Server.Tests.Grpc.GrpcNode;
 using static Quorate.Server.Tests.Grpc.Http2Wire;
@@ -199,6 +201,27 @@ public sealed class GrpcEdgeTests : IAsyncLifetime
 
         Assert.Equal((StatusCode.Unknown, "etcdserver: request timed out, leader transfer took too long"), refused);
     }
+
+    [Fact]
+    public async Task Member_that_has_not_applied_what_a_majority_confirmed_says_so()
+    {
+        _api.Member.ReadIndex = static () => new ReadOutcome(Confirmed: false, Refused: null, new LogIndex(50));
+
+        var look = await RefusalOfAsync(Leases.LeaseTimeToLiveAsync(new LeaseTimeToLiveRequest { ID = 7 }));
+        var range = await RefusalOfAsync(Kv.RangeAsync(new RangeRequest { Key = Bytes("a") }));
+
+        Assert.Equal(
+            (StatusCode.Unavailable, "etcdserver: request timed out, waiting for the applied index took too long"),
+            look);
+        Assert.DoesNotContain("applied index", range.Text, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(RefusalReason.FeatureLevel, StatusCode.FailedPrecondition, "etcdserver: not capable")]
+    [InlineData(RefusalReason.NotLeader, StatusCode.Unavailable, "etcdserver: leader changed")]
+    [InlineData(RefusalReason.ShuttingDown, StatusCode.Unavailable, "etcdserver: server stopped")]
+    public void Refusal_of_the_member_has_the_words_of_etcd(RefusalReason reason, StatusCode code, string text) =>
+        Assert.Equal(new Status(code, text), GrpcErrors.Of(Refusals.Of(reason)).Status);
 
     private void SetBacklog(ulong entries)
     {

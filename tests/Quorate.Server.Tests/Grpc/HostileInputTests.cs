@@ -4,6 +4,7 @@ using System.Text;
 using Google.Protobuf;
 using Grpc.Core;
 using Quorate.Protocol;
+using Quorate.Server.Grpc;
 using static Quorate.Server.Tests.Grpc.GrpcNode;
 using static Quorate.Server.Tests.Grpc.Http2Wire;
 
@@ -17,6 +18,7 @@ public sealed class HostileInputTests(GrpcNode node) : IClassFixture<GrpcNode>
 {
     private const string Put = "/etcdserverpb.KV/Put";
     private const string Range = "/etcdserverpb.KV/Range";
+    private const int UnreadCalls = (int)(UnsentAnswers.BytesMax >> 20) + 20;
 
     private static readonly byte[] Small = new PutRequest { Key = Bytes("hostile"), Value = Bytes("1") }.ToByteArray();
 
@@ -142,19 +144,57 @@ public sealed class HostileInputTests(GrpcNode node) : IClassFixture<GrpcNode>
     }
 
     [Fact]
-    public async Task Reader_that_takes_nothing_holds_up_only_itself()
+    public async Task Writer_that_stops_within_a_frame_holds_up_only_itself()
     {
-        var large = new PutRequest { Key = Bytes("unread"), Value = ByteString.CopyFrom(new byte[1_000_000]) };
-        await node.Kv.PutAsync(large);
-        using var wire = await ConnectAsync(node.Node.ClientUrl, window: 0);
-        var message = Message(new RangeRequest { Key = large.Key }.ToByteArray());
-        for (var stream = 1; stream < 100; stream += 2)
-        {
-            await wire.SendAsync(
-                Frame(Headers, EndHeaders, stream, HeadersOf(Range)), Frame(Data, EndStream, stream, message));
-        }
-
+        byte[] call = [.. Frame(Headers, EndHeaders, 1, HeadersOf(Put)), .. Frame(Data, EndStream, 1, Message(Small))];
+        using var slow = await ConnectAsync(node.Node.ClientUrl);
+        using var cut = await ConnectAsync(node.Node.ClientUrl);
+        await slow.SendAsync(call[..^3]);
+        await cut.SendAsync(call[..^3]);
         await AssertOthersAreServedAsync();
+
+        await slow.SendAsync(call[^3..]);
+        cut.Finish();
+
+        Assert.Equal(0, await slow.StatusOfAsync(1));
+        Assert.NotEqual(0, await cut.StatusOfAsync(1));
+    }
+
+    [Fact]
+    public async Task Ranges_wait_for_a_reader_that_takes_nothing_and_are_all_answered_when_it_does()
+    {
+        using var wire = await AskWithoutReadingAsync(Range, new RangeRequest { Key = Bytes("unread") });
+        await AssertOthersAreServedAsync();
+
+        // SETTINGS_INITIAL_WINDOW_SIZE: 16 MiB.
+        await wire.SendAsync(Frame(Settings, 0, 0, [0, 4, 1, 0, 0, 0]));
+
+        for (var i = 0; i < UnreadCalls; i++)
+        {
+            Assert.Equal(0, await wire.StatusOfAsync(stream: null));
+        }
+    }
+
+    [Theory]
+    [InlineData("Txn")]
+    [InlineData("RangeStream")]
+    public async Task Other_answers_to_such_a_reader_are_dropped(string method)
+    {
+        var range = new RangeRequest { Key = Bytes("unread") };
+        var txn = new TxnRequest { Success = { new RequestOp { RequestRange = range } } };
+
+        using var wire = await AskWithoutReadingAsync($"/etcdserverpb.KV/{method}", method == "Txn" ? txn : range);
+
+        Assert.Equal((int)StatusCode.Unavailable, await wire.StatusOfAsync(stream: null));
+        await AssertOthersAreServedAsync();
+    }
+
+    private async Task<Http2Wire> AskWithoutReadingAsync(string method, IMessage request)
+    {
+        await node.PutAsync("unread", new string('x', 1 << 20));
+        var wire = await ConnectAsync(node.Node.ClientUrl, window: 0);
+        await wire.CallAsync(method, request.ToByteArray(), UnreadCalls);
+        return wire;
     }
 
     private static async Task ReadToEndAsync(TcpClient socket, CancellationToken cancellationToken)

@@ -84,6 +84,17 @@ public sealed partial class Http2Wire : IDisposable
         await _stream.WriteAsync(bytes, _patience.Token);
     }
 
+    /// <summary>Sends the same call on each of the first streams.</summary>
+    public async Task CallAsync(string method, byte[] request, int times)
+    {
+        for (var stream = 1; stream < 2 * times; stream += 2)
+        {
+            await SendAsync(
+                Frame(Headers, EndHeaders, stream, HeadersOf(method)),
+                Frame(Data, EndStream, stream, Message(request)));
+        }
+    }
+
     /// <summary>Says that it will send nothing more, and stays to listen.</summary>
     public void Finish() => _socket.Client.Shutdown(SocketShutdown.Send);
 
@@ -103,18 +114,23 @@ public sealed partial class Http2Wire : IDisposable
         }
     }
 
-    /// <summary>The status at the end of a stream; -1 when it is reset, or the connection is closed.</summary>
-    public async Task<int> StatusOfAsync(int stream)
+    /// <summary>The status at the end of a stream, or of any; -1 when it is reset, or the connection ends.</summary>
+    public async Task<int> StatusOfAsync(int? stream)
     {
         while (await ReadAsync() is { } frame)
         {
-            if (frame.Stream == stream && frame.Type == Reset)
+            if (frame.Stream != (stream ?? frame.Stream) || frame.Type == Data)
+            {
+                continue;
+            }
+
+            if (frame.Type == Reset)
             {
                 return -1;
             }
 
             var status = StatusHeader().Match(Encoding.Latin1.GetString(frame.Payload));
-            if (frame.Stream == stream && frame.Type == Headers && status.Success)
+            if (frame.Type == Headers && status.Success)
             {
                 return int.Parse(status.Groups[1].Value);
             }

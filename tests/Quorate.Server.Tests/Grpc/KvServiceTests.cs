@@ -281,4 +281,35 @@ public sealed class KvServiceTests(GrpcNode node) : IClassFixture<GrpcNode>
         Assert.Empty(all.Kvs);
         Assert.True(all.Count > 0);
     }
+
+    [Theory]
+    [InlineData(RangeRequest.Types.SortOrder.Descend, 0, "custom sort orders")]
+    [InlineData(RangeRequest.Types.SortOrder.None, 2, "revision filters")]
+    public async Task Stream_has_no_order_and_no_filter(RangeRequest.Types.SortOrder order, long from, string what)
+    {
+        var request = new RangeRequest { Key = Bytes("a"), SortOrder = order, MinModRevision = from };
+        using var call = node.Kv.RangeStream(request);
+
+        var refused = await Assert.ThrowsAsync<RpcException>(() => call.ResponseStream.MoveNext(default));
+
+        Assert.Equal(new Status(StatusCode.Unimplemented, $"RangeStream does not support {what}"), refused.Status);
+    }
+
+    [Fact]
+    public async Task Stream_ends_when_a_compaction_passes_it()
+    {
+        await node.PutAsync("passed/1", new string('x', 1 << 20));
+        await node.PutAsync("passed/2", new string('x', 1 << 20));
+        var request = new RangeRequest { Key = Bytes("passed/"), RangeEnd = Bytes("passed0") };
+        using var wire = await Http2Wire.ConnectAsync(node.Node.ClientUrl, window: 100);
+        await wire.CallAsync("/etcdserverpb.KV/RangeStream", request.ToByteArray(), times: 1);
+        while (await wire.ReadAsync() is { Type: not Http2Wire.Data })
+        {
+        }
+
+        await node.Kv.CompactAsync(new CompactionRequest { Revision = await node.PutAsync("passed/3", "") });
+        await wire.SendAsync(Http2Wire.Frame(Http2Wire.WindowUpdate, 0, 1, [1, 0, 0, 0]));
+
+        Assert.Equal((int)StatusCode.OutOfRange, await wire.StatusOfAsync(1));
+    }
 }

@@ -95,6 +95,17 @@ public sealed class LeaseServiceTests(GrpcNode node) : IClassFixture<GrpcNode>
             await RefusalOfAsync(node.Lease.LeaseRevokeAsync(new LeaseRevokeRequest { ID = 4711 })));
     }
 
+    [Fact]
+    public async Task Leases_that_end_first_are_listed_first()
+    {
+        await node.Lease.LeaseGrantAsync(new LeaseGrantRequest { TTL = 9000, ID = 81 });
+        await node.Lease.LeaseGrantAsync(new LeaseGrantRequest { TTL = 1000, ID = 82 });
+
+        var list = await node.Lease.LeaseLeasesAsync(new LeaseLeasesRequest());
+
+        Assert.Equal([82, 81], list.Leases.Select(static lease => lease.ID).Where(static id => id is 81 or 82));
+    }
+
     private async Task PutAsync(string key, long lease) =>
         await node.Kv.PutAsync(new PutRequest { Key = Bytes(key), Value = ByteString.Empty, Lease = lease });
 }

@@ -59,6 +59,29 @@ public sealed class WatchStreamTests
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => serving);
     }
 
+    [Fact]
+    public async Task Notes_go_to_those_who_want_them_and_that_of_a_cancelled_watcher_to_nobody()
+    {
+        await using var api = await ApiUnderTest.StartAsync();
+        var (client, hub) = (new Client(), api.Member.Watches);
+        var stream = new WatchStream(hub, new GrpcCalls(api.Floor, TimeProvider.System), fragmentBytes: 1 << 20);
+        using var ends = new CancellationTokenSource();
+        var writing = stream.WriteAllAsync(client, answer => answer.ToMessage(), ends.Token);
+        foreach (var wantsNotes in (bool[])[true, false, true])
+        {
+            stream.Take(new WatchRequest { CreateRequest = new WatchCreateRequest { ProgressNotify = wantsNotes } });
+        }
+
+        stream.AskForNotes();
+        stream.Take(new WatchRequest { CancelRequest = new WatchCancelRequest { WatchId = 0 } });
+        hub.Pump(1);
+        await client.TakeAsync(5);
+
+        Assert.Equal(2, Assert.Single(client.Taken, answer => !answer.Created && !answer.Canceled).WatchId);
+        await ends.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => writing);
+    }
+
     private static WatchRequest Create(string key) =>
         new() { CreateRequest = new WatchCreateRequest { Key = Bytes(key) } };
 

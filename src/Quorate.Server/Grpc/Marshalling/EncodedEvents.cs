@@ -1,4 +1,3 @@
-using System.Buffers;
 using Google.Protobuf;
 using Grpc.Core;
 using Quorate.Protocol;
@@ -7,10 +6,11 @@ namespace Quorate.Server.Grpc.Marshalling;
 
 /// <summary>An answer to a watcher. The bytes of its events are shared with all others who are told of them.</summary>
 /// <param name="rest">All of the answer but its events.</param>
-internal sealed class EncodedEvents(WatchResponse rest)
+/// <param name="capacity">How many events are expected.</param>
+internal sealed class EncodedEvents(WatchResponse rest, int capacity = 0)
 {
     // Each is a WatchResponse with one event: messages that follow one another are read as one.
-    private readonly List<byte[]> _events = [];
+    private readonly List<byte[]> _events = new(capacity);
 
     /// <summary>All of the answer but its events.</summary>
     public WatchResponse Rest => rest;
@@ -33,11 +33,13 @@ internal sealed class EncodedEvents(WatchResponse rest)
         context.SetPayloadLength(answer.MessageLength);
         var output = context.GetBufferWriter();
         answer.Rest.WriteTo(output);
+        var events = new GatheringWriter(output);
         foreach (var encoded in answer._events)
         {
-            output.Write(encoded);
+            events.Write(encoded);
         }
 
+        events.End();
         context.Complete();
     }
 

@@ -78,11 +78,13 @@ internal sealed class EncodedRange(long bytesMax) : IRangeSink
     private void Write(IBufferWriter<byte> output)
     {
         Rest.WriteTo(output);
+        var keys = new GatheringWriter(output);
         foreach (var (rented, length) in _pieces)
         {
-            output.Write(rented.AsSpan(0, length));
+            keys.Write(rented.AsSpan(0, length));
         }
 
+        keys.End();
         GiveBack();
     }
 
