@@ -4,7 +4,21 @@ namespace Quorate.Client.Tests;
 
 public sealed class LockOverSocketTests(OneNode node) : LockTests(node.OverSocket), IClassFixture<OneNode>;
 
-public sealed class LockInProcessTests(OneNode node) : LockTests(node.InProcess), IClassFixture<OneNode>;
+public sealed class LockInProcessTests(OneNode node) : LockTests(node.InProcess), IClassFixture<OneNode>
+{
+    [Fact]
+    public async Task Service_and_recipe_share_a_lock_and_a_longer_name_is_another()
+    {
+        var service = new Protocol.Lock.LockClient(node.Server.CallInvoker);
+        var held = await service.LockAsync(new() { Name = Google.Protobuf.ByteString.CopyFromUtf8("both") });
+        var lease = (await node.InProcess.Kv.GetAsync(held.Key.ToByteArray())).First!.Lease;
+
+        await using var other = await node.InProcess.Lock.TryAcquireAsync("bot");
+        Assert.NotNull(other);
+        Assert.Null(await node.InProcess.Lock.TryAcquireAsync("both"));
+        Assert.Equal(TimeSpan.FromSeconds(60), (await node.InProcess.Lease.GetAsync(lease)).Granted);
+    }
+}
 
 /// <summary>Locks and elections among clients.</summary>
 [Collection("real nodes")]

@@ -102,4 +102,14 @@ public sealed class RepetitionTests(OneNode node) : IClassFixture<OneNode>
         });
         await Assert.ThrowsAsync<ObjectDisposedException>(() => client.Kv.GetAsync("unread"));
     }
+
+    [Fact]
+    public async Task Next_write_goes_elsewhere_after_one_whose_outcome_is_unknown()
+    {
+        await using var breaking = new BreakingListener();
+        await using var client = new QuorateClient(breaking.Endpoint, _good);
+        await Assert.ThrowsAsync<QuorateException>(() => client.Kv.PutAsync("next", "1"));
+
+        Assert.Equal(_good, (await client.Kv.PutAsync("next", "2")).Header.Endpoint);
+    }
 }

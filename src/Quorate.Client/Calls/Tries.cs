@@ -27,6 +27,8 @@ internal sealed class Tries(EndpointPool endpoints, QuorateClientOptions options
     public async ValueTask<Endpoint> AfterAsync(
         CallFault fault, Endpoint failed, CancellationToken cancellationToken)
     {
+        // Also for a call that ends here: the next one must not go where nobody answers.
+        var next = fault.MayPass || !fault.IsNotDone ? endpoints.After(failed) : failed;
         if (!fault.IsNotDone && !isHarmlessTwice)
         {
             throw fault.ToUnknownOutcome(failed);
@@ -39,7 +41,6 @@ internal sealed class Tries(EndpointPool endpoints, QuorateClientOptions options
 
         // A member that says what is wrong tells more than a port at which nobody answers.
         _told = fault.ServerMessage is null && _told is not null ? _told : fault.ToException(failed);
-        var next = endpoints.After(failed);
         _count++;
         if (_count % endpoints.Count == 0)
         {

@@ -14,7 +14,7 @@ public interface IKvClient
     /// <summary>
     /// Reads a range however large it is, piece by piece, all of one revision. Of the options the limit, the revision,
     /// and those that leave something out count. Fails with <c>Compacted</c> when that revision is given up meanwhile,
-    /// and with <c>Unsupported</c> at an etcd before 3.7.
+    /// and with <c>Unsupported</c> for bounds on revisions, and at an etcd before 3.7.
     /// </summary>
     IAsyncEnumerable<KeyValue> ScanAsync(
         KeyRange keys, GetOptions? options = null, CancellationToken cancellationToken = default);

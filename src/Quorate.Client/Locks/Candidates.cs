@@ -12,6 +12,8 @@ namespace Quorate.Client;
 /// </remarks>
 internal sealed class Candidates(KvClient kv, IWatchClient watch, ILeaseClient leases)
 {
+    private readonly Departures _departures = new(kv);
+
     /// <summary>The keys of all who hold or want a name.</summary>
     public static KeyRange Of(Bytes name) => KeyRange.Prefix((byte[])[.. name.Span, (byte)'/']);
 
@@ -33,6 +35,7 @@ internal sealed class Candidates(KvClient kv, IWatchClient watch, ILeaseClient l
         var isHeld = false;
         try
         {
+            await _departures.WaitForAsync(KeyOf(name, lease), cancellationToken).ConfigureAwait(false);
             (hold, isHeld) = await GetInLineAsync(name, value, lease, isLeaseOwn).ConfigureAwait(false);
             if (!isHeld && isPatient)
             {
@@ -55,14 +58,18 @@ internal sealed class Candidates(KvClient kv, IWatchClient watch, ILeaseClient l
         }
     }
 
+    private static Bytes KeyOf(Bytes name, IKeptLease lease)
+    {
+        Bytes end = lease.Id.Value.ToString("x", CultureInfo.InvariantCulture);
+        return (byte[])[.. Of(name).Key.Span, .. end.Span];
+    }
+
     // Harmless twice: the second time it finds its own key, and its place in the line is the old one. It cannot be
     // cancelled: a key that its owner does not know of would hold up the others as long as the lease lives.
     private async Task<(Hold Hold, bool IsFirst)> GetInLineAsync(
         Bytes name, Bytes value, IKeptLease lease, bool isLeaseOwn)
     {
-        var all = Of(name);
-        Bytes ownEnd = lease.Id.Value.ToString("x", CultureInfo.InvariantCulture);
-        Bytes key = (byte[])[.. all.Key.Span, .. ownEnd.Span];
+        var (all, key) = (Of(name), KeyOf(name, lease));
         Op[] looks =
         [
             new Op.Get(key),
@@ -78,7 +85,7 @@ internal sealed class Candidates(KvClient kv, IWatchClient watch, ILeaseClient l
             isHarmlessTwice: true, CancellationToken.None).ConfigureAwait(false);
         var own = ((GetAnswer)answer.Answers[^2]).First!;
         var first = ((GetAnswer)answer.Answers[^1]).First!;
-        var hold = new Hold(kv, name, own, lease, isLeaseOwn) { Answer = answer };
+        var hold = new Hold(kv, name, own, lease, isLeaseOwn ? null : _departures) { Answer = answer };
         if (own.Value != value)
         {
             await hold.ProclaimAsync(value).ConfigureAwait(false);
@@ -92,18 +99,24 @@ internal sealed class Candidates(KvClient kv, IWatchClient watch, ILeaseClient l
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, hold.Lost);
         try
         {
-            while (await FindOlderAsync(hold, either.Token).ConfigureAwait(false) is { First: { } older } found)
-            {
-                await SeeGoneAsync(older.Key, found.Header.Revision + 1, either.Token).ConfigureAwait(false);
-            }
-
-            var own = await kv.GetAsync(hold.Key, cancellationToken: either.Token).ConfigureAwait(false);
+            var own = await Outage.OutlastAsync(() => SeeFirstAsync(hold, either.Token), either.Token)
+                .ConfigureAwait(false);
             hold.Answer = own.First?.CreateRevision == hold.Fence ? own : throw Hold.NotHeld(hold.Name);
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
             throw Hold.NotHeld(hold.Name);
         }
+    }
+
+    private async Task<GetAnswer> SeeFirstAsync(Hold hold, CancellationToken cancellationToken)
+    {
+        while (await FindOlderAsync(hold, cancellationToken).ConfigureAwait(false) is { First: { } older } found)
+        {
+            await SeeGoneAsync(older.Key, found.Header.Revision + 1, cancellationToken).ConfigureAwait(false);
+        }
+
+        return await kv.GetAsync(hold.Key, cancellationToken: cancellationToken).ConfigureAwait(false);
     }
 
     // Only the next one in front is waited for, so that one wakes up when one leaves.

@@ -5,7 +5,7 @@ internal sealed class Hold : IHeldLock, ILeadership
 {
     private readonly KvClient _kv;
     private readonly IKeptLease _lease;
-    private readonly bool _isLeaseOwn;
+    private readonly Departures? _departures;
     private readonly CancellationTokenSource _lost;
 
     /// <summary>A place that was just taken.</summary>
@@ -13,12 +13,12 @@ internal sealed class Hold : IHeldLock, ILeadership
     /// <param name="name">What is held, or wanted.</param>
     /// <param name="own">The key that stands for it.</param>
     /// <param name="lease">On which that hangs.</param>
-    /// <param name="isLeaseOwn">Whether the lease is for this alone, and ends with it.</param>
-    public Hold(KvClient kv, Bytes name, KeyValue own, IKeptLease lease, bool isLeaseOwn)
+    /// <param name="departures">Delete the key; null where the lease is for this alone, and ends with it.</param>
+    public Hold(KvClient kv, Bytes name, KeyValue own, IKeptLease lease, Departures? departures)
     {
         _kv = kv;
         _lease = lease;
-        _isLeaseOwn = isLeaseOwn;
+        _departures = departures;
         _lost = CancellationTokenSource.CreateLinkedTokenSource(lease.Lost);
         Lost = _lost.Token;
         Name = name;
@@ -69,21 +69,12 @@ internal sealed class Hold : IHeldLock, ILeadership
 
         await _lost.CancelAsync().ConfigureAwait(false);
         _lost.Dispose();
-        if (_isLeaseOwn)
+        if (_departures is null)
         {
             await _lease.DisposeAsync().ConfigureAwait(false);
             return;
         }
 
-        try
-        {
-            await _kv.TxnAsync(
-                new Txn { If = [IsHeld], Then = [new Op.Delete(Key)] }, isHarmlessTwice: true, CancellationToken.None)
-                .ConfigureAwait(false);
-        }
-        catch (Exception exception) when (exception is QuorateException or ObjectDisposedException)
-        {
-            // The key goes with its lease.
-        }
+        await _departures.LeaveAsync(this, _lease).ConfigureAwait(false);
     }
 }

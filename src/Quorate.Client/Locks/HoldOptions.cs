@@ -8,6 +8,7 @@ public sealed record HoldOptions
 
     /// <summary>
     /// A lease of the caller's, for several locks at once. Whoever asks twice with the same lease has the lock already.
+    /// A call that got no answer may have taken a place in the line: ask again, or dispose of the lease.
     /// None: the lock gets one of its own.
     /// </summary>
     public IKeptLease? Lease { get; init; }
