@@ -1,5 +1,6 @@
 using System.ComponentModel;
 using System.Diagnostics;
+using System.Globalization;
 
 namespace Quorate.Cli;
 
@@ -43,7 +44,7 @@ internal static class GivenCommand
         {
             return Process.Start(start)!;
         }
-        catch (Win32Exception e)
+        catch (Exception e) when (e is Win32Exception or InvalidOperationException)
         {
             throw new CommandException($"'{start.FileName}' cannot be run: {e.Message}");
         }
@@ -63,7 +64,43 @@ internal static class GivenCommand
         }
         else
         {
-            Posix.Signal(process.Id, Posix.Sigterm);
+            // A shell does not pass the signal on, and what it has started would work on.
+            foreach (var pid in FindFamily(process.Id))
+            {
+                Posix.Signal(pid, Posix.Sigterm);
+            }
+        }
+    }
+
+    // Parents first. Only Linux tells who the children are.
+    private static List<int> FindFamily(int pid)
+    {
+        var children = (OperatingSystem.IsLinux() ? Directory.GetDirectories("/proc") : [])
+            .Select(static folder => int.TryParse(Path.GetFileName(folder), out var other) ? other : 0)
+            .Where(static other => other > 0)
+            .ToLookup(FindParent);
+        List<int> family = [pid];
+        for (var i = 0; i < family.Count; i++)
+        {
+            family.AddRange(children[family[i]]);
+        }
+
+        return family;
+    }
+
+    private static int? FindParent(int pid)
+    {
+        try
+        {
+            // pid (name) state parent; the name may hold anything.
+            var stat = File.ReadAllText($"/proc/{pid}/stat");
+            return stat[(stat.LastIndexOf(')') + 1)..].Split(' ') is [_, _, var parent, ..]
+                ? int.Parse(parent, CultureInfo.InvariantCulture)
+                : null;
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return null;
         }
     }
 }

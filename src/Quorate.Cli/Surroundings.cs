@@ -20,6 +20,9 @@ internal sealed record Surroundings
     /// <summary>True when a person reads the output; then it may hold tables.</summary>
     public required bool OutputIsTerminal { get; init; }
 
+    /// <summary>Whether the reader of the output has gone, as <c>head</c> does.</summary>
+    public Func<bool> IsOutputClosed { get; init; } = static () => false;
+
     /// <summary>True when a person sits at both ends.</summary>
     public required bool IsInteractive { get; init; }
 
@@ -64,6 +67,7 @@ internal sealed record Surroundings
         RawOut = Console.OpenStandardOutput(),
         RawIn = Console.OpenStandardInput(),
         OutputIsTerminal = !Console.IsOutputRedirected,
+        IsOutputClosed = static () => !OperatingSystem.IsWindows() && Posix.IsOutputClosed(),
         IsInteractive = !Console.IsOutputRedirected && !Console.IsInputRedirected,
         Environment = System.Environment.GetEnvironmentVariable,
         VariableNames = static () => [.. System.Environment.GetEnvironmentVariables().Keys.OfType<string>()],

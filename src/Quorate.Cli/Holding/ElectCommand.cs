@@ -57,6 +57,11 @@ internal static class ElectCommand
                 client => client.Election.ObserveAsync(election, interruption.Token), interruption.Token);
             await foreach (var answer in leaders)
             {
+                if (call.Surroundings.IsOutputClosed())
+                {
+                    return;
+                }
+
                 if (answer.Leader is { } leader)
                 {
                     printer.Print(new GetAnswer(answer.Header, [leader], Count: 1, More: false));

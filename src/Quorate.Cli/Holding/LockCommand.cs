@@ -20,7 +20,8 @@ internal static class LockCommand
             Arity = ArgumentArity.ZeroOrMore,
         };
         var seconds = NumberOption.Create(
-            "--ttl", "How many seconds it stays when this process dies without a word.", usual: TimeToLiveSeconds);
+            "--ttl", "How many seconds it stays when this process dies without a word.", usual: TimeToLiveSeconds,
+            most: int.MaxValue);
         var options = new ClientOptions(surroundings);
         var command = new Command("lock", "Wait for a lock, and hold it until Ctrl-C, or while a command runs.")
         {

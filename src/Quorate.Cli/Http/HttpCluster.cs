@@ -7,8 +7,9 @@ using System.Text.Json.Serialization.Metadata;
 namespace Quorate.Cli.Http;
 
 /// <summary>
-/// What only the HTTP API tells and does: how a node is in all its detail, who belongs to the cluster, who leads it,
-/// and the alarms. Any member is asked; what only the leader does, the member passes on or sends us there.
+/// What the HTTP API tells and does beyond etcd's: how a node is in all its detail, members by name and their
+/// replacement, who leads, and the alarms. Any member is asked; what only the leader does, the member passes on or
+/// sends us there.
 /// </summary>
 internal sealed class HttpCluster(ConnectionOptions options) : IDisposable
 {

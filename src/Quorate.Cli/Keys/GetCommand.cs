@@ -69,8 +69,9 @@ internal static class GetCommand
         return range.Count;
     }
 
-    // What is in another order than the store's is sorted there, and comes at once.
+    // What is in another order than the store's is sorted there, and comes at once; nor does a stream filter.
     private static bool IsShort(KeyRange keys, GetOptions options) =>
         keys.IsOneKey || options.CountOnly || options.Order != SortOrder.None
-        || options.Limit is > 0 and <= PartKeysMax;
+        || options.Limit is > 0 and <= PartKeysMax
+        || options is not { MinModRevision: 0, MaxModRevision: 0, MinCreateRevision: 0, MaxCreateRevision: 0 };
 }

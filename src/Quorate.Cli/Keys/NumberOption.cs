@@ -6,7 +6,8 @@ namespace Quorate.Cli.Keys;
 /// <summary>An option that takes a whole number, which is never negative.</summary>
 internal static class NumberOption
 {
-    public static Option<long> Create(string name, string description, long usual = 0) => new(name)
+    public static Option<long> Create(
+        string name, string description, long usual = 0, long most = long.MaxValue) => new(name)
     {
         Description = description,
         HelpName = "N",
@@ -17,6 +18,10 @@ internal static class NumberOption
             if (!long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number))
             {
                 result.AddError($"{name} '{text}' is not a whole number");
+            }
+            else if (number > most)
+            {
+                result.AddError($"{name} is {most} at most, not {number}");
             }
 
             return number;

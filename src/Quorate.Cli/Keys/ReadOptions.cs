@@ -27,6 +27,11 @@ internal sealed class ReadOptions
     private readonly Option<string?> _order = new("--order") { Description = "Which way; ASCEND by default." };
     private readonly Option<string?> _sortBy = new("--sort-by") { Description = "By what; KEY by default." };
 
+    private readonly Option<long> _minMod = NumberOption.Create("--min-mod-rev", "Only keys changed then or later.");
+    private readonly Option<long> _maxMod = NumberOption.Create("--max-mod-rev", "Only keys not changed after that.");
+    private readonly Option<long> _minCreate = NumberOption.Create("--min-create-rev", "Only keys made then or later.");
+    private readonly Option<long> _maxCreate = NumberOption.Create("--max-create-rev", "Only keys made by then.");
+
     public ReadOptions()
     {
         _level.AcceptOnlyFromAmong("stale", "default", "consistent");
@@ -45,7 +50,11 @@ internal sealed class ReadOptions
     public void AddTo(Command command)
     {
         _keys.AddTo(command);
-        Option[] all = [_level, _consistency, _limit, _revision, _order, _sortBy, KeysOnly, CountOnly];
+        Option[] all =
+        [
+            _level, _consistency, _limit, _revision, _order, _sortBy, _minMod, _maxMod, _minCreate, _maxCreate,
+            KeysOnly, CountOnly,
+        ];
         foreach (var option in all)
         {
             command.Options.Add(option);
@@ -69,6 +78,10 @@ internal sealed class ReadOptions
         IsStaleAllowed = parsed.GetValue(_consistency) is "s" || parsed.GetValue(_level) is "stale",
         Revision = parsed.GetValue(_revision),
         Limit = parsed.GetValue(_limit),
+        MinModRevision = parsed.GetValue(_minMod),
+        MaxModRevision = parsed.GetValue(_maxMod),
+        MinCreateRevision = parsed.GetValue(_minCreate),
+        MaxCreateRevision = parsed.GetValue(_maxCreate),
         KeysOnly = parsed.GetValue(KeysOnly),
         CountOnly = parsed.GetValue(CountOnly),
         SortBy = SortByOf(parsed),

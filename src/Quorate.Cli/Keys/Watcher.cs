@@ -16,7 +16,7 @@ internal sealed class Watcher(ClientCall call)
     private readonly AnswerPrinter _printer = call.NewPrinter();
     private readonly Lock _gate = new();
 
-    /// <summary>Goes on until it is cancelled.</summary>
+    /// <summary>Goes on until it is cancelled, or nobody reads.</summary>
     /// <exception cref="CommandException">The command has failed.</exception>
     /// <exception cref="NodeException">The changes cannot be told.</exception>
     public async Task RunAsync(WatchOrder order, CancellationToken cancellationToken)
@@ -25,6 +25,11 @@ internal sealed class Watcher(ClientCall call)
             client => client.Watch.WatchAsync(order.Keys, order.Options, cancellationToken), cancellationToken);
         await foreach (var answer in answers)
         {
+            if (call.Surroundings.IsOutputClosed())
+            {
+                return;
+            }
+
             lock (_gate)
             {
                 _printer.Print(answer);

@@ -39,6 +39,10 @@ internal static class EachEndpoint
                 {
                     faults[i] = Named(fault, names[i]);
                 }
+                catch (CommandException unusable)
+                {
+                    faults[i] = new NodeException(NodeFault.Refused, unusable.Message);
+                }
             });
 
             print(call, [.. answers.OfType<T>()]);

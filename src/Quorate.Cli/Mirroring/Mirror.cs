@@ -34,10 +34,16 @@ internal sealed class Mirror(ClientCall source, Bytes prefix, MirrorWriter write
         }
 
         using var progress = new ProgressDisplay(source.Surroundings, "changes");
-        var (from, changes) = (new WatchOptions { StartRevision = _next }, 0L);
+        var (from, changes) = (new WatchOptions { StartRevision = _next, TellProgress = true }, 0L);
         await foreach (var answer in source.StreamAsync(
             client => client.Watch.WatchAsync(_keys, from, cancellationToken), cancellationToken))
         {
+            // Where nothing changes for long, the last change would be a place to go on from that is compacted.
+            if (answer.Events.Count == 0)
+            {
+                _next = Math.Max(_next, answer.Header.Revision + 1);
+            }
+
             foreach (var revision in answer.Events.GroupBy(static change => change.Revision))
             {
                 await writer.WriteAsync(revision, cancellationToken);

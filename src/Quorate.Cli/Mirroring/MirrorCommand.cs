@@ -36,6 +36,21 @@ internal sealed class MirrorCommand
         return command;
     }
 
+    // Addresses do not tell, nor do ids: clusters that were started with the same flags have the same one.
+    private static async Task<bool> AreOneClusterAsync(ClientCall source, ClientCall other, CancellationToken stop)
+    {
+        await using var probe = await other.AskAsync(client => client.Lease.KeepNewAsync(ElectionWait, stop), stop);
+        try
+        {
+            await source.AskAsync(client => client.Lease.GetAsync(probe.Id, cancellationToken: stop), stop);
+            return true;
+        }
+        catch (NodeException fault) when (fault.Code == "lease_not_found")
+        {
+            return false;
+        }
+    }
+
     private async Task<int> RunAsync(ParseResult parsed, ClientCall call, CancellationToken cancellationToken)
     {
         var prefix = parsed.GetValue(_prefix) ?? "";
@@ -47,8 +62,8 @@ internal sealed class MirrorCommand
         };
         await using var source = new ClientCall(call.Options with { ElectionWait = ElectionWait }, call.Surroundings);
         await using var destination = source.At(parsed.GetRequiredValue(_destination));
-        if (destination.Options.Endpoints.Any(source.Options.Endpoints.Contains)
-            && newPrefix.StartsWith(prefix, StringComparison.Ordinal))
+        if (newPrefix.StartsWith(prefix, StringComparison.Ordinal)
+            && await AreOneClusterAsync(source, destination, cancellationToken))
         {
             throw CommandException.Usage("the mirror would copy its own writes for ever: name another destination");
         }

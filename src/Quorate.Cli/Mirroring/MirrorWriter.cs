@@ -31,6 +31,13 @@ internal sealed class MirrorWriter(ClientCall destination, int prefixBytes, byte
         foreach (var change in changes.Reverse().DistinctBy(static change => change.Key).Reverse())
         {
             byte[] key = [.. newPrefix, .. change.Key.Span[prefixBytes..]];
+            if (key.Length == 0)
+            {
+                destination.Surroundings.Error.WriteLine(
+                    $"warning: '{change.Key}' is left out: without its prefix it would be empty");
+                continue;
+            }
+
             var size = key.Length + change.Value.Length;
             if (operations.Count > 0 && (operations.Count == operationsMax || bytes + size > TxnBytesMax))
             {

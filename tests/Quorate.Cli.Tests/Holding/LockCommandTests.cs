@@ -87,6 +87,7 @@ public sealed class LockCommandTests(RealNode node) : IClassFixture<RealNode>
     }
 
     [Theory]
+    [InlineData("at most, not 9999999999999", "lock", "a", "--ttl", "9999999999999")]
     [InlineData("NAME is missing", "lock")]
     [InlineData("VALUE is missing; --listen only looks who leads", "elect", "boss")]
     [InlineData("--listen only looks, and takes no VALUE", "elect", "boss", "ada", "-l")]
@@ -98,11 +99,30 @@ public sealed class LockCommandTests(RealNode node) : IClassFixture<RealNode>
         Assert.Contains(expected, run.Error);
     }
 
-    private async Task AwaitKeysAsync(string prefix, int count)
+    [Fact]
+    public async Task Command_without_a_name_cannot_be_run() =>
+        Assert.Contains("'' cannot be run", (await node.RunAsync("lock", "empty", "--", "")).Error);
+
+    [Fact]
+    public async Task What_the_command_has_started_is_told_to_end_too()
+    {
+        // The outer shell outlives the signal, and ends when its child does.
+        const string script = "trap : TERM; sh -c 'rm $0; exec sleep 120' $0; exit 9";
+        var file = Path.GetTempFileName();
+        using var held = LongRun.Start(node, "lock", "family", "--", "sh", "-c", script, file);
+        await AwaitAsync(() => Task.FromResult(!File.Exists(file)));
+
+        Assert.Equal(9, (await held.StopAsync()).ExitCode);
+    }
+
+    private Task AwaitKeysAsync(string prefix, int count) =>
+        AwaitAsync(async () => (await node.RunAsync("get", prefix, "--prefix", "--count-only")).Out == $"{count}\n");
+
+    private static async Task AwaitAsync(Func<Task<bool>> holds)
     {
         using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(1));
         using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(10));
-        while ((await node.RunAsync("get", prefix, "--prefix", "--count-only")).Out != $"{count}\n")
+        while (!await holds())
         {
             await timer.WaitForNextTickAsync(limit.Token);
         }

@@ -15,6 +15,7 @@ public sealed class MirrorCommandTests(RealNode node) : IClassFixture<RealNode>
         Assert.EndsWith("--rev 3 goes on from there\n", (await first.StopAsync()).Out);
 
         await node.RunAsync("del", "from/a");
+        await node.RunAsync("put", "from/", "has no name without its prefix");
         await node.RunAsync("put", "from/b", "2");
         using var second = LongRun.Start(node, [.. mirror, "--rev=3"]);
         using var watch = LongRun.Start(node, "watch", "a", "c", "--rev=1");
@@ -28,4 +29,12 @@ public sealed class MirrorCommandTests(RealNode node) : IClassFixture<RealNode>
     [InlineData("exclude each other", "--dest-prefix=a", "--no-dest-prefix")]
     public async Task Mirror_that_cannot_work_is_refused(string words, params string[] flags) =>
         Assert.Contains(words, (await node.RunAsync(["make-mirror", node.Endpoint, .. flags])).Error);
+
+    [Fact]
+    public async Task Same_cluster_is_known_by_any_name()
+    {
+        using var mirror = LongRun.Start(node, "make-mirror", $"localhost:{node.Endpoint.Split(':')[1]}");
+
+        Assert.Contains("its own writes", (await mirror.EndAsync()).Error);
+    }
 }

@@ -98,6 +98,22 @@ public sealed class OperatorProcessTests : IDisposable
         Directory.Delete(_directory, recursive: true);
     }
 
+    [Fact]
+    public async Task Watch_ends_when_nobody_reads_it()
+    {
+        var place = NewPlace();
+        StartAlone(place).AwaitLine("Serving clients");
+        await _calls.PostAsync(place.Client, "/key", "{\"k\":\"1\"}");
+        var watch = $"dotnet \"$0\" watch k --rev 1 --wait 1m --endpoints 127.0.0.1:{place.Client}";
+        using var pipe = QuorateProcess.StartScript(
+            "-c", [], $"{watch} | (read line; exec <&-; echo closed)", QuorateProcess.Executable);
+        pipe.AwaitLine("closed");
+
+        await _calls.PostAsync(place.Client, "/key", "{\"k\":\"2\"}");
+
+        Assert.Equal(0, await pipe.AwaitExitAsync());
+    }
+
     private Task AwaitVotersAsync((int Client, int Peer)[] places) => _calls.AwaitVotersAsync(
         places[0].Client, [.. places.Select((place, at) => ($"n{at + 1}", place.Peer))]);
 
