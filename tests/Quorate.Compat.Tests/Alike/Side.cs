@@ -35,6 +35,9 @@ internal sealed class Side : IDisposable
 
     public string Name { get; }
 
+    /// <summary>What goes with each request that is asked.</summary>
+    public Metadata? Headers { get; init; }
+
     /// <summary>The newest revision that an answer has named.</summary>
     public long Revision { get; private set; } = 1;
 
@@ -48,7 +51,7 @@ internal sealed class Side : IDisposable
     {
         try
         {
-            var response = await SendAsync(request, new CallOptions(cancellationToken: cancellationToken));
+            var response = await SendAsync(request, new CallOptions(Headers, cancellationToken: cancellationToken));
             Revision = Math.Max(Revision, AnswerText.RevisionOf(response));
             if (request is RangeRequest asked && response is RangeResponse range)
             {

@@ -62,6 +62,7 @@ internal sealed record EtcdctlCall(string Words, string Input = "", string? Unti
         new("txn", Txn),
         new("txn", Otherwise),
         new("txn", "\nput a 1\nput a 2\n\n\n"),
+        new("txn --interactive", Otherwise),
         new("del b/1 --prev-kv"),
         new("del b/ --prefix"),
         new("del nobody"),
@@ -74,12 +75,14 @@ internal sealed record EtcdctlCall(string Words, string Input = "", string? Unti
         new("lease list"),
         new("lease keep-alive {lease} --once"),
         new("lease keep-alive 1234 --once"),
+        new("lease keep-alive {lease}", Until: "3600"),
         new("lease revoke {lease}"),
         new("lease revoke 1234"),
         new("get leased"),
         new("put a last"),
         new("watch a --rev={begin}", Until: "last"),
         new("watch --prefix --prev-kv --rev={begin} a", Until: "last"),
+        new("watch --interactive", "watch a --rev={begin}\n", Until: "last"),
         new("lock job echo held"),
         new("lock job", Until: "job/"),
         new("elect seat me", Until: "me"),
@@ -98,6 +101,8 @@ internal sealed record EtcdctlCall(string Words, string Input = "", string? Unti
         new("endpoint hashkv"),
         new("endpoint hashkv --cluster"),
         new("alarm list"),
+        new("alarm list") { IsAlarmed = true },
+        new("put a refused"),
         new("alarm disarm"),
         new("defrag --cluster"),
         new("snapshot save {folder}/saved.db"),
@@ -111,6 +116,9 @@ internal sealed record EtcdctlCall(string Words, string Input = "", string? Unti
         new("member remove dead"),
         new("move-leader {self}"),
     ];
+
+    /// <summary>Whether the alarm NOSPACE is raised before it.</summary>
+    public bool IsAlarmed { get; init; }
 
     /// <summary>The first word.</summary>
     public string Command => Words.Split(' ')[0];

@@ -22,7 +22,10 @@ internal sealed record EtcdctlRun(int ExitCode, string Output, string Errors)
         using var limit = new CancellationTokenSource(Patience);
         var errors = process.StandardError.ReadToEndAsync(CancellationToken.None);
         await process.StandardInput.WriteAsync(input);
-        process.StandardInput.Close();
+        if (until is null)
+        {
+            process.StandardInput.Close();
+        }
 
         var output = new StringBuilder();
         try

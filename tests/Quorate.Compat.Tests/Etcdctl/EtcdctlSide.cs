@@ -37,6 +37,14 @@ internal sealed class EtcdctlSide(Side side, IReadOnlyList<string> urls, string 
             .Replace("{learner}", $"{learner?.ID:x}", StringComparison.Ordinal)
             .Replace("{url}", url, StringComparison.Ordinal)
             .Replace("{folder}", _folder, StringComparison.Ordinal);
+        if (call.IsAlarmed)
+        {
+            await side.AskAsync(new AlarmRequest
+            {
+                Action = AlarmRequest.Types.AlarmAction.Activate, MemberID = self.ID, Alarm = AlarmType.Nospace,
+            });
+        }
+
         await Eng.Cluster.WaitAsync($"settled answer to {words}", TimeSpan.FromMinutes(2), async () =>
         {
             answer = await AskOnceAsync(call with { Words = words });
@@ -75,7 +83,7 @@ internal sealed class EtcdctlSide(Side side, IReadOnlyList<string> urls, string 
         var shown = call.Command == "alarm" ? "simple" : form;
         var run = await EtcdctlRun.OfAsync(
             [.. words.Split(' '), "--endpoints", endpoints, "-w", shown, "--command-timeout=1m", "--dial-timeout=1m"],
-            call.Input, call.Until);
+            call.Input.Replace("{begin}", $"{_begin + 1}", StringComparison.Ordinal), call.Until);
         if (call.Command is "member" or "move-leader")
         {
             await LookAtMembersAsync();

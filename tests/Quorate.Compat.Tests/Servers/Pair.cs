@@ -22,12 +22,20 @@ public abstract class Pair(int members) : IAsyncLifetime
     /// <summary>Where Quorate's members listen to clients.</summary>
     public IReadOnlyList<string> QuorateUrls => [.. _quorate!.Nodes.Select(static node => node.Url)];
 
+    /// <summary>The processes of real etcd.</summary>
+    public Cluster Etcd => _etcd!;
+
+    /// <summary>Those of Quorate.</summary>
+    public Cluster Ours => _quorate!;
+
     public async Task InitializeAsync()
     {
-        var ports = FreePorts.TakeRow(2 * PortsOfNode * members);
+        // With room for one member more.
+        var portsEach = PortsOfNode * (members + 1);
+        var ports = FreePorts.TakeRow(2 * portsEach);
         _etcd = NewCluster("etcd", ports, Build.OfEtcd(EtcdPrograms.Etcd));
         _etcd.Flags = ["--logger", "zap", "--log-level", "error", "--unsafe-no-fsync"];
-        _quorate = NewCluster("quorate", ports + (PortsOfNode * members), Build.In(AppContext.BaseDirectory));
+        _quorate = NewCluster("quorate", ports + portsEach, Build.In(AppContext.BaseDirectory));
         foreach (var cluster in new[] { _etcd, _quorate })
         {
             cluster.Nodes.ToList().ForEach(cluster.Start);

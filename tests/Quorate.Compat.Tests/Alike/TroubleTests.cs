@@ -1,0 +1,59 @@
+using Google.Protobuf;
+using Quorate.Compat.Tests.Servers;
+using Quorate.Eng;
+using Quorate.Protocol;
+using Cluster = Quorate.Eng.Cluster;
+
+namespace Quorate.Compat.Tests.Alike;
+
+/// <summary>
+/// What only a follower, a learner or a cluster that is falling apart says. Each request is repeated until the member
+/// has noticed its state.
+/// </summary>
+public sealed class TroubleTests(ThreeMembers pair) : IClassFixture<ThreeMembers>
+{
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
+    private static readonly RangeRequest Read = new() { Key = ByteString.CopyFromUtf8("a") };
+
+    [Fact]
+    public Task Refusals_are_alike() =>
+        Task.WhenAll(TakeApartAsync("etcd", pair.Etcd), TakeApartAsync("quorate", pair.Ours));
+
+    private static async Task TakeApartAsync(string who, Cluster cluster)
+    {
+        var (first, learner) = (cluster.Nodes[0], cluster.MakeSpare());
+        await ExpectAsync("FailedPrecondition: etcdserver: not leader", new MoveLeaderRequest(), [.. cluster.Nodes]);
+
+        var add = new MemberAddRequest { PeerURLs = { learner.PeerUrl }, IsLearner = true };
+        await ExpectAsync("FailedPrecondition: etcdserver: Peer URLs already exists", add, first);
+        var all = string.Join(',', cluster.Nodes.Append(learner).Select(node => $"{node.Name}={node.PeerUrl}"));
+        learner.Start(["--initial-cluster", all, "--initial-cluster-state", "existing", .. cluster.Flags]);
+
+        // Its code differs between the versions of etcd.
+        await ExpectAsync(": etcdserver: rpc not supported for learner", Read, learner);
+
+        // With a URL that is taken, so that nobody is added before the loss is noticed.
+        cluster.Nodes[1].Kill();
+        add.IsLearner = false;
+        await ExpectAsync("Unavailable: etcdserver: unhealthy cluster", add, first);
+
+        cluster.Nodes[2].Kill();
+        await ExpectAsync("Unavailable: etcdserver: no leader", new RangeRequest(Read) { Serializable = true }, first);
+
+        async Task ExpectAsync(string text, IMessage request, params ClusterNode[] nodes)
+        {
+            var (tries, answer) = (0, "");
+            await Cluster.WaitAsync(text, Patience, async () =>
+            {
+                using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(3));
+                using var side = new Side(who, nodes[tries++ % nodes.Length].Url)
+                {
+                    Headers = [new("hasleader", "true")],
+                };
+                answer = await side.AskAsync(request, limit.Token);
+                return answer.EndsWith(text, StringComparison.Ordinal);
+            }).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            Assert.True(answer.EndsWith(text, StringComparison.Ordinal), $"{who} says '{answer}', not '{text}'");
+        }
+    }
+}
