@@ -26,6 +26,12 @@ internal static class Entry
             return Clean;
         }
 
+        if (line.ShowsScale)
+        {
+            output.WriteLine(string.Join(Environment.NewLine, ScaleRun.Table()));
+            return Clean;
+        }
+
         return line.ModelSeconds is { } seconds ? RunModel(seconds, output) : RunSeeds(line, workload, output);
     }
 

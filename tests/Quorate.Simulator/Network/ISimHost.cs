@@ -14,6 +14,9 @@ internal interface ISimHost
     /// <summary>Whether the machine has no power: nobody answers, not even with a refusal.</summary>
     bool IsDark { get; }
 
+    /// <summary>When all that it has sent will have left it; at once, unless its line has a rate.</summary>
+    long SentAtUs => 0;
+
     /// <summary>Runs something in this life of its process; whatever ends the process is taken care of.</summary>
     void Enter(SimProcess life, Action action);
 

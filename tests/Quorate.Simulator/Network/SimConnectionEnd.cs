@@ -163,7 +163,8 @@ internal sealed class SimConnectionEnd(SimNetwork network, SimConnection connect
             return;
         }
 
-        var arrival = network.Events.Now + network.DrawDelay();
+        var sentAt = Math.Max(network.Events.Now, network.HostAt(Other!.Transport.Host).SentAtUs);
+        var arrival = sentAt + network.DrawDelay();
         if (network.Faults.DelayMeanUs > 1000)
         {
             network.Count(FaultKind.MessageDelayed);

@@ -10,6 +10,7 @@ internal sealed class CommandLine
         usage: Quorate.Simulator [--seed N | --from N --seeds M] [--hash] [--trace] [--workload NAME]
                Quorate.Simulator --list-faults
                Quorate.Simulator --model [SECONDS]
+               Quorate.Simulator --scale
 
           --seed N         run one seed
           --from N         first seed of many (default 1)
@@ -19,6 +20,7 @@ internal sealed class CommandLine
           --workload NAME  run a scenario of workloads/NAME.json instead of the swarm
           --list-faults    print the kinds of faults, one a line
           --model          explore the abstract model breadth-first (default 300 seconds at most)
+          --scale          print what larger machines and networks would take, in virtual time
 
         exit: 0 clean, 1 a checker objected, 2 usage
         """;
@@ -34,6 +36,8 @@ internal sealed class CommandLine
     public bool WithTrace { get; private set; }
 
     public bool ListsFaults { get; private set; }
+
+    public bool ShowsScale { get; private set; }
 
     /// <summary>Seconds to explore the abstract model for; null when not asked.</summary>
     public int? ModelSeconds { get; private set; }
@@ -86,6 +90,8 @@ internal sealed class CommandLine
                 return Set(() => WithTrace = true);
             case "--list-faults":
                 return Set(() => ListsFaults = true);
+            case "--scale":
+                return Set(() => ShowsScale = true);
             case "--model":
                 takesValue = TryNumber(value, out var seconds);
                 return Set(() => ModelSeconds = seconds > 0 ? (int)Math.Min(seconds, 86_400) : 300);

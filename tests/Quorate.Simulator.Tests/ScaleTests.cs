@@ -1,0 +1,20 @@
+namespace Quorate.Simulator.Tests;
+
+/// <summary>The model of docs/scale.md. All times are virtual, so the figures are the same on every machine.</summary>
+public sealed class ScaleTests
+{
+    [Theory]
+    [InlineData(0, 1000, "apply")]
+    [InlineData(1, 1000, "egress")]
+    [InlineData(2, 1, "latency")]
+    [InlineData(3, 64, "latency")]
+    public void Puts_come_near_the_lowest_bound(int site, int outstanding, string by)
+    {
+        var bound = Site.All[site].FindBound(members: 3, outstanding, ScaleRun.EntryBytes);
+
+        var rate = ScaleRun.Measure(Site.All[site], members: 3, outstanding);
+
+        Assert.Equal(by, bound.By);
+        Assert.InRange(rate / bound.PerSecond, 0.85, 1.05);
+    }
+}

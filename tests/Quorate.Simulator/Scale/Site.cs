@@ -1,0 +1,28 @@
+namespace Quorate.Simulator;
+
+/// <summary>Machines and a network, and what the model of docs/scale.md expects of them.</summary>
+/// <param name="Name">What it stands for.</param>
+/// <param name="RoundTripUs">Between any two members.</param>
+/// <param name="SyncUs">A write of the log with its sync, of any size.</param>
+/// <param name="Megabits">What a machine can send in a second, to all others together.</param>
+internal sealed record Site(string Name, int RoundTripUs, int SyncUs, int Megabits)
+{
+    /// <summary>What applying a put takes.</summary>
+    public const int ApplyUs = 3;
+
+    public static IReadOnlyList<Site> All { get; } =
+    [
+        new("rack, NVMe, 10 Gbit/s", RoundTripUs: 100, SyncUs: 100, Megabits: 10_000),
+        new("rack, NVMe, 1 Gbit/s", RoundTripUs: 100, SyncUs: 100, Megabits: 1000),
+        new("zones, network disks", RoundTripUs: 1000, SyncUs: 2000, Megabits: 10_000),
+        new("regions", RoundTripUs: 30_000, SyncUs: 2000, Megabits: 1000),
+    ];
+
+    /// <summary>The lowest of the bounds on puts a second.</summary>
+    public (string By, double PerSecond) FindBound(int members, int outstanding, int entryBytes) => new[]
+    {
+        (By: "latency", PerSecond: outstanding * 1e6 / (RoundTripUs + SyncUs)),
+        (By: "egress", PerSecond: Megabits * 1e6 / 8 / ((members - 1) * entryBytes)),
+        (By: "apply", PerSecond: 1e6 / ApplyUs),
+    }.MinBy(static bound => bound.PerSecond);
+}

@@ -1,0 +1,106 @@
+using Microsoft.Extensions.Logging.Abstractions;
+using Quorate.Node;
+using Quorate.Storage;
+
+namespace Quorate.Simulator;
+
+/// <summary>
+/// A machine without faults, on which a real host runs at its default settings. Syncs, sending and applying take the
+/// times of a <see cref="Site"/>, and all else none.
+/// </summary>
+internal sealed class TimedMachine : ISimHost, ILogDisk
+{
+    private const int TickUs = 10_000;
+    private readonly Site _site;
+    private readonly EventQueue _events;
+    private ILogDiskListener? _log;
+    private double _sentAtUs;
+
+    public TimedMachine(Site site, SimNetwork network, StartMember[] members, StartMember self)
+    {
+        (_site, _events) = (site, network.Events);
+        var (random, table) = (network.Random.Fork(self.Name), new FaultTable());
+        var seams = new MemberSeams
+        {
+            Files = new SimFileSystem(new SimDisk(random, false, table), Process, new DiskFaults(random, table)),
+            LogDisk = listener =>
+            {
+                _log = listener;
+                return this;
+            },
+            Transport = new SimTransport(network, network.Join(this, self.PeerUrls[0]), Process),
+            Random = random,
+            Loggers = NullLoggerFactory.Instance,
+        };
+        var options = new MemberOptions
+        {
+            Name = self.Name, DataDirectory = "/data", InitialCluster = members, SegmentBytes = 1 << 20,
+        };
+        Host = NodeHost.Start(options, seams, new SimTime(_events, rate: 1));
+        var node = StartThread(Host.PumpNode);
+        Host.OnSignals(new HostSignals(
+            _ => node(), StartThread(Host.PumpApply), StartThread(Host.PumpBackground), StartThread(Host.PumpHost),
+            StartThread(Host.PumpWatches)));
+        Tick();
+    }
+
+    public NodeHost Host { get; }
+
+    public SimProcess Process { get; } = new();
+
+    public bool IsPaused => false;
+
+    public bool IsDark => false;
+
+    public long SentAtUs => (long)_sentAtUs;
+
+    public void Enter(SimProcess life, Action action) => action();
+
+    public void Hears(int host)
+    {
+    }
+
+    public void FrameLeaves(ReadOnlySpan<byte> body) =>
+        _sentAtUs = Math.Max(_sentAtUs, _events.Now) + (8.0 * body.Length / _site.Megabits);
+
+    public void Submit(DiskWrite write) => _events.After(_site.SyncUs, () =>
+    {
+        DiskWrite.Run(write);
+        _log!.Written(write);
+    });
+
+    private void Tick()
+    {
+        Host.Tick();
+        _events.After(TickUs, Tick);
+    }
+
+    // Returns its signal. It is busy for as long as the entries take that it has applied.
+    private Action StartThread(Func<int, int> pump)
+    {
+        var (isDue, freeAtUs) = (false, 0L);
+        Signal();
+        return Signal;
+
+        void Signal()
+        {
+            if (!isDue)
+            {
+                isDue = true;
+                _events.At(freeAtUs, Run);
+            }
+        }
+
+        void Run()
+        {
+            var before = Host.Member.Machine.Applied.Index;
+            var hasWorked = pump(1) > 0;
+            freeAtUs = _events.Now + (Site.ApplyUs * (long)(Host.Member.Machine.Applied.Index - before));
+            isDue = false;
+            if (hasWorked)
+            {
+                Signal();
+            }
+        }
+    }
+}
