@@ -34,11 +34,17 @@ fix:
 
 nightly:
 	$(SIMULATOR) --from 1 --seeds 20000
-	$(SIMULATOR) --from 1 --seeds 5000 --workload membership
+	for workload in membership rot leases watches transactions; do \
+		$(SIMULATOR) --from 1 --seeds 5000 --workload $$workload || exit 1; done
+	$(SIMULATOR) --from 1 --seeds 500 --workload upgrade
+	COMPAT_SEEDS=1-100 dotnet test tests/Quorate.Compat.Tests --filter RandomCalls
 	$(MAKE) mutants
 	dotnet run eng/kill-all.cs
 	dotnet run eng/kill-leader.cs
 	dotnet run eng/kill-leader.cs -- --in-order
 	dotnet run eng/grow-and-shrink.cs
+	dotnet build src/Quorate.Cli -c Release
+	dotnet run eng/crowds.cs
+	dotnet run eng/leases.cs
 	tests/compat/run
 	$(MAKE) bench

@@ -4,8 +4,8 @@
 //
 //   dotnet run eng/crowds.cs -- [--only NAME] [--clients 4] [--port-base 25900]
 //
-// NAME: resets, stalled, watchers, streams or leases. Each part has a node of its own. Needs the Release build of
-// src/Quorate.Cli. Exit code: 0 all was answered, 1 something was not, 2 wrong options.
+// NAME: resets, unread, stalled, watchers, streams or leases. Each part has a node of its own. Needs the Release build
+// of src/Quorate.Cli. Exit code: 0 all was answered, 1 something was not, 2 wrong options.
 
 using System.Diagnostics;
 using Google.Protobuf;
@@ -35,13 +35,19 @@ catch (ArgumentException e)
 var folder = Checkout.NewFolder("crowds");
 var build = Build.In(Checkout.Root);
 var failed = false;
-Console.WriteLine("| crowd | puts | a second | median, ms | 99 %, ms | longest, ms | MiB |");
-Console.WriteLine("|---|---|---|---|---|---|---|");
 (string Name, Func<Scene, Task> Play)[] parts =
 [
-    ("resets", ResetsAsync), ("stalled", StalledAsync), ("watchers", WatchersAsync), ("streams", StreamsAsync),
-    ("leases", LeasesAsync),
+    ("resets", ResetsAsync), ("unread", UnreadAsync), ("stalled", StalledAsync), ("watchers", WatchersAsync),
+    ("streams", StreamsAsync), ("leases", LeasesAsync),
 ];
+if (only.Length > 0 && !parts.Any(part => part.Name == only))
+{
+    Console.Error.WriteLine($"crowds: --only takes {string.Join(", ", parts.Select(static part => part.Name))}");
+    return 2;
+}
+
+Console.WriteLine("| crowd | puts | a second | median, ms | 99 %, ms | longest, ms | MiB |");
+Console.WriteLine("|---|---|---|---|---|---|---|");
 foreach (var (name, play) in parts.Where(part => only.Length == 0 || part.Name == only))
 {
     await using var cluster = new Cluster(Path.Combine(folder, name), portBase, nodes: 1, build);
@@ -117,13 +123,45 @@ async Task ResetsAsync(Scene scene)
     }
 }
 
+// Clients that begin what they do not finish.
+async Task UnreadAsync(Scene scene)
+{
+    const int Calls = 5000;
+    var range = new RangeRequest { Key = ByteString.CopyFromUtf8("large") };
+    var txn = new TxnRequest { Success = { new RequestOp { RequestRange = range } } };
+    await new KV.KVClient(scene.Channel).PutAsync(
+        new PutRequest { Key = range.Key, Value = ByteString.CopyFrom(new byte[1 << 20]) });
+    using (var wire = await Http2Wire.ConnectAsync(scene.Node.Url))
+    {
+        var headers = Http2Wire.HeadersOf("/etcdserverpb.KV/Put");
+        for (var stream = 1; stream < 2 * Calls; stream += 2)
+        {
+            await wire.SendAsync(
+                Http2Wire.Frame(Http2Wire.Headers, Http2Wire.EndHeaders, stream, headers),
+                Http2Wire.Frame(Http2Wire.Data, 0, stream, [0, 0, 16, 0, 0, 1]));
+        }
+
+        Print($"{Calls} puts that announce 1 MiB and send a byte", await scene.Puts.TimesAsync(20_000), scene.Node);
+    }
+
+    foreach (var (method, request) in ((string, IMessage)[])[("Range", range), ("Txn", txn)])
+    {
+        using var wire = await Http2Wire.ConnectAsync(scene.Node.Url, window: 0);
+        await wire.CallAsync($"/etcdserverpb.KV/{method}", request.ToByteArray(), Calls);
+        Print($"{Calls} answers to {method}, of 1 MiB, never read", await scene.Puts.TimesAsync(20_000), scene.Node);
+    }
+}
+
 // What it has missed must come once it reads again.
 async Task StalledAsync(Scene scene)
 {
     const int Puts = 100_000;
     Print($"{Puts} puts without a watch", await scene.Puts.TimesAsync(Puts), scene.Node);
     var (watch, revision) = await WatchAsync(scene, "put/", "put0");
+    var minute = Task.Delay(TimeSpan.FromMinutes(1));
     Print($"{Puts} puts behind a watch that stands still", await scene.Puts.TimesAsync(Puts), scene.Node);
+    await minute;
+    Print("when it has stood for a minute", await scene.Puts.TimesAsync(20_000), scene.Node);
     var clock = Stopwatch.StartNew();
     var told = 0;
     while (told < Puts && await watch.ResponseStream.MoveNext(default))
@@ -135,13 +173,14 @@ async Task StalledAsync(Scene scene)
         }
     }
 
+    Demand(told >= Puts, "the stream has ended");
     Console.WriteLine($"  it has heard of all of them after {clock.ElapsedMilliseconds} ms");
     watch.Dispose();
 }
 
 async Task WatchersAsync(Scene scene)
 {
-    const int Watchers = 1000;
+    const int Watchers = 1000, Puts = 50_000;
     var (watch, _) = await WatchAsync(scene, "put/0", "");
     for (var i = 1; i < Watchers; i++)
     {
@@ -149,31 +188,25 @@ async Task WatchersAsync(Scene scene)
         Demand(await watch.ResponseStream.MoveNext(default), "the stream has ended");
     }
 
-    var reading = ReadAsync(watch);
-    Print($"{Watchers} watchers of a key each on one stream", await scene.Puts.TimesAsync(50_000), scene.Node);
-    watch.Dispose();
+    var reading = ReadAsync(watch, Puts);
+    Print($"{Watchers} watchers of a key each on one stream", await scene.Puts.TimesAsync(Puts), scene.Node);
     await reading;
 }
 
 // Everybody wants everything.
 async Task StreamsAsync(Scene scene)
 {
-    const int Streams = 1000;
-    var all = new List<(Grpc.Core.AsyncDuplexStreamingCall<WatchRequest, WatchResponse> Watch, Task<int> Reading)>();
+    const int Streams = 1000, Puts = 2000;
+    var all = new List<Task>();
     for (var i = 0; i < Streams; i++)
     {
         var (watch, _) = await WatchAsync(scene, "put/", "put0");
-        all.Add((watch, ReadAsync(watch)));
+        all.Add(ReadAsync(watch, Puts));
     }
 
     Print($"{Streams} streams that are not told anything", await OthersAsync(scene), scene.Node);
-    Print($"{Streams} streams that are told everything", await scene.Puts.TimesAsync(2000), scene.Node);
-    foreach (var (watch, _) in all)
-    {
-        watch.Dispose();
-    }
-
-    await Task.WhenAll(all.Select(static one => one.Reading));
+    Print($"{Streams} streams that are told everything", await scene.Puts.TimesAsync(Puts), scene.Node);
+    await Task.WhenAll(all);
 }
 
 async Task LeasesAsync(Scene scene)
@@ -225,22 +258,15 @@ static async Task<(Grpc.Core.AsyncDuplexStreamingCall<WatchRequest, WatchRespons
     return (watch, watch.ResponseStream.Current.Header.Revision);
 }
 
-static async Task<int> ReadAsync(Grpc.Core.AsyncDuplexStreamingCall<WatchRequest, WatchResponse> watch)
+static async Task ReadAsync(Grpc.Core.AsyncDuplexStreamingCall<WatchRequest, WatchResponse> watch, int events)
 {
-    var told = 0;
-    try
+    using var patience = new CancellationTokenSource(TimeSpan.FromMinutes(5));
+    for (var told = 0; told < events; told += watch.ResponseStream.Current.Events.Count)
     {
-        while (await watch.ResponseStream.MoveNext(default))
-        {
-            told += watch.ResponseStream.Current.Events.Count;
-        }
-    }
-    catch (Grpc.Core.RpcException e) when (e.StatusCode == Grpc.Core.StatusCode.Cancelled)
-    {
-        // We have ended it ourselves.
+        Demand(await watch.ResponseStream.MoveNext(patience.Token), $"the stream has ended after {told} events");
     }
 
-    return told;
+    watch.Dispose();
 }
 
 static void Demand(bool condition, string otherwise)

@@ -49,8 +49,8 @@ if (only.Length > 0 && !parts.Any(part => part.Name == only))
 }
 
 var failed = false;
-Console.WriteLine("| what happens | leases | earliest, after its time, s | half | last | left |");
-Console.WriteLine("|---|---|---|---|---|---|");
+Console.WriteLine("| what happens | leases | earliest, after its time, s | half | last | left | terms |");
+Console.WriteLine("|---|---|---|---|---|---|---|");
 foreach (var (name, disturb) in parts.Where(part => only.Length == 0 || part.Name == only))
 {
     Directory.CreateDirectory(Path.Combine(folder, name));
@@ -59,20 +59,23 @@ foreach (var (name, disturb) in parts.Where(part => only.Length == 0 || part.Nam
     using var channel = GrpcChannel.ForAddress(cluster.Nodes.First(node => node != leader).Url);
     var ends = await GrantAsync(channel);
     using var over = new CancellationTokenSource();
+    var term = await TermAsync(channel);
     var disturbance = disturb(cluster, leader, over.Token);
     var late = await WatchAsync(channel, ends);
     await over.CancelAsync();
-    await disturbance.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    await disturbance;
+    var terms = await TermAsync(channel) - term;
     late.Sort();
     var left = leases - late.Count;
-    failed |= left > 0 || late.Exists(static seconds => seconds < 0);
+    failed |= left > 0 || late.Exists(static seconds => seconds < 0) || (terms == 0 && name != "quiet");
     if (late.Count == 0)
     {
-        Console.WriteLine($"| {name} | {leases} | - | - | - | {left} |");
+        Console.WriteLine($"| {name} | {leases} | - | - | - | {left} | {terms} |");
         continue;
     }
 
-    Console.WriteLine($"| {name} | {leases} | {late[0]:F1} | {late[late.Count / 2]:F1} | {late[^1]:F1} | {left} |");
+    Console.WriteLine(
+        $"| {name} | {leases} | {late[0]:F1} | {late[late.Count / 2]:F1} | {late[^1]:F1} | {left} | {terms} |");
 }
 
 return failed ? 1 : 0;
@@ -135,6 +138,9 @@ async Task<List<double>> WatchAsync(GrpcChannel channel, ConcurrentDictionary<st
     return late;
 }
 
+static async Task<ulong> TermAsync(GrpcChannel channel) =>
+    (await new Maintenance.MaintenanceClient(channel).StatusAsync(new StatusRequest())).RaftTerm;
+
 static long Later(int seconds) => Stopwatch.GetTimestamp() + (seconds * Stopwatch.Frequency);
 
 static Task KillAsync(Cluster cluster, ClusterNode leader, CancellationToken over)
@@ -143,11 +149,32 @@ static Task KillAsync(Cluster cluster, ClusterNode leader, CancellationToken ove
     return Task.CompletedTask;
 }
 
+// A short lease is renewed behind the leader's back, which wakes up with a picture in which it is long over.
 static async Task PauseAsync(Cluster cluster, ClusterNode leader, CancellationToken over)
 {
+    using var channel = GrpcChannel.ForAddress(cluster.Nodes.First(node => node != leader).Url);
+    var leases = new Lease.LeaseClient(channel);
+    var brief = await leases.LeaseGrantAsync(new LeaseGrantRequest { TTL = 7 }, cancellationToken: over);
     await leader.PauseAsync();
-    await Task.Delay(TimeSpan.FromSeconds(10), over).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    await Task.Delay(TimeSpan.FromSeconds(4), over);
+    await RenewForAsync(seconds: 6);
     await leader.ContinueAsync();
+    await RenewForAsync(seconds: 4);
+
+    async Task RenewForAsync(int seconds)
+    {
+        using var renewals = leases.LeaseKeepAlive(cancellationToken: over);
+        for (var i = 0; i < seconds; i++)
+        {
+            await renewals.RequestStream.WriteAsync(new LeaseKeepAliveRequest { ID = brief.ID }, over);
+            if (!await renewals.ResponseStream.MoveNext(over) || renewals.ResponseStream.Current.TTL == 0)
+            {
+                throw new InvalidOperationException("A lease that was renewed in time has ended.");
+            }
+
+            await Task.Delay(TimeSpan.FromSeconds(1), over);
+        }
+    }
 }
 
 static async Task ElectAsync(Cluster cluster, ClusterNode leader, CancellationToken over)
@@ -155,6 +182,6 @@ static async Task ElectAsync(Cluster cluster, ClusterNode leader, CancellationTo
     for (var i = 0; !over.IsCancellationRequested; i++)
     {
         await cluster.Client.ElectAsync(cluster.Nodes[i % cluster.Nodes.Count].Url);
-        await Task.Delay(TimeSpan.FromSeconds(2), over);
+        await Task.Delay(TimeSpan.FromSeconds(2), over).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 }
