@@ -60,7 +60,7 @@ public class StoreBenchmarks
     public RangeResult RangeOfHundred()
     {
         using var view = _store.OpenView();
-        return view.Range(new RangeQuery(_keys[Next()], KeyRange.FromKey) { Limit = 100 });
+        return view.Range(new RangeQuery(_keys[Next()], KeyRange.FromKey) { Limit = 100, NoCount = true });
     }
 
     private void Apply(int first, int step)

@@ -24,18 +24,27 @@ await Checkout.RunAsync(
     "dotnet", "publish", "bench/Quorate.Load", "-c", "Release", "-r", RuntimeInformation.RuntimeIdentifier,
     "-p:PublishAot=true", "--artifacts-path", Settings.LoadFolder + "/work", "-o", Settings.LoadFolder);
 
-var report = new Report(settings.IsLarge ? "beside-etcd-large" : "beside-etcd", settings.Keep);
+var (page, title, nodes) = settings.Subject switch
+{
+    Subject.LargeStore => ("beside-etcd-large", $"Beside etcd, with {settings.Keys:N0} keys", "Three nodes of each"),
+    Subject.Growth => ("growth", "As the store grows", "The node"),
+    _ => ("beside-etcd", "Beside etcd", "Three nodes of each"),
+};
+var report = new Report(page, settings.Keep);
 var etcd = await Checkout.RunAsync(settings.Contenders[0].Build.Command[0], "--version");
-report.Line(settings.IsLarge ? $"# Beside etcd, with {settings.Keys:N0} keys" : "# Beside etcd");
+report.Line($"# {title}");
 report.Line();
 report.Line($"`bench/compare {string.Join(' ', args)}`");
 report.Line();
-report.Line("Three nodes of each and the load on one machine and one disk, every write synced; keys of 16 bytes and "
+report.Line($"{nodes} and the load on one machine and one disk, every write synced; keys of 16 bytes and "
     + $"values of 256 over gRPC. {RuntimeInformation.OSDescription}, {Environment.ProcessorCount} processors, "
     + $".NET {Environment.Version}, {etcd.Split('\n')[0]}.");
 report.Line();
-var isClean = settings.IsLarge
-    ? await new LargeStore(settings, report).MeasureAsync()
-    : await new Throughput(settings, report).MeasureAsync();
+var isClean = await (settings.Subject switch
+{
+    Subject.LargeStore => new LargeStore(settings, report).MeasureAsync(),
+    Subject.Growth => new Growth(settings, report).MeasureAsync(),
+    _ => new Throughput(settings, report).MeasureAsync(),
+});
 report.End();
 return isClean ? 0 : 1;

@@ -4,7 +4,7 @@ namespace Quorate.Compare;
 
 /// <summary>What is compared, and for how long.</summary>
 /// <param name="Contenders">etcd first: ratios are to it.</param>
-/// <param name="IsLarge">Restart, failover and catch-up of a large store instead of throughput.</param>
+/// <param name="Subject">What is measured.</param>
 /// <param name="Only">Only rows whose name has this in it.</param>
 /// <param name="Seconds">Of one turn.</param>
 /// <param name="Rounds">Turns of each contender for a row.</param>
@@ -12,7 +12,7 @@ namespace Quorate.Compare;
 /// <param name="PortBase">The first port.</param>
 /// <param name="Keep">Whether the page is written to bench/results.</param>
 internal sealed record Settings(
-    IReadOnlyList<Contender> Contenders, bool IsLarge, string Only, int Seconds, int Rounds, int Keys, int PortBase,
+    IReadOnlyList<Contender> Contenders, Subject Subject, string Only, int Seconds, int Rounds, int Keys, int PortBase,
     bool Keep)
 {
     public const string LoadFolder = "artifacts/load";
@@ -23,8 +23,9 @@ internal sealed record Settings(
           --etcd PATH      etcd's executable; /usr/bin/etcd, or the one that `dotnet test` has unpacked
           --forms NAMES    folders in artifacts/package: aot,server
           --large          memory, restart, failover and a fresh member instead of throughput
+          --growth         a lone node of Quorate with 10000 keys, ten times as many, and so on
           --only TEXT      only the rows with this in their name
-          --keys N         keys in the store: 100000; with --large 1000000
+          --keys N         keys in the store: 100000; with --large 1000000; with --growth up to 10000000 (5 GiB)
           --seconds N      of one turn: 2
           --rounds N       turns of each for a row: 3
           --port-base N    25500
@@ -39,14 +40,16 @@ internal sealed record Settings(
         const string installed = "/usr/bin/etcd";
         var etcd = arguments.Text("--etcd", File.Exists(installed) ? installed : "artifacts/etcd" + installed);
         var forms = arguments.Text("--forms", "aot,server").Split(',');
-        var isLarge = arguments.Switch("--large");
+        var (subject, keys) = arguments.Switch("--large") ? (Subject.LargeStore, 1_000_000)
+            : arguments.Switch("--growth") ? (Subject.Growth, 10_000_000)
+            : (Subject.Throughput, 100_000);
         var settings = new Settings(
             [new Contender("etcd", Build.OfEtcd(etcd)), .. forms.Select(Packaged)],
-            isLarge,
+            subject,
             arguments.Text("--only", ""),
             Math.Max(1, arguments.Number("--seconds", 2)),
             Math.Max(1, arguments.Number("--rounds", 3)),
-            Math.Max(1000, arguments.Number("--keys", isLarge ? 1_000_000 : 100_000)),
+            Math.Max(1000, arguments.Number("--keys", keys)),
             arguments.Number("--port-base", 25_500),
             arguments.Switch("--keep"));
         arguments.RefuseOthers();
@@ -60,6 +63,14 @@ internal sealed record Settings(
             ? new Contender(form, Build.In(folder))
             : throw new ArgumentException($"there is no {folder}: run `make package` first");
     }
+}
+
+/// <summary>What is measured, by the class of that name.</summary>
+internal enum Subject
+{
+    Throughput,
+    LargeStore,
+    Growth,
 }
 
 /// <summary>One of those that are compared.</summary>

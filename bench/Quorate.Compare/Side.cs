@@ -5,7 +5,7 @@ using Quorate.Eng;
 namespace Quorate.Compare;
 
 /// <summary>
-/// Three fresh nodes of one contender. They are asked by etcd's API only, so that all contenders are asked the same.
+/// Fresh nodes of one contender. They are asked by etcd's API only, so that all contenders are asked the same.
 /// </summary>
 internal sealed class Side : IAsyncDisposable
 {
@@ -15,12 +15,12 @@ internal sealed class Side : IAsyncDisposable
     private readonly string _folder;
     private readonly int _keys;
 
-    public Side(Settings settings, int number)
+    public Side(Settings settings, int number, int nodes = 3)
     {
         (Name, var build) = settings.Contenders[number];
         _keys = settings.Keys;
         _folder = Checkout.NewFolder($"compare-{number}");
-        Cluster = new Cluster(_folder, settings.PortBase + (100 * number), nodes: 3, build)
+        Cluster = new Cluster(_folder, settings.PortBase + (100 * number), nodes, build)
         {
             Flags = ["--quota-backend-bytes", $"{8L << 30}"],
         };
@@ -51,6 +51,14 @@ internal sealed class Side : IAsyncDisposable
     public Task<LoadReport> FillAsync() => Load.RunAsync(
         "--grpc", "--prefill", "--keys", $"{_keys}", "--puts-each", "100", "--outstanding", "16", "--mix", "get=100",
         "--seconds", "1");
+
+    /// <summary>Begins new processes. After a burst of puts etcd 3.4 reads at a third of its speed.</summary>
+    public async Task RestartAsync()
+    {
+        Cluster.KillAll();
+        await Task.WhenAll(Cluster.Nodes.Select(node => node.WaitForEndAsync()));
+        await StartAsync();
+    }
 
     /// <summary>Waits a while for what a turn has left to do, which would else be paid by the next contender.</summary>
     public async Task SettleAsync()

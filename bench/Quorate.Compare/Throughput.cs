@@ -44,6 +44,7 @@ internal sealed class Throughput(Settings settings, Report report)
             {
                 await side.StartAsync();
                 await side.FillAsync();
+                await side.RestartAsync();
             }
 
             foreach (var kind in series.GroupBy(workload => workload.KeysPut > 0))
