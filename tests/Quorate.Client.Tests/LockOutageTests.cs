@@ -25,6 +25,11 @@ public sealed class LockOutageTests(OneNode node) : IClassFixture<OneNode>
 
         Assert.True(second.Fence > first.Fence);
         Assert.True((await client.Kv.TxnAsync(new Txn { If = [second.IsHeld] })).Succeeded);
+
+        _outage.Method = "Txn";
+        await second.DisposeAsync();
+        _outage.Method = null;
+        await Eventually.HoldsAsync(async () => (await client.Kv.GetAsync(second.Key)).First is null);
     }
 
     [Fact]

@@ -35,7 +35,7 @@ internal sealed class Candidates(KvClient kv, IWatchClient watch, ILeaseClient l
         var isHeld = false;
         try
         {
-            await _departures.WaitForAsync(KeyOf(name, lease), cancellationToken).ConfigureAwait(false);
+            await _departures.FinishAsync(KeyOf(name, lease), cancellationToken).ConfigureAwait(false);
             (hold, isHeld) = await GetInLineAsync(name, value, lease, isLeaseOwn).ConfigureAwait(false);
             if (!isHeld && isPatient)
             {

@@ -67,6 +67,7 @@ internal sealed class Hold : IHeldLock, ILeadership
             return;
         }
 
+        _departures?.Begin(this);
         await _lost.CancelAsync().ConfigureAwait(false);
         _lost.Dispose();
         if (_departures is null)
@@ -75,6 +76,6 @@ internal sealed class Hold : IHeldLock, ILeadership
             return;
         }
 
-        await _departures.LeaveAsync(this, _lease).ConfigureAwait(false);
+        await _departures.LeaveAsync(Key, _lease).ConfigureAwait(false);
     }
 }
