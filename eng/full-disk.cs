@@ -9,7 +9,12 @@
 // is the one of whoever leads when the disk becomes full. Exit code: 0 all went on, 1 it did not, 2 wrong options.
 
 using System.Diagnostics;
+using Google.Protobuf;
+using Grpc.Core;
+using Grpc.Net.Client;
 using Quorate.Eng;
+using Quorate.Protocol;
+using Cluster = Quorate.Eng.Cluster;
 
 const long SizeBytes = 160L << 20;
 int seconds, connections, portBase;
@@ -87,7 +92,7 @@ async Task<bool> ServeAsync()
 {
     Console.WriteLine("| asked | puts done | puts not done | gets right | gets not | slowest, ms |");
     Console.WriteLine("|---|---|---|---|---|---|");
-    var rows = await Task.WhenAll(cluster.Nodes.Select(AskAsync));
+    var rows = await Task.WhenAll([.. cluster.Nodes.Select(AskByHttpAsync), .. cluster.Nodes.Select(AskByGrpcAsync)]);
     foreach (var row in rows)
     {
         Console.WriteLine(row.Text);
@@ -96,34 +101,50 @@ async Task<bool> ServeAsync()
     return rows.All(static row => row.IsGood);
 }
 
-async Task<(string Text, bool IsGood)> AskAsync(ClusterNode node)
+Task<(string Text, bool IsGood)> AskByHttpAsync(ClusterNode node) => AskAsync(
+    $"{node.Name}, HTTP",
+    async value => await cluster.Client.PutAsync(node.Url, $"at-{node.Name}", value) == Outcome.Acknowledged,
+    () => cluster.Client.GetAsync(node.Url, $"at-{node.Name}"));
+
+async Task<(string Text, bool IsGood)> AskByGrpcAsync(ClusterNode node)
+{
+    using var channel = GrpcChannel.ForAddress(node.Url);
+    var (kv, key) = (new KV.KVClient(channel), ByteString.CopyFromUtf8($"grpc-at-{node.Name}"));
+    return await AskAsync(
+        $"{node.Name}, gRPC",
+        async value => await kv.PutAsync(new() { Key = key, Value = ByteString.CopyFromUtf8(value) }) is not null,
+        async () => (await kv.RangeAsync(new() { Key = key })).Kvs.SingleOrDefault()?.Value.ToStringUtf8());
+}
+
+async Task<(string Text, bool IsGood)> AskAsync(
+    string asked, Func<string, Task<bool>> putAsync, Func<Task<string?>> getAsync)
 {
     var (put, notPut, got, notGot, slowest) = (0, 0, 0, 0, TimeSpan.Zero);
     for (var clock = Stopwatch.StartNew(); clock.Elapsed.TotalSeconds < seconds;)
     {
         var begun = clock.Elapsed;
         var value = $"{put + notPut}";
-        var isPut = await cluster.Client.PutAsync(node.Url, $"at-{node.Name}", value) == Outcome.Acknowledged;
+        var isPut = await OrDefaultAsync(putAsync(value));
         (put, notPut) = isPut ? (put + 1, notPut) : (put, notPut + 1);
-        var isRight = await GetAsync(node) is { } found && (!isPut || found == value);
+        var isRight = await OrDefaultAsync(getAsync()) is { } found && (!isPut || found == value);
         (got, notGot) = isRight ? (got + 1, notGot) : (got, notGot + 1);
         slowest = clock.Elapsed - begun > slowest ? clock.Elapsed - begun : slowest;
     }
 
     // A request that was under way when the disk became full may be told that its outcome is unknown.
-    var text = $"| {node.Name} | {put} | {notPut} | {got} | {notGot} | {slowest.TotalMilliseconds:F0} |";
+    var text = $"| {asked} | {put} | {notPut} | {got} | {notGot} | {slowest.TotalMilliseconds:F0} |";
     return (text, put > 0 && got > 0 && notPut + notGot <= 2);
 }
 
-async Task<string?> GetAsync(ClusterNode node)
+static async Task<T?> OrDefaultAsync<T>(Task<T> call)
 {
     try
     {
-        return await cluster.Client.GetAsync(node.Url, $"at-{node.Name}");
+        return await call;
     }
-    catch (Exception e) when (e is HttpRequestException or TaskCanceledException)
+    catch (Exception e) when (e is HttpRequestException or TaskCanceledException or RpcException)
     {
-        return null;
+        return default;
     }
 }
 

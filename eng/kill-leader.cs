@@ -8,7 +8,7 @@
 //
 // The gap is the longest time without any acknowledged write from the kill on, seen by clients of all three nodes. The
 // killed node is started again and must catch up, and hashes must agree at an equal index. Default settings are used.
-// Exit code: 0 the median is at most 2 s, the longest at most 4 s and no hash differs; 1 otherwise; 2 wrong options.
+// Exit code: 0 the median is at most 0.5 s, the longest at most 4 s and no hash differs; 1 if not; 2 wrong options.
 
 using System.Diagnostics;
 using Quorate.Eng;
@@ -30,7 +30,7 @@ catch (ArgumentException e)
     return 2;
 }
 
-var medianMax = inOrder ? TimeSpan.FromMilliseconds(200) : TimeSpan.FromSeconds(2);
+var medianMax = TimeSpan.FromMilliseconds(inOrder ? 200 : 500);
 var longestMax = inOrder ? medianMax : TimeSpan.FromSeconds(4);
 var folder = Checkout.NewFolder("kill-leader");
 await Checkout.RunAsync("./quorate", "--version");

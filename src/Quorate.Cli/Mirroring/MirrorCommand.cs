@@ -39,10 +39,10 @@ internal sealed class MirrorCommand
     // Addresses do not tell, nor do ids: clusters that were started with the same flags have the same one.
     private static async Task<bool> AreOneClusterAsync(ClientCall source, ClientCall other, CancellationToken stop)
     {
-        await using var probe = await other.AskAsync(client => client.Lease.KeepNewAsync(ElectionWait, stop), stop);
+        await using var mark = await other.AskAsync(client => client.Lease.KeepNewAsync(ElectionWait, stop), stop);
         try
         {
-            await source.AskAsync(client => client.Lease.GetAsync(probe.Id, cancellationToken: stop), stop);
+            await source.AskAsync(client => client.Lease.GetAsync(mark.Id, cancellationToken: stop), stop);
             return true;
         }
         catch (NodeException fault) when (fault.Code == "lease_not_found")

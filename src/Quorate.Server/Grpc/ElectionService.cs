@@ -55,7 +55,9 @@ internal sealed class ElectionService(ServiceFloor floor, GrpcCalls calls) : Ele
                 request.Name.Memory, () => calls.OptionsOf(context) with { CallerGone = ends });
             await foreach (var holder in holders)
             {
-                await responseStream.WriteAsync(ToResponse(holder), ends);
+                var response = ToResponse(holder);
+                await UnsentAnswers.HoldAsync(
+                    context, response.CalculateSize(), () => responseStream.WriteAsync(response, ends));
             }
 
             throw calls.Ended();

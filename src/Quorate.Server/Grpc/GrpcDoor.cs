@@ -28,6 +28,7 @@ internal sealed class GrpcDoor : IAsyncDisposable
     private readonly RequestDelegate _pipeline;
     private readonly Dictionary<string, RequestDelegate> _methods = new(StringComparer.Ordinal);
     private readonly Lazy<JsonGateway> _gateway;
+    private readonly LeaderRelay _relay;
 
     /// <summary>Builds the services over the service floor.</summary>
     /// <param name="floor">What can be asked.</param>
@@ -54,8 +55,9 @@ internal sealed class GrpcDoor : IAsyncDisposable
         // As etcd takes no packed messages: little could become much. The packages add their own when there are none.
         services.PostConfigure<GrpcServiceOptions>(static grpc => grpc.CompressionProviders.Clear());
 
-        var edge = new GrpcEdge(floor, time, metrics, mustStop);
-        var all = new GrpcServices(floor, new GrpcCalls(floor, time), time, options.Limits);
+        _relay = new LeaderRelay(floor, time);
+        var edge = new GrpcEdge(floor, _relay, time, metrics, mustStop);
+        var all = new GrpcServices(floor, new GrpcCalls(floor, time), _relay, time, options.Limits);
         var handlers = all.BindAll(new InProcessHandlers(edge));
         InProcess = new InProcessCalls(handlers);
         _gateway = new Lazy<JsonGateway>(() => new JsonGateway(
@@ -113,7 +115,11 @@ internal sealed class GrpcDoor : IAsyncDisposable
     }
 
     /// <inheritdoc/>
-    public ValueTask DisposeAsync() => _services.DisposeAsync();
+    public ValueTask DisposeAsync()
+    {
+        _relay.Dispose();
+        return _services.DisposeAsync();
+    }
 
     private void Map(IEndpointRouteBuilder routes)
     {

@@ -14,7 +14,7 @@ namespace Quorate.Server.Grpc;
 /// the node for a broken law.
 /// </summary>
 internal sealed class GrpcEdge(
-    ServiceFloor floor, TimeProvider time, ServerMetrics metrics, Action<Exception> mustStop)
+    ServiceFloor floor, LeaderRelay relay, TimeProvider time, ServerMetrics metrics, Action<Exception> mustStop)
 {
     /// <summary>The header by which a caller wants an answer only from a member that knows a leader.</summary>
     public const string WantsLeader = "hasleader";
@@ -24,12 +24,12 @@ internal sealed class GrpcEdge(
 
     /// <summary>Wraps the handler of a method with one request and one answer.</summary>
     public UnaryServerMethod<TRequest, TResponse> Around<TRequest, TResponse>(
-        IMethod method, UnaryServerMethod<TRequest, TResponse> handler)
+        Method<TRequest, TResponse> method, UnaryServerMethod<TRequest, TResponse> handler)
         where TRequest : class
         where TResponse : class
     {
         var tally = metrics.Of(method);
-        return (request, context) => AnswerAsync(tally, request, context, handler);
+        return (request, context) => AnswerAsync(method, tally, request, context, handler);
     }
 
     /// <summary>The same for a stream of answers.</summary>
@@ -66,7 +66,8 @@ internal sealed class GrpcEdge(
         text is null || Ascii.IsValid(text) || Utf8.IsValid(Encoding.Latin1.GetBytes(text));
 
     private async Task<TResponse> AnswerAsync<TRequest, TResponse>(
-        MethodTally tally, TRequest request, ServerCallContext context, UnaryServerMethod<TRequest, TResponse> handler)
+        Method<TRequest, TResponse> method, MethodTally tally, TRequest request, ServerCallContext context,
+        UnaryServerMethod<TRequest, TResponse> handler)
         where TRequest : class
         where TResponse : class
     {
@@ -74,7 +75,16 @@ internal sealed class GrpcEdge(
         try
         {
             Judge(context, request);
-            var response = await handler(request, context);
+            TResponse response;
+            try
+            {
+                response = await handler(request, context);
+            }
+            catch (NoRoomException own) when (LeaderRelay.Carries(method))
+            {
+                response = await relay.AskAsync(own, context, method, request);
+            }
+
             var bytes = CountedMessages.SizeOf(response);
             UnsentAnswers.Hold(context, bytes);
             tally.Send(bytes);

@@ -46,9 +46,10 @@ internal static class GrpcErrors
             RefusalCode.Internal => (StatusCode.Internal, refusal.Message),
             _ => (StatusCode.FailedPrecondition, refusal.Message),
         };
-        return text == refusal.Message
-            ? new RpcException(new Status(code, text))
-            : new RpcException(new Status(code, text), new Metadata { { "quorate-message-bin", Utf8(refusal) } });
+        var trailers = text == refusal.Message ? Metadata.Empty : [new("quorate-message-bin", Utf8(refusal))];
+        return refusal.Code == RefusalCode.NoSpace
+            ? new NoRoomException(new Status(code, text), trailers)
+            : new RpcException(new Status(code, text), trailers);
     }
 
     private static string CauseOf(Refusal refusal) => refusal.Cause switch

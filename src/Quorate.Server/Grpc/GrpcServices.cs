@@ -8,7 +8,8 @@ using Quorate.Server.Service;
 namespace Quorate.Server.Grpc;
 
 /// <summary>The services of a node, listed once for sockets, the JSON gateway and callers in this process.</summary>
-internal sealed class GrpcServices(ServiceFloor floor, GrpcCalls calls, TimeProvider time, ClientLimits limits)
+internal sealed class GrpcServices(
+    ServiceFloor floor, GrpcCalls calls, LeaderRelay relay, TimeProvider time, ClientLimits limits)
 {
     /// <summary>Where their paths begin, for a host that routes by itself.</summary>
     public static IEnumerable<string> Beginnings => new[]
@@ -29,7 +30,7 @@ internal sealed class GrpcServices(ServiceFloor floor, GrpcCalls calls, TimeProv
     {
         KV.BindService(binder, Kv);
         Protocol.Watch.BindService(binder, Watch);
-        Lease.BindService(binder, new LeaseService(floor, calls));
+        Lease.BindService(binder, new LeaseService(floor, calls, relay));
         Protocol.Lock.BindService(binder, new LockService(floor, calls));
         Election.BindService(binder, new ElectionService(floor, calls));
         Cluster.BindService(binder, new ClusterService(floor, calls));

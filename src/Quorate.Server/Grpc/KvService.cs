@@ -26,21 +26,9 @@ internal sealed class KvService(ServiceFloor floor, GrpcCalls calls) : KV.KVBase
     public async Task<EncodedRange> RangeEncodedAsync(RangeRequest request, ServerCallContext context)
     {
         var reading = await BeginAsync(request, context);
-        while (UnsentAnswers.FindWait(context) is { } wait)
-        {
-            // Begun anew: what was the newest revision may be compacted by then.
-            await wait;
-            reading = await BeginAsync(request, context);
-        }
-
-        var answer = new EncodedRange(bytesMax: long.MaxValue);
-        while (!reading.IsOver)
-        {
-            Read(reading, answer);
-        }
-
-        End(answer, reading);
-        return answer;
+        return UnsentAnswers.FindCrowded(context) is { } crowded
+            ? ReadSmall(reading) ?? await ReadInTurnAsync(crowded, request, context)
+            : ReadAll(reading);
     }
 
     /// <summary>The same in pieces. Only the last one says what holds for all.</summary>
@@ -55,24 +43,12 @@ internal sealed class KvService(ServiceFloor floor, GrpcCalls calls) : KV.KVBase
         }
 
         var reading = await BeginAsync(request, context);
-        bool isLast;
         do
         {
-            var piece = new EncodedRange(CommandLimits.BytesMax);
-            if (!reading.IsOver)
-            {
-                Read(reading, piece);
-            }
-
-            isLast = reading.IsOver;
-            if (isLast)
-            {
-                End(piece, reading);
-            }
-
+            var piece = ReadPiece(reading, CommandLimits.BytesMax);
             await UnsentAnswers.HoldAsync(context, piece.MessageLength, () => writeAsync(piece));
         }
-        while (!isLast);
+        while (!reading.IsOver);
     }
 
     /// <inheritdoc/>
@@ -114,6 +90,50 @@ internal sealed class KvService(ServiceFloor floor, GrpcCalls calls) : KV.KVBase
         var level = request.Serializable ? ReadLevel.Stale : ReadLevel.Default;
         return calls.Settle(
             await floor.Kv.RangeJudgedAsync(KvRequests.ToQuery(request), calls.OptionsOf(context, level)));
+    }
+
+    // Begun anew: what was the newest revision may be compacted by then.
+    private Task<EncodedRange> ReadInTurnAsync(UnsentAnswers unsent, RangeRequest request, ServerCallContext context) =>
+        unsent.InTurnAsync(async () => ReadAll(await BeginAsync(request, context)), context.CancellationToken);
+
+    private EncodedRange ReadAll(RangeReading reading)
+    {
+        var answer = new EncodedRange(bytesMax: long.MaxValue);
+        while (!reading.IsOver)
+        {
+            Read(reading, answer);
+        }
+
+        End(answer, reading);
+        return answer;
+    }
+
+    private EncodedRange? ReadSmall(RangeReading reading)
+    {
+        var answer = ReadPiece(reading, UnsentAnswers.LargeBytes);
+        if (reading.IsOver && answer.MessageLength < UnsentAnswers.LargeBytes)
+        {
+            return answer;
+        }
+
+        answer.GiveBack();
+        return null;
+    }
+
+    private EncodedRange ReadPiece(RangeReading reading, int bytesMax)
+    {
+        var piece = new EncodedRange(bytesMax);
+        if (!reading.IsOver)
+        {
+            Read(reading, piece);
+        }
+
+        if (reading.IsOver)
+        {
+            End(piece, reading);
+        }
+
+        return piece;
     }
 
     private void End(EncodedRange answer, RangeReading reading)

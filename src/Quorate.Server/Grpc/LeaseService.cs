@@ -7,7 +7,7 @@ using Quorate.Server.Service;
 namespace Quorate.Server.Grpc;
 
 /// <summary>etcd's service Lease.</summary>
-internal sealed class LeaseService(ServiceFloor floor, GrpcCalls calls) : Lease.LeaseBase
+internal sealed class LeaseService(ServiceFloor floor, GrpcCalls calls, LeaderRelay relay) : Lease.LeaseBase
 {
     // Clients renew all their leases on one stream. One after the other, a slow disk would let the last ones end.
     private const int RenewalsMax = 256;
@@ -109,10 +109,26 @@ internal sealed class LeaseService(ServiceFloor floor, GrpcCalls calls) : Lease.
             return new LeaseKeepAliveResponse { Header = calls.HeaderNow(), ID = id };
         }
 
-        var found = calls.Settle(renewed);
-        return new LeaseKeepAliveResponse
+        try
         {
-            Header = calls.HeaderAt(found.At), ID = id, TTL = found.Lease.TimeToLive,
-        };
+            var found = calls.Settle(renewed);
+            return new LeaseKeepAliveResponse
+            {
+                Header = calls.HeaderAt(found.At), ID = id, TTL = found.Lease.TimeToLive,
+            };
+        }
+        catch (NoRoomException own)
+        {
+            return await RenewAtLeaderAsync(id, own, context);
+        }
     }
+
+    private Task<LeaseKeepAliveResponse> RenewAtLeaderAsync(long id, NoRoomException own, ServerCallContext context) =>
+        relay.AskAsync(own, context, async (leader, options) =>
+        {
+            using var call = new Lease.LeaseClient(leader).LeaseKeepAlive(options);
+            await call.RequestStream.WriteAsync(new LeaseKeepAliveRequest { ID = id });
+            await call.RequestStream.CompleteAsync();
+            return await call.ResponseStream.ReadAllAsync().SingleAsync();
+        });
 }

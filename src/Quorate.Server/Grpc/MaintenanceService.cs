@@ -128,7 +128,8 @@ internal sealed class MaintenanceService(ServiceFloor floor, GrpcCalls calls) : 
                     RemainingBytes = (ulong)pieces.Current.Remaining,
                     Version = version,
                 };
-                await responseStream.WriteAsync(response, ends);
+                await UnsentAnswers.HoldAsync(
+                    context, response.Blob.Length, () => responseStream.WriteAsync(response, ends));
             }
         });
 

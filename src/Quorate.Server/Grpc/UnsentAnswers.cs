@@ -6,32 +6,48 @@ namespace Quorate.Server.Grpc;
 
 /// <summary>
 /// The large answers that the client of one connection has not taken yet. A request of a few bytes can ask for
-/// megabytes, on each of thousands of streams. So ranges wait before they are read, and an answer that is already made
+/// megabytes, on each of thousands of streams. So large ranges wait for their turn, and an answer that is already made
 /// is dropped when there are far too many. Watches have a bound of their own.
 /// </summary>
 internal sealed class UnsentAnswers
 {
-    /// <summary>With so many bytes unsent, ranges wait.</summary>
+    /// <summary>With so many bytes unsent, large ranges wait.</summary>
     public const long CrowdedBytes = 32 << 20;
 
     /// <summary>With so many bytes in more than a few answers, a further one is dropped.</summary>
     public const long BytesMax = 256 << 20;
 
-    // Smaller ones cost less than their streams, whose number is bounded.
-    private const int LargeBytes = 8 << 10;
+    /// <summary>Smaller answers cost less than their streams, whose number is bounded.</summary>
+    public const int LargeBytes = 8 << 10;
 
     // Huge ranges that are read at the same moment, one on each core, have all found room.
     private static readonly int FewMax = 16 + Environment.ProcessorCount;
 
     private readonly Lock _gate = new();
+    private readonly SemaphoreSlim _turn = new(1);
     private long _bytes;
     private int _count;
     private long _unaryBytes;
     private volatile TaskCompletionSource? _room;
 
-    /// <summary>What a range must wait for before it asks again; null when there is room.</summary>
-    public static Task? FindWait(ServerCallContext context) =>
-        Of(context)?._room?.Task.WaitAsync(context.CancellationToken);
+    /// <summary>Those of a call's connection, if large ranges must wait there; else null.</summary>
+    public static UnsentAnswers? FindCrowded(ServerCallContext context) =>
+        Of(context) is { _room: not null } crowded ? crowded : null;
+
+    /// <summary>Makes an answer when those who came before have made theirs, and there is room.</summary>
+    public async Task<T> InTurnAsync<T>(Func<Task<T>> makeAsync, CancellationToken callerGone)
+    {
+        await _turn.WaitAsync(callerGone);
+        try
+        {
+            await (_room?.Task.WaitAsync(callerGone) ?? Task.CompletedTask);
+            return await makeAsync();
+        }
+        finally
+        {
+            _turn.Release();
+        }
+    }
 
     /// <summary>Counts the one answer of a call until the call has ended.</summary>
     /// <exception cref="RpcException">It is to be dropped.</exception>
@@ -64,7 +80,7 @@ internal sealed class UnsentAnswers
     /// <exception cref="RpcException">It is dropped.</exception>
     public static async Task HoldAsync(ServerCallContext context, int bytes, Func<Task> writeAsync)
     {
-        var unsent = Of(context);
+        var unsent = bytes >= LargeBytes ? Of(context) : null;
         unsent?.Add(bytes, isUnary: false);
         try
         {
@@ -119,9 +135,7 @@ internal sealed class UnsentAnswers
             _count--;
             _bytes -= bytes;
             _unaryBytes -= isUnary ? bytes : 0;
-
-            // All who wait look again, so not for the room of one answer.
-            if (_unaryBytes <= CrowdedBytes / 2 && _room is { } room)
+            if (_unaryBytes < CrowdedBytes && _room is { } room)
             {
                 _room = null;
                 room.SetResult();

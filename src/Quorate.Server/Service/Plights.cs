@@ -5,7 +5,7 @@ using Quorate.Raft;
 namespace Quorate.Server.Service;
 
 /// <summary>
-/// Finds out why this node serves nobody. The one place that says so: refusals, status and probes have their words from
+/// Finds out why this node serves nobody. The one place that says so: refusals, status and health have their words from
 /// here, and so none of them speaks of an election where nobody can be elected.
 /// </summary>
 /// <param name="member">Who is asked.</param>

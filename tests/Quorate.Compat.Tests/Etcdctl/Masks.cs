@@ -53,6 +53,9 @@ internal sealed partial class Masks
         return call.Command switch
         {
             "endpoint" => InOrder(Figure().Replace(masked, "N")),
+
+            // A renewal whose answer is slow is sent again.
+            "lease" when call.Until is not null => string.Join('\n', masked.Split('\n').Distinct()),
             "snapshot" => HashAndSize().Replace(masked, "N"),
 
             // Members come in the order of their ids, also within a line.

@@ -165,6 +165,7 @@ public sealed class HostileInputTests(GrpcNode node) : IClassFixture<GrpcNode>
     {
         using var wire = await AskWithoutReadingAsync(Range, new RangeRequest { Key = Bytes("unread") });
         await AssertOthersAreServedAsync();
+        await AssertSmallRangePassesAsync(wire);
 
         // SETTINGS_INITIAL_WINDOW_SIZE: 16 MiB.
         await wire.SendAsync(Frame(Settings, 0, 0, [0, 4, 1, 0, 0, 0]));
@@ -188,6 +189,41 @@ public sealed class HostileInputTests(GrpcNode node) : IClassFixture<GrpcNode>
         Assert.Equal((int)StatusCode.Unavailable, await wire.StatusOfAsync(stream: null));
         await AssertOthersAreServedAsync();
     }
+
+    [Fact]
+    public async Task Unread_answers_that_are_reset_leave_room()
+    {
+        var range = new RangeRequest { Key = Bytes("unread") };
+        using var wire = await AskWithoutReadingAsync(Range, range);
+        await AssertSmallRangePassesAsync(wire);
+
+        await wire.SendAsync(
+            [.. Enumerable.Range(0, UnreadCalls).Select(i => Frame(Reset, 0, (2 * i) + 1, [0, 0, 0, 8]))]);
+
+        await AskAndReadAsync(wire, stream: 10_003, range);
+        Assert.Equal(0, await wire.StatusOfAsync(10_003));
+    }
+
+    // The headers of an answer need no window, so they tell how many were made.
+    private static async Task AssertSmallRangePassesAsync(Http2Wire wire)
+    {
+        const int Stream = 10_001, Crowd = (int)(UnsentAnswers.CrowdedBytes >> 20);
+        var made = 0;
+        while (await wire.ReadAsync() is { } frame
+            && frame is not { Stream: Stream, Type: Headers, Flags: EndHeaders | EndStream })
+        {
+            if (frame.Type == Headers && ++made == Crowd)
+            {
+                await AskAndReadAsync(wire, Stream, new RangeRequest { Key = Bytes("small") });
+            }
+        }
+
+        Assert.InRange(made, Crowd, UnreadCalls / 2);
+    }
+
+    private static Task AskAndReadAsync(Http2Wire wire, int stream, RangeRequest range) => wire.SendAsync(
+        Frame(Headers, EndHeaders, stream, HeadersOf(Range)), Frame(WindowUpdate, 0, stream, [1, 0, 0, 0]),
+        Frame(Data, EndStream, stream, Message(range.ToByteArray())));
 
     private async Task<Http2Wire> AskWithoutReadingAsync(string method, IMessage request)
     {

@@ -36,6 +36,14 @@ internal sealed class EncodedRange(long bytesMax) : IRangeSink
         context.Complete();
     }
 
+    /// <summary>Takes the RangeResponse of another member, to pass it on.</summary>
+    public static EncodedRange Deserialize(DeserializationContext context)
+    {
+        var range = new EncodedRange(long.MaxValue);
+        context.PayloadAsReadOnlySequence().CopyTo(range.Take(context.PayloadLength));
+        return range;
+    }
+
     /// <summary>Sends it as a RangeStreamResponse. It is empty afterwards.</summary>
     public static void SerializeStreamed(EncodedRange range, SerializationContext context)
     {
@@ -74,6 +82,18 @@ internal sealed class EncodedRange(long bytesMax) : IRangeSink
         return true;
     }
 
+    /// <summary>Lets go of its keys.</summary>
+    public void GiveBack()
+    {
+        foreach (var (rented, _) in _pieces)
+        {
+            ArrayPool<byte>.Shared.Return(rented);
+        }
+
+        _pieces.Clear();
+        _length = 0;
+    }
+
     // A message has at most 2 GiB, in this package as in etcd's.
     private void Write(IBufferWriter<byte> output)
     {
@@ -99,16 +119,5 @@ internal sealed class EncodedRange(long bytesMax) : IRangeSink
         var (rented, length) = _pieces[^1];
         _pieces[^1] = (rented, length + count);
         return rented.AsSpan(length, count);
-    }
-
-    private void GiveBack()
-    {
-        foreach (var (rented, _) in _pieces)
-        {
-            ArrayPool<byte>.Shared.Return(rented);
-        }
-
-        _pieces.Clear();
-        _length = 0;
     }
 }

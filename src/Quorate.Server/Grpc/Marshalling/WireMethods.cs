@@ -16,9 +16,11 @@ internal sealed class WireMethods(GrpcServices services, GrpcEdge edge) : IServi
         services.BindAll(new Binder(context, services, edge));
 
     private static Method<TRequest, TEncoded> Encoded<TRequest, TResponse, TEncoded>(
-        Method<TRequest, TResponse> method, Action<TEncoded, SerializationContext> serialize) => new(
+        Method<TRequest, TResponse> method, Action<TEncoded, SerializationContext> serialize,
+        Func<DeserializationContext, TEncoded>? deserialize = null) => new(
             method.Type, method.ServiceName, method.Name, method.RequestMarshaller,
-            new Marshaller<TEncoded>(serialize, static _ => throw new NotSupportedException("it is only sent")));
+            new Marshaller<TEncoded>(
+                serialize, deserialize ?? (static _ => throw new NotSupportedException("it is only sent"))));
 
     private sealed class Binder(ServiceMethodProviderContext<WireMethods> context, GrpcServices services, GrpcEdge edge)
         : ServiceBinderBase
@@ -29,7 +31,7 @@ internal sealed class WireMethods(GrpcServices services, GrpcEdge edge) : IServi
             if (method is Method<RangeRequest, RangeResponse> range)
             {
                 AddMethod(
-                    Encoded<RangeRequest, RangeResponse, EncodedRange>(range, EncodedRange.Serialize),
+                    Encoded(range, EncodedRange.Serialize, EncodedRange.Deserialize),
                     services.Kv.RangeEncodedAsync);
                 return;
             }

@@ -1,0 +1,70 @@
+using Grpc.Core;
+using Grpc.Net.Client;
+using Quorate.Mvcc;
+using Quorate.Node;
+using Quorate.Protocol;
+using Quorate.Raft;
+using Quorate.Server.Tests.Http;
+using static Quorate.Server.Tests.Grpc.GrpcNode;
+
+namespace Quorate.Server.Tests.Grpc;
+
+/// <summary>A follower whose disk is full, and its leader.</summary>
+public sealed class LeaderRelayTests : IAsyncLifetime
+{
+    private static readonly PutRequest Put = new() { Key = Bytes("a") };
+
+    private ApiUnderTest _leader = null!;
+    private ApiUnderTest _full = null!;
+    private GrpcChannel _channel = null!;
+
+    private KV.KVClient Kv => new(_channel);
+
+    public async Task InitializeAsync()
+    {
+        (_leader, _full) = (await ApiUnderTest.StartAsync(), await ApiUnderTest.StartAsync());
+        var status = FakeMember.StatusOf(leader: FakeMember.Other);
+        _leader.Member.Status = status with { Raft = status.Raft with { Self = status.Raft.Leader } };
+        _full.Member.Status = status with { Published = FakeMember.Publishing(FakeMember.Other, "n2", _leader.Url) };
+        _full.Member.Propose = static () => ProposeOutcome.NotDone(RefusalReason.NoSpace);
+        _full.Member.ReadIndex = static () => new ReadOutcome(false, RefusalReason.NoSpace, LogIndex.Zero);
+        _channel = GrpcChannel.ForAddress(_full.Url);
+    }
+
+    public async Task DisposeAsync()
+    {
+        _channel.Dispose();
+        await _full.DisposeAsync();
+        await _leader.DisposeAsync();
+    }
+
+    [Fact]
+    public async Task Leader_answers_for_keys_and_leases_and_its_refusals_come_back()
+    {
+        _leader.Member.Store([.. "a"u8], [.. "the leader's"u8]);
+
+        await Kv.PutAsync(Put);
+        var read = await Kv.RangeAsync(new RangeRequest { Key = Put.Key });
+        var future = await RefusalOfAsync(Kv.RangeAsync(new RangeRequest { Key = Put.Key, Revision = 99 }));
+        using var renewals = new Protocol.Lease.LeaseClient(_channel).LeaseKeepAlive();
+        await renewals.RequestStream.WriteAsync(new LeaseKeepAliveRequest { ID = 7 });
+
+        Assert.True(await renewals.ResponseStream.MoveNext(default));
+        Assert.Equal("the leader's", read.Kvs.Single().Value.ToStringUtf8());
+        Assert.Equal(StatusCode.OutOfRange, future.Code);
+        Assert.Equal(
+            [typeof(PutCommand), typeof(LeaseRenewCommand)],
+            _leader.Member.Proposed.Select(static command => command.GetType()));
+    }
+
+    [Fact]
+    public async Task Nothing_guarded_is_passed_on_and_nothing_to_another_cluster()
+    {
+        var compact = await RefusalOfAsync(Kv.CompactAsync(new CompactionRequest { Revision = 1 }));
+        _full.Member.Status = _full.Member.Status with { ClusterId = _leader.Member.Status.ClusterId + 1 };
+        var put = await RefusalOfAsync(Kv.PutAsync(Put));
+
+        Assert.Equal((StatusCode.ResourceExhausted, StatusCode.ResourceExhausted), (compact.Code, put.Code));
+        Assert.Empty(_leader.Member.Proposed);
+    }
+}
