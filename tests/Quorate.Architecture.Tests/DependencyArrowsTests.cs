@@ -83,11 +83,13 @@ public sealed class DependencyArrowsTests
     [Fact]
     public void Every_project_is_in_the_solution()
     {
+        // It measures another library, which no build of ours shall have to restore.
+        const string byHand = "bench/Quorate.DotNextFront/Quorate.DotNextFront.csproj";
         var solution = XDocument.Parse(Repository.Read("Quorate.slnx"));
         var listed = solution.Descendants("Project").Select(project => project.Attribute("Path")!.Value);
         var present = ProjectFile.Under("src", "tests", "bench", "eng").Select(project => project.File);
 
-        Assert.Equal(present.Order(StringComparer.Ordinal), listed.Order(StringComparer.Ordinal));
+        Assert.Equal(present.Order(StringComparer.Ordinal), listed.Append(byHand).Order(StringComparer.Ordinal));
     }
 
     [Fact]

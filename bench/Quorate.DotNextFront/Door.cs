@@ -1,0 +1,71 @@
+using DotNext.Net.Cluster.Consensus.Raft;
+using Microsoft.AspNetCore.Http;
+
+namespace Quorate.DotNextFront;
+
+/// <summary>As much of Quorate's simple API as the load tool and the scripts ask for. No put is forwarded.</summary>
+internal sealed class Door(IRaftCluster cluster, Store store, string name)
+{
+    private const string Keys = "/key/";
+
+    public async Task AnswerAsync(HttpContext context)
+    {
+        var path = context.Request.Path.Value ?? "";
+        var isKey = path.StartsWith(Keys, StringComparison.Ordinal);
+        try
+        {
+            await (context.Request.Method switch
+            {
+                "PUT" when isKey => PutAsync(context, path[Keys.Length..]),
+                "GET" when isKey => GetAsync(context, path[Keys.Length..]),
+                "GET" when path == "/status" => StatusAsync(context),
+                "GET" when path == "/health" => EndAsync(context, cluster.Leader is null ? 503 : 200),
+                _ => EndAsync(context, 400),
+            });
+        }
+        catch (Exception e) when (e is NotLeaderException or QuorumUnreachableException)
+        {
+            // No refusal: a put may have reached the log before the node ceased to lead.
+            await EndAsync(context, 502);
+        }
+    }
+
+    private static Task EndAsync(HttpContext context, int status)
+    {
+        context.Response.StatusCode = status;
+        return Task.CompletedTask;
+    }
+
+    private async Task PutAsync(HttpContext context, string key)
+    {
+        if (context.Request.ContentLength is not (<= 1_500_000 and long length))
+        {
+            await EndAsync(context, 400);
+            return;
+        }
+
+        var put = Store.NewPut(key, (int)length);
+        await context.Request.Body.ReadExactlyAsync(put.AsMemory(put.Length - (int)length));
+        await cluster.ReplicateAsync(new ReadOnlyMemory<byte>(put));
+    }
+
+    private async Task GetAsync(HttpContext context, string key)
+    {
+        if (context.Request.Query["level"] != "stale")
+        {
+            // The weak barrier asks no follower: a leader that was deposed unawares would answer with old values.
+            await cluster.ApplyReadBarrierAsync(ReadBarrierType.Strong);
+        }
+
+        context.Response.StatusCode = store.TryGet(key, out var value) ? 200 : 404;
+        context.Response.ContentLength = value.Length;
+        await context.Response.Body.WriteAsync(value);
+    }
+
+    // The scripts find the leader by its role; the fields behind the commit are there because their reader wants them.
+    private Task StatusAsync(HttpContext context) => context.Response.WriteAsync(
+        $$"""
+        {"me":{"id":"{{name}}"},"role":"{{(cluster.Leader is { IsRemote: false } ? "leader" : "follower")}}",
+        "commit":{{cluster.AuditTrail.LastCommittedEntryIndex}},"applied":0,"first":0,"hash":"","hashIndex":0,"syncs":0}
+        """);
+}
