@@ -66,11 +66,20 @@ async Task<bool> RunAsync()
     // One file takes all the room that is left.
     var filling = Path.Combine(small.Data, ".filling");
     await Fill(filling);
+
+    // The log goes on in the segments that were made ahead, until they are used up too.
+    await Cluster.WaitAsync("full log", TimeSpan.FromMinutes(2), async () =>
+    {
+        await cluster.Client.PutAsync(cluster.Nodes[1].Url, "large", new string('x', 500_000));
+        return await cluster.Client.StatusAsync(small.Url) is { NoSpace: true };
+    });
     await Cluster.WaitAsync("word of the full disk", TimeSpan.FromMinutes(2), () => Task.FromResult(
         small.ReadLog().Skip(told).Any(static line => line.Contains("No room", StringComparison.Ordinal))));
     Console.WriteLine($"{small.Name} has no room; it says: {small.ReadLog().Skip(told).First(SaysOfRoom)}");
 
     var moment = Stopwatch.GetTimestamp();
+    await Cluster.WaitAsync("leader with room", TimeSpan.FromMinutes(1), async () =>
+        await cluster.Client.StatusAsync(small.Url) is { IsLeader: false, Leader: not null });
     var isServed = await ServeAsync();
     Console.WriteLine($"longest gap of writes: {writers.LongestGapSince(moment).TotalMilliseconds:F0} ms");
 

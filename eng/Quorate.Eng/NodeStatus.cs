@@ -13,6 +13,7 @@ public sealed record NodeStatus(
     string Hash,
     long HashIndex,
     long Syncs,
+    bool NoSpace,
     long Damaged)
 {
     public bool IsLeader => Role == "leader";
@@ -29,6 +30,7 @@ public sealed record NodeStatus(
         json.GetProperty("hash").GetString()!,
         json.GetProperty("hashIndex").GetInt64(),
         json.GetProperty("syncs").GetInt64(),
+        json.TryGetProperty("noSpace", out var noSpace) && noSpace.GetBoolean(),
         json.TryGetProperty("damaged", out var damaged) && damaged.ValueKind == JsonValueKind.Object
             ? damaged.GetProperty("files").GetInt64()
             : 0);

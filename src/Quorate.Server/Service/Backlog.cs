@@ -12,8 +12,9 @@ internal sealed class Backlog(IHostedMember member, int entriesMax)
     /// <summary>Whether a command must not be added to it now.</summary>
     public bool IsTooLongFor(Command command)
     {
+        // A member without room falls behind without end. Its own refusal says so, and leads to the leader.
         var raft = member.Raft;
-        if (raft.Commit.Value <= raft.Applied.Value + (ulong)entriesMax)
+        if (raft.Commit.Value <= raft.Applied.Value + (ulong)entriesMax || member.Status.NoSpace)
         {
             return false;
         }

@@ -25,7 +25,12 @@ public sealed class LeaderRelayTests : IAsyncLifetime
         (_leader, _full) = (await ApiUnderTest.StartAsync(), await ApiUnderTest.StartAsync());
         var status = FakeMember.StatusOf(leader: FakeMember.Other);
         _leader.Member.Status = status with { Raft = status.Raft with { Self = status.Raft.Leader } };
-        _full.Member.Status = status with { Published = FakeMember.Publishing(FakeMember.Other, "n2", _leader.Url) };
+        _full.Member.Status = status with
+        {
+            Published = FakeMember.Publishing(FakeMember.Other, "n2", _leader.Url),
+            NoSpace = true,
+            Raft = status.Raft with { Commit = new LogIndex(1_000_000) },
+        };
         _full.Member.Propose = static () => ProposeOutcome.NotDone(RefusalReason.NoSpace);
         _full.Member.ReadIndex = static () => new ReadOutcome(false, RefusalReason.NoSpace, LogIndex.Zero);
         _channel = GrpcChannel.ForAddress(_full.Url);
