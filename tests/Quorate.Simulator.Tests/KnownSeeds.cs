@@ -12,5 +12,6 @@ internal static class KnownSeeds
         (1279, "membership"),
         (3696, "membership"),
         (20, "upgrade"),
+        (3225, "rot"),
     ];
 }

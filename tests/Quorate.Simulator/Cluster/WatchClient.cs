@@ -17,6 +17,9 @@ internal sealed class WatchClient(SimCluster cluster, SimRandom random)
     /// <summary>Whether he has read all there is, and knows it.</summary>
     public bool HasHeardAll => _entries.TrueForAll(static entry => entry.Heard.HasHeardAll);
 
+    /// <summary>For how long he himself will not read yet.</summary>
+    public long PauseLeftUs => Math.Max(0, (_stream?.ReadsAtUs ?? 0) - cluster.Events.Now);
+
     /// <summary>Watches at any machine, whatever he likes.</summary>
     public void Begin()
     {

@@ -15,14 +15,15 @@ internal sealed class WatchClients(SimCluster cluster, SimRandom random)
 
     /// <summary>
     /// At a healed quorum everybody hears of everything, soon. He may have to read of each revision by itself, and
-    /// takes up to a millisecond for that.
+    /// takes up to a millisecond for that. A pause that he began while faults struck is not the cluster's.
     /// </summary>
     public void RequireAllHeard(IReadOnlyList<SimNode> core)
     {
         Array.ForEach(_clients, client => client.CatchUp(core));
+        var pauseUs = _clients.Select(static client => client.PauseLeftUs).DefaultIfEmpty().Max();
         cluster.RunUntil(
             () => Array.TrueForAll(_clients, static client => client.HasHeardAll),
-            (20 * cluster.Plan.ElectionTimeoutUs) + (1000 * cluster.History.RevisionTold),
+            pauseUs + (20 * cluster.Plan.ElectionTimeoutUs) + (1000 * cluster.History.RevisionTold),
             "watcher left behind");
     }
 }

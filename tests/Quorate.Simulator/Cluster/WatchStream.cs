@@ -19,6 +19,9 @@ internal sealed class WatchStream(SimCluster cluster, SimRandom random, SimNode 
 
     public SimNode Node => node;
 
+    /// <summary>When the client reads next, or has read last.</summary>
+    public long ReadsAtUs { get; private set; }
+
     /// <summary>Nothing more is read.</summary>
     public void End() => _isEnded = true;
 
@@ -67,7 +70,8 @@ internal sealed class WatchStream(SimCluster cluster, SimRandom random, SimNode 
     private void ReadLater()
     {
         var isSlow = cluster.IsFaulty && cluster.Plan.Has(FaultKind.WatcherSlow) && random.Chance(0.05);
-        cluster.Events.After(random.Below(isSlow ? 3_000_000 : 1000), Read);
+        ReadsAtUs = cluster.Events.Now + random.Below(isSlow ? 3_000_000 : 1000);
+        cluster.Events.At(ReadsAtUs, Read);
     }
 
     private void Read()
