@@ -13,5 +13,6 @@ internal static class KnownSeeds
         (3696, "membership"),
         (20, "upgrade"),
         (3225, "rot"),
+        (91, "corruption"),
     ];
 }

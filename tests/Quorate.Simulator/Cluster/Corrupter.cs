@@ -6,7 +6,7 @@ namespace Quorate.Simulator;
 
 /// <summary>
 /// Makes the state of one member at a time differ, in ways that no client can see, so that all other checkers stay as
-/// strict as they are. Demands that it is whole again within a minute, and that it gives up its log only when it is
+/// strict as they are. Demands that it is whole again within a minute, and that it gives up its log only when it was
 /// named and a quorum of others holds that; and in every run, that nobody else is ever found corrupt.
 /// </summary>
 internal sealed class Corrupter(SimCluster cluster, SimRandom random)
@@ -14,6 +14,9 @@ internal sealed class Corrupter(SimCluster cluster, SimRandom random)
     private const long MinuteUs = 60_000_000;
     private const long LookUs = 100_000;
     private const uint Stain = 1 << 30;
+
+    // Who has applied an alarm since the last strike. It may be disarmed again while their word is on its way.
+    private readonly HashSet<(SimNode By, Alarm Alarm)> _named = [];
     private SimNode? _victim;
     private bool _isFound;
 
@@ -35,6 +38,12 @@ internal sealed class Corrupter(SimCluster cluster, SimRandom random)
     /// <summary>The node loop of a machine was pumped.</summary>
     public void Pumped(SimNode node, Member member)
     {
+        if (_victim is not null && _isFound)
+        {
+            using var view = member.OpenView();
+            _named.UnionWith(view.Alarms.Alarms.Select(alarm => (node, alarm)));
+        }
+
         if (member.Corruption is not { } finding)
         {
             return;
@@ -55,8 +64,7 @@ internal sealed class Corrupter(SimCluster cluster, SimRandom random)
     {
         var (alarm, last) = (new Alarm(member.Self.Value, AlarmKind.Corrupt), member.Core.Last);
         var holders = cluster.Nodes.Count(other =>
-            other != node && cluster.Checker.DiskOf(other.Number).Last >= last
-            && other.Member!.Status().Alarms.Contains(alarm));
+            other != node && cluster.Checker.DiskOf(other.Number).Last >= last && _named.Contains((other, alarm)));
         Demand(
             2 * holders > cluster.Plan.Voters,
             $"node {node.Number} gives up a log that ends at {last}; {holders} others name it and hold as much");
@@ -126,6 +134,7 @@ internal sealed class Corrupter(SimCluster cluster, SimRandom random)
         cluster.Table.Count(kind);
         cluster.Trace(victim, FaultTable.NameOf(kind));
         (_victim, _isFound) = (victim, false);
+        _named.Clear();
         Follow(victim, cluster.Events.Now + MinuteUs);
     }
 
