@@ -14,5 +14,6 @@ internal static class KnownSeeds
         (20, "upgrade"),
         (3225, "rot"),
         (91, "corruption"),
+        (104, "corruption"),
     ];
 }

@@ -148,7 +148,9 @@ internal sealed class Corrupter(SimCluster cluster, SimRandom random)
         }
 
         Demand(cluster.Events.Now < untilUs, $"node {victim.Number} is not {(_isFound ? "repaired" : "found out")}");
-        cluster.Events.After(LookUs, () => Follow(victim, untilUs));
+
+        // The seed may kill it at every try, and keep it down for seconds.
+        cluster.Events.After(LookUs, () => Follow(victim, untilUs + (victim.IsUp ? 0 : LookUs)));
     }
 
     private bool IsWhole(SimNode node)
