@@ -8,7 +8,7 @@
 //
 // The gap is the longest time without any acknowledged write from the kill on, seen by clients of all three nodes. The
 // killed node is started again and must catch up, and hashes must agree at an equal index. Default settings are used.
-// Exit code: 0 the median is at most 0.5 s, the longest at most 4 s and no hash differs; 1 if not; 2 wrong options.
+// Exit code: 0 no gap is longer than 0.5 s and no hash differs; 1 if not; 2 wrong options.
 
 using System.Diagnostics;
 using Quorate.Eng;
@@ -30,8 +30,7 @@ catch (ArgumentException e)
     return 2;
 }
 
-var medianMax = TimeSpan.FromMilliseconds(inOrder ? 200 : 500);
-var longestMax = inOrder ? medianMax : TimeSpan.FromSeconds(4);
+var longestMax = TimeSpan.FromMilliseconds(inOrder ? 200 : 500);
 var folder = Checkout.NewFolder("kill-leader");
 await Checkout.RunAsync("./quorate", "--version");
 await using var cluster = new Cluster(folder, portBase);
@@ -77,7 +76,7 @@ var median = gaps[gaps.Count / 2];
 Console.WriteLine();
 Console.WriteLine($"{writers.Counts}; {lost.Count:N0} lost");
 Console.WriteLine($"gap: median {median.TotalMilliseconds:F0} ms, longest {gaps[^1].TotalMilliseconds:F0} ms");
-var good = !differed && lost.Count == 0 && median <= medianMax && gaps[^1] <= longestMax;
+var good = !differed && lost.Count == 0 && gaps[^1] <= longestMax;
 if (good)
 {
     await cluster.DisposeAsync();

@@ -148,6 +148,12 @@ public sealed class MemberOptions
     /// </summary>
     public long DiskReserveBytes { get; init; } = UsualDiskReserveBytes;
 
+    /// <summary>
+    /// How long a proposal that was forwarded to a leader waits for that one's refusal, once the log of the next leader
+    /// has come without it. Then its outcome is unknown. Null: one heartbeat.
+    /// </summary>
+    public TimeSpan? ForwardGrace { get; init; }
+
     /// <summary>The rest between two checks of all records; that between two checks of the files is longer.</summary>
     public TimeSpan ScrubRest { get; init; } = TimeSpan.FromSeconds(10);
 

@@ -267,7 +267,8 @@ internal sealed class RequestDesk
         }
     }
 
-    // Forwarded, not in our log, and that leader is gone: one election timeout into the new term it is unknown.
+    // Forwarded, not in our log, and that leader is gone: one election timeout into the new term it is unknown. Sooner
+    // once our log has an entry of that term, behind which nothing of the old leader can come.
     private void WatchForLostForwards()
     {
         var now = _context.Clock.Now;
@@ -275,6 +276,12 @@ internal sealed class RequestDesk
         {
             _termSeen = _core.Term;
             _forwardsCheckTick = now + _context.Options.ElectionTicks;
+        }
+
+        if (_forwardsCheckTick != long.MaxValue && _core.Last.Term == _termSeen)
+        {
+            var grace = _context.Options.ForwardGrace ?? _context.Options.HeartbeatInterval;
+            _forwardsCheckTick = Math.Min(_forwardsCheckTick, now + _context.Options.Ticks(grace));
         }
 
         if (now >= _forwardsCheckTick)

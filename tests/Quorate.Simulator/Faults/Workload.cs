@@ -38,6 +38,9 @@ internal sealed class Workload
 
     public int? KeepEntries { get; init; }
 
+    /// <summary>Without it an election timeout, so that more outcomes are known and can be judged.</summary>
+    public int? ForwardGraceTicks { get; init; }
+
     /// <summary>Faults of every seed.</summary>
     public IReadOnlyList<FaultKind> Always { get; init; } = [];
 

@@ -1,0 +1,21 @@
+namespace Quorate.Node.Tests.Members;
+
+public sealed class LostForwardTests
+{
+    [Fact]
+    public void Put_that_went_to_a_dead_leader_is_told_a_heartbeat_after_the_next_one_has_written()
+    {
+        using var cluster = TestCluster.OfList(3);
+        var (leader, asked) = (cluster.UntilLed(), cluster.Follower);
+        cluster.Write(asked, "before");
+        var term = asked.Member.Core.Last.Term;
+        leader.IsPaused = true;
+        var put = asked.Put("lost");
+
+        cluster.Until(() => asked.Member.Core.Last.Term > term);
+        Assert.False(put.IsTold);
+        cluster.Tick(asked.KeepingNoEntries(snapshotCount: 1).HeartbeatTicks + 1);
+
+        Assert.Equal(OutcomeKind.Unknown, put.Outcome.Kind);
+    }
+}
