@@ -87,7 +87,7 @@ async Task ResetsAsync(Scene scene)
         using var wire = await Http2Wire.ConnectAsync(scene.Node.Url, takesAll: takesAll);
         var answer = wire.StatusOfAsync((2 * Streams) + 1);
         var clock = Stopwatch.StartNew();
-        var figures = await scene.Puts.WhileAsync(FloodAsync(wire));
+        var figures = await scene.Puts.WhileAsync(Task.Run(() => FloodAsync(wire)));
         var how = takesAll ? "opened and reset" : "reset by a client that takes no answers";
         Print($"{Streams} streams {how}, {clock.Elapsed.TotalSeconds:F0} s", figures, scene.Node);
         if (takesAll)

@@ -45,7 +45,7 @@ internal sealed class KvService(ServiceFloor floor, GrpcCalls calls) : KV.KVBase
         var reading = await BeginAsync(request, context);
         do
         {
-            var piece = ReadPiece(reading, CommandLimits.BytesMax);
+            var piece = ReadPiece(reading, new EncodedRange(CommandLimits.BytesMax));
             await UnsentAnswers.HoldAsync(context, piece.MessageLength, () => writeAsync(piece));
         }
         while (!reading.IsOver);
@@ -69,8 +69,8 @@ internal sealed class KvService(ServiceFloor floor, GrpcCalls calls) : KV.KVBase
     public override async Task<TxnResponse> Txn(TxnRequest request, ServerCallContext context)
     {
         var level = KvRequests.AreAllSerializable(request) ? ReadLevel.Stale : ReadLevel.Default;
-        var done = calls.Settle(
-            await floor.Kv.TxnJudgedAsync(KvRequests.ToCommand(request), calls.OptionsOf(context, level)));
+        var options = calls.OptionsOf(context, level) with { IsSwamped = () => UnsentAnswers.AreTooMany(context) };
+        var done = calls.Settle(await floor.Kv.TxnJudgedAsync(KvRequests.ToCommand(request), options));
         return KvAnswers.OfTxn(done.Txn!, done.Revision, calls.HeaderAt(done.Revision));
     }
 
@@ -110,8 +110,8 @@ internal sealed class KvService(ServiceFloor floor, GrpcCalls calls) : KV.KVBase
 
     private EncodedRange? ReadSmall(RangeReading reading)
     {
-        var answer = ReadPiece(reading, UnsentAnswers.LargeBytes);
-        if (reading.IsOver && answer.MessageLength < UnsentAnswers.LargeBytes)
+        var answer = ReadPiece(reading, new EncodedRange(UnsentAnswers.LargeBytes) { MayStayEmpty = true });
+        if (reading.IsOver)
         {
             return answer;
         }
@@ -120,9 +120,8 @@ internal sealed class KvService(ServiceFloor floor, GrpcCalls calls) : KV.KVBase
         return null;
     }
 
-    private EncodedRange ReadPiece(RangeReading reading, int bytesMax)
+    private EncodedRange ReadPiece(RangeReading reading, EncodedRange piece)
     {
-        var piece = new EncodedRange(bytesMax);
         if (!reading.IsOver)
         {
             Read(reading, piece);

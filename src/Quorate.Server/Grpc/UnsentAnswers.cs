@@ -30,6 +30,11 @@ internal sealed class UnsentAnswers
     private long _unaryBytes;
     private volatile TaskCompletionSource? _room;
 
+    private bool IsFull => Volatile.Read(ref _bytes) >= BytesMax && _count > FewMax;
+
+    /// <summary>Whether a large answer to a call would be dropped now.</summary>
+    public static bool AreTooMany(ServerCallContext context) => Of(context) is { IsFull: true };
+
     /// <summary>Those of a call's connection, if large ranges must wait there; else null.</summary>
     public static UnsentAnswers? FindCrowded(ServerCallContext context) =>
         Of(context) is { _room: not null } crowded ? crowded : null;
@@ -109,7 +114,7 @@ internal sealed class UnsentAnswers
     {
         lock (_gate)
         {
-            if (_bytes >= BytesMax && _count > FewMax)
+            if (IsFull)
             {
                 // As after a broken connection: a write may be done.
                 throw new RpcException(new Status(

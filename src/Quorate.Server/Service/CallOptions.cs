@@ -24,6 +24,9 @@ internal readonly record struct CallOptions(Deadline Deadline)
     /// <summary>Who asks.</summary>
     public Principal Principal { get; init; } = Principal.Anonymous;
 
+    /// <summary>Whether the caller has left so many answers unread that no transaction is to read for it.</summary>
+    public Func<bool>? IsSwamped { get; init; }
+
     /// <summary>Says that nobody waits for the answer any more.</summary>
     public CancellationToken CallerGone { get; init; }
 }

@@ -274,6 +274,11 @@ internal sealed class KvCalls(
 
         using (view)
         {
+            if (options.IsSwamped?.Invoke() == true)
+            {
+                return new Refusal(RefusalCode.TooManyRequests, "too many answers wait on this connection; read them");
+            }
+
             var result = view.Run(txn);
             return Refusals.Of(result) is { } why ? why : result;
         }

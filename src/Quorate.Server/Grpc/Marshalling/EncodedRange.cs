@@ -10,7 +10,7 @@ namespace Quorate.Server.Grpc.Marshalling;
 /// An answer to a range, or one piece of it. Keys become bytes where they are found, so that a range of any length
 /// costs no object for each of them.
 /// </summary>
-/// <param name="bytesMax">After so many bytes it takes no more keys; one it takes in any case.</param>
+/// <param name="bytesMax">After so many bytes it takes no more keys.</param>
 internal sealed class EncodedRange(long bytesMax) : IRangeSink
 {
     private const int PieceBytes = 32 * 1024;
@@ -21,6 +21,9 @@ internal sealed class EncodedRange(long bytesMax) : IRangeSink
     // Whole keys in each, so each is a message by itself.
     private readonly List<(byte[] Rented, int Length)> _pieces = [];
     private long _length;
+
+    /// <summary>Whether it refuses even a first key that is too large.</summary>
+    public bool MayStayEmpty { get; init; }
 
     /// <summary>All of the answer but its keys.</summary>
     public RangeResponse Rest { get; } = new();
@@ -73,7 +76,7 @@ internal sealed class EncodedRange(long bytesMax) : IRangeSink
     public bool TryTake(in StoredKeyValue kv)
     {
         var length = KvEncoder.LengthOf(kv);
-        if (_length > 0 && _length + length > bytesMax)
+        if ((_length > 0 || MayStayEmpty) && _length + length > bytesMax)
         {
             return false;
         }
