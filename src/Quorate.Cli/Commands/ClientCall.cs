@@ -143,7 +143,7 @@ internal sealed class ClientCall : IAsyncDisposable
         }
         catch (QuorateException e)
         {
-            var hasBroken = e.GetBaseException() is IOException or SocketException;
+            var hasBroken = e.GetBaseException() is IOException or SocketException or HttpRequestException;
             throw await ExplainAsync(NodeException.Of(e), hasBroken, cancellationToken);
         }
     }

@@ -14,6 +14,7 @@ namespace Quorate.Server.Tests.Http;
 /// <summary>The HTTP API on a real Kestrel over a fake member.</summary>
 internal sealed class ApiUnderTest : INodeControl, IAsyncDisposable
 {
+    private readonly SemaphoreSlim _stops = new(0);
     private readonly ClientListener _listener;
     private readonly ServerMetrics _metrics;
 
@@ -65,7 +66,11 @@ internal sealed class ApiUnderTest : INodeControl, IAsyncDisposable
     {
         Member.Asked.Add("stop");
         StopsAskedBy.Add(askedBy);
+        _stops.Release();
     }
+
+    /// <summary>Waits for the next stop, which begins only after its request was answered.</summary>
+    public async Task AwaitStopAsync() => Assert.True(await _stops.WaitAsync(TimeSpan.FromMinutes(1)));
 
     public static async Task<ApiUnderTest> StartAsync(
         ServerOptions? options = null, long? quotaBytes = null, TimeSpan? electionTimeout = null)

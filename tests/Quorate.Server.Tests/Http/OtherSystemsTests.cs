@@ -84,6 +84,7 @@ public sealed class OtherSystemsTests
         Assert.Equal(HttpStatusCode.OK, (await api.PostAsync("/init", "")).Status);
         Assert.Equal(HttpStatusCode.OK, (await api.PostAsync("/kill", "")).Status);
 
+        await api.AwaitStopAsync();
         Assert.Equal(["init", "stop"], api.Member.Asked);
     }
 
@@ -116,9 +117,11 @@ public sealed class OtherSystemsTests
         other.Member.Status = FakeMember.StatusOfOther();
 
         var first = await api.PostAsync("/shutdown", "");
+        await Task.WhenAll(api.AwaitStopAsync(), other.AwaitStopAsync());
         await other.DisposeAsync();
         var second = await api.PostAsync("/shutdown", "");
 
+        await api.AwaitStopAsync();
         Assert.Equal(["stop"], other.Member.Asked);
         Assert.Equal(["stop", "stop"], api.Member.Asked);
         Assert.Equal("ok", first.Json.GetProperty("nodes")[0].GetProperty("result").GetString());
@@ -152,6 +155,7 @@ public sealed class OtherSystemsTests
         Assert.Equal(("n2", "stranger"), (node.GetProperty("id").GetString(), node.GetProperty("result").GetString()));
         Assert.Contains(words, node.GetProperty("message").GetString(), StringComparison.Ordinal);
         Assert.Empty(other.Member.Asked);
+        await api.AwaitStopAsync();
         Assert.Equal(["stop"], api.Member.Asked);
     }
 
