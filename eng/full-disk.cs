@@ -79,7 +79,7 @@ async Task<bool> RunAsync()
 
     var moment = Stopwatch.GetTimestamp();
     await Cluster.WaitAsync("leader with room", TimeSpan.FromMinutes(1), async () =>
-        await cluster.Client.StatusAsync(small.Url) is { IsLeader: false, Leader: not null });
+        await cluster.Client.StatusAsync(small.Url) is { IsLeader: false, Leader.Length: > 0 });
     var isServed = await ServeAsync();
     Console.WriteLine($"longest gap of writes: {writers.LongestGapSince(moment).TotalMilliseconds:F0} ms");
 
