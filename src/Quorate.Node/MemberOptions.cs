@@ -71,6 +71,9 @@ public sealed class MemberOptions
     /// </summary>
     public bool HastensFirstElection { get; init; } = true;
 
+    /// <summary>Whether followers divide the span of election timeouts among them; else each draws from all.</summary>
+    public bool StaggersElections { get; init; } = true;
+
     /// <summary>Applied entries from one snapshot to the next.</summary>
     public long SnapshotCount { get; init; } = 100_000;
 
@@ -257,6 +260,7 @@ public sealed class MemberOptions
         ElectionTicks = ElectionTicks,
         ElectionTicksMax = ElectionTimeoutMax is { } longest ? Ticks(longest) : 0,
         HastensFirstElection = HastensFirstElection,
+        StaggersElections = StaggersElections,
         HeartbeatTicks = HeartbeatTicks,
         UnpersistedBytesMax = UnpersistedBytesMax,
         UnappliedBytesMax = UnappliedBytesMax,

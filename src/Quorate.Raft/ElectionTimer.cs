@@ -5,6 +5,9 @@ namespace Quorate.Raft;
 /// </summary>
 internal sealed class ElectionTimer(RaftOptions options, IRandomSource random)
 {
+    // Members do not tick together, nor hear a heartbeat in the same tick.
+    private const int SkewTicks = 3, PartTicksMin = 8;
+
     // Thesis 3.4 draws from one to two times the shortest timeout.
     private readonly int _spread = options.ElectionTicksMax == 0
         ? options.ElectionTicks
@@ -17,6 +20,20 @@ internal sealed class ElectionTimer(RaftOptions options, IRandomSource random)
 
     /// <summary>A whole timeout: from <c>ElectionTicks</c> to below <c>ElectionTicksMax</c>.</summary>
     public void Restart() => _ticksLeft = options.ElectionTicks + Draw(_spread);
+
+    /// <summary>
+    /// A whole timeout, early in this follower's own part of that span. Not at its very start: there the others still
+    /// count the leader as heard, and would ignore the question.
+    /// </summary>
+    /// <param name="place">This member's place among the voters that follow.</param>
+    /// <param name="places">How many those are.</param>
+    public void Stagger(int place, int places)
+    {
+        var part = _spread / places;
+        _ticksLeft = options.ElectionTicks + (part < PartTicksMin
+            ? Draw(_spread)
+            : (place * part) + SkewTicks + Draw(part / 8));
+    }
 
     /// <summary>
     /// Nobody leads, as far as is known: one to three heartbeats. All that know it have begun to count at the same

@@ -44,14 +44,33 @@ public sealed partial class RaftCore
             return;
         }
 
+        var (place, places) = PlaceAmongVoters(without: _gone);
+        _timer.Hasten(place, places);
+    }
+
+    private void RestartTimerUnderLeader()
+    {
+        if (_options.StaggersElections && IsVoter)
+        {
+            var (place, places) = PlaceAmongVoters(without: Leader);
+            _timer.Stagger(place, places);
+        }
+        else
+        {
+            _timer.Restart();
+        }
+    }
+
+    private (int Place, int Places) PlaceAmongVoters(NodeId without)
+    {
         var (place, places) = (0, 0);
         foreach (var voter in _log.Config.AllVoters())
         {
-            place += voter.CompareTo(_self) < 0 && voter != _gone ? 1 : 0;
-            places += voter != _gone ? 1 : 0;
+            place += voter.CompareTo(_self) < 0 && voter != without ? 1 : 0;
+            places += voter != without ? 1 : 0;
         }
 
-        _timer.Hasten(place, Math.Max(1, places));
+        return (place, Math.Max(1, places));
     }
 
     /// <summary>

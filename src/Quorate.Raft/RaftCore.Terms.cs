@@ -206,7 +206,7 @@ public sealed partial class RaftCore
         _isTimeoutTold = false;
         _haste = null;
         _gone = NodeId.None;
-        _timer.Restart();
+        RestartTimerUnderLeader();
     }
 
     /// <summary>Follows <paramref name="leader"/>, or nobody yet, in a term that is ours or higher.</summary>

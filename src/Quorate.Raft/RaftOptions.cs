@@ -17,6 +17,12 @@ public sealed class RaftOptions
     /// </summary>
     public bool HastensFirstElection { get; init; }
 
+    /// <summary>
+    /// The followers of a leader divide the span of timeouts among them, so that one is early and no two fire together.
+    /// Default no: each draws from all of it.
+    /// </summary>
+    public bool StaggersElections { get; init; }
+
     /// <summary>Ticks from one heartbeat to the next. Default 10.</summary>
     public int HeartbeatTicks { get; init; } = 10;
 

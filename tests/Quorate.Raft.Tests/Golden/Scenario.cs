@@ -7,8 +7,8 @@ namespace Quorate.Raft.Tests.Golden;
 /// </summary>
 /// <remarks>
 /// <c>cluster voters=3 learners=0 election=10 heartbeat=3</c> makes members n1, n2 ... whose log holds the
-/// configuration as 1@1 (with <c>haste=1</c> their first election is soon); <c>log 2 1 2 2</c> gives n2 entries of
-/// these terms behind it; <c>hard 2 3 1</c> term and vote.
+/// configuration as 1@1 (with <c>haste=1</c> their first election is soon, with <c>stagger=1</c> they time out in
+/// turn); <c>log 2 1 2 2</c> gives n2 entries of these terms behind it; <c>hard 2 3 1</c> term and vote.
 /// Members are numbers, lists (<c>1,2</c>) or <c>*</c>. A message filter is <c>[1->2] [Kind]</c>, either end may be
 /// <c>*</c>. <c>sync</c> makes writes durable and sends what was held, <c>tell</c> tells the core of one of them,
 /// <c>persist</c> does both. <c>elect 1</c> lets n1 time out first and win, until all is quiet, and says nothing;
@@ -172,6 +172,7 @@ internal sealed class Scenario
             ElectionTicks = Setting(words, "election", 10),
             HeartbeatTicks = Setting(words, "heartbeat", 3),
             HastensFirstElection = Setting(words, "haste", 0) == 1,
+            StaggersElections = Setting(words, "stagger", 0) == 1,
             AppendBytes = Setting(words, "append-bytes", 64 * 1024),
             UnpersistedBytesMax = Setting(words, "unpersisted-bytes", 16 * 1024 * 1024),
             PendingReadsMax = Setting(words, "reads", 100),

@@ -190,6 +190,7 @@ internal sealed class SimCluster : IDisposable
         TickInterval = TimeSpan.FromMilliseconds(10),
         HeartbeatInterval = TimeSpan.FromMilliseconds(10 * Plan.HeartbeatTicks),
         ElectionTimeout = TimeSpan.FromMilliseconds(10 * Plan.ElectionTicks),
+        StaggersElections = _options.Workload.StaggersElections,
         ForwardGrace = TimeSpan.FromMilliseconds(10 * (_options.Workload.ForwardGraceTicks ?? Plan.ElectionTicks)),
         SnapshotCount = Plan.SnapshotCount,
         KeepEntries = Plan.KeepEntries,

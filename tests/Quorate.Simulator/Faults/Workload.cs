@@ -41,6 +41,9 @@ internal sealed class Workload
     /// <summary>Without it an election timeout, so that more outcomes are known and can be judged.</summary>
     public int? ForwardGraceTicks { get; init; }
 
+    /// <summary>Without it followers draw from all timeouts, the staggered ones too, and collide more.</summary>
+    public bool StaggersElections { get; init; }
+
     /// <summary>Faults of every seed.</summary>
     public IReadOnlyList<FaultKind> Always { get; init; } = [];
 
