@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using System.Runtime.Intrinsics.X86;
 
 namespace Quorate.Mvcc;
 
@@ -61,6 +62,15 @@ internal unsafe struct IndexNode
     public static ReadOnlySpan<byte> PrefixOf(IndexNode* node) => new(node->Prefix, node->Head.PrefixLength);
 
     public static IndexNode* Child(IndexNode* node, int at) => (IndexNode*)node->Values[at];
+
+    /// <summary>Asks for all of a leaf at once: a search would wait for one line of memory after the other.</summary>
+    public static void Prefetch(IndexNode* leaf)
+    {
+        for (var at = 0; Sse.IsSupported && at < LeafBytes; at += 64)
+        {
+            Sse.Prefetch0((byte*)leaf + at);
+        }
+    }
 
     /// <summary>The bytes of a separator block.</summary>
     public static ReadOnlySpan<byte> SeparatorKey(ulong separator)

@@ -55,6 +55,7 @@ internal sealed unsafe partial class KeyIndex(IRecordChunks records, IndexMemory
     public int LowerBound(IndexNode* leaf, ReadOnlySpan<byte> key, out bool exact)
     {
         exact = false;
+        IndexNode.Prefetch(leaf);
         var order = ComparePrefix(leaf, key);
         if (order != 0)
         {

@@ -7,6 +7,7 @@ namespace Quorate.Mvcc;
 internal sealed unsafe class RangeWalk(KvReader reader, RangeQuery query, long revision, IRangeSink sink)
 {
     private readonly long _limit = query.Limit > 0 ? query.Limit : long.MaxValue;
+    private Record* _single;
     private Record* _seen;
     private long _taken;
     private bool _isCut;
@@ -14,6 +15,7 @@ internal sealed unsafe class RangeWalk(KvReader reader, RangeQuery query, long r
 
     public RangeResult Run()
     {
+        _single = KeyRange.IsSingle(query.RangeEnd.Span) ? reader.Find(query.Key.Span, revision) : null;
         var count = query is { NoCount: true, CountOnly: false } ? 0 : Count();
         if (!query.CountOnly && !TryRead())
         {
@@ -27,7 +29,7 @@ internal sealed unsafe class RangeWalk(KvReader reader, RangeQuery query, long r
     {
         if (KeyRange.IsSingle(query.RangeEnd.Span))
         {
-            return reader.Find(query.Key.Span, revision) is null ? 0 : 1;
+            return _single is null ? 0 : 1;
         }
 
         var count = 0L;
@@ -45,7 +47,7 @@ internal sealed unsafe class RangeWalk(KvReader reader, RangeQuery query, long r
     {
         if (KeyRange.IsSingle(query.RangeEnd.Span))
         {
-            Visit(reader.Find(query.Key.Span, revision));
+            Visit(_single);
         }
         else if (query.OrderBy != SortTarget.Key)
         {
