@@ -20,8 +20,8 @@ public sealed class WalOptions
     /// <summary>Segments made ahead of the writer. Default 2.</summary>
     public int SegmentsAhead { get; init; } = 2;
 
-    /// <summary>Bytes zeroed by one step of <see cref="Wal.PumpBackground"/>. Default 1 MiB.</summary>
-    public int ZeroBytesPerStep { get; init; } = 1024 * 1024;
+    /// <summary>Bytes zeroed by one step of <see cref="Wal.PumpBackground"/>. Default 256 KiB.</summary>
+    public int ZeroBytesPerStep { get; init; } = 256 * 1024;
 
     /// <summary>Trimmed segments kept in the log to be recycled; more are removed. Default 2.</summary>
     public int SpareSegmentsMax { get; init; } = 2;
