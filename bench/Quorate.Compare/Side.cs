@@ -36,6 +36,8 @@ internal sealed class Side : IAsyncDisposable
     /// <summary>Of the node that has most.</summary>
     public double ResidentMebibytes => Cluster.Nodes.Max(node => node.ResidentBytes) / (double)(1 << 20);
 
+    private long WrittenBytes => Cluster.Nodes.Sum(node => node.WrittenBytes);
+
     /// <summary>Starts the nodes that are not running, and waits until all are healthy.</summary>
     public Task StartAsync()
     {
@@ -64,11 +66,13 @@ internal sealed class Side : IAsyncDisposable
     public async Task SettleAsync()
     {
         var look = TimeSpan.FromMilliseconds(200);
-        for (var looks = 0; looks < 25; looks++)
+        for (var looks = 0; looks < 150; looks++)
         {
-            var before = Cluster.ProcessorTime;
+            var (before, written) = (Cluster.ProcessorTime, WrittenBytes);
             await Task.Delay(look);
-            if (Cluster.ProcessorTime - before <= look / 10)
+
+            // A snapshot takes little of the processor, and much of the disk.
+            if (Cluster.ProcessorTime - before <= look / 10 && WrittenBytes - written < 1 << 20)
             {
                 return;
             }
