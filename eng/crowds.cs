@@ -8,6 +8,7 @@
 // of src/Quorate.Cli. Exit code: 0 all was answered, 1 something was not, 2 wrong options.
 
 using System.Diagnostics;
+using System.Text;
 using Google.Protobuf;
 using Grpc.Net.Client;
 using Quorate.Eng;
@@ -129,7 +130,7 @@ async Task UnreadAsync(Scene scene)
     const int Calls = 5000;
     var range = new RangeRequest { Key = ByteString.CopyFromUtf8("large") };
     var txn = new TxnRequest { Success = { new RequestOp { RequestRange = range } } };
-    await new KV.KVClient(scene.Channel).PutAsync(
+    var put = await new KV.KVClient(scene.Channel).PutAsync(
         new PutRequest { Key = range.Key, Value = ByteString.CopyFrom(new byte[1 << 20]) });
     using (var wire = await Http2Wire.ConnectAsync(scene.Node.Url))
     {
@@ -144,12 +145,27 @@ async Task UnreadAsync(Scene scene)
         Print($"{Calls} puts that announce 1 MiB and send a byte", await scene.Puts.TimesAsync(20_000), scene.Node);
     }
 
-    foreach (var (method, request) in ((string, IMessage)[])[("Range", range), ("Txn", txn)])
+    var watch = Creation("large", "");
+    watch.CreateRequest.StartRevision = put.Header.Revision;
+    (string Name, byte[] Headers, byte[] Body)[] reads =
+    [
+        Call("KV/Range", range), Call("KV/Txn", txn), Call("KV/RangeStream", range), Call("Watch/Watch", watch),
+        ("GET /key", Http2Wire.PlainHeadersOf("GET", "/key/large"), []),
+        ("the gateway", Http2Wire.PlainHeadersOf("POST", "/v3/kv/range"), Encoding.UTF8.GetBytes($"{range}")),
+    ];
+    foreach (var (name, headers, body) in reads)
     {
+        // The puts also see the end of the connection before this one.
+        var puts = scene.Puts.TimesAsync(20_000);
         using var wire = await Http2Wire.ConnectAsync(scene.Node.Url, window: 0);
-        await wire.CallAsync($"/etcdserverpb.KV/{method}", request.ToByteArray(), Calls);
-        Print($"{Calls} answers to {method}, of 1 MiB, never read", await scene.Puts.TimesAsync(20_000), scene.Node);
+        await wire.RepeatAsync(headers, body, Calls);
+        Print($"{Calls} answers of 1 MiB from {name}, never read", await puts, scene.Node);
     }
+
+    Print("then", await scene.Puts.TimesAsync(20_000), scene.Node);
+
+    static (string, byte[], byte[]) Call(string method, IMessage request) =>
+        (method, Http2Wire.HeadersOf($"/etcdserverpb.{method}"), Http2Wire.Message(request.ToByteArray()));
 }
 
 // What it has missed must come once it reads again.

@@ -15,8 +15,7 @@ public sealed record ClientLimits
     public int TxnOperations { get; init; } = CommandLimits.TxnOperationsMax;
 
     /// <summary>
-    /// Calls and streams of one connection at one time: <c>--max-concurrent-streams</c>. etcd has no bound. Kestrel
-    /// derives its guards against floods from this one, and has none where it is the greatest number.
+    /// Calls and streams of one connection at one time: <c>--max-concurrent-streams</c>. etcd has no bound.
     /// </summary>
     public int ConcurrentStreams { get; init; } = 20_000;
 

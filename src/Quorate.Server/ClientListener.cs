@@ -1,68 +1,49 @@
 using System.Net;
 using System.Net.Sockets;
-using System.Text;
 using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Hosting.Server.Features;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
-using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
-using Quorate.Server.Grpc;
 using Quorate.Server.Http;
+using Quorate.Server.Http2;
 
 namespace Quorate.Server;
 
 /// <summary>
 /// Kestrel on the client URLs, with the doors as its whole application: no host, no middleware, nothing between the
-/// parsed request and the <see cref="Entrance"/>. One port speaks HTTP/1.1 and HTTP/2.
+/// parsed request and the <see cref="Entrance"/>. One port speaks HTTP/1.1, which Kestrel reads, and HTTP/2, which an
+/// <see cref="Http2Connection"/> does.
 /// </summary>
 internal sealed class ClientListener : IHttpApplication<HttpContext>, IDisposable
 {
     // A key in a path is up to three times as long as its bytes. Longer ones come in bodies.
     private const int RequestLineBytesMax = 64 * 1024;
 
-    // A request of the largest size arrives without a pause for more room.
-    private const int WindowBytes = 2 * 1024 * 1024;
-
-    // A client that is gone without a word is found out by the system, as fast as by etcd.
-    private const int SilenceSeconds = 30;
-
-    // Kestrel's own.
-    private static readonly MinDataRate SlowestReader = new(bytesPerSecond: 240, gracePeriod: TimeSpan.FromSeconds(5));
-
     private readonly KestrelServerOptions _settings = new() { AddServerHeader = false };
     private readonly KestrelServer _kestrel;
     private readonly IReadOnlyList<string> _urls;
-    private readonly RequestDelegate _answer;
+    private readonly SocketConnectionContextFactory _pipes;
+    private readonly Http2Doors _doors;
+    private readonly ClientLimits _limits;
     private readonly StrayMembers _strays;
-    private readonly TaskCompletionSource _allAnswered = new(TaskCreationOptions.RunContinuationsAsynchronously);
-
-    // Requests under way, and one more until the listener stops.
-    private int _underWay = 1;
 
     /// <summary>Sets Kestrel up; nothing is looked up or bound before <see cref="StartAsync"/>.</summary>
     public ClientListener(
         IReadOnlyList<string> urls, RequestDelegate answer, ServerOptions options, StrayMembers strays,
-        ILoggerFactory loggers)
+        ILoggerFactory loggers, Func<RequestHead, IDirectMethod?>? findDirect = null)
     {
-        _urls = urls;
-        _strays = strays;
-        _answer = answer;
+        (_urls, _strays, _limits) = (urls, strays, options.Limits);
+        _doors = new Http2Doors(answer, findDirect ?? (static _ => null), loggers.CreateLogger("Quorate.Server"));
         Limit(_settings.Limits, options);
-
-        // Without TLS a request still says which scheme its client thinks of.
-        _settings.AllowAlternateSchemes = true;
-
-        // The door for gRPC judges it by its bytes.
-        _settings.RequestHeaderEncodingSelector = static name =>
-            name.Equals(GrpcEdge.ClientVersion, StringComparison.OrdinalIgnoreCase) ? Encoding.Latin1 : null;
-        var transport = new SocketTransportOptions { CreateBoundListenSocket = Bind };
-        var sockets = new SocketTransportFactory(Options.Create(transport), loggers);
-        _kestrel = new KestrelServer(Options.Create(_settings), sockets, new KestrelLoggers(loggers));
+        _pipes = new SocketConnectionContextFactory(
+            new SocketConnectionFactoryOptions(), loggers.CreateLogger<SocketConnectionContextFactory>());
+        _kestrel = new KestrelServer(Options.Create(_settings), new ClientSockets(), loggers);
     }
 
     /// <summary>Where clients are served, with the ports that were given for port 0.</summary>
@@ -89,16 +70,6 @@ internal sealed class ClientListener : IHttpApplication<HttpContext>, IDisposabl
         }
     }
 
-    /// <summary>
-    /// Waits a moment until all requests are answered. A connection that closes while the last words of an answer are
-    /// on their way takes them along.
-    /// </summary>
-    public async Task AnswerAllAsync(TimeSpan patience)
-    {
-        Leave();
-        await _allAnswered.Task.WaitAsync(patience).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-    }
-
     /// <summary>Takes no more connections and waits for requests under way; the token cuts the wait short.</summary>
     public Task StopAsync(CancellationToken cancellationToken) => _kestrel.StopAsync(cancellationToken);
 
@@ -110,24 +81,11 @@ internal sealed class ClientListener : IHttpApplication<HttpContext>, IDisposabl
             writer.IsOurs = true;
         }
 
-        Interlocked.Increment(ref _underWay);
         return new DefaultHttpContext(contextFeatures);
     }
 
     /// <inheritdoc/>
-    public Task ProcessRequestAsync(HttpContext context)
-    {
-        // A connection of HTTP/1.1 is for one answer, and nobody may take for ever to read it.
-        if (HttpProtocol.IsHttp11(context.Request.Protocol)
-            && context.Features.Get<IHttpMinResponseDataRateFeature>() is { } rate)
-        {
-            rate.MinDataRate = SlowestReader;
-        }
-
-        return context.Features.Get<ResetGuard>()?.Admits(context.RequestAborted) == false
-            ? Task.CompletedTask
-            : _answer(context);
-    }
+    public Task ProcessRequestAsync(HttpContext context) => _doors.Answer(context);
 
     /// <inheritdoc/>
     public void DisposeContext(HttpContext context, Exception? exception)
@@ -136,19 +94,13 @@ internal sealed class ClientListener : IHttpApplication<HttpContext>, IDisposabl
         {
             writer.IsOurs = false;
         }
-
-        Leave();
     }
 
     /// <inheritdoc/>
-    public void Dispose() => _kestrel.Dispose();
-
-    private void Leave()
+    public void Dispose()
     {
-        if (Interlocked.Decrement(ref _underWay) == 0)
-        {
-            _allAnswered.TrySetResult();
-        }
+        _kestrel.Dispose();
+        _pipes.Dispose();
     }
 
     private static void Limit(KestrelServerLimits limits, ServerOptions options)
@@ -159,50 +111,50 @@ internal sealed class ClientListener : IHttpApplication<HttpContext>, IDisposabl
 
         // The API counts bodies itself, so that its refusal can say which limit it was.
         limits.MaxRequestBodySize = null;
-
-        // Kestrel counts it for a whole connection: a watch that stands still would end all others on it.
-        limits.MinResponseDataRate = null;
-        limits.Http2.MaxStreamsPerConnection = options.Limits.ConcurrentStreams;
-        limits.Http2.KeepAlivePingDelay = options.Limits.KeepAliveInterval;
-        limits.Http2.KeepAlivePingTimeout = options.Limits.KeepAliveTimeout;
-        limits.Http2.InitialConnectionWindowSize = WindowBytes;
-        limits.Http2.InitialStreamWindowSize = WindowBytes;
-    }
-
-    // Connections inherit it.
-    private static Socket Bind(EndPoint endPoint)
-    {
-        var socket = SocketTransportOptions.CreateDefaultBoundListenSocket(endPoint);
-        socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
-        socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, SilenceSeconds);
-        socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, SilenceSeconds);
-        return socket;
     }
 
     private void Configure(ListenOptions listen)
     {
-        listen.Protocols = HttpProtocols.Http1AndHttp2;
-        listen.Use(next => async connection =>
-        {
-            // As long as Kestrel itself waits for the first request of a connection.
-            switch (await PriorKnowledge.AgreeAsync(connection, _settings.Limits.KeepAliveTimeout))
-            {
-                case null:
-                    return;
-                case true:
-                    connection.Features.Set(new ResetGuard(connection));
-                    connection.Features.Set(new UnsentAnswers());
-                    connection.Transport = new RejectingTransport(
-                        new FirstBytesReader(connection.Transport.Input, UrlAuthority.MendFirst),
-                        connection.Transport.Output);
-                    break;
-                case false:
-                    RejectInOurWords(connection);
-                    break;
-            }
+        listen.Protocols = HttpProtocols.Http1;
+        listen.Use(http1 => connection => ServeAsync((ClientSocket)connection, http1));
+    }
 
-            await next(connection);
-        });
+    private async Task ServeAsync(ClientSocket client, ConnectionDelegate http1)
+    {
+        var stopping = client.Features.GetRequiredFeature<IConnectionLifetimeNotificationFeature>()
+            .ConnectionClosedRequested;
+
+        // As long as Kestrel itself waits for the first request of a connection.
+        if (await client.SpeaksHttp2Async(_settings.Limits.KeepAliveTimeout, stopping) is { } isHttp2)
+        {
+            // Off the thread of the sockets.
+            await Task.Yield();
+            await (isHttp2 ? ServeHttp2Async(client, stopping) : ServeHttp1Async(client, http1));
+        }
+    }
+
+    private async Task ServeHttp1Async(ClientSocket client, ConnectionDelegate http1)
+    {
+        await using var connection = _pipes.Create(client.Socket);
+        foreach (var (type, feature) in client.Features)
+        {
+            connection.Features[type] ??= feature;
+        }
+
+        RejectInOurWords(connection);
+        await http1(connection);
+    }
+
+    private async Task ServeHttp2Async(ClientSocket client, CancellationToken stopping)
+    {
+        await using var socket = new NetworkStream(client.Socket);
+        var connection = new Http2Connection(socket, (IPEndPoint)client.RemoteEndPoint!, _doors, _limits);
+        client.Features.GetRequiredFeature<IConnectionHeartbeatFeature>()
+            .OnHeartbeat(static ticked => ((Http2Connection)ticked).Tick(), connection);
+        await using var draining = stopping.Register(connection.Drain);
+        await connection.RunAsync();
+        await client.CloseAsync();
+        await connection.Over;
     }
 
     private void RejectInOurWords(ConnectionContext connection)
@@ -210,11 +162,7 @@ internal sealed class ClientListener : IHttpApplication<HttpContext>, IDisposabl
         var writer = new RejectionWriter(connection.Transport.Output);
         var input = new FirstBytesReader(
             connection.Transport.Input,
-            bytes =>
-            {
-                writer.InOtherWords = _strays.Judge(bytes.FirstSpan, connection.RemoteEndPoint);
-                return true;
-            });
+            bytes => writer.InOtherWords = _strays.Judge(bytes.FirstSpan, connection.RemoteEndPoint));
         connection.Transport = new RejectingTransport(input, writer);
         connection.Features.Set(writer);
     }

@@ -8,7 +8,7 @@ using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
 namespace Quorate.Server;
 
 /// <summary>
-/// HTTP/2 without TLS on the port that speaks HTTP/1.1 too. Nothing is negotiated there: a client that knows says so by
+/// HTTP/2 without TLS on a host's port that speaks HTTP/1.1 too. Nothing is negotiated: a client that knows says so by
 /// its first bytes. Kestrel takes a connection for HTTP/2 only where TLS has agreed on it, so these connections carry
 /// the features of such an agreement.
 /// </summary>

@@ -18,9 +18,6 @@ namespace Quorate.Server;
 public sealed class QuorateServer : INodeControl, IAsyncDisposable
 {
     private static readonly TimeSpan LastAnswers = TimeSpan.FromSeconds(1);
-
-    // Streams end at once when the node stops; other requests may take longer, and are waited for later.
-    private static readonly TimeSpan StreamsEnd = TimeSpan.FromMilliseconds(100);
     private readonly ServerOptions _options;
     private readonly MemberOptions _settings;
     private readonly ILogger _logger;
@@ -53,7 +50,8 @@ public sealed class QuorateServer : INodeControl, IAsyncDisposable
         _entrance = new Entrance(options.Web, api, _grpc);
         var strays = new StrayMembers(settings, TimeProvider.System, _logger);
         _listener = options.ListenClientUrls.Count > 0
-            ? new ClientListener(options.ListenClientUrls, _entrance.HandleAsync, options, strays, loggers)
+            ? new ClientListener(
+                options.ListenClientUrls, _entrance.HandleAsync, options, strays, loggers, _grpc.Direct.Find)
             : null;
         _metricsListener = options.ListenMetricsUrls.Count > 0
             ? new ClientListener(options.ListenMetricsUrls, _entrance.HandleMonitoringAsync, options, strays, loggers)
@@ -207,7 +205,6 @@ public sealed class QuorateServer : INodeControl, IAsyncDisposable
         await _join;
         await HandOverAsync();
         _floor.BeginStop();
-        await (_listener?.AnswerAllAsync(StreamsEnd) ?? Task.CompletedTask);
         using var cut = new CancellationTokenSource();
         var drained = Task.WhenAll(
             _listener?.StopAsync(cut.Token) ?? Task.CompletedTask,

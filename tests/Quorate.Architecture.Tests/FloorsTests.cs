@@ -16,7 +16,7 @@ public sealed partial class FloorsTests
         @"\b(HttpContext|HttpRequest|HttpResponse|StatusCodes|ServerCallContext|RpcException)\b|AspNetCore|Grpc\b");
 
     // Found as folders, so that a door that is added is judged without a word here.
-    private static readonly string[] NoDoors = ["Service", "Backup", "Joining", "Peer"];
+    private static readonly string[] NoDoors = ["Service", "Backup", "Joining", "Peer", "Http2"];
 
     [Theory]
     [InlineData(Service)]
@@ -45,9 +45,16 @@ public sealed partial class FloorsTests
             let use = UsingOfServer().Match(line.Item)
             where use.Success
             let room = use.Groups["room"].Value
-            where room != "Service" && room != door
+            where room is not ("Service" or "Http2") && room != door
             select new Finding(file, line.Index + 1, $"the door {door} knows {room}"));
     }
+
+    [Fact]
+    public void Http2_carries_requests_for_doors_that_it_does_not_know() => Finding.AssertNone(Finding.InLines(
+        Repository.FilesUnder(".cs", "src/Quorate.Server/Http2"),
+        line => Regex.IsMatch(line, @"^using (Grpc|Quorate\.Protocol|Quorate\.Server\.(?!Service))")
+            ? "knows a door"
+            : null));
 
     // Paths and habits of other systems: each can be taken out without a word in the rest.
     [Fact]

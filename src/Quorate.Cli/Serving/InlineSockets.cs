@@ -2,7 +2,7 @@ namespace Quorate.Cli.Serving;
 
 /// <summary>
 /// Lets the runtime hand what a socket has received to its reader on the thread that learnt of it, without a turn
-/// through the thread pool. All our readers only parse and post; see docs/adr/0006-socket-completions-inline.md.
+/// through the thread pool. All our readers do only brief work; see docs/adr/0006-socket-completions-inline.md.
 /// </summary>
 internal static class InlineSockets
 {

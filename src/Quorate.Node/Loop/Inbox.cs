@@ -295,10 +295,11 @@ internal sealed class Inbox(InboxBounds bounds, ICompletionDispatcher? dispatche
         }
     }
 
-    // Ticks and frames wake the loop all the same, so it never depends on a dispatcher that is behind.
+    // Ticks and frames wake the loop all the same, so it never depends on a dispatcher that is behind. A burst gathers
+    // its requests by itself.
     private void WakeForRequest()
     {
-        if (!_isCrowded || dispatcher is null)
+        if (!_isCrowded || dispatcher is null || Burst.IsOpen)
         {
             Wake();
         }

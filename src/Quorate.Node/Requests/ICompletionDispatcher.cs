@@ -3,6 +3,9 @@ namespace Quorate.Node;
 /// <summary>Somebody who waits, and what is to be told.</summary>
 public interface ICompletion
 {
+    /// <inheritdoc cref="IWaiter.IsBrief"/>
+    bool IsBrief { get; }
+
     /// <summary>Tells it.</summary>
     void Tell();
 }
@@ -11,12 +14,18 @@ public interface ICompletion
 public readonly record struct ProposalCompletion(IProposalWaiter Waiter, ProposeOutcome Outcome) : ICompletion
 {
     /// <inheritdoc/>
+    public bool IsBrief => Waiter.IsBrief;
+
+    /// <inheritdoc/>
     public void Tell() => Waiter.Completed(Outcome);
 }
 
 /// <summary>A read's waiter and what it is to be told.</summary>
 public readonly record struct ReadCompletion(IReadWaiter Waiter, ReadOutcome Outcome) : ICompletion
 {
+    /// <inheritdoc/>
+    public bool IsBrief => Waiter.IsBrief;
+
     /// <inheritdoc/>
     public void Tell() => Waiter.Completed(Outcome);
 }
@@ -27,6 +36,9 @@ public readonly record struct ReadCompletion(IReadWaiter Waiter, ReadOutcome Out
 /// </summary>
 public readonly record struct AnswerCompletion(Action Answer) : ICompletion
 {
+    /// <inheritdoc/>
+    public bool IsBrief => false;
+
     /// <inheritdoc/>
     public void Tell() => Answer();
 }

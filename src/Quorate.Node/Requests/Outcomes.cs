@@ -67,15 +67,22 @@ public readonly struct ProposeOutcome
 /// <param name="Index">The index that a majority has vouched for, also if it was not applied in time; or zero.</param>
 public readonly record struct ReadOutcome(bool Confirmed, RefusalReason? Refused, LogIndex Index);
 
+/// <summary>Waits for a proposal or a read.</summary>
+public interface IWaiter
+{
+    /// <summary>Whether all that follows from telling it takes microseconds, so that any thread may do it.</summary>
+    bool IsBrief => false;
+}
+
 /// <summary>Waits for a proposal. Called exactly once, from a pump or from the call that was refused.</summary>
-public interface IProposalWaiter
+public interface IProposalWaiter : IWaiter
 {
     /// <summary>It is decided.</summary>
     void Completed(in ProposeOutcome outcome);
 }
 
 /// <summary>Waits for a confirmed index. Called exactly once, from a pump or from the call that was refused.</summary>
-public interface IReadWaiter
+public interface IReadWaiter : IWaiter
 {
     /// <summary>It is decided.</summary>
     void Completed(in ReadOutcome outcome);

@@ -14,7 +14,11 @@ internal sealed class WaiterPool<T>
     {
         lock (_gate)
         {
-            return _free.TryPop(out var waiter) ? waiter : new Waiter(this);
+            var waiter = _free.TryPop(out var free) ? free : new Waiter(this);
+
+            // Nothing else is begun in a burst.
+            waiter.IsBrief = Burst.IsOpen;
+            return waiter;
         }
     }
 
@@ -35,6 +39,8 @@ internal sealed class WaiterPool<T>
         private ManualResetValueTaskSourceCore<T> _core;
 
         public ValueTask<T> Task => new(this, _core.Version);
+
+        public bool IsBrief { get; set; }
 
         // The casts box nothing: the compiler knows T in each of its two uses.
         public void Completed(in ProposeOutcome outcome) => _core.SetResult((T)(object)outcome);

@@ -55,6 +55,7 @@ public sealed class LogThread : ILogDisk, IDisposable
         try
         {
             DiskWrite.Run(write);
+            using var burst = Burst.Begin();
             _listener.Written(write);
         }
         catch (Exception fault)

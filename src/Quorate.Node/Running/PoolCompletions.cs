@@ -1,39 +1,83 @@
+using System.Diagnostics;
+using System.Runtime.InteropServices;
+
 namespace Quorate.Node;
 
 /// <summary>
 /// Tells waiters on the thread pool, a batch in at most as many items as there are cores, so that apply goes on and
-/// the answers of one batch do not cost a wake-up each.
+/// the answers of one batch do not cost a wake-up each. A few brief ones are told at the end of the
+/// <see cref="Burst"/> that has decided them.
 /// </summary>
 public sealed class PoolCompletions(int itemsMax) : ICompletionDispatcher
 {
     private const int ItemSizeMin = 8;
 
+    // Some tenths of a millisecond.
+    private const int BriefItemSize = 128;
+
     /// <inheritdoc/>
     public List<T> Tell<T>(List<T> completions)
         where T : struct, ICompletion
     {
-        var size = Math.Max(ItemSizeMin, (completions.Count + itemsMax - 1) / itemsMax);
-        for (var from = 0; from < completions.Count; from += size)
+        var brief = MoveBriefToFront(CollectionsMarshal.AsSpan(completions));
+        if (brief is > 0 and <= BriefItemSize)
         {
-            var item = new Item<T>(completions, from, Math.Min(completions.Count, from + size));
-            ThreadPool.UnsafeQueueUserWorkItem(item, preferLocal: false);
+            Burst.Defer(new Item<T>(completions, 0, brief));
+        }
+        else
+        {
+            Queue(completions, 0, brief, BriefItemSize);
         }
 
-        return [];
+        Queue(completions, brief, completions.Count, ItemSizeMin);
+        return new List<T>(Math.Min(completions.Count, BriefItemSize));
     }
 
     /// <inheritdoc/>
     public void Defer(Action work) =>
         ThreadPool.UnsafeQueueUserWorkItem(static deferred => deferred(), work, preferLocal: false);
 
+    private static int MoveBriefToFront<T>(Span<T> completions)
+        where T : struct, ICompletion
+    {
+        var brief = 0;
+        for (var at = 0; at < completions.Length; at++)
+        {
+            if (completions[at].IsBrief && brief++ < at)
+            {
+                (completions[at], completions[brief - 1]) = (completions[brief - 1], completions[at]);
+            }
+        }
+
+        return brief;
+    }
+
+    private void Queue<T>(List<T> completions, int from, int to, int sizeMin)
+        where T : struct, ICompletion
+    {
+        for (var size = Math.Max(sizeMin, (to - from + itemsMax - 1) / itemsMax); from < to; from += size)
+        {
+            var item = new Item<T>(completions, from, Math.Min(to, from + size));
+            ThreadPool.UnsafeQueueUserWorkItem(item, preferLocal: false);
+        }
+    }
+
     private sealed class Item<T>(List<T> completions, int from, int to) : IThreadPoolWorkItem
         where T : struct, ICompletion
     {
         public void Execute()
         {
-            for (var i = from; i < to; i++)
+            using var burst = completions[from].IsBrief ? Burst.Begin() : default;
+            var since = Stopwatch.GetTimestamp();
+            do
             {
-                completions[i].Tell();
+                completions[from++].Tell();
+            }
+            while (from < to && !Burst.IsSliceOver(since));
+
+            if (from < to)
+            {
+                ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
             }
         }
     }

@@ -5,7 +5,7 @@ namespace Quorate.Node;
 /// two changes of thread a request. What comes while somebody is inside is taken along. A thread of its own does what
 /// takes longer, and what comes from threads that must not run it.
 /// </summary>
-internal sealed class SharedPump
+internal sealed class SharedPump : IThreadPoolWorkItem
 {
     private const int UnitsPerSignal = 4;
     private const int Idle = 0;
@@ -34,7 +34,29 @@ internal sealed class SharedPump
     /// <param name="mayPumpHere">The calling thread holds no lock that the pump takes, and may do some of it.</param>
     public void Signal(bool mayPumpHere)
     {
-        if (mayPumpHere ? TryPumpHere() > 0 : !TryTellWhoIsInside())
+        if (TryTellWhoIsInside())
+        {
+            return;
+        }
+
+        if (!mayPumpHere)
+        {
+            _thread.Signal();
+        }
+        else if (Burst.IsOpen)
+        {
+            Burst.Defer(this);
+        }
+        else
+        {
+            Execute();
+        }
+    }
+
+    /// <summary>Does some of the work on this thread, and leaves the rest to the pump's own.</summary>
+    public void Execute()
+    {
+        if (TryPumpHere() > 0)
         {
             _thread.Signal();
         }

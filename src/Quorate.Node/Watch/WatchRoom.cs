@@ -9,15 +9,19 @@ public sealed class WatchRoom(long max)
 {
     private readonly Lock _gate = new();
     private long _taken;
-    private bool _isFull;
+
+    // The bound that was reached, while it is full.
+    private long? _fullAt;
 
     /// <summary>Whether changes are to be refused. Who is told so is offered them again after a return.</summary>
-    public bool IsFull()
+    /// <param name="isScarce">Whether a sixteenth of the room must do for now.</param>
+    public bool IsFull(bool isScarce = false)
     {
         lock (_gate)
         {
-            _isFull |= _taken >= max;
-            return _isFull;
+            var bound = isScarce ? max / 16 : max;
+            _fullAt ??= _taken >= bound ? bound : null;
+            return _fullAt is not null;
         }
     }
 
@@ -39,8 +43,8 @@ public sealed class WatchRoom(long max)
         lock (_gate)
         {
             _taken -= size;
-            var hasRoomAgain = _isFull && _taken <= max / 2;
-            _isFull &= !hasRoomAgain;
+            var hasRoomAgain = _taken <= _fullAt / 2;
+            _fullAt = hasRoomAgain ? null : _fullAt;
             return hasRoomAgain;
         }
     }

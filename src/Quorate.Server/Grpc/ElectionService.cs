@@ -55,9 +55,7 @@ internal sealed class ElectionService(ServiceFloor floor, GrpcCalls calls) : Ele
                 request.Name.Memory, () => calls.OptionsOf(context) with { CallerGone = ends });
             await foreach (var holder in holders)
             {
-                var response = ToResponse(holder);
-                await UnsentAnswers.HoldAsync(
-                    context, response.CalculateSize(), () => responseStream.WriteAsync(response, ends));
+                await responseStream.WriteAsync(ToResponse(holder), ends);
             }
 
             throw calls.Ended();

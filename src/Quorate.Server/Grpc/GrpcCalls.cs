@@ -2,7 +2,6 @@ using Grpc.Core;
 using Quorate.Mvcc;
 using Quorate.Protocol;
 using Quorate.Raft;
-using Quorate.Server.Grpc.InProcess;
 using Quorate.Server.Service;
 using CallOptions = Quorate.Server.Service.CallOptions;
 
@@ -20,22 +19,25 @@ internal sealed class GrpcCalls(ServiceFloor floor, TimeProvider time)
     /// <summary>Where streams count what they hold.</summary>
     public RequestMonitor Monitor => floor.Monitor;
 
+    /// <inheritdoc cref="OwnContext.Unsent"/>
+    public static UnsentAnswers? UnsentOf(ServerCallContext context) =>
+        context is OwnContext own ? own.Unsent : context.GetHttpContext().Features.Get<UnsentAnswers>();
+
     /// <summary>How the caller wants it. What was certainly not done is tried again until its time is over.</summary>
     /// <param name="context">The call.</param>
     /// <param name="level">How fresh a read must be.</param>
-    public CallOptions OptionsOf(ServerCallContext context, ReadLevel level = ReadLevel.Default)
+    /// <param name="behind">The answers behind which a large read waits.</param>
+    public CallOptions OptionsOf(
+        ServerCallContext context, ReadLevel level = ReadLevel.Default, UnsentAnswers? behind = null)
     {
         var limit = LimitOf(context);
         return new CallOptions(Deadline.After(time, limit))
         {
             Wait = limit,
             Level = level,
-            Principal = context is InProcessContext inProcess
-                ? inProcess.Principal
-                : new Principal(context.GetHttpContext().Connection.RemoteIpAddress, IsWebPage: false)
-                {
-                    IsEtcdClient = true,
-                },
+            Unsent = behind,
+            Principal = (context as OwnContext)?.Principal
+                ?? Principal.OfEtcdClient(context.GetHttpContext().Connection.RemoteIpAddress),
             CallerGone = context.CancellationToken,
         };
     }

@@ -7,6 +7,7 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
+using Quorate.Server.Grpc.Direct;
 using Quorate.Server.Grpc.Gateway;
 using Quorate.Server.Grpc.InProcess;
 using Quorate.Server.Grpc.Marshalling;
@@ -60,6 +61,8 @@ internal sealed class GrpcDoor : IAsyncDisposable
         var all = new GrpcServices(floor, new GrpcCalls(floor, time), _relay, time, options.Limits);
         var handlers = all.BindAll(new InProcessHandlers(edge));
         InProcess = new InProcessCalls(handlers);
+        Direct = new DirectMethods(all.Kv, edge, loggers.CreateLogger("Quorate.Server"));
+        Protocol.KV.BindService(Direct, all.Kv);
         _gateway = new Lazy<JsonGateway>(() => new JsonGateway(
             all.BindAll(new GatewayMethods(handlers)), options.Limits.RequestBytes + OverheadBytes, loggers));
 
@@ -77,6 +80,9 @@ internal sealed class GrpcDoor : IAsyncDisposable
     /// <summary>The same services for callers in this process.</summary>
     public CallInvoker InProcess { get; }
 
+    /// <summary>The most frequent calls, for a listener of our own.</summary>
+    public DirectMethods Direct { get; }
+
     /// <summary>The same services in JSON; made for the first caller.</summary>
     public JsonGateway Gateway => _gateway.Value;
 
@@ -93,7 +99,7 @@ internal sealed class GrpcDoor : IAsyncDisposable
         // Routing is left what is not simply a call of one of our methods.
         var request = http.Request;
         return HttpMethods.IsPost(request.Method) && _methods.TryGetValue(request.Path.Value ?? "", out var method)
-            ? UnsentAnswers.SeeOffAsync(http, method(http))
+            ? method(http)
             : _pipeline(http);
     }
 

@@ -1,6 +1,4 @@
 using System.Diagnostics;
-using System.Text;
-using System.Text.Unicode;
 using Grpc.Core;
 using Microsoft.Net.Http.Headers;
 using Quorate.Protocol;
@@ -61,9 +59,8 @@ internal sealed class GrpcEdge(
     private static bool IsEtcds(ServerCallContext context) =>
         !context.Method.StartsWith("/quorate.", StringComparison.Ordinal);
 
-    // Our listener gives the bytes of this header as they are, a character each.
-    private static bool IsUtf8(string? text) =>
-        text is null || Ascii.IsValid(text) || Utf8.IsValid(Encoding.Latin1.GetBytes(text));
+    // Our listener puts this character in place of bytes that are no UTF-8.
+    private static bool IsUtf8(string? text) => text?.Contains('\uFFFD') != true;
 
     private async Task<TResponse> AnswerAsync<TRequest, TResponse>(
         Method<TRequest, TResponse> method, MethodTally tally, TRequest request, ServerCallContext context,
@@ -86,7 +83,6 @@ internal sealed class GrpcEdge(
             }
 
             var bytes = CountedMessages.SizeOf(response);
-            UnsentAnswers.Hold(context, bytes);
             tally.Send(bytes);
             var elapsed = End(call, context, StatusCode.OK);
             if (request is RangeRequest range)

@@ -25,10 +25,10 @@ internal sealed class KvService(ServiceFloor floor, GrpcCalls calls) : KV.KVBase
     /// <summary>Reads a range into bytes.</summary>
     public async Task<EncodedRange> RangeEncodedAsync(RangeRequest request, ServerCallContext context)
     {
-        var reading = await BeginAsync(request, context);
-        return UnsentAnswers.FindCrowded(context) is { } crowded
-            ? ReadSmall(reading) ?? await ReadInTurnAsync(crowded, request, context)
-            : ReadAll(reading);
+        var answer = new EncodedRange(bytesMax: long.MaxValue);
+        var read = calls.Settle(await floor.Kv.RangeWholeAsync(
+            KvRequests.ToQuery(request), answer, OptionsOfRead(context, request.Serializable)));
+        return End(answer, read.Revision, read.Count, read.More);
     }
 
     /// <summary>The same in pieces. Only the last one says what holds for all.</summary>
@@ -42,11 +42,11 @@ internal sealed class KvService(ServiceFloor floor, GrpcCalls calls) : KV.KVBase
             throw new RpcException(new Status(StatusCode.Unimplemented, why));
         }
 
-        var reading = await BeginAsync(request, context);
+        var reading = calls.Settle(
+            await floor.Kv.RangeJudgedAsync(KvRequests.ToQuery(request), OptionsOfRead(context, request.Serializable)));
         do
         {
-            var piece = ReadPiece(reading, new EncodedRange(CommandLimits.BytesMax));
-            await UnsentAnswers.HoldAsync(context, piece.MessageLength, () => writeAsync(piece));
+            await writeAsync(ReadPiece(reading));
         }
         while (!reading.IsOver);
     }
@@ -54,22 +54,21 @@ internal sealed class KvService(ServiceFloor floor, GrpcCalls calls) : KV.KVBase
     /// <inheritdoc/>
     public override async Task<PutResponse> Put(PutRequest request, ServerCallContext context)
     {
-        var done = await WriteAsync(KvRequests.ToCommand(request), context);
+        var done = calls.Settle(await WriteAsync(KvRequests.ToCommand(request), context));
         return KvAnswers.OfPut(done.PrevKvs, calls.HeaderAt(done.Revision));
     }
 
     /// <inheritdoc/>
     public override async Task<DeleteRangeResponse> DeleteRange(DeleteRangeRequest request, ServerCallContext context)
     {
-        var done = await WriteAsync(KvRequests.ToCommand(request), context);
+        var done = calls.Settle(await WriteAsync(KvRequests.ToCommand(request), context));
         return KvAnswers.OfDelete(done.Deleted, done.PrevKvs, calls.HeaderAt(done.Revision));
     }
 
     /// <inheritdoc/>
     public override async Task<TxnResponse> Txn(TxnRequest request, ServerCallContext context)
     {
-        var level = KvRequests.AreAllSerializable(request) ? ReadLevel.Stale : ReadLevel.Default;
-        var options = calls.OptionsOf(context, level) with { IsSwamped = () => UnsentAnswers.AreTooMany(context) };
+        var options = OptionsOfRead(context, KvRequests.AreAllSerializable(request));
         var done = calls.Settle(await floor.Kv.TxnJudgedAsync(KvRequests.ToCommand(request), options));
         return KvAnswers.OfTxn(done.Txn!, done.Revision, calls.HeaderAt(done.Revision));
     }
@@ -82,71 +81,26 @@ internal sealed class KvService(ServiceFloor floor, GrpcCalls calls) : KV.KVBase
         return new CompactionResponse { Header = calls.HeaderAt(done.Revision) };
     }
 
-    private async ValueTask<ApplyResult> WriteAsync(Command command, ServerCallContext context) =>
-        calls.Settle(await floor.Kv.WriteJudgedAsync(command, calls.OptionsOf(context)));
+    private ValueTask<Outcome<ApplyResult>> WriteAsync(Command command, ServerCallContext context) =>
+        floor.Kv.WriteJudgedAsync(command, calls.OptionsOf(context));
 
-    private async ValueTask<RangeReading> BeginAsync(RangeRequest request, ServerCallContext context)
+    private Service.CallOptions OptionsOfRead(ServerCallContext context, bool isSerializable) =>
+        calls.OptionsOf(context, isSerializable ? ReadLevel.Stale : ReadLevel.Default, GrpcCalls.UnsentOf(context));
+
+    private EncodedRange ReadPiece(RangeReading reading)
     {
-        var level = request.Serializable ? ReadLevel.Stale : ReadLevel.Default;
-        return calls.Settle(
-            await floor.Kv.RangeJudgedAsync(KvRequests.ToQuery(request), calls.OptionsOf(context, level)));
-    }
-
-    // Begun anew: what was the newest revision may be compacted by then.
-    private Task<EncodedRange> ReadInTurnAsync(UnsentAnswers unsent, RangeRequest request, ServerCallContext context) =>
-        unsent.InTurnAsync(async () => ReadAll(await BeginAsync(request, context)), context.CancellationToken);
-
-    private EncodedRange ReadAll(RangeReading reading)
-    {
-        var answer = new EncodedRange(bytesMax: long.MaxValue);
-        while (!reading.IsOver)
-        {
-            Read(reading, answer);
-        }
-
-        End(answer, reading);
-        return answer;
-    }
-
-    private EncodedRange? ReadSmall(RangeReading reading)
-    {
-        var answer = ReadPiece(reading, new EncodedRange(UnsentAnswers.LargeBytes) { MayStayEmpty = true });
-        if (reading.IsOver)
-        {
-            return answer;
-        }
-
-        answer.GiveBack();
-        return null;
-    }
-
-    private EncodedRange ReadPiece(RangeReading reading, EncodedRange piece)
-    {
-        if (!reading.IsOver)
-        {
-            Read(reading, piece);
-        }
-
-        if (reading.IsOver)
-        {
-            End(piece, reading);
-        }
-
-        return piece;
-    }
-
-    private void End(EncodedRange answer, RangeReading reading)
-    {
-        answer.Rest.Header = calls.HeaderAt(reading.At.Revision);
-        answer.Rest.Count = reading.Count ?? 0;
-        answer.Rest.More = reading.More;
-    }
-
-    private static void Read(RangeReading reading, EncodedRange answer)
-    {
-        if (reading.ReadNext(answer) is { } refused)
+        var piece = new EncodedRange(CommandLimits.BytesMax);
+        if (!reading.IsOver && reading.ReadNext(piece) is { } refused)
         {
             throw GrpcErrors.Of(refused);
         }
+
+        return reading.IsOver ? End(piece, reading.At.Revision, reading.Count ?? 0, reading.More) : piece;
+    }
+
+    private EncodedRange End(EncodedRange answer, Revision revision, long count, bool more)
+    {
+        (answer.Rest.Header, answer.Rest.Count, answer.Rest.More) = (calls.HeaderAt(revision), count, more);
+        return answer;
     }
 }

@@ -128,8 +128,7 @@ internal sealed class MaintenanceService(ServiceFloor floor, GrpcCalls calls) : 
                     RemainingBytes = (ulong)pieces.Current.Remaining,
                     Version = version,
                 };
-                await UnsentAnswers.HoldAsync(
-                    context, response.Blob.Length, () => responseStream.WriteAsync(response, ends));
+                await responseStream.WriteAsync(response, ends);
             }
         });
 

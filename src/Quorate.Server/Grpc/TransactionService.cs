@@ -29,8 +29,8 @@ internal sealed class TransactionService(ServiceFloor floor, GrpcCalls calls) : 
     /// <inheritdoc/>
     public override async Task<ReadResponse> Read(ReadRequest request, ServerCallContext context)
     {
-        var page = calls.Settle(
-            await _transactions.Reads.ReadAsync(ToBasis(request.Basis), ToQuery(request), calls.OptionsOf(context)));
+        var options = calls.OptionsOf(context, behind: GrpcCalls.UnsentOf(context));
+        var page = calls.Settle(await _transactions.Reads.ReadAsync(ToBasis(request.Basis), ToQuery(request), options));
         return new ReadResponse
         {
             Header = calls.HeaderNow(), Kvs = { page.Kvs.Select(static kv => KvAnswers.Of(kv)) }, More = page.More,

@@ -27,7 +27,7 @@ internal sealed class WatchService(ServiceFloor floor, GrpcCalls calls, TimeProv
     {
         var hub = calls.Settle(floor.Watches.FindHub());
         using var over = CancellationTokenSource.CreateLinkedTokenSource(ends, hub.Ended);
-        var stream = new WatchStream(hub, calls, limits.RequestBytes);
+        var stream = new WatchStream(hub, calls, limits.RequestBytes, GrpcCalls.UnsentOf(context));
         var interval = NextInterval();
         await using var notes = time.CreateTimer(
             static state => ((WatchStream)state!).AskForNotes(), stream, interval, interval);
@@ -56,6 +56,7 @@ internal sealed class WatchService(ServiceFloor floor, GrpcCalls calls, TimeProv
         while (await requests.MoveNext(cancellationToken))
         {
             await stream.HasRoomAsync(cancellationToken);
+            await stream.TurnAsync(requests.Current, cancellationToken);
             stream.Take(requests.Current);
         }
     }

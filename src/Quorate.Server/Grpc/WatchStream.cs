@@ -5,6 +5,7 @@ using Quorate.Mvcc;
 using Quorate.Node;
 using Quorate.Protocol;
 using Quorate.Server.Grpc.Marshalling;
+using Quorate.Server.Service;
 using Lock = System.Threading.Lock;
 
 namespace Quorate.Server.Grpc;
@@ -16,7 +17,9 @@ namespace Quorate.Server.Grpc;
 /// <param name="hub">Who tells of changes.</param>
 /// <param name="calls">Makes headers.</param>
 /// <param name="fragmentBytes">From where on an answer is cut for clients that take fragments.</param>
-internal sealed class WatchStream(WatchHub hub, GrpcCalls calls, int fragmentBytes) : IWatchOwner
+/// <param name="unsent">What waits on the whole connection, this queue included.</param>
+internal sealed class WatchStream(WatchHub hub, GrpcCalls calls, int fragmentBytes, UnsentAnswers? unsent = null)
+    : IWatchOwner
 {
     // Thousands of clients may stand still at once. One that does not is sent more than this at a time.
     private const long QueuedBytesMax = 256 << 10;
@@ -39,6 +42,8 @@ internal sealed class WatchStream(WatchHub hub, GrpcCalls calls, int fragmentByt
 
     private readonly WatchRoom _room = new(QueuedBytesMax);
     private long _nextId;
+    private bool _waitsForConnection;
+    private LinkedListNode<Action>? _place;
     private TaskCompletionSource? _waiting;
 
     /// <summary>Sends all that the queue gets, until the stream ends.</summary>
@@ -51,7 +56,7 @@ internal sealed class WatchStream(WatchHub hub, GrpcCalls calls, int fragmentByt
             var bytes = SmallBytes + answer.EventBytes;
             unflushed = unflushed + bytes < UnflushedBytesMax && _queue.Reader.TryPeek(out _) ? unflushed + bytes : 0;
             responses.WriteOptions = unflushed > 0 ? MoreFollows : null;
-            calls.Monitor.EventsGone(answer.Count);
+            OnLeftQueue(answer);
             await responses.WriteAsync(toMessage(answer), cancellationToken);
             if (_room.Return(bytes))
             {
@@ -75,6 +80,12 @@ internal sealed class WatchStream(WatchHub hub, GrpcCalls calls, int fragmentByt
         // It may have been read before anybody was seen to wait.
         return _room.IsFull() ? waiting.Task.WaitAsync(cancellationToken) : Task.CompletedTask;
     }
+
+    /// <summary>A watcher that begins in the past is a read like any other, and waits as those do.</summary>
+    public Task TurnAsync(WatchRequest request, CancellationToken cancellationToken) =>
+        unsent is { AreMany: true } && request.CreateRequest is { StartRevision: > 0 }
+            ? unsent.TurnAsync(cancellationToken)
+            : Task.CompletedTask;
 
     /// <summary>Does what a client asks for.</summary>
     public void Take(WatchRequest request)
@@ -134,9 +145,10 @@ internal sealed class WatchStream(WatchHub hub, GrpcCalls calls, int fragmentByt
             hub.Remove(entry.Watcher);
         }
 
-        while (_queue.Reader.TryRead(out var unsent))
+        unsent?.Watchers.Remove(_place);
+        while (_queue.Reader.TryRead(out var answer))
         {
-            calls.Monitor.EventsGone(unsent.Count);
+            OnLeftQueue(answer);
         }
     }
 
@@ -147,7 +159,7 @@ internal sealed class WatchStream(WatchHub hub, GrpcCalls calls, int fragmentByt
     /// <inheritdoc/>
     public bool TryTake(Watcher watcher, IReadOnlyList<WatchEvent> changes, Revision upTo)
     {
-        if (_room.IsFull())
+        if (_room.IsFull(isScarce: unsent is { IsScarce: true }) || WaitsForConnection())
         {
             return false;
         }
@@ -277,8 +289,34 @@ internal sealed class WatchStream(WatchHub hub, GrpcCalls calls, int fragmentByt
     private void Send(EncodedEvents answer)
     {
         _room.Take(SmallBytes + answer.EventBytes);
+        unsent?.Queue(answer.EventBytes);
         calls.Monitor.EventsQueued(answer.Count);
         _queue.Writer.TryWrite(answer);
+    }
+
+    private void OnLeftQueue(EncodedEvents answer)
+    {
+        unsent?.Queue(-answer.EventBytes);
+        calls.Monitor.EventsGone(answer.Count);
+    }
+
+    private bool WaitsForConnection()
+    {
+        if (unsent is not { IsFull: true })
+        {
+            return false;
+        }
+
+        if (!Interlocked.Exchange(ref _waitsForConnection, true))
+        {
+            _place = unsent.Watchers.Add(() =>
+            {
+                Volatile.Write(ref _waitsForConnection, false);
+                hub.Resume(this);
+            });
+        }
+
+        return true;
     }
 
     /// <summary>A watcher as its client knows it.</summary>

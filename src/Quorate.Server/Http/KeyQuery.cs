@@ -39,13 +39,17 @@ internal sealed class KeyQuery
     /// <summary>
     /// How the caller wants the call. One that waits for a leader and names no limit gets the usual one on top.
     /// </summary>
-    public CallOptions ToOptions(HttpContext http, TimeProvider time, TimeSpan usualTimeout) =>
-        new(Deadline.After(time, Timeout ?? usualTimeout + Wait))
+    public CallOptions ToOptions(HttpContext http, TimeProvider time, TimeSpan usualTimeout)
+    {
+        var unsent = HttpProtocol.IsHttp2(http.Request.Protocol) ? http.Features.Get<UnsentAnswers>() : null;
+        return new(Deadline.After(time, Timeout ?? usualTimeout + Wait))
         {
             Wait = Wait,
             Level = Level,
-            CallerGone = Wait > TimeSpan.Zero ? http.RequestAborted : CancellationToken.None,
+            Unsent = unsent,
+            CallerGone = Wait > TimeSpan.Zero || unsent is not null ? http.RequestAborted : CancellationToken.None,
         };
+    }
 
     /// <summary>Reads a query.</summary>
     /// <param name="query">The query without its question mark.</param>

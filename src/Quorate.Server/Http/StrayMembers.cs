@@ -48,8 +48,8 @@ internal sealed class StrayMembers(MemberOptions settings, TimeProvider time, IL
     }
 }
 
-/// <summary>The input of a connection. Its first bytes are shown to somebody who says when it is enough.</summary>
-internal sealed class FirstBytesReader(PipeReader inner, Func<ReadOnlySequence<byte>, bool> look) : PipeReader
+/// <summary>The input of a connection. Its first bytes are shown to somebody.</summary>
+internal sealed class FirstBytesReader(PipeReader inner, Action<ReadOnlySequence<byte>> look) : PipeReader
 {
     private bool _hasLooked;
 
@@ -94,6 +94,10 @@ internal sealed class FirstBytesReader(PipeReader inner, Func<ReadOnlySequence<b
 
     private void Look(ReadResult result)
     {
-        _hasLooked = !result.Buffer.IsEmpty && look(result.Buffer);
+        _hasLooked = !result.Buffer.IsEmpty;
+        if (_hasLooked)
+        {
+            look(result.Buffer);
+        }
     }
 }

@@ -6,13 +6,13 @@ namespace Quorate.Server;
 /// Bytes that came and are not understood yet. Small while frames are; grows for a large one up to its bound, and
 /// gives that memory back after it. Invariant: 0 &lt;= start &lt;= end &lt;= length of the memory.
 /// </summary>
-internal sealed class InputBuffer(int bytesMax)
+internal sealed class InputBuffer(int bytesMax, int firstBytes = InputBuffer.FirstBytes)
 {
-    /// <summary>Its size while frames are small.</summary>
+    /// <summary>Its usual size while frames are small.</summary>
     public const int FirstBytes = 64 * 1024;
 
     private const int KeptBytesMax = 1024 * 1024;
-    private byte[] _bytes = new byte[FirstBytes];
+    private byte[] _bytes = new byte[firstBytes];
     private int _start;
     private int _end;
 
@@ -51,7 +51,7 @@ internal sealed class InputBuffer(int bytesMax)
         _end = 0;
         if (_bytes.Length > KeptBytesMax)
         {
-            _bytes = new byte[FirstBytes];
+            _bytes = new byte[firstBytes];
         }
     }
 

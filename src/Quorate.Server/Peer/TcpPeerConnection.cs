@@ -123,6 +123,7 @@ internal sealed class TcpPeerConnection : IPeerConnection
             }
 
             input.Came(count);
+            using var burst = Burst.Begin();
             input.Used(handler.Received(input.Filled));
         }
     }

@@ -30,10 +30,31 @@ internal sealed class Attempts(IHostedMember member, TimeProvider time, Cancella
     public CancellationToken Stopping => stopping;
 
     /// <summary>Asks until it is settled, or the caller's wait is over; once for a caller that does not wait.</summary>
-    public ValueTask<TOutcome> AskAsync<TAttempt, TOutcome>(TAttempt attempt, in CallOptions options)
+    public ValueTask<TOutcome> AskAsync<TAttempt, TOutcome>(TAttempt attempt, CallOptions options)
         where TAttempt : struct, IAttempt<TOutcome> => options.Wait <= TimeSpan.Zero
             ? attempt.OnceAsync(member, options.Deadline.Left)
             : AskUntilSettledAsync<TAttempt, TOutcome>(attempt, options);
+
+    /// <summary>
+    /// The same in two steps, for the most frequent calls: as a rule they await the member with nothing in between.
+    /// </summary>
+    public ValueTask<TOutcome> FirstAsync<TAttempt, TOutcome>(TAttempt attempt, CallOptions options)
+        where TAttempt : struct, IAttempt<TOutcome> => member.Raft.Leader != NodeId.None
+            ? attempt.OnceAsync(member, options.Deadline.Left)
+            : AskAsync<TAttempt, TOutcome>(attempt, options);
+
+    /// <summary>The second step, behind <see cref="FirstAsync"/>.</summary>
+    public async ValueTask<TOutcome> SettleAsync<TAttempt, TOutcome>(
+        TAttempt attempt, TOutcome outcome, CallOptions options)
+        where TAttempt : struct, IAttempt<TOutcome>
+    {
+        while (attempt.WasRefused(outcome, out var why) && await MayAskAgainAsync(why, options))
+        {
+            outcome = await attempt.OnceAsync(member, options.Deadline.Left);
+        }
+
+        return outcome;
+    }
 
     /// <summary>Waits until a leader is known, for as long as the caller wants to.</summary>
     public async ValueTask WaitForLeaderAsync(CallOptions options)
@@ -64,14 +85,7 @@ internal sealed class Attempts(IHostedMember member, TimeProvider time, Cancella
         where TAttempt : struct, IAttempt<TOutcome>
     {
         await WaitForLeaderAsync(options);
-        while (true)
-        {
-            var outcome = await attempt.OnceAsync(member, options.Deadline.Left);
-            if (!attempt.WasRefused(outcome, out var why) || !await MayAskAgainAsync(why, options))
-            {
-                return outcome;
-            }
-        }
+        return await SettleAsync(attempt, await attempt.OnceAsync(member, options.Deadline.Left), options);
     }
 
     // The leader that is known here may be dead, or handing over. The pause gives the others time to elect the next

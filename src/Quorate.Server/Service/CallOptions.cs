@@ -2,7 +2,7 @@ namespace Quorate.Server.Service;
 
 /// <summary>How a caller wants a call, whichever door it came through.</summary>
 /// <param name="Deadline">When it wants an answer at the latest.</param>
-internal readonly record struct CallOptions(Deadline Deadline)
+internal sealed record CallOptions(Deadline Deadline)
 {
     /// <summary>
     /// How long it waits for a leader, from the beginning of the call on; meanwhile what was certainly not done is
@@ -24,8 +24,8 @@ internal readonly record struct CallOptions(Deadline Deadline)
     /// <summary>Who asks.</summary>
     public Principal Principal { get; init; } = Principal.Anonymous;
 
-    /// <summary>Whether the caller has left so many answers unread that no transaction is to read for it.</summary>
-    public Func<bool>? IsSwamped { get; init; }
+    /// <summary>The answers that the caller has not taken yet; a read waits while they are many.</summary>
+    public UnsentAnswers? Unsent { get; init; }
 
     /// <summary>Says that nobody waits for the answer any more.</summary>
     public CancellationToken CallerGone { get; init; }

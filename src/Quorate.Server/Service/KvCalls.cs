@@ -22,6 +22,9 @@ internal sealed class KvCalls(
     // Longer than any caller stays.
     private static readonly TimeSpan Unlimited = TimeSpan.FromDays(1);
 
+    // What is at hand needs nobody's word.
+    private static readonly ReadOutcome AtHand = new(Confirmed: true, Refused: null, LogIndex.Zero);
+
     private readonly Backlog _backlog = new(member, bounds.UnappliedMax);
 
     /// <summary>How old the state here may be.</summary>
@@ -112,6 +115,11 @@ internal sealed class KvCalls(
             return refused;
         }
 
+        if (await TurnAsync(options) is { } stopped)
+        {
+            return stopped;
+        }
+
         try
         {
             return member.OpenView();
@@ -136,8 +144,9 @@ internal sealed class KvCalls(
         // The member answers only when it has copied the bytes or refused them, so they may be used again.
         var encoded = ArrayPool<byte>.Shared.Rent(length);
         CommandCodec.Write(command, head, encoded.AsSpan(0, length));
-        var outcome = await attempts.AskAsync<Proposal, ProposeOutcome>(
-            new Proposal(encoded.AsMemory(0, length)), options);
+        var proposal = new Proposal(encoded.AsMemory(0, length));
+        var outcome = await attempts.SettleAsync(
+            proposal, await attempts.FirstAsync<Proposal, ProposeOutcome>(proposal, options), options);
         ArrayPool<byte>.Shared.Return(encoded);
         if (outcome.IsDone)
         {
@@ -153,7 +162,7 @@ internal sealed class KvCalls(
     // A write that met a reservation waits here, and not in the log, so that its caller sees only a delay.
     private async ValueTask<bool> ClaimsChangeAsync(ClaimTable claims, CallOptions options)
     {
-        var local = options with { Level = ReadLevel.Stale };
+        var local = options with { Level = ReadLevel.Stale, Unsent = null };
         while (await attempts.PauseAsync(options) && (await ViewAsync(local)).TryGet(out var view, out _))
         {
             using (view)
@@ -173,6 +182,7 @@ internal sealed class KvCalls(
     public async ValueTask<Outcome<Found>> GetAsync(byte[] key, CallOptions options)
     {
         var refused = WhyUnconfirmed(await ConfirmAsync(options), options);
+        refused ??= await TurnAsync(options, new RangeQuery(key));
         return refused is null ? Look(key, options.Level) : refused;
     }
 
@@ -183,6 +193,7 @@ internal sealed class KvCalls(
     public async ValueTask<Outcome<RangeReading>> RangeAsync(RangeQuery query, CallOptions options)
     {
         var refused = WhyUnconfirmed(await ConfirmAsync(options), options);
+        refused ??= await TurnAsync(options, query);
 
         // Nothing is read for somebody who has gone while a majority was asked.
         options.CallerGone.ThrowIfCancellationRequested();
@@ -196,6 +207,23 @@ internal sealed class KvCalls(
         CommandValidator.Validate(query) is { } fault
             ? ValueTask.FromResult<Outcome<RangeReading>>(Refusals.Of(fault))
             : RangeAsync(query, options);
+
+    /// <summary>The same for a caller that takes all keys at once: they are counted and read in one view.</summary>
+    public async ValueTask<Outcome<RangeResult>> RangeWholeAsync(RangeQuery query, IRangeSink sink, CallOptions options)
+    {
+        if (CommandValidator.Validate(query) is { } fault)
+        {
+            return Refusals.Of(fault);
+        }
+
+        var first = options.Level == ReadLevel.Stale
+            ? AtHand
+            : await attempts.FirstAsync<ReadQuestion, ReadOutcome>(default, options);
+        var refused = WhyUnconfirmed(await attempts.SettleAsync(default(ReadQuestion), first, options), options)
+            ?? await TurnAsync(options, query);
+        options.CallerGone.ThrowIfCancellationRequested();
+        return refused ?? RangeReading.ReadWhole(member, query, sink);
+    }
 
     /// <summary>
     /// etcd's hash over all versions up to a revision, 0 for the newest, as this member has them; nobody else is asked.
@@ -267,18 +295,15 @@ internal sealed class KvCalls(
             return Refusals.Of(fault);
         }
 
-        if (!(await ViewAsync(options)).TryGet(out var view, out var refused))
+        var passes = options.Unsent is { AreMany: true } && RangeReading.IsSmall(
+            member, [.. txn.Success.Concat(txn.Failure).Cast<TxnOperation.Range>().Select(static read => read.Query)]);
+        if (!(await ViewAsync(passes ? options with { Unsent = null } : options)).TryGet(out var view, out var refused))
         {
             return refused;
         }
 
         using (view)
         {
-            if (options.IsSwamped?.Invoke() == true)
-            {
-                return new Refusal(RefusalCode.TooManyRequests, "too many answers wait on this connection; read them");
-            }
-
             var result = view.Run(txn);
             return Refusals.Of(result) is { } why ? why : result;
         }
@@ -291,12 +316,27 @@ internal sealed class KvCalls(
             $"the command takes {length} bytes; at most {bounds.Commands.BytesMax} are allowed, "
             + "keys and values together");
 
-    // What is at hand needs nobody's word.
+    // Behind the confirmation, for which any number of reads wait together; a later view is as good.
+    private async ValueTask<Refusal?> TurnAsync(CallOptions options)
+    {
+        if (options.Unsent is not { AreMany: true } crowd)
+        {
+            return null;
+        }
+
+        await attempts.UnlessStoppedAsync(crowd.TurnAsync, options.CallerGone);
+        return attempts.Stopping.IsCancellationRequested ? Refusals.Of(RefusalReason.ShuttingDown) : null;
+    }
+
+    // What is small passes the crowd.
+    private ValueTask<Refusal?> TurnAsync(CallOptions options, in RangeQuery query) =>
+        options.Unsent is { AreMany: true } && !RangeReading.IsSmall(member, query) ? TurnAsync(options) : default;
+
     private ValueTask<ReadOutcome> ConfirmAsync(CallOptions options) => options.Level == ReadLevel.Stale
-        ? ValueTask.FromResult(new ReadOutcome(Confirmed: true, Refused: null, LogIndex.Zero))
+        ? ValueTask.FromResult(AtHand)
         : attempts.AskAsync<ReadQuestion, ReadOutcome>(default, options);
 
-    private Refusal? WhyUnconfirmed(in ReadOutcome outcome, in CallOptions options)
+    private Refusal? WhyUnconfirmed(in ReadOutcome outcome, CallOptions options)
     {
         if (outcome.Confirmed && options.Level != ReadLevel.Stale)
         {

@@ -19,6 +19,9 @@ internal sealed record Principal(IPAddress? Address, bool IsWebPage)
     /// <summary>The program that this node is a part of.</summary>
     public static Principal InProcess { get; } = new(Address: null, IsWebPage: false);
 
+    /// <summary>A caller over gRPC.</summary>
+    public static Principal OfEtcdClient(IPAddress? address) => new(address, IsWebPage: false) { IsEtcdClient = true };
+
     /// <summary>As in <c>a request from 10.0.0.9</c>.</summary>
     public override string ToString() =>
         Address is null ? "the program around it" : $"a request from {PeerAddress.HostOf(Address)}";

@@ -76,6 +76,42 @@ internal sealed class RangeReading
         }
     }
 
+    /// <summary>Counts and reads a range without pieces.</summary>
+    public static Outcome<RangeResult> ReadWhole(IHostedMember member, in RangeQuery query, IRangeSink sink)
+    {
+        try
+        {
+            using var view = member.OpenView();
+            var read = view.Range(query, sink);
+            return Refusals.Of(read, query.Revision, view.CompactRevision) is { } refused ? refused : read;
+        }
+        catch (MemberRestartingException restarting)
+        {
+            return Refusals.Of(restarting);
+        }
+    }
+
+    /// <summary>Whether an answer to them would be less than <see cref="UnsentAnswers.LargeBytes"/> now.</summary>
+    public static bool IsSmall(IHostedMember member, params ReadOnlySpan<RangeQuery> queries)
+    {
+        var weighed = new Weighed();
+        foreach (var query in queries)
+        {
+            if (query.OrderBy != SortTarget.Key)
+            {
+                // That is known only when all of its work is done.
+                return false;
+            }
+
+            if (!query.CountOnly)
+            {
+                ReadWhole(member, query with { NoCount = true }, weighed);
+            }
+        }
+
+        return weighed.IsSmall;
+    }
+
     // An order that is left open cuts first and sorts then, and there is no way on behind such a cut. So the range is
     // made as short as the cut makes it, and read in order.
     private static RangeQuery Cut(ReadView view, in RangeQuery query)
@@ -117,6 +153,20 @@ internal sealed class RangeReading
         catch (MemberRestartingException restarting)
         {
             return Refusals.Of(restarting);
+        }
+    }
+
+    private sealed class Weighed : IRangeSink
+    {
+        private const int FixedBytesPerKey = 32;
+        private long _bytes;
+
+        public bool IsSmall => _bytes < UnsentAnswers.LargeBytes;
+
+        public bool TryTake(in StoredKeyValue kv)
+        {
+            _bytes += FixedBytesPerKey + kv.Key.Length + kv.Value.Length;
+            return IsSmall;
         }
     }
 

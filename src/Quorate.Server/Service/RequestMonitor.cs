@@ -77,7 +77,7 @@ internal sealed class RequestMonitor(
     }
 
     /// <summary>A read may look at the store now, or is refused.</summary>
-    public void Confirmed(in ReadOutcome outcome, in CallOptions options)
+    public void Confirmed(in ReadOutcome outcome, CallOptions options)
     {
         Interlocked.Increment(ref _reads);
         if (options.Level == ReadLevel.Stale)

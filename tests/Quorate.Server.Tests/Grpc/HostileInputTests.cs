@@ -4,7 +4,7 @@ using System.Text;
 using Google.Protobuf;
 using Grpc.Core;
 using Quorate.Protocol;
-using Quorate.Server.Grpc;
+using Quorate.Server.Service;
 using static Quorate.Server.Tests.Grpc.GrpcNode;
 using static Quorate.Server.Tests.Grpc.Http2Wire;
 
@@ -167,31 +167,81 @@ public sealed class HostileInputTests(GrpcNode node) : IClassFixture<GrpcNode>
         await AssertOthersAreServedAsync();
         await AssertSmallRangePassesAsync(wire);
 
-        // SETTINGS_INITIAL_WINDOW_SIZE: 16 MiB.
-        await wire.SendAsync(Frame(Settings, 0, 0, [0, 4, 1, 0, 0, 0]));
-
-        var bytes = 0L;
-        while (bytes < (long)UnreadCalls << 20 && await wire.ReadAsync() is { } frame)
-        {
-            bytes += frame.Type == Data ? frame.Payload.Length : 0;
-        }
-
-        Assert.Equal(0, await wire.StatusOfAsync(stream: null));
+        await AssertAllComeOnceReadAsync(wire);
     }
 
+    // Made all at once, the last ones would be dropped.
     [Theory]
     [InlineData("Txn")]
     [InlineData("RangeStream")]
-    public async Task Other_answers_to_such_a_reader_are_dropped(string method)
+    [InlineData("Watch")]
+    [InlineData("HTTP API")]
+    [InlineData("gateway")]
+    public async Task So_do_reads_of_every_kind_and_door(string way)
     {
+        var revision = await node.PutAsync("unread", new string('x', 1 << 20));
         var range = new RangeRequest { Key = Bytes("unread") };
         var txn = new TxnRequest { Success = { new RequestOp { RequestRange = range } } };
+        var watch = new WatchRequest { CreateRequest = new() { Key = range.Key, StartRevision = revision } };
+        var (headers, body) = way switch
+        {
+            "Txn" => (HeadersOf("/etcdserverpb.KV/Txn"), Message(txn.ToByteArray())),
+            "RangeStream" => (HeadersOf("/etcdserverpb.KV/RangeStream"), Message(range.ToByteArray())),
+            "Watch" => (HeadersOf("/etcdserverpb.Watch/Watch"), Message(watch.ToByteArray())),
+            "HTTP API" => (PlainHeadersOf("GET", "/key/unread"), []),
+            _ => (PlainHeadersOf("POST", "/v3/kv/range"), Encoding.UTF8.GetBytes(range.ToString())),
+        };
+        using var wire = await ConnectAsync(node.Node.ClientUrl, window: 0);
 
-        using var wire = await AskWithoutReadingAsync($"/etcdserverpb.KV/{method}", method == "Txn" ? txn : range);
+        await wire.RepeatAsync(headers, body, UnreadCalls);
 
-        // UNKNOWN is the code of "too many requests", for a transaction that has not begun to read.
-        Assert.True((StatusCode)await wire.StatusOfAsync(stream: null) is StatusCode.Unavailable or StatusCode.Unknown);
+        // Time for a node that would not wait to show it.
+        await Task.Delay(TimeSpan.FromSeconds(1));
         await AssertOthersAreServedAsync();
+        await AssertAllComeOnceReadAsync(wire);
+    }
+
+    [Fact]
+    public async Task Answers_to_writes_cannot_wait_and_are_dropped_as_of_unknown_outcome()
+    {
+        var read = new RequestOp { RequestRange = new RangeRequest { Key = Bytes("unread") } };
+        var txn = new TxnRequest { Success = { read, new RequestOp { RequestPut = new() { Key = Bytes("w") } } } };
+        await node.PutAsync("unread", new string('x', 1 << 20));
+        using var wire = await ConnectAsync(node.Node.ClientUrl, window: 0);
+        await wire.SettleAsync();
+
+        var (calls, answer) = (0, (Type: Headers, Flags: EndHeaders, Stream: 0, Payload: Array.Empty<byte>()));
+        for (; answer.Type == Headers && calls < UnreadCalls; calls++)
+        {
+            await wire.SendAsync(
+                Frame(Headers, EndHeaders, (2 * calls) + 1, HeadersOf("/etcdserverpb.KV/Txn")),
+                Frame(Data, EndStream, (2 * calls) + 1, Message(txn.ToByteArray())));
+            answer = (await wire.ReadAsync())!.Value;
+        }
+
+        // INTERNAL_ERROR. After REFUSED_STREAM a client would write again.
+        Assert.Equal((Reset, "00000002"), (answer.Type, Convert.ToHexString(answer.Payload)));
+        Assert.InRange(calls, UnsentAnswers.BytesMax >> 20, UnreadCalls);
+        await AssertOthersAreServedAsync();
+    }
+
+    [Fact]
+    public async Task Requests_that_are_never_finished_are_bounded_and_small_ones_still_pass()
+    {
+        var piece = new byte[16 << 10];
+        using var wire = await ConnectAsync(node.Node.ClientUrl);
+        var stream = 1;
+        for (var sent = 0L; sent <= Server.Http2.Http2Sender.HeldBytesMax; sent += 4 * piece.Length, stream += 2)
+        {
+            var data = Frame(Data, 0, stream, piece);
+            await wire.SendAsync(Frame(Headers, EndHeaders, stream, HeadersOf(Put)), data, data, data, data);
+        }
+
+        await AskAndReadAsync(wire, stream, new RangeRequest { Key = Bytes("small") });
+
+        // ENHANCE_YOUR_CALM.
+        Assert.Equal([0, 0, 0, 11], (await wire.NextAsync(Reset)).Payload);
+        Assert.Equal(0, await wire.StatusOfAsync(stream));
     }
 
     [Fact]
@@ -206,6 +256,22 @@ public sealed class HostileInputTests(GrpcNode node) : IClassFixture<GrpcNode>
 
         await AskAndReadAsync(wire, stream: 10_003, range);
         Assert.Equal(0, await wire.StatusOfAsync(10_003));
+    }
+
+    private static async Task AssertAllComeOnceReadAsync(Http2Wire wire)
+    {
+        // SETTINGS_INITIAL_WINDOW_SIZE: 16 MiB.
+        await wire.SendAsync(Frame(Settings, 0, 0, [0, 4, 1, 0, 0, 0]));
+        var missing = Enumerable.Range(0, UnreadCalls).ToDictionary(static at => (2 * at) + 1, static _ => 1 << 20);
+        while (missing.Count > 0 && await wire.ReadAsync() is { Type: not Reset } frame)
+        {
+            if (missing.Remove(frame.Stream, out var bytes) && bytes > frame.Payload.Length)
+            {
+                missing[frame.Stream] = bytes - frame.Payload.Length;
+            }
+        }
+
+        Assert.Empty(missing);
     }
 
     // The headers of an answer need no window, so they tell how many were made.

@@ -9,6 +9,7 @@ namespace Quorate.Server.Tests.Grpc;
 public sealed partial class Http2Wire : IDisposable
 {
     public const byte Data = 0, Headers = 1, Reset = 3, Settings = 4, GoAway = 7, WindowUpdate = 8, Continuation = 9;
+    public const byte Ping = 6;
     public const byte EndStream = 1, EndHeaders = 4;
 
     private readonly TcpClient _socket = new() { NoDelay = true };
@@ -55,6 +56,10 @@ public sealed partial class Http2Wire : IDisposable
         return [.. usual.Concat(others).SelectMany(static header => Header(header.Item1, header.Item2))];
     }
 
+    /// <summary>The headers of a request that is no call of gRPC.</summary>
+    public static byte[] PlainHeadersOf(string verb, string path) =>
+        [.. Header(":method", verb), .. Header(":scheme", "http"), .. Header(":path", path)];
+
     /// <summary>One header, written out.</summary>
     public static byte[] Header(string name, string value) => [0, .. Text(name), .. Text(value)];
 
@@ -85,13 +90,15 @@ public sealed partial class Http2Wire : IDisposable
     }
 
     /// <summary>Sends the same call on each of the first streams.</summary>
-    public async Task CallAsync(string method, byte[] request, int times)
+    public Task CallAsync(string method, byte[] request, int times) =>
+        RepeatAsync(HeadersOf(method), Message(request), times);
+
+    /// <summary>The same for any request.</summary>
+    public async Task RepeatAsync(byte[] headers, byte[] body, int times)
     {
         for (var stream = 1; stream < 2 * times; stream += 2)
         {
-            await SendAsync(
-                Frame(Headers, EndHeaders, stream, HeadersOf(method)),
-                Frame(Data, EndStream, stream, Message(request)));
+            await SendAsync(Frame(Headers, EndHeaders, stream, headers), Frame(Data, EndStream, stream, body));
         }
     }
 
@@ -112,6 +119,33 @@ public sealed partial class Http2Wire : IDisposable
         {
             return null;
         }
+    }
+
+    /// <summary>The next frame of a type.</summary>
+    public async Task<(byte Flags, int Stream, byte[] Payload)> NextAsync(byte type)
+    {
+        while (await ReadAsync() is { } frame)
+        {
+            if (frame.Type == type)
+            {
+                return (frame.Flags, frame.Stream, frame.Payload);
+            }
+        }
+
+        throw new IOException($"The connection has ended before a frame of type {type}.");
+    }
+
+    /// <summary>Waits until the server has taken all that was sent, and gives the types of what it has said.</summary>
+    public async Task<List<byte>> SettleAsync()
+    {
+        await SendAsync(Frame(Ping, 0, 0, new byte[8]));
+        var said = new List<byte>();
+        while (await ReadAsync() is { } frame and not { Type: Ping, Flags: 1 })
+        {
+            said.Add(frame.Type);
+        }
+
+        return said;
     }
 
     /// <summary>The status at the end of a stream, or of any; -1 when it is reset, or the connection ends.</summary>

@@ -1,4 +1,3 @@
-using System.Globalization;
 using Grpc.Core;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Net.Http.Headers;
@@ -15,9 +14,6 @@ internal static class GatewayHeaders
     public const string Bearer = "Bearer";
 
     private const string Authorization = "authorization";
-
-    // A timer cannot be set for much longer; a longer limit is none.
-    private static readonly TimeSpan TimeoutMax = TimeSpan.FromDays(24);
 
     private static readonly (string Header, string Key)[] PassedOn =
     [
@@ -44,32 +40,11 @@ internal static class GatewayHeaders
             metadata.Add(Authorization, token);
         }
 
-        var deadline = DateTime.UtcNow + ReadTimeout(headers.GrpcTimeout.ToString());
+        var deadline = GrpcTimeout.DeadlineOf(headers.GrpcTimeout);
         var isWebPage = headers.ContainsKey(HeaderNames.Origin);
-        return new InProcessContext(method, new CallOptions(metadata, deadline, callerGone), isStream: true)
-        {
-            Principal = new Principal(http.Connection.RemoteIpAddress, isWebPage) { IsEtcdClient = !isWebPage },
-        };
-    }
-
-    // Digits and a unit, as in 500m. What is not of this form is ignored, as it is over gRPC.
-    private static TimeSpan? ReadTimeout(ReadOnlySpan<char> text)
-    {
-        if (text.IsEmpty || !uint.TryParse(text[..^1], NumberStyles.None, CultureInfo.InvariantCulture, out var count))
-        {
-            return null;
-        }
-
-        double? unit = text[^1] switch
-        {
-            'H' => 3600,
-            'M' => 60,
-            'S' => 1,
-            'm' => 1e-3,
-            'u' => 1e-6,
-            'n' => 1e-9,
-            _ => null,
-        };
-        return count * unit is { } seconds && seconds < TimeoutMax.TotalSeconds ? TimeSpan.FromSeconds(seconds) : null;
+        return new InProcessContext(
+            method, new CallOptions(metadata, deadline, callerGone), isStream: true,
+            new Principal(http.Connection.RemoteIpAddress, isWebPage) { IsEtcdClient = !isWebPage },
+            http.Features.Get<UnsentAnswers>());
     }
 }

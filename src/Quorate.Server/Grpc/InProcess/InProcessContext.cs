@@ -5,10 +5,8 @@ using CallOptions = Grpc.Core.CallOptions;
 namespace Quorate.Server.Grpc.InProcess;
 
 /// <summary>One call from the same process, as its handler sees it.</summary>
-internal sealed class InProcessContext : ServerCallContext
+internal sealed class InProcessContext : OwnContext
 {
-    private static readonly AuthContext NoCredentials = new(null, []);
-
     private readonly string _method;
     private readonly CallOptions _options;
     private readonly CancellationTokenSource? _ends;
@@ -17,8 +15,12 @@ internal sealed class InProcessContext : ServerCallContext
     /// <param name="method">The service and its method.</param>
     /// <param name="options">How the caller wants it.</param>
     /// <param name="isStream">Whether it lasts until its caller ends it.</param>
-    public InProcessContext(string method, CallOptions options, bool isStream)
+    /// <param name="principal">A caller of the gateway; null for the program around the node.</param>
+    /// <param name="unsent">What that caller has not taken yet.</param>
+    public InProcessContext(
+        string method, CallOptions options, bool isStream, Principal? principal = null, UnsentAnswers? unsent = null)
     {
+        (Principal, Unsent) = (principal ?? Principal.InProcess, unsent);
         _method = method;
         _options = options;
         CancellationTokenCore = options.CancellationToken;
@@ -30,8 +32,11 @@ internal sealed class InProcessContext : ServerCallContext
         }
     }
 
-    /// <summary>Who asks: the program around the node, or a caller of the gateway.</summary>
-    public Principal Principal { get; init; } = Principal.InProcess;
+    /// <inheritdoc/>
+    public override Principal Principal { get; }
+
+    /// <inheritdoc/>
+    public override UnsentAnswers? Unsent { get; }
 
     /// <summary>How much time the caller gives it.</summary>
     public TimeSpan Left => _options.Deadline is not { } deadline || deadline == DateTime.MaxValue
@@ -42,12 +47,6 @@ internal sealed class InProcessContext : ServerCallContext
     protected override string MethodCore => _method;
 
     /// <inheritdoc/>
-    protected override string HostCore => "";
-
-    /// <inheritdoc/>
-    protected override string PeerCore => "in-process";
-
-    /// <inheritdoc/>
     protected override DateTime DeadlineCore => _options.Deadline ?? DateTime.MaxValue;
 
     /// <inheritdoc/>
@@ -56,25 +55,13 @@ internal sealed class InProcessContext : ServerCallContext
     /// <inheritdoc/>
     protected override CancellationToken CancellationTokenCore { get; }
 
-    /// <inheritdoc/>
-    protected override Metadata ResponseTrailersCore => Metadata.Empty;
-
-    /// <inheritdoc/>
-    protected override Status StatusCore { get; set; }
-
-    /// <inheritdoc/>
-    protected override WriteOptions? WriteOptionsCore { get; set; }
-
-    /// <inheritdoc/>
-    protected override AuthContext AuthContextCore => NoCredentials;
-
     /// <summary>The call has failed: as its caller is told.</summary>
     public RpcException Fail(Exception exception)
     {
         var told = exception switch
         {
             RpcException refused => refused,
-            TimeoutException => new RpcException(new Status(StatusCode.DeadlineExceeded, "context deadline exceeded")),
+            TimeoutException => new RpcException(TooLate),
             OperationCanceledException => new RpcException(new Status(StatusCode.Cancelled, "the call was cancelled")),
             _ => new RpcException(new Status(StatusCode.Unknown, $"the handler failed: {exception.Message}")),
         };
@@ -92,11 +79,4 @@ internal sealed class InProcessContext : ServerCallContext
 
         _ends?.Dispose();
     }
-
-    /// <inheritdoc/>
-    protected override Task WriteResponseHeadersAsyncCore(Metadata responseHeaders) => Task.CompletedTask;
-
-    /// <inheritdoc/>
-    protected override ContextPropagationToken CreatePropagationTokenCore(ContextPropagationOptions? options) =>
-        throw new NotSupportedException("a call from this process is passed on to nobody");
 }

@@ -22,9 +22,6 @@ internal sealed class EncodedRange(long bytesMax) : IRangeSink
     private readonly List<(byte[] Rented, int Length)> _pieces = [];
     private long _length;
 
-    /// <summary>Whether it refuses even a first key that is too large.</summary>
-    public bool MayStayEmpty { get; init; }
-
     /// <summary>All of the answer but its keys.</summary>
     public RangeResponse Rest { get; } = new();
 
@@ -76,7 +73,7 @@ internal sealed class EncodedRange(long bytesMax) : IRangeSink
     public bool TryTake(in StoredKeyValue kv)
     {
         var length = KvEncoder.LengthOf(kv);
-        if ((_length > 0 || MayStayEmpty) && _length + length > bytesMax)
+        if (_length > 0 && _length + length > bytesMax)
         {
             return false;
         }
@@ -85,8 +82,7 @@ internal sealed class EncodedRange(long bytesMax) : IRangeSink
         return true;
     }
 
-    /// <summary>Lets go of its keys.</summary>
-    public void GiveBack()
+    private void GiveBack()
     {
         foreach (var (rented, _) in _pieces)
         {

@@ -15,6 +15,10 @@ internal sealed class WireMethods(GrpcServices services, GrpcEdge edge) : IServi
     public void OnServiceMethodDiscovery(ServiceMethodProviderContext<WireMethods> context) =>
         services.BindAll(new Binder(context, services, edge));
 
+    /// <summary>Range, with an answer that comes as bytes.</summary>
+    public static Method<RangeRequest, EncodedRange> Encoded(Method<RangeRequest, RangeResponse> range) =>
+        Encoded(range, EncodedRange.Serialize, EncodedRange.Deserialize);
+
     private static Method<TRequest, TEncoded> Encoded<TRequest, TResponse, TEncoded>(
         Method<TRequest, TResponse> method, Action<TEncoded, SerializationContext> serialize,
         Func<DeserializationContext, TEncoded>? deserialize = null) => new(
@@ -30,9 +34,7 @@ internal sealed class WireMethods(GrpcServices services, GrpcEdge edge) : IServi
         {
             if (method is Method<RangeRequest, RangeResponse> range)
             {
-                AddMethod(
-                    Encoded(range, EncodedRange.Serialize, EncodedRange.Deserialize),
-                    services.Kv.RangeEncodedAsync);
+                AddMethod(Encoded(range), services.Kv.RangeEncodedAsync);
                 return;
             }
 

@@ -118,6 +118,6 @@ internal sealed class BasisReads(IHostedMember member, KvCalls kv, Attempts atte
         && (applied.Term == entry.Term
             || (await ReadTailAsync(entry.Index - 1, entry.Index, options) is [var kept] && kept.Id == entry));
 
-    private Task<CommittedEntry[]?> ReadTailAsync(ulong after, ulong upTo, in CallOptions options) =>
+    private Task<CommittedEntry[]?> ReadTailAsync(ulong after, ulong upTo, CallOptions options) =>
         member.ReadTailAsync(new LogIndex(after), new LogIndex(upTo)).WaitAsync(options.CallerGone);
 }

@@ -1,0 +1,18 @@
+using System.Net;
+using Quorate.Server.Service;
+
+namespace Quorate.Server.Http2;
+
+/// <summary>What the requests of one connection share.</summary>
+/// <param name="Remote">Where they come from.</param>
+/// <param name="Sender">Takes their answers.</param>
+/// <param name="Unsent">The answers that the client has not taken yet.</param>
+/// <param name="Work">Runs what is not brief.</param>
+internal sealed record Http2Client(IPEndPoint Remote, Http2Sender Sender, UnsentAnswers Unsent, WorkLine Work)
+{
+    /// <summary>
+    /// Places for large messages on their way in. Clients send a frame of each stream in turn, so without a bound all
+    /// of them would be half here at once.
+    /// </summary>
+    public SemaphoreSlim LargeMessages { get; } = new(32);
+}

@@ -1,0 +1,14 @@
+namespace Quorate.Server.Http2;
+
+/// <summary>Answers small requests right on their streams, without an <c>HttpContext</c>.</summary>
+internal interface IDirectMethod
+{
+    /// <summary>
+    /// Takes a whole request; false leaves it to the usual way. Called by the thread that reads the socket, so it must
+    /// be brief. Who takes it calls <see cref="Http2Sender.Finish"/> once.
+    /// </summary>
+    /// <param name="client">Who has sent it.</param>
+    /// <param name="stream">Where it has come.</param>
+    /// <param name="body">Good only until this returns.</param>
+    bool TryAnswer(Http2Client client, Http2Stream stream, ReadOnlySpan<byte> body);
+}

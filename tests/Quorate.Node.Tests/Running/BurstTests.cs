@@ -1,0 +1,83 @@
+namespace Quorate.Node.Tests;
+
+public sealed class BurstTests
+{
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
+
+    [Fact]
+    public void Deferred_work_is_done_in_order_at_the_end_of_the_outermost()
+    {
+        var done = new List<string>();
+        using (Burst.Begin())
+        {
+            using (Burst.Begin())
+            {
+                Burst.Defer(new Work(() => Burst.Defer(new Work(() => done.Add("write")))));
+                Burst.Defer(new Work(() => done.Add("answer")));
+            }
+
+            Assert.Empty(done);
+        }
+
+        Assert.Equal(["answer", "write"], done);
+        Assert.False(Burst.IsOpen);
+    }
+
+    [Fact]
+    public void Requests_of_one_burst_share_a_turn()
+    {
+        var (posted, turns) = (0, new List<int>());
+        var pump = new SharedPump("test", _ => Turn(), fault => throw fault);
+
+        using (Burst.Begin())
+        {
+            for (var i = 0; i < 3; i++)
+            {
+                posted++;
+                pump.Signal(mayPumpHere: true);
+            }
+        }
+
+        Assert.Equal(3, turns[0]);
+
+        int Turn()
+        {
+            turns.Add(posted);
+            return 0;
+        }
+    }
+
+    [Theory]
+    [InlineData(5)]
+    [InlineData(1000)]
+    public async Task Only_who_has_asked_within_a_burst_is_told_within_one(int count)
+    {
+        var pool = new WaiterPool<ReadOutcome>();
+        var (completions, told) = (new List<ReadCompletion>(), new List<Task<bool>>());
+        for (var i = 0; i < count; i++)
+        {
+            using var burst = i % 2 == 1 ? Burst.Begin() : default;
+            var waiter = pool.Rent();
+            completions.Add(new ReadCompletion(waiter, default));
+            told.Add(IsToldInBurstAsync(waiter.Task));
+        }
+
+        using (Burst.Begin())
+        {
+            new PoolCompletions(itemsMax: 2).Tell(completions);
+        }
+
+        Assert.Equal(Enumerable.Range(0, count).Select(i => i % 2 == 1), await Task.WhenAll(told).WaitAsync(Patience));
+    }
+
+    private static async Task<bool> IsToldInBurstAsync(ValueTask<ReadOutcome> outcome)
+    {
+        await outcome.ConfigureAwait(false);
+        return Burst.IsOpen;
+    }
+
+    private sealed class Work(Action action) : IThreadPoolWorkItem
+    {
+        public void Execute() => action();
+    }
+}
