@@ -1,5 +1,4 @@
 #:project Quorate.Eng/Quorate.Eng.csproj
-#:project ../src/Quorate.Client/Quorate.Client.csproj
 #:property PublishAot=false
 // Do transactions of the .NET client stay exact, and get through, when many want the same keys?
 //

@@ -58,7 +58,7 @@ finally
 async Task<bool> RunAsync()
 {
     await cluster.StartAllAsync();
-    using var writers = new Writers(cluster, connections, "write");
+    var writers = new Writers(cluster, connections, "write");
     writers.Start();
     await GiveLeadershipAsync();
     var told = small.ReadLog().Count;

@@ -34,8 +34,8 @@ await Checkout.RunAsync("./quorate", "--version");
 await using var cluster = new Cluster(folder, portBase, nodes: 1);
 await cluster.StartAllAsync();
 using var membership = new Membership(cluster);
-using var writers = new Writers(cluster, connections, "write");
-using var registers = new Registers(cluster, clients);
+var writers = new Writers(cluster, connections, "write");
+var registers = new Registers(cluster, clients);
 writers.Start();
 registers.Start();
 

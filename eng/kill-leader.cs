@@ -35,7 +35,7 @@ var folder = Checkout.NewFolder("kill-leader");
 await Checkout.RunAsync("./quorate", "--version");
 await using var cluster = new Cluster(folder, portBase);
 await cluster.StartAllAsync();
-using var writers = new Writers(cluster, connections, "write");
+var writers = new Writers(cluster, connections, "write");
 writers.Start();
 
 var gaps = new List<TimeSpan>();

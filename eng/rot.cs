@@ -41,7 +41,7 @@ var folder = Checkout.NewFolder("rot");
 await Checkout.RunAsync("./quorate", "--version");
 await using var cluster = new Cluster(folder, portBase) { Flags = ["--snapshot-count", "2000"] };
 await cluster.StartAllAsync();
-using var writers = new Writers(cluster, connections, "write");
+var writers = new Writers(cluster, connections, "write");
 writers.Start();
 await UnderLoadAsync(writes: 10_000);
 

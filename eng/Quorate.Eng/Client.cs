@@ -5,8 +5,8 @@ using System.Text.Json;
 
 namespace Quorate.Eng;
 
-/// <summary>Puts and gets over HTTP at one node at a time, with the outcomes kept apart.</summary>
-public sealed class Client(TimeSpan timeout) : IDisposable
+/// <summary>The HTTP API, at one node at a time.</summary>
+public sealed class Client(TimeSpan timeout) : IKeyClient
 {
     private readonly HttpClient _http = new(new SocketsHttpHandler { MaxConnectionsPerServer = 1024 })
     {
@@ -39,7 +39,6 @@ public sealed class Client(TimeSpan timeout) : IDisposable
         }
     }
 
-    /// <summary>The value of a key, null if there is none. Throws when the node does not answer.</summary>
     public async Task<string?> GetAsync(string node, string key)
     {
         using var request = new HttpRequestMessage(HttpMethod.Get, $"{node}/key/{key}");
@@ -98,5 +97,9 @@ public sealed class Client(TimeSpan timeout) : IDisposable
         using var answer = await _http.PostAsync($"{node}/election", content: null);
     }
 
-    public void Dispose() => _http.Dispose();
+    public ValueTask DisposeAsync()
+    {
+        _http.Dispose();
+        return ValueTask.CompletedTask;
+    }
 }

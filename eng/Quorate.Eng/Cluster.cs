@@ -165,7 +165,7 @@ public sealed class Cluster : IAsyncDisposable
     {
         KillAll();
         await Task.WhenAll(Nodes.Concat(_spares).Select(node => node.WaitForEndAsync()));
-        Client.Dispose();
+        await Client.DisposeAsync();
     }
 
     private ClusterNode Make()

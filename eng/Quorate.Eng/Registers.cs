@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
+using Quorate.Client;
 using Quorate.Simulator;
 
 namespace Quorate.Eng;
@@ -8,10 +9,9 @@ namespace Quorate.Eng;
 /// Clients that write and read the same few keys at the same time, at all nodes in turn, and keep the whole history.
 /// Each key is left after a while for the next, so that the search for an order stays short.
 /// </summary>
-public sealed class Registers(Cluster cluster, int clients) : IDisposable
+public sealed class Registers(Cluster cluster, int clients)
 {
     private const int OperationsPerKey = 40;
-    private readonly Client _client = new(TimeSpan.FromSeconds(15));
     private readonly ConcurrentDictionary<long, ConcurrentQueue<RegisterOperation>> _histories = new();
     private Task _running = Task.CompletedTask;
     private long _begun;
@@ -37,12 +37,11 @@ public sealed class Registers(Cluster cluster, int clients) : IDisposable
            select KeyOf(history.Key)
     ];
 
-    public void Dispose() => _client.Dispose();
-
     private static string KeyOf(long number) => $"register-{number}";
 
     private async Task RunAsync(int number)
     {
+        await using var client = IKeyClient.For(number);
         for (var turn = number; !_stopped; turn++)
         {
             var id = Interlocked.Increment(ref _begun);
@@ -50,8 +49,8 @@ public sealed class Registers(Cluster cluster, int clients) : IDisposable
             var nodes = cluster.Nodes;
             var url = nodes[turn % nodes.Count].Url;
             var operation = id % 3 == 0
-                ? await WriteAsync(url, KeyOf(register), $"{id}")
-                : await ReadAsync(url, KeyOf(register));
+                ? await WriteAsync(client, url, KeyOf(register), $"{id}")
+                : await ReadAsync(client, url, KeyOf(register));
             if (operation is not null)
             {
                 _histories.GetOrAdd(register, _ => new()).Enqueue(operation);
@@ -63,10 +62,10 @@ public sealed class Registers(Cluster cluster, int clients) : IDisposable
         }
     }
 
-    private async Task<RegisterOperation?> WriteAsync(string url, string key, string value)
+    private static async Task<RegisterOperation?> WriteAsync(IKeyClient client, string url, string key, string value)
     {
         var invoked = Stopwatch.GetTimestamp();
-        return await _client.PutAsync(url, key, value) switch
+        return await client.PutAsync(url, key, value) switch
         {
             Outcome.Acknowledged => new(invoked, Stopwatch.GetTimestamp(), IsWrite: true, value),
             Outcome.Unknown => new(invoked, long.MaxValue, IsWrite: true, value, OperationOutcome.Unknown),
@@ -74,15 +73,15 @@ public sealed class Registers(Cluster cluster, int clients) : IDisposable
         };
     }
 
-    private async Task<RegisterOperation?> ReadAsync(string url, string key)
+    private static async Task<RegisterOperation?> ReadAsync(IKeyClient client, string url, string key)
     {
         var invoked = Stopwatch.GetTimestamp();
         try
         {
-            var value = await _client.GetAsync(url, key);
+            var value = await client.GetAsync(url, key);
             return new(invoked, Stopwatch.GetTimestamp(), IsWrite: false, value);
         }
-        catch (Exception e) when (e is HttpRequestException or TaskCanceledException)
+        catch (Exception e) when (e is HttpRequestException or TaskCanceledException or QuorateException)
         {
             return null;
         }

@@ -7,9 +7,8 @@ namespace Quorate.Eng;
 /// Writes from several connections at once, every key once, and keeps the list of what was acknowledged: outside the
 /// nodes, so that they cannot agree with it by accident.
 /// </summary>
-public sealed class Writers(Cluster cluster, int connections, string prefix) : IDisposable
+public sealed class Writers(Cluster cluster, int connections, string prefix)
 {
-    private readonly Client _client = new(TimeSpan.FromSeconds(15));
     private readonly ConcurrentQueue<long> _acknowledgedAt = new();
     private readonly Gate _gate = new();
     private Task _running = Task.CompletedTask;
@@ -57,17 +56,16 @@ public sealed class Writers(Cluster cluster, int connections, string prefix) : I
 
     public void ForgetTimes() => _acknowledgedAt.Clear();
 
-    public void Dispose() => _client.Dispose();
-
     private async Task WriteAsync(int number)
     {
+        await using var client = IKeyClient.For(number);
         var target = number;
         for (var count = 0; !_stopped; count++)
         {
             await _gate.PassAsync();
             var (key, value) = ($"{prefix}-{number}-{count}", $"value {count} of {number} in {prefix}");
             var nodes = cluster.Nodes;
-            switch (await _client.PutAsync(nodes[target % nodes.Count].Url, key, value))
+            switch (await client.PutAsync(nodes[target % nodes.Count].Url, key, value))
             {
                 case Outcome.Acknowledged:
                     List[key] = value;
