@@ -43,7 +43,7 @@ internal sealed class ClientListener : IHttpApplication<HttpContext>, IDisposabl
         Limit(_settings.Limits, options);
         _pipes = new SocketConnectionContextFactory(
             new SocketConnectionFactoryOptions(), loggers.CreateLogger<SocketConnectionContextFactory>());
-        _kestrel = new KestrelServer(Options.Create(_settings), new ClientSockets(), loggers);
+        _kestrel = new KestrelServer(Options.Create(_settings), new ClientSockets(_doors.Logger), loggers);
     }
 
     /// <summary>Where clients are served, with the ports that were given for port 0.</summary>

@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
+using Microsoft.Extensions.Logging;
 
 namespace Quorate.Server;
 
@@ -9,11 +10,12 @@ namespace Quorate.Server;
 /// Accepts clients for Kestrel, which counts, ticks and ends their connections. Unlike its own transport this one reads
 /// nothing: who does is decided by a client's first bytes.
 /// </summary>
-internal sealed class ClientSockets : IConnectionListenerFactory
+internal sealed class ClientSockets(ILogger logger) : IConnectionListenerFactory
 {
     // A client that is gone without a word is found out by the system, as fast as by etcd.
     private const int SilenceSeconds = 30;
     private const int Backlog = 512;
+    private const int WarningPauseMilliseconds = 60_000;
 
     private static readonly TimeSpan AcceptPause = TimeSpan.FromMilliseconds(10);
 
@@ -28,7 +30,7 @@ internal sealed class ClientSockets : IConnectionListenerFactory
             socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, SilenceSeconds);
             socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, SilenceSeconds);
             socket.Listen(Backlog);
-            return new(new Listener(socket));
+            return new(new Listener(socket, logger));
         }
         catch (SocketException fault) when (fault.SocketErrorCode == SocketError.AddressAlreadyInUse)
         {
@@ -36,8 +38,10 @@ internal sealed class ClientSockets : IConnectionListenerFactory
         }
     }
 
-    private sealed class Listener(Socket socket) : IConnectionListener
+    private sealed class Listener(Socket socket, ILogger logger) : IConnectionListener
     {
+        private long _silentUntil;
+
         public EndPoint EndPoint { get; } = socket.LocalEndPoint!;
 
         public async ValueTask<ConnectionContext?> AcceptAsync(CancellationToken cancellationToken = default)
@@ -52,9 +56,10 @@ internal sealed class ClientSockets : IConnectionListenerFactory
                 {
                     return null;
                 }
-                catch (SocketException)
+                catch (SocketException fault)
                 {
                     // That client has gone already, no more files can be opened, or we are being unbound.
+                    WarnOfFiles(fault);
                     await Task.Delay(AcceptPause, cancellationToken);
                 }
             }
@@ -66,6 +71,15 @@ internal sealed class ClientSockets : IConnectionListenerFactory
         {
             socket.Dispose();
             return ValueTask.CompletedTask;
+        }
+
+        private void WarnOfFiles(SocketException fault)
+        {
+            if (fault.SocketErrorCode == SocketError.TooManyOpenSockets && Environment.TickCount64 >= _silentUntil)
+            {
+                _silentUntil = Environment.TickCount64 + WarningPauseMilliseconds;
+                logger.TooManyFiles(EndPoint);
+            }
         }
     }
 }

@@ -1,3 +1,4 @@
+using System.Net;
 using Microsoft.Extensions.Logging;
 using Quorate.Storage;
 
@@ -55,4 +56,9 @@ internal static partial class ServerLog
 
     [LoggerMessage(2006, LogLevel.Critical, "The node must stop.")]
     public static partial void MustStop(this ILogger logger, Exception exception);
+
+    [LoggerMessage(
+        2014, LogLevel.Warning,
+        "New clients wait at {EndPoint}: no more files can be opened. Raise the limit (ulimit -n, LimitNOFILE).")]
+    public static partial void TooManyFiles(this ILogger logger, EndPoint endPoint);
 }
