@@ -38,4 +38,17 @@ public sealed class WatchRoomTests
 
         Assert.False(_room.Return(12));
     }
+
+    [Fact]
+    public void Scarce_room_is_full_at_a_sixteenth_until_half_of_that_is_read()
+    {
+        var room = new WatchRoom(max: 160);
+        room.Take(10);
+        Assert.False(room.IsFull());
+        Assert.True(room.IsFull(isScarce: true));
+
+        Assert.False(room.Return(4));
+        Assert.True(room.IsFull());
+        Assert.True(room.Return(1));
+    }
 }
