@@ -6,7 +6,7 @@ namespace Quorate.Storage;
 /// What a data directory is given with a new identity: the first frame of its log, always, so that a log without
 /// frames is known to be lost; and a snapshot, if the log begins behind one.
 /// </summary>
-public sealed class DirectoryStart
+public sealed record DirectoryStart
 {
     /// <summary>Settings of the log.</summary>
     public WalOptions Log { get; init; } = new();

@@ -2,6 +2,7 @@ using System.CommandLine;
 using Quorate.Cli.Offline;
 using Quorate.Node;
 using Quorate.Server;
+using Quorate.Storage;
 
 namespace Quorate.Cli.Commands;
 
@@ -38,7 +39,8 @@ internal static class RecoverCommand
             }
 
             var cluster = QuorumRecovery.Run(
-                directories.Own, plan, new CryptoRandom(), TimeProvider.System.GetUtcNow(), ProductVersion.Number);
+                directories.Own, plan, new CryptoRandom(), TimeProvider.System.GetUtcNow(), ProductVersion.Number,
+                new WalOptions());
             if (parsed.GetValue(json))
             {
                 surroundings.Out.WriteLine(RecoverJson.Of(plan, cluster));

@@ -18,11 +18,13 @@ public static class QuorumRecovery
     /// <param name="random">Where the new ids come from.</param>
     /// <param name="at">When it is, for the note.</param>
     /// <param name="program">The version of this program, for the note.</param>
+    /// <param name="log">The settings of the new log.</param>
     /// <returns>What the new cluster begins with.</returns>
     /// <exception cref="RecoveryRefusedException">The log was written by a newer program.</exception>
     /// <exception cref="StorageException">A file cannot be read or written; the directory is the old one.</exception>
     public static RecoveredCluster Run(
-        DataDirectory directory, RecoveryPlan plan, IRandomSource random, DateTimeOffset at, string program)
+        DataDirectory directory, RecoveryPlan plan, IRandomSource random, DateTimeOffset at, string program,
+        WalOptions log)
     {
         ArgumentNullException.ThrowIfNull(directory);
         ArgumentNullException.ThrowIfNull(plan);
@@ -43,7 +45,8 @@ public static class QuorumRecovery
             Program = program,
         };
         using var machine = LoadState(directory, plan);
-        directory.Begin(identity, SnapshotStart.Of(machine, EntryBehind(plan.Own), ConfigOf(plan, identity), note));
+        var start = SnapshotStart.Of(machine, EntryBehind(plan.Own), ConfigOf(plan, identity), note);
+        directory.Begin(identity, start with { Log = log });
         return new RecoveredCluster(identity, machine.CurrentRevision, machine.Stats.Keys);
     }
 

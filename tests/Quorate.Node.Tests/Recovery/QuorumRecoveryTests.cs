@@ -229,7 +229,9 @@ public sealed class QuorumRecoveryTests
     {
         using var directory = DataDirectory.Open(files, path);
         var plan = RecoveryPlan.Judge(DirectorySurvey.Read(directory), []);
-        var cluster = QuorumRecovery.Run(directory, plan, new TestRandom(plan.Own.Last.Index.Value), At, "0.1.0");
+        var cluster = QuorumRecovery.Run(
+            directory, plan, new TestRandom(plan.Own.Last.Index.Value), At, "0.1.0",
+            new WalOptions { SegmentBytes = 512 * 1024 });
         Assert.Equal(directory.Identity, cluster.Identity);
         return plan;
     }
