@@ -102,6 +102,7 @@ void Print(Report report)
     report.Line("DotNext runs on the JIT, optimised from the start and without profiles.");
     report.Line($"Three nodes of each and the load share {Environment.ProcessorCount} processors and one disk.");
     report.Line($"Only the leader is asked; gets are linearizable; {options.Keys:N0} keys with values of 256 bytes.");
+    report.Line("Both are asked over HTTP/1.1, which costs Quorate more than gRPC does.");
     report.Line($"Medians of {options.Rounds} turns of {options.Seconds} s each. Pairs are Quorate / DotNext.");
     report.Line();
     report.Line("| load | outstanding | a second | ratio | p50 ms | p99 ms | nodes' CPU µs/op | errors |");
