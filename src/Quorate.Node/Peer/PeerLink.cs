@@ -16,6 +16,7 @@ internal sealed class PeerLink(NodeId id, PeerOutput output, RedialTimer redial,
     private readonly List<FrameRefusal> _refusedFrames = [];
     private string[] _hints = [];
     private PeerSession? _current;
+    private ulong _metProcess;
 
     // A second process that says it is this member, and when it was first heard of.
     private (ulong BootNonce, long Tick) _second;
@@ -153,6 +154,14 @@ internal sealed class PeerLink(NodeId id, PeerOutput output, RedialTimer redial,
     public PeerSession? Enter(PeerSession session, PeerHello hello)
     {
         MetDirectory ??= hello.DirectoryId;
+
+        // Dials that failed say nothing about a new process. If it dies, an election may wait for our next dial.
+        if (hello.BootNonce != _metProcess)
+        {
+            _metProcess = hello.BootNonce;
+            Redial.Reset();
+        }
+
         var older = session.IsDialed ? Dialed : Accepted;
         if (session.IsDialed)
         {

@@ -34,7 +34,7 @@ internal sealed class RedialTimer(int ticksMax, IRandomSource random)
         _mustDraw = true;
     }
 
-    /// <summary>A link lasted: if it is lost, dial at once.</summary>
+    /// <summary>A link lasted, or is with a new process: if it is lost, dial at once.</summary>
     public void Reset()
     {
         Failures = 0;

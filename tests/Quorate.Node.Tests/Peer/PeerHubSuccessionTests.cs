@@ -1,3 +1,5 @@
+using Quorate.Raft;
+
 namespace Quorate.Node.Tests.Peer;
 
 /// <summary>Two processes, each of which says that it is n2: one after the other, or both at once.</summary>
@@ -58,6 +60,29 @@ public sealed class PeerHubSuccessionTests
 
         Assert.Equal(["n1 up"], older.News);
         Assert.Equal(["n1 up", "n1 down"], younger.News);
+    }
+
+    // It may lead by then, and the election waits for that word.
+    [Theory]
+    [InlineData(5)]
+    [InlineData(95)]
+    public void Process_that_dies_soon_after_a_long_absence_is_found_gone_at_once(int ticksAlive)
+    {
+        var one = new HubMember(_network, 1);
+        one.Link.SetPeers([new MemberInfo(new NodeId(2), "n2", [HubMember.UrlOf(2)])]);
+        for (var boot = 10UL; boot < 13; boot++)
+        {
+            _network.Tick(500, one);
+            var two = Process(boot, one);
+            _network.Tick(ticksAlive, one, two);
+
+            _network.StopListening(two.Url);
+            two.Hub.Close();
+            _network.Run();
+            _network.Tick(1, one);
+
+            Assert.Equal(["n2 up", "n2 down", "n2 refused"], one.News.TakeLast(3));
+        }
     }
 
     private static bool IsAboutTwins(string line) =>
