@@ -8,6 +8,14 @@ public static class Checker
         Cluster cluster, IEnumerable<KeyValuePair<string, string>> acknowledged)
     {
         var nodes = cluster.Nodes.Where(node => node.IsRunning).ToList();
+        foreach (var node in nodes)
+        {
+            // One may still be starting when the others have a leader.
+            await Cluster.WaitAsync(
+                $"answer of {node.Name}", TimeSpan.FromMinutes(1),
+                async () => await cluster.Client.StatusAsync(node.Url) is { Leader.Length: > 0 });
+        }
+
         var lost = new List<string>();
         foreach (var (index, some) in acknowledged.Chunk(64).Index())
         {
