@@ -15,5 +15,6 @@ internal static class KnownSeeds
         (3225, "rot"),
         (91, "corruption"),
         (104, "corruption"),
+        (445, "membership"),
     ];
 }

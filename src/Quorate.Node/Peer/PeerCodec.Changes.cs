@@ -102,11 +102,7 @@ public static partial class PeerCodec
         target.U64(member.Value);
         target.String(name);
         target.Bool(staysLearner);
-        target.U8((byte)urls.Count);
-        foreach (var url in urls)
-        {
-            target.String(url);
-        }
+        PeerHello.WriteUrls(target, urls);
     }
 
     private static MemberChange? ReadChange(ref PeerReader reader)

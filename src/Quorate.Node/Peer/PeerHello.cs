@@ -82,12 +82,7 @@ public sealed record PeerHello(
         target.U32(HeartbeatMs);
         target.U32(ElectionMs);
         target.String(Name);
-        target.U8((byte)PeerUrls.Count);
-        for (var i = 0; i < PeerUrls.Count; i++)
-        {
-            target.String(PeerUrls[i]);
-        }
-
+        WriteUrls(target, PeerUrls);
         target.U8((byte)State);
         target.U128(ExpectedDirectory);
         target.String(ExpectedName);
@@ -132,6 +127,15 @@ public sealed record PeerHello(
     {
         flags = reader.U8();
         return (flags & DamagedFlag) != 0;
+    }
+
+    internal static void WriteUrls(PeerBuffer target, IReadOnlyList<string> urls)
+    {
+        target.U8((byte)urls.Count);
+        foreach (var url in urls)
+        {
+            target.String(url);
+        }
     }
 
     internal static string[] ReadUrls(ref PeerReader reader)

@@ -77,14 +77,17 @@ public sealed partial class PeerHub
     }
 
     /// <summary>
-    /// A member is said to be reached at other addresses than the configuration names: it is dialed there too, until
-    /// this process ends. Whoever answers there must prove by its handshake that it is the member.
+    /// A member is said to be reached at other addresses than the configuration names. If there is no link with it, it
+    /// is dialed there too from now on. Whoever answers there must prove by its handshake that it is the member.
     /// </summary>
     public void Hint(NodeId member, IReadOnlyList<string> urls)
     {
         lock (_gate)
         {
-            Find(member)?.AddHints(urls);
+            if (Find(member) is { IsUp: false } link)
+            {
+                link.AddHints(urls);
+            }
         }
     }
 
@@ -192,6 +195,11 @@ public sealed partial class PeerHub
         _ticking.Clear();
         EndFarewells();
         DialThoseDue();
+        if (_ticks % _options.RedialTicksMax == 0)
+        {
+            TellSightings();
+        }
+
         if (untold > 0)
         {
             _logger.GarbageNotLogged(untold);
@@ -265,6 +273,30 @@ public sealed partial class PeerHub
             {
                 session?.End("it was removed from the cluster");
             }
+        }
+    }
+
+    // Again and again, until the configuration has the move: frames are lost, and links come up later.
+    private void TellSightings()
+    {
+        (PeerSession Session, Sighting Sighting)[] due;
+        lock (_gate)
+        {
+            due =
+            [
+                .. from moved in _links
+                   where moved.Sighting is not null
+                   from other in _links
+                   where other != moved && other is { Info: not null, IsUp: true }
+                   select (other.Current!, moved.Sighting!.Value),
+            ];
+        }
+
+        foreach (var (session, sighting) in due)
+        {
+            var buffer = new PeerBuffer();
+            sighting.Write(buffer);
+            session.TrySend(buffer.Written);
         }
     }
 

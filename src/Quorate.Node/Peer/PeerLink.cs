@@ -51,6 +51,12 @@ internal sealed class PeerLink(NodeId id, PeerOutput output, RedialTimer redial,
     /// <summary>Why it is dialed in vain; null while there is a link, or nothing is known.</summary>
     public PeerAway? Away => Info is null || IsUp ? null : FailedDial;
 
+    /// <summary>Where it says that it is, if that is not where the configuration has it.</summary>
+    public Sighting? Sighting =>
+        Info is { } info && _current?.Hello is { } hello && !hello.PeerUrls.All(info.PeerUrls.Contains)
+            ? new Sighting(Id, hello.PeerUrls)
+            : null;
+
     public bool TimingWasCompared { get; set; }
 
     /// <summary>Whether a frame that it did not take is the first of its sort.</summary>

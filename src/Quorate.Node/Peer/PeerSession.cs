@@ -302,23 +302,27 @@ internal sealed class PeerSession : IPeerConnectionHandler
 
     private void OnTalk(PeerFrameKind kind, ReadOnlySpan<byte> body)
     {
-        if (kind == PeerFrameKind.KeepAlive)
+        switch (kind)
         {
-            return;
+            case PeerFrameKind.KeepAlive:
+                break;
+            case PeerFrameKind.FrameRefused:
+                OnFrameRefused(body);
+                break;
+            case PeerFrameKind.TwinSeen:
+                OnTwinSeen(body);
+                break;
+            case PeerFrameKind.Sighting:
+                OnSighting(body);
+                break;
+            default:
+                OnFrameOfGroup(kind, body);
+                break;
         }
+    }
 
-        if (kind == PeerFrameKind.FrameRefused)
-        {
-            OnFrameRefused(body);
-            return;
-        }
-
-        if (kind == PeerFrameKind.TwinSeen)
-        {
-            OnTwinSeen(body);
-            return;
-        }
-
+    private void OnFrameOfGroup(PeerFrameKind kind, ReadOnlySpan<byte> body)
+    {
         // Looked up first: of an unknown frame only the head can be read.
         if (_hub.FindTaker(this, kind, body) is not { } group)
         {
@@ -353,6 +357,18 @@ internal sealed class PeerSession : IPeerConnectionHandler
         else
         {
             EndForGarbage("a word about a twin that cannot be read");
+        }
+    }
+
+    private void OnSighting(ReadOnlySpan<byte> body)
+    {
+        if (Sighting.TryRead(body, out var sighting))
+        {
+            _hub.Hint(sighting.Member, sighting.Urls);
+        }
+        else
+        {
+            EndForGarbage("a sighting that cannot be read");
         }
     }
 

@@ -64,6 +64,7 @@ public sealed class PeerFixtureTests
             ["frame-refused"] = Samples.Written(
                 new FrameRefusal(99, new GroupId(7), FrameRefused.UnknownKind).Write),
             ["twin-seen"] = Samples.Written(new TwinSeen(77, "10.0.0.3:2380").Write),
+            ["sighting"] = Samples.Written(new Sighting(Samples.Other, ["http://10.0.0.9:2380"]).Write),
             ["vitals"] = Good(to => PeerCodec.TryWriteVitals(to, Samples.Self, Checks.VitalsTests.Sample)),
             ["append-request"] = Good(
                 to => PeerCodec.TryWriteAppend(to, Samples.Other, Samples.Append(), Samples.Records)),
@@ -116,6 +117,7 @@ public sealed class PeerFixtureTests
             ? Samples.Written(buffer => Promises.WriteAccept(buffer, promises))
             : [],
         PeerFrameKind.TwinSeen => TwinSeen.TryRead(body, out var seen) ? Samples.Written(seen.Write) : [],
+        PeerFrameKind.Sighting => Sighting.TryRead(body, out var sighting) ? Samples.Written(sighting.Write) : [],
         PeerFrameKind.Vitals => Good(to => PeerCodec.TryReadVitals(body, out var vitals)
             && PeerCodec.TryWriteVitals(to, Samples.Self, vitals)),
         PeerFrameKind.KeepAlive => Bare(PeerFrameKind.KeepAlive),

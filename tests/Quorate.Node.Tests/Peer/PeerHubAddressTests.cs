@@ -62,6 +62,36 @@ public sealed class PeerHubAddressTests
     }
 
     [Fact]
+    public void Peer_that_has_moved_is_found_by_one_that_it_has_never_heard_of()
+    {
+        var moved = new HubMember(_network, 1);
+        var (two, newcomer) = (new HubMember(_network, 2), new HubMember(_network, 3));
+        MemberInfo[] members = [InfoOf(1, Elsewhere), two.Info, newcomer.Info];
+        moved.Link.SetPeers(members[..2]);
+        two.Link.SetPeers(members);
+        newcomer.Link.SetPeers(members);
+
+        _network.Tick(400, moved, two, newcomer);
+
+        Assert.Equal(["n2 up", "n1 up"], newcomer.News);
+    }
+
+    [Fact]
+    public void Peer_that_is_reached_is_not_looked_for_where_others_say_that_it_is()
+    {
+        var (one, two) = (new HubMember(_network, 1), new HubMember(_network, 2));
+        one.Link.SetPeers([two.Info]);
+        _network.Tick(20, one, two);
+
+        one.Hub.Hint(new NodeId(2), [Elsewhere]);
+        _network.StopListening(two.Url);
+        two.Hub.Close();
+        _network.Tick(2000, one);
+
+        Assert.Equal($"1202 Cannot reach \"n2\" at {two.Url}: nobody listens. Trying on.", one.Lines[^1]);
+    }
+
+    [Fact]
     public void Another_member_at_the_address_is_as_nobody_and_told_by_the_one_that_looks()
     {
         var one = new HubMember(_network, 1);
