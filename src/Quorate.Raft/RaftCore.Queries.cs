@@ -12,6 +12,9 @@ public sealed partial class RaftCore
     /// <summary>Highest index known safe on a quorum.</summary>
     public LogIndex Commit => _commit;
 
+    /// <summary>Highest index that was told to be applied.</summary>
+    public LogIndex AppliedIndex => _applied;
+
     /// <summary>First index of the log.</summary>
     public LogIndex First => _log.First;
 

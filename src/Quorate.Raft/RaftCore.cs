@@ -168,8 +168,6 @@ public sealed partial class RaftCore
 
     internal LogIndex CommitIndex => _commit;
 
-    internal LogIndex AppliedIndex => _applied;
-
     internal LogIndex HandedToApply => _handedToApply;
 
     internal EntryId LastHeld => _lastHeld;

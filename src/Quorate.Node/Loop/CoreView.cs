@@ -17,6 +17,9 @@ internal readonly struct CoreView(RaftCore core)
     /// <inheritdoc cref="RaftCore.Commit"/>
     public LogIndex Commit => core.Commit;
 
+    /// <inheritdoc cref="RaftCore.AppliedIndex"/>
+    public LogIndex AppliedIndex => core.AppliedIndex;
+
     /// <inheritdoc cref="RaftCore.First"/>
     public LogIndex First => core.First;
 

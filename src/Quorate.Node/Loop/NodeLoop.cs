@@ -109,6 +109,7 @@ internal sealed partial class NodeLoop
 
         _context.Inbox.IsCrowded = _requests.AreMany;
         _membership.EndTurn();
+        _requests.EndTurn();
         _link.FlushTurn();
         _context.Completions.Tell();
     }

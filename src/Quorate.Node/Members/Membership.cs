@@ -77,6 +77,9 @@ internal sealed class Membership
         : !TakesPart ? RefusalReason.NoLeader
         : null;
 
+    /// <summary>Whether this node was removed, and has applied all that it will ever know to be committed.</summary>
+    public bool HasLeft => _isSilent && _core.AppliedIndex >= _core.Commit;
+
     // A cluster of one that holds nothing but its own start-up entries, applied and on their way.
     private bool IsEmpty => _core.Config.Index <= LogIndex.Zero.Next && !_desk.IsInviting && !_standing.HoldsData;
 

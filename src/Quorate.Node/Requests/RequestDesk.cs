@@ -145,6 +145,15 @@ internal sealed class RequestDesk
         WatchForRoom();
     }
 
+    /// <summary>Ends a turn. Nobody tells a removed member what has become of its last proposals.</summary>
+    public void EndTurn()
+    {
+        if (_membership.HasLeft)
+        {
+            GiveUp(RefusalReason.Removed);
+        }
+    }
+
     /// <summary>A read has its index, or a reason why there is none.</summary>
     public void Answer(in ReadAnswer read)
     {
@@ -262,9 +271,15 @@ internal sealed class RequestDesk
         _noRoomSince ??= _context.Clock.Now;
         if (_context.Clock.Now - _noRoomSince >= _context.Options.ElectionTicks)
         {
-            _waiters.Proposals.GiveUp(_context.Completions);
-            _waiters.Reads.RefuseUnapplied(RefusalReason.NoSpace, _context.Completions);
+            GiveUp(RefusalReason.NoSpace);
         }
+    }
+
+    // Nothing more is applied here.
+    private void GiveUp(RefusalReason why)
+    {
+        _waiters.Proposals.GiveUp(_context.Completions);
+        _waiters.Reads.RefuseUnapplied(why, _context.Completions);
     }
 
     // Forwarded, not in our log, and that leader is gone: one election timeout into the new term it is unknown. Sooner

@@ -109,6 +109,31 @@ public sealed class RemovalTests
         Assert.Contains($"`quorate member add {away.Name} --peer-urls {away.Url}`", told, StringComparison.Ordinal);
     }
 
+    // Nobody will ever tell it what has become of them.
+    [Fact]
+    public void Leader_that_is_removed_answers_the_writes_behind_its_removal_at_once()
+    {
+        using var cluster = TestCluster.OfList(3);
+        var leader = cluster.UntilLed();
+        var puts = new List<ToldPut>();
+        cluster.PumpUnits = 1;
+        cluster.Pumped = () =>
+        {
+            if (leader.Leads && leader.Member.Core.IsChanging)
+            {
+                puts.Add(leader.Put($"k{puts.Count}"));
+            }
+        };
+
+        cluster.MustChange(leader, new MemberChange.Remove(leader.Member.Self));
+        cluster.Until(() => leader.Member.Status().NodeState == NodeState.Removed);
+        cluster.Tick(2);
+
+        Assert.All(puts, put => Assert.Equal(1, put.Times));
+        Assert.Contains(puts, put => put.Outcome.IsDone);
+        Assert.Contains(puts, put => put.Outcome.Kind == OutcomeKind.Unknown);
+    }
+
     private static bool IsNamedByItsLog(Member member)
     {
         var core = member.Core;
