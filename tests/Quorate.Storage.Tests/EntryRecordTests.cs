@@ -64,6 +64,20 @@ public sealed class EntryRecordTests
         Assert.Equal(0xE3069283u, Crc32C.Of("123456789"u8));
     }
 
+    [Fact]
+    public void Checksum_of_a_piece_of_any_length_is_that_of_its_bytes_one_by_one()
+    {
+        var bytes = new byte[4000];
+        new Random(1).NextBytes(bytes);
+        var oneByOne = Crc32C.Start;
+
+        for (var length = 1; length < bytes.Length; length++)
+        {
+            oneByOne = Crc32C.Append(oneByOne, bytes.AsSpan(length, 1));
+            Assert.Equal(oneByOne, Crc32C.Append(Crc32C.Start, bytes.AsSpan(1, length)));
+        }
+    }
+
     private static byte[] Whole(EntryKind kind, int payload)
     {
         var header = Header(3, 4, 5, kind, payload);

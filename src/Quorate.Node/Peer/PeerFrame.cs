@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using System.Numerics;
 using Quorate.Raft;
 using Quorate.Storage;
 
@@ -143,21 +142,6 @@ internal static class PeerFrame
     }
 
     // The checksum's own four bytes are left out.
-    private static uint Checksum(ReadOnlySpan<byte> frame)
-    {
-        var crc = BitOperations.Crc32C(uint.MaxValue, BinaryPrimitives.ReadUInt32LittleEndian(frame));
-        var rest = frame[EnvelopeBytes..];
-        while (rest.Length >= sizeof(ulong))
-        {
-            crc = BitOperations.Crc32C(crc, BinaryPrimitives.ReadUInt64LittleEndian(rest));
-            rest = rest[sizeof(ulong)..];
-        }
-
-        foreach (var last in rest)
-        {
-            crc = BitOperations.Crc32C(crc, last);
-        }
-
-        return ~crc;
-    }
+    private static uint Checksum(ReadOnlySpan<byte> frame) =>
+        Crc32C.Finish(Crc32C.Append(Crc32C.Append(Crc32C.Start, frame[..sizeof(uint)]), frame[EnvelopeBytes..]));
 }
