@@ -33,6 +33,12 @@ public sealed class MemberSeams
     /// <summary>Where waiters are told.</summary>
     public ICompletionDispatcher Completions { get; init; } = new InlineCompletions();
 
+    /// <summary>
+    /// Does two pieces of a start that share nothing, as <see cref="SideBySide.Run"/> does. By default one after the
+    /// other.
+    /// </summary>
+    public Action<Action, Action> RunBoth { get; init; } = static (first, second) => (first + second)();
+
     /// <summary>Meters; null counts for nobody.</summary>
     public IMeterFactory? Meters { get; init; }
 

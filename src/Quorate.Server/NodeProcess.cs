@@ -69,6 +69,7 @@ internal sealed class NodeProcess : IAsyncDisposable
         AnswerToHttp = StrayClients.AnswerAtPeerPort(settings),
         Random = new CryptoRandom(),
         Completions = new PoolCompletions(Environment.ProcessorCount),
+        RunBoth = SideBySide.Run,
         Loggers = loggers,
         Meters = meters,
         Stopwatch = TimeProvider.System,

@@ -182,21 +182,31 @@ internal static class NodeStarter
 
     private static Recovered Read(MemberOptions options, MemberSeams seams, DataDirectory directory)
     {
-        var wal = directory.OpenLog(options.Log);
+        Wal? wal = null;
+        SnapshotDirectory? snapshots = null;
+        StateMachine? machine = null;
+        SnapshotMetadata? metadata = null;
         try
         {
-            var snapshots = directory.OpenSnapshots();
-            var log = wal.OpenGroup(GroupId.First);
-            var (machine, metadata) = LoadState(directory, log, snapshots, seams.State, options.SnapshotStepBytes);
-            snapshots.SetDamagedAside();
-            return new Recovered(directory, wal, new RecoveredGroup(log, snapshots, machine, metadata)
+            seams.RunBoth(
+                () => wal = directory.OpenLog(options.Log),
+                () =>
+                {
+                    snapshots = directory.OpenSnapshots();
+                    (machine, metadata) = LoadNewest(snapshots, seams.State, options.SnapshotStepBytes);
+                });
+            var log = wal!.OpenGroup(GroupId.First);
+            RequireFit(directory, log, snapshots!, metadata);
+            snapshots!.SetDamagedAside();
+            return new Recovered(directory, wal, new RecoveredGroup(log, snapshots, machine!, metadata)
             {
                 LastHeld = directory.LastHeld,
             });
         }
         catch
         {
-            wal.Dispose();
+            machine?.Dispose();
+            wal?.Dispose();
             throw;
         }
     }
@@ -227,14 +237,27 @@ internal static class NodeStarter
         var (machine, metadata) = LoadNewest(snapshots, stateOptions, stepBytes);
         try
         {
-            RequireNoGap(log.Recovered, metadata, directory);
+            RequireFit(directory, log, snapshots, metadata);
             return (machine, metadata);
         }
-        catch (DamageException gap)
+        catch (DamageException)
+        {
+            machine.Dispose();
+            throw;
+        }
+    }
+
+    private static void RequireFit(
+        DataDirectory directory, GroupLog log, SnapshotDirectory snapshots, SnapshotMetadata? loaded)
+    {
+        try
+        {
+            RequireNoGap(log.Recovered, loaded, directory);
+        }
+        catch (DamageException) when (snapshots.Unreadable is { } unreadable)
         {
             // One that could not be read may be there the next time.
-            machine.Dispose();
-            throw snapshots.Unreadable ?? gap;
+            throw unreadable;
         }
     }
 

@@ -1,0 +1,40 @@
+namespace Quorate.Node.Tests.Running;
+
+/// <summary>Two pieces of a start run at once, and fail as if they had run one after the other.</summary>
+public sealed class SideBySideTests
+{
+    private static readonly TimeSpan Limit = TimeSpan.FromSeconds(30);
+
+    [Fact]
+    public void Both_run_at_once()
+    {
+        using var both = new Barrier(2);
+
+        SideBySide.Run(() => Assert.True(both.SignalAndWait(Limit)), () => Assert.True(both.SignalAndWait(Limit)));
+    }
+
+    [Fact]
+    public void Fault_of_the_second_is_thrown_to_the_caller() =>
+        Assert.Throws<FormatException>(() => SideBySide.Run(() => { }, () => throw new FormatException()));
+
+    [Fact]
+    public void Fault_of_the_first_goes_before_that_of_the_second_and_waits_for_its_end()
+    {
+        using var firstFails = new ManualResetEventSlim();
+        var hasEnded = false;
+
+        Assert.Throws<IOException>(() => SideBySide.Run(
+            () =>
+            {
+                firstFails.Set();
+                throw new IOException();
+            },
+            () =>
+            {
+                hasEnded = firstFails.Wait(Limit);
+                throw new FormatException();
+            }));
+
+        Assert.True(hasEnded);
+    }
+}
