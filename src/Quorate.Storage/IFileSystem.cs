@@ -56,7 +56,10 @@ public interface IFile : IDisposable
     /// <summary>Writes all bytes at an offset.</summary>
     void Write(long offset, ReadOnlySpan<byte> bytes);
 
-    /// <summary>Writes all buffers one behind the other from an offset on.</summary>
+    /// <summary>
+    /// Writes all buffers one behind the other from an offset on. For what is synced at once and seldom read: whole
+    /// pages may pass the page cache.
+    /// </summary>
     void Write(long offset, IReadOnlyList<ReadOnlyMemory<byte>> buffers);
 
     /// <summary>Makes everything written so far durable. It is never tried again after a failure.</summary>

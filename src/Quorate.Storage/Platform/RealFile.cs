@@ -6,11 +6,13 @@ namespace Quorate.Storage;
 internal sealed class RealFile : IFile
 {
     private readonly SafeFileHandle _handle;
+    private readonly DirectWriter? _direct;
 
-    private RealFile(string path, SafeFileHandle handle)
+    private RealFile(string path, SafeFileHandle handle, FileAccess access)
     {
         Path = path;
         _handle = handle;
+        _direct = access == FileAccess.Read ? null : new DirectWriter(handle);
     }
 
     public string Path { get; }
@@ -19,7 +21,7 @@ internal sealed class RealFile : IFile
 
     // Opened for sharing, since a snapshot may be removed while it is read. The lock file keeps other processes out.
     public static IFile Open(string path, FileMode mode, FileAccess access) =>
-        new RealFile(path, File.OpenHandle(path, mode, access, FileShare.ReadWrite | FileShare.Delete));
+        new RealFile(path, File.OpenHandle(path, mode, access, FileShare.ReadWrite | FileShare.Delete), access);
 
     public int Read(long offset, Span<byte> target)
     {
@@ -54,7 +56,10 @@ internal sealed class RealFile : IFile
     {
         try
         {
-            RandomAccess.Write(_handle, buffers, offset);
+            if (_direct?.TryWrite(offset, buffers) != true)
+            {
+                RandomAccess.Write(_handle, buffers, offset);
+            }
         }
         catch (IOException fault)
         {
@@ -77,7 +82,11 @@ internal sealed class RealFile : IFile
     public void SetLength(long length) =>
         SystemFault.Guard(Path, "set the length of", () => RandomAccess.SetLength(_handle, length));
 
-    public void Dispose() => _handle.Dispose();
+    public void Dispose()
+    {
+        _direct?.Dispose();
+        _handle.Dispose();
+    }
 
     private int ReadOnce(long offset, Span<byte> target)
     {

@@ -1,0 +1,111 @@
+using System.Buffers;
+using System.Runtime.InteropServices;
+using Microsoft.Win32.SafeHandles;
+
+namespace Quorate.Storage;
+
+/// <summary>
+/// Writes whole pages of an open file past the page cache (Linux, <c>O_DIRECT</c>), so that a sync has no pages to
+/// look for and write back; docs/adr/0025-frames-pass-the-page-cache.md. It makes nothing durable: the sync follows as
+/// after any write. Linux drops what it had cached of those pages, so reads of the file see the new bytes.
+/// </summary>
+/// <param name="file">Opened for writing.</param>
+internal sealed partial class DirectWriter(SafeFileHandle file) : IDisposable
+{
+    /// <summary>What offsets, lengths and addresses are multiples of: no disk has larger sectors.</summary>
+    public const int PageBytes = 4096;
+
+    private const int WriteOnly = 1;
+    private const int CloseOnExec = 0x80000;
+    private const int InvalidArgument = 22;
+
+    private readonly Lock _gate = new();
+    private SafeFileHandle? _direct;
+    private bool _isRefused;
+
+    private static int? DirectFlag => (OperatingSystem.IsLinux(), RuntimeInformation.ProcessArchitecture) switch
+    {
+        (true, Architecture.X64) => 0x4000,
+        (true, Architecture.Arm64) => 0x10000,
+        _ => null,
+    };
+
+    /// <summary>
+    /// Writes the buffers one behind the other. False when they are no whole pages, or this system or file system has
+    /// no such writes: then they are still to be written.
+    /// </summary>
+    /// <exception cref="IOException">The write has failed.</exception>
+    public bool TryWrite(long offset, IReadOnlyList<ReadOnlyMemory<byte>> buffers)
+    {
+        var length = buffers.Sum(static buffer => buffer.Length);
+        if (offset % PageBytes != 0 || length % PageBytes != 0 || FindHandle() is not { } direct)
+        {
+            return false;
+        }
+
+        var rented = ArrayPool<byte>.Shared.Rent(length + PageBytes);
+        try
+        {
+            Write(direct, offset, buffers, rented);
+            return true;
+        }
+        catch (IOException fault) when (fault.HResult == InvalidArgument)
+        {
+            // Some file systems open such a file, and then refuse to write it.
+            Volatile.Write(ref _isRefused, true);
+            return false;
+        }
+        finally
+        {
+            ArrayPool<byte>.Shared.Return(rented);
+        }
+    }
+
+    /// <inheritdoc/>
+    public void Dispose()
+    {
+        lock (_gate)
+        {
+            _isRefused = true;
+            _direct?.Dispose();
+        }
+    }
+
+    private static unsafe void Write(
+        SafeFileHandle direct, long offset, IReadOnlyList<ReadOnlyMemory<byte>> buffers, byte[] room)
+    {
+        fixed (byte* address = room)
+        {
+            var pages = room.AsSpan(PageBytes - (int)((nuint)address % PageBytes));
+            var length = 0;
+            foreach (var buffer in buffers)
+            {
+                buffer.Span.CopyTo(pages[length..]);
+                length += buffer.Length;
+            }
+
+            RandomAccess.Write(direct, pages[..length], offset);
+        }
+    }
+
+    private SafeFileHandle? FindHandle()
+    {
+        lock (_gate)
+        {
+            if (_direct is null && !_isRefused)
+            {
+                // By its descriptor: its name may be another file's by now.
+                var descriptor = DirectFlag is { } flag
+                    ? Open($"/proc/self/fd/{file.DangerousGetHandle()}", WriteOnly | CloseOnExec | flag)
+                    : -1;
+                _isRefused = descriptor < 0;
+                _direct = _isRefused ? null : new SafeFileHandle(descriptor, ownsHandle: true);
+            }
+
+            return _isRefused ? null : _direct;
+        }
+    }
+
+    [LibraryImport("libc", EntryPoint = "open", StringMarshalling = StringMarshalling.Utf8)]
+    private static partial int Open(string path, int flags);
+}

@@ -1,0 +1,65 @@
+using Microsoft.Win32.SafeHandles;
+
+namespace Quorate.Storage.Tests;
+
+/// <summary>Writes past the page cache, on the disk of the machine that runs the tests.</summary>
+public sealed class DirectWriterTests : IDisposable
+{
+    private const int Page = DirectWriter.PageBytes;
+    private readonly string _root = Directory.CreateTempSubdirectory("quorate-").FullName;
+
+    private string PathOfFile => Path.Join(_root, "a");
+
+    public void Dispose() => Directory.Delete(_root, recursive: true);
+
+    [Theory]
+    [InlineData(Page, Page)]
+    [InlineData(Page, 300 * Page)]
+    [InlineData(512, Page)]
+    [InlineData(Page, 512)]
+    public void Read_sees_what_was_written_over_pages_that_it_had_read_before(int offset, int length)
+    {
+        var (expected, written) = (new byte[offset + length + Page], new byte[length]);
+        new Random(1).NextBytes(written);
+        using var file = new RealFileSystem().Create(PathOfFile);
+        file.Write(0, expected);
+        file.Sync();
+        Assert.Equal(expected, File.ReadAllBytes(PathOfFile));
+
+        file.Write(offset, [written.AsMemory(..100), written.AsMemory(100..)]);
+
+        written.CopyTo(expected, offset);
+        Assert.Equal(expected, File.ReadAllBytes(PathOfFile));
+    }
+
+    [Fact]
+    public void Whole_pages_go_to_the_file_that_is_open_though_another_has_its_name()
+    {
+        using var handle = Create();
+        using var writer = new DirectWriter(handle);
+        File.Move(PathOfFile, PathOfFile + "-moved");
+        File.WriteAllBytes(PathOfFile, []);
+
+        var isWritten = writer.TryWrite(0, [new byte[Page]]);
+
+        // Linux names all of the ext family so. Other file systems may have no such writes.
+        Assert.True(isWritten || !new DriveInfo(_root).DriveFormat.StartsWith("ext", StringComparison.Ordinal));
+        Assert.Equal(isWritten ? Page : 0, RandomAccess.GetLength(handle));
+        Assert.Empty(File.ReadAllBytes(PathOfFile));
+    }
+
+    [Theory]
+    [InlineData(512, Page)]
+    [InlineData(0, 512)]
+    public void Parts_of_pages_are_left_to_the_caller(int offset, int length)
+    {
+        using var handle = Create();
+        using var writer = new DirectWriter(handle);
+
+        Assert.False(writer.TryWrite(offset, [new byte[length]]));
+        Assert.Equal(0, RandomAccess.GetLength(handle));
+    }
+
+    private SafeFileHandle Create() =>
+        File.OpenHandle(PathOfFile, FileMode.CreateNew, FileAccess.ReadWrite, FileShare.ReadWrite | FileShare.Delete);
+}
