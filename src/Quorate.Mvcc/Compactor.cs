@@ -234,10 +234,10 @@ internal sealed unsafe class Compactor(KvTable table)
     private void Move(Record* record, RecordChunk target)
     {
         var bytes = record->Bytes;
-        var position = target.Position + (ulong)target.Used;
-        var moved = (Record*)(target.Address + target.Used);
+        var offset = target.Take(bytes);
+        var position = target.Position + (ulong)offset;
+        var moved = (Record*)(target.Address + offset);
         Buffer.MemoryCopy(record, moved, bytes, bytes);
-        target.Used += bytes;
 
         if (record->ModRevision <= _compact)
         {

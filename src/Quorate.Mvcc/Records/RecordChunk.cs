@@ -13,6 +13,11 @@ internal sealed class RecordChunk(int number, nint address, int capacity, long b
     /// <summary>Bits of a position that are the offset.</summary>
     public const int OffsetBits = 20;
 
+    private const int MarkCount = 64;
+
+    // For each of so many equal stretches: where the last record begins that begins in it, or 0.
+    private readonly int[] _marks = new int[MarkCount];
+
     /// <summary>Its number.</summary>
     public int Number { get; } = number;
 
@@ -26,11 +31,26 @@ internal sealed class RecordChunk(int number, nint address, int capacity, long b
     public long BornIn { get; } = bornIn;
 
     /// <summary>How many bytes are taken.</summary>
-    public int Used { get; set; }
+    public int Used { get; private set; }
 
     /// <summary>Bytes of tombstones and superseded versions: the most that compaction can free.</summary>
     public long DoubtfulBytes { get; set; }
 
     /// <summary>The position of its first byte.</summary>
     public ulong Position => (ulong)Number << OffsetBits;
+
+    /// <summary>
+    /// Offsets of some records, ascending between zeros: places to begin a search at. Any thread; those at or behind
+    /// the end that a reader's root knows are not written yet.
+    /// </summary>
+    public ReadOnlySpan<int> Marks => _marks;
+
+    /// <summary>Takes the room of the next record, and returns its offset.</summary>
+    public int Take(int bytes)
+    {
+        var offset = Used;
+        _marks[(long)offset * MarkCount / Capacity] = offset;
+        Used += bytes;
+        return offset;
+    }
 }

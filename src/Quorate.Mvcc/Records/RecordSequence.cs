@@ -37,6 +37,7 @@ internal unsafe struct RecordScan(RecordSequence records)
         }
 
         var scan = new RecordScan(records) { _next = Math.Max(low - 1, 0) };
+        scan.PassOlderThan(revision);
         while (scan.Next() is var record && record is not null)
         {
             if (record->ModRevision >= revision)
@@ -59,9 +60,7 @@ internal unsafe struct RecordScan(RecordSequence records)
                 return null;
             }
 
-            (_chunk, var start, var end) = records.Parts[_next++];
-            _at = (byte*)_chunk.Address + start;
-            _end = (byte*)_chunk.Address + (_next == records.Count ? records.TailEnd : end);
+            EnterNextPart();
         }
 
         var record = (Record*)_at;
@@ -71,4 +70,32 @@ internal unsafe struct RecordScan(RecordSequence records)
 
     /// <summary>The position of the record that came last.</summary>
     public readonly ulong PositionOf(Record* last) => _chunk!.Position + (ulong)((nint)last - _chunk.Address);
+
+    private void EnterNextPart()
+    {
+        (_chunk, var start, var end) = records.Parts[_next++];
+        _at = (byte*)_chunk.Address + start;
+        _end = (byte*)_chunk.Address + (_next == records.Count ? records.TailEnd : end);
+    }
+
+    // Goes to the last mark of the next part that is older. From the end, since watchers ask for what is newest.
+    private void PassOlderThan(long revision)
+    {
+        if (_next == records.Count)
+        {
+            return;
+        }
+
+        EnterNextPart();
+        var marks = _chunk!.Marks;
+        for (var i = marks.Length - 1; i >= 0; i--)
+        {
+            var marked = (byte*)_chunk.Address + marks[i];
+            if (marked > _at && marked < _end && ((Record*)marked)->ModRevision < revision)
+            {
+                _at = marked;
+                return;
+            }
+        }
+    }
 }

@@ -41,9 +41,9 @@ internal sealed unsafe class RevisionLog(IRecordChunks chunks, int chunkBytes) :
             Add(tail);
         }
 
-        var position = tail.Position + (ulong)tail.Used;
-        var address = (byte*)tail.Address + tail.Used;
-        tail.Used += bytes;
+        var offset = tail.Take(bytes);
+        var position = tail.Position + (ulong)offset;
+        var address = (byte*)tail.Address + offset;
         RecordBytes += bytes;
 
         record = (Record*)address;
