@@ -28,7 +28,7 @@ internal static class RangeReader
         // The newest of a root is found without a look at any history.
         var isNewest = query.Revision <= 0 || query.Revision == current.Value;
         var walk = new RangeWalk(reader, query, isNewest ? KvReader.Newest : query.Revision, sink);
-        return walk.Run() with { Revision = current };
+        return walk.Run(current);
     }
 
     /// <summary>Whether a revision can be read. etcd: exactly the compact revision can.</summary>

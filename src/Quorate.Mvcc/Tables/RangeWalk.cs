@@ -4,7 +4,7 @@ namespace Quorate.Mvcc;
 /// One read of a range under way: gives what it finds to a sink, in order, until range, limit or sink end it. In key
 /// order it looks at nothing behind that place.
 /// </summary>
-internal sealed unsafe class RangeWalk(KvReader reader, RangeQuery query, long revision, IRangeSink sink)
+internal unsafe ref struct RangeWalk(KvReader reader, RangeQuery query, long revision, IRangeSink sink)
 {
     private readonly long _limit = query.Limit > 0 ? query.Limit : long.MaxValue;
     private Record* _single;
@@ -13,16 +13,17 @@ internal sealed unsafe class RangeWalk(KvReader reader, RangeQuery query, long r
     private bool _isCut;
     private byte[] _cursor = [];
 
-    public RangeResult Run()
+    /// <param name="current">The revision that the answer tells.</param>
+    public RangeResult Run(Revision current)
     {
         _single = KeyRange.IsSingle(query.RangeEnd.Span) ? reader.Find(query.Key.Span, revision) : null;
         var count = query is { NoCount: true, CountOnly: false } ? 0 : Count();
         if (!query.CountOnly && !TryRead())
         {
-            return new RangeResult { Error = ReadError.UnknownCursor };
+            return new RangeResult { Error = ReadError.UnknownCursor, Revision = current };
         }
 
-        return new RangeResult { Taken = _taken, Count = count, More = _isCut, Cursor = _cursor };
+        return new RangeResult { Revision = current, Taken = _taken, Count = count, More = _isCut, Cursor = _cursor };
     }
 
     private long Count()

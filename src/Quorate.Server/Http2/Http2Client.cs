@@ -10,6 +10,9 @@ namespace Quorate.Server.Http2;
 /// <param name="Work">Runs what is not brief.</param>
 internal sealed record Http2Client(IPEndPoint Remote, Http2Sender Sender, UnsentAnswers Unsent, WorkLine Work)
 {
+    /// <summary>Who it is to etcd's API.</summary>
+    public Principal AsEtcdClient { get; } = Principal.OfEtcdClient(Remote.Address);
+
     /// <summary>
     /// Places for large messages on their way in. Clients send a frame of each stream in turn, so without a bound all
     /// of them would be half here at once.

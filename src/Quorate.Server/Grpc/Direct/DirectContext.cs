@@ -18,7 +18,7 @@ internal sealed class DirectContext(Http2Client client, Http2Stream stream) : Ow
     public bool IsGivenUp => stream.IsClosed;
 
     /// <inheritdoc/>
-    public override Principal Principal => Principal.OfEtcdClient(client.Remote.Address);
+    public override Principal Principal => client.AsEtcdClient;
 
     /// <inheritdoc/>
     public override UnsentAnswers Unsent => client.Unsent;
