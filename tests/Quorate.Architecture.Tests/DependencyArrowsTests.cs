@@ -13,8 +13,11 @@ public sealed class DependencyArrowsTests
         ("Quorate.Storage", ["Quorate.Raft"]),
         ("Quorate.Node", ["Quorate.Raft", "Quorate.Storage", "Quorate.Mvcc"]),
         ("Quorate.Protocol", []),
-        ("Quorate.Server", ["Quorate.Node", "Quorate.Protocol"]),
+        ("Quorate.Server", ["Quorate.Node", "Quorate.Protocol", "Quorate.Client"]),
         ("Quorate.Client", ["Quorate.Protocol"]),
+        ("Quorate.Extensions", ["Quorate.Client"]),
+        ("Quorate.DistributedLock", ["Quorate.Client"]),
+        ("Quorate.Testing", ["Quorate.Server"]),
         ("Quorate.Cli", ["Quorate.Server", "Quorate.Client"]),
     ];
 
