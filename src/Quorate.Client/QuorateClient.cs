@@ -6,7 +6,7 @@ namespace Quorate.Client;
 
 /// <summary>A client for a Quorate or etcd cluster, connected over gRPC or to a node in the same process.</summary>
 /// <remarks>The client is thread-safe; create one instance and reuse it. It connects on first use.</remarks>
-public sealed class QuorateClient : IQuorateClient
+public sealed class QuorateClient : IQuorateClient, IDisposable
 {
     private readonly EndpointPool _endpoints;
     private readonly LeaderFinder _leader;
@@ -125,6 +125,9 @@ public sealed class QuorateClient : IQuorateClient
         await _leader.DisposeAsync().ConfigureAwait(false);
         _endpoints.Dispose();
     }
+
+    /// <summary>Does the same as <see cref="DisposeAsync"/>, and blocks until it is done.</summary>
+    public void Dispose() => Task.Run(() => DisposeAsync().AsTask()).GetAwaiter().GetResult();
 
     private static QuorateClientOptions Checked(QuorateClientOptions options)
     {
