@@ -43,7 +43,8 @@ internal sealed class NodeProcess : IAsyncDisposable
         var transport = TcpPeerTransport.Bind(peers, loggers.CreateLogger("Quorate.Server"));
         try
         {
-            var host = NodeHost.Start(settings, Seams(settings, transport, loggers, meters), TimeProvider.System);
+            var seams = Seams(options, settings, transport, loggers, meters);
+            var host = NodeHost.Start(settings, seams, TimeProvider.System);
             return new NodeProcess(transport, host, settings);
         }
         catch
@@ -64,12 +65,13 @@ internal sealed class NodeProcess : IAsyncDisposable
     }
 
     private static MemberSeams Seams(
-        MemberOptions settings, TcpPeerTransport transport, ILoggerFactory loggers, IMeterFactory? meters) => new()
+        ServerOptions options, MemberOptions settings, TcpPeerTransport transport, ILoggerFactory loggers,
+        IMeterFactory? meters) => new()
         {
-            Files = settings.InMemory ? new MemoryFileSystem() : new RealFileSystem(),
+            Files = options.Files ?? (settings.InMemory ? new MemoryFileSystem() : new RealFileSystem()),
             LogDisk = static listener => new LogThread(listener),
             MeasureDisk = settings.InMemory ? null : () => DiskRoom.Measure(settings.DataDirectory),
-            Transport = transport,
+            Transport = options.WrapTransport?.Invoke(transport) ?? transport,
             AnswerToHttp = StrayClients.AnswerAtPeerPort(settings),
             Random = new CryptoRandom(),
             Completions = new PoolCompletions(Environment.ProcessorCount),

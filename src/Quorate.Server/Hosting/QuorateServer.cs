@@ -104,6 +104,9 @@ public sealed class QuorateServer : INodeControl, IAsyncDisposable
     /// </summary>
     public Task Stopped { get; }
 
+    /// <summary>Completes when the node is first ready to serve requests, or when it stops before that.</summary>
+    internal Task Ready => _ready;
+
     /// <summary>Opens the ports, loads the data directory, connects to peers and starts serving clients.</summary>
     /// <param name="options">The listener and client API options.</param>
     /// <param name="settings">The member options.</param>
@@ -168,11 +171,14 @@ public sealed class QuorateServer : INodeControl, IAsyncDisposable
 
     /// <summary>Stops the node gracefully, and logs what triggered the shutdown.</summary>
     /// <param name="asker">The trigger, for example <c>SIGTERM</c>. Only the first one is logged.</param>
-    public Task StopAsync(string asker)
+    public Task StopAsync(string asker) => StopAsync(asker, isGraceful: true);
+
+    /// <summary>Stops the node. A stop that is not graceful neither transfers leadership nor drains requests.</summary>
+    internal Task StopAsync(string asker, bool isGraceful)
     {
         lock (_gate)
         {
-            return _stop ??= StopOnceAsync(asker);
+            return _stop ??= StopOnceAsync(asker, isGraceful);
         }
     }
 
@@ -254,15 +260,23 @@ public sealed class QuorateServer : INodeControl, IAsyncDisposable
         }
     }
 
-    private async Task StopOnceAsync(string asker)
+    private async Task StopOnceAsync(string asker, bool isGraceful)
     {
         _logger.Stopping(asker);
         await _starting.CancelAsync();
         await Task.WhenAll(_join, _ready);
-        await HandOverAsync();
-        await (_listener?.AnnounceStopAsync() ?? Task.CompletedTask);
-        _services.BeginStop();
         using var cut = new CancellationTokenSource();
+        if (isGraceful)
+        {
+            await HandOverAsync();
+            await (_listener?.AnnounceStopAsync() ?? Task.CompletedTask);
+        }
+        else
+        {
+            await cut.CancelAsync();
+        }
+
+        _services.BeginStop();
         var drained = Task.WhenAll(
             _listener?.StopAsync(cut.Token) ?? Task.CompletedTask,
             _metricsListener?.StopAsync(cut.Token) ?? Task.CompletedTask);

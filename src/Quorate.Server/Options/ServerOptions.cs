@@ -38,6 +38,12 @@ public sealed class ServerOptions
     /// <summary>The domain of <c>--discovery-srv</c>, which peer certificates from public CAs must name.</summary>
     internal string? DiscoveryDomain { get; init; }
 
+    /// <summary>The files of a test node, which outlive it.</summary>
+    internal Storage.IFileSystem? Files { get; init; }
+
+    /// <summary>Wraps the peer transport, so that a test cluster can partition its nodes.</summary>
+    internal Func<Node.IPeerTransport, Node.IPeerTransport>? WrapTransport { get; init; }
+
     /// <summary>
     /// Gets the file to which admin requests and denied requests are appended, or <see langword="null"/> for none.
     /// </summary>

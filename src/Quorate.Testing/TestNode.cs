@@ -1,0 +1,138 @@
+using Quorate.Client;
+using Quorate.Node;
+using Quorate.Raft;
+using Quorate.Server;
+using Quorate.Storage;
+
+namespace Quorate.Testing;
+
+/// <summary>One node of a <see cref="TestCluster"/>. It keeps its ports and its data across restarts.</summary>
+public sealed class TestNode
+{
+    private readonly TestCluster _cluster;
+    private readonly ReservedPort _clientPort = new();
+    private readonly ReservedPort _peerPort = new();
+    private readonly MemoryFileSystem _files = new();
+    private readonly SemaphoreSlim _changing = new(1, 1);
+    private volatile QuorateServer? _server;
+    private bool _isDisposed;
+
+    internal TestNode(TestCluster cluster, string name) => (_cluster, Name) = (cluster, name);
+
+    /// <summary>Gets the member name: <c>n1</c>, <c>n2</c> and so on.</summary>
+    public string Name { get; }
+
+    /// <summary>Gets the client address, as <c>127.0.0.1:port</c>.</summary>
+    public string Endpoint => _clientPort.EndPoint.ToString();
+
+    /// <summary>Gets the client address as a URL, for HTTP clients and gRPC channels.</summary>
+    public Uri Url => new(_clientPort.Url);
+
+    /// <summary>Gets a value indicating whether the node is running. A partitioned node is still running.</summary>
+    public bool IsRunning => _server is { Stopped.IsCompleted: false };
+
+    internal string PeerUrl => _peerPort.Url;
+
+    internal Task Ready => _server?.Ready ?? Task.CompletedTask;
+
+    internal RaftStatus? Raft => _server is { Stopped.IsCompleted: false } server ? server.Member.Raft : null;
+
+    /// <summary>Creates a client that connects only to this node. The cluster disposes it.</summary>
+    /// <param name="options">The client options, whose endpoints are ignored, or the cluster's defaults.</param>
+    public QuorateClient CreateClient(QuorateClientOptions? options = null) =>
+        _cluster.CreateClient([Endpoint], options);
+
+    /// <summary>
+    /// Starts the node with the data that it had when it stopped, unless it is running. It does not wait for a leader.
+    /// </summary>
+    /// <param name="cancellationToken">A token that cancels startup.</param>
+    public Task StartAsync(CancellationToken cancellationToken = default) => ChangeAsync(async () =>
+    {
+        ObjectDisposedException.ThrowIf(_isDisposed, _cluster);
+        if (!IsRunning)
+        {
+            // The node may have been stopped through its API.
+            await ShutDownAsync(isGraceful: false);
+            _clientPort.Lend();
+            _peerPort.Lend();
+            _server = await StartServerAsync(cancellationToken);
+        }
+    });
+
+    /// <summary>Stops the node gracefully, as SIGTERM does: a leader first transfers its leadership.</summary>
+    public Task StopAsync() => ChangeAsync(() => ShutDownAsync(isGraceful: true));
+
+    /// <summary>
+    /// Stops the node as a crash does: its connections close, and the other nodes must notice and elect a leader.
+    /// </summary>
+    public Task KillAsync() => ChangeAsync(() => ShutDownAsync(isGraceful: false));
+
+    /// <inheritdoc/>
+    public override string ToString() => $"{Name} ({Endpoint})";
+
+    /// <summary>Whether a quorum confirms a linearizable read on this node.</summary>
+    internal async Task<bool> CanReadAsync(TimeSpan timeout) =>
+        _server is { } server && (await server.Member.ReadIndexAsync(timeout).ConfigureAwait(false)).Confirmed;
+
+    internal Task DisposeAsync() => ChangeAsync(async () =>
+    {
+        _isDisposed = true;
+        await ShutDownAsync(isGraceful: false);
+        _clientPort.Dispose();
+        _peerPort.Dispose();
+    });
+
+    // Runs on the thread pool, so that the node's loops do not capture the test framework's synchronization context.
+    private Task ChangeAsync(Func<Task> change) => Task.Run(async () =>
+    {
+        await _changing.WaitAsync();
+        try
+        {
+            await change();
+        }
+        finally
+        {
+            _changing.Release();
+        }
+    });
+
+    private Task<QuorateServer> StartServerAsync(CancellationToken cancellationToken) => QuorateServer.StartAsync(
+        new ServerOptions
+        {
+            ListenClientUrls = [_clientPort.Url],
+            ListenPeerUrls = [PeerUrl],
+            Files = _files,
+            WrapTransport = transport => _cluster.Network.Attach(PeerUrl, transport),
+        },
+        new MemberOptions
+        {
+            Name = Name,
+            DataDirectory = Name,
+            InMemory = true,
+            InitialCluster = [.. _cluster.Nodes.Select(static node => new StartMember(node.Name, [node.PeerUrl]))],
+            InitialClusterToken = _cluster.Token,
+            AdvertisePeerUrls = [PeerUrl],
+            AdvertiseClientUrls = [_clientPort.Url],
+        },
+        _cluster.Options.LoggerFactory,
+        meters: null,
+        cancellationToken);
+
+    private async Task ShutDownAsync(bool isGraceful)
+    {
+        if (_server is not { } server)
+        {
+            return;
+        }
+
+        _server = null;
+        if (!isGraceful)
+        {
+            _cluster.Network.Unplug(PeerUrl);
+        }
+
+        await server.StopAsync("the test cluster", isGraceful);
+        _clientPort.Reclaim();
+        _peerPort.Reclaim();
+    }
+}
