@@ -30,4 +30,9 @@ internal static partial class ServeLog
         "Failed to export traces to {Collector}; the spans were dropped. Check that a collector accepts OTLP over gRPC "
         + "there (--distributed-tracing-address). This is logged at most once a minute.")]
     public static partial void TraceExportFailed(this ILogger logger, string collector);
+
+    [LoggerMessage(3007, LogLevel.Warning,
+        "Failed to notify systemd at {Address} (NOTIFY_SOCKET): {Cause}. A unit with Type=notify will not become "
+        + "active.")]
+    public static partial void SystemdNotifyFailed(this ILogger logger, string address, string cause);
 }

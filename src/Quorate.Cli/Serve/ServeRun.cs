@@ -87,6 +87,8 @@ internal sealed class ServeRun(ServeSettings start, bool verbose, TextWriter err
             await KeepAsync(port, server, logger);
         }
 
+        // This does not wait for a quorum: the first member of a cluster must start before the others exist.
+        SystemdNotifier.ReportReady(logger);
         return server;
     }
 
