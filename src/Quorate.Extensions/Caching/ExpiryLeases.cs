@@ -1,0 +1,84 @@
+using System.Numerics;
+using Quorate.Client;
+
+namespace Quorate.Extensions;
+
+/// <summary>Shares leases between cache entries that expire at about the same time.</summary>
+/// <remarks>
+/// A lease only frees the space of its entries: it expires after all of them and is never renewed. Its end is rounded
+/// up by at most an eighth of the entry's lifetime, or a second, so the number of leases does not follow the writes.
+/// </remarks>
+internal sealed class ExpiryLeases(ILeaseClient leases)
+{
+    // The keys of a lease are deleted in one revision, which must stay small enough for watchers.
+    private const int WritesPerLease = 4096;
+
+    // An entry that lives longer than a century gets no lease.
+    private const long SecondsMax = 100L * 365 * 86_400;
+
+    private readonly Lock _gate = new();
+    private readonly Dictionary<long, (Task<LeaseAnswer> Grant, int Writes)> _byEnd = [];
+
+    /// <summary>Runs a write with a lease that outlives an entry. Times are UTC ticks.</summary>
+    public async Task WriteAsync<T>(
+        long expiresAt, long now, Func<PutOptions?, Task<T>> write, CancellationToken cancellationToken)
+    {
+        var (due, present) = ((expiresAt / TimeSpan.TicksPerSecond) + 1, now / TimeSpan.TicksPerSecond);
+        if (due - present > SecondsMax)
+        {
+            await Retry.UnconfirmedAsync(() => write(null), cancellationToken).ConfigureAwait(false);
+            return;
+        }
+
+        // Powers of two let entries with different lifetimes share an end.
+        var step = 1L << BitOperations.Log2((ulong)Math.Max(1, (due - present) / 8));
+        var end = (due + step - 1) / step * step;
+        for (var attempt = 1; ; attempt++)
+        {
+            var grant = Take(end, present);
+            var lease = await grant.WaitAsync(cancellationToken).ConfigureAwait(false);
+            var options = new PutOptions { Lease = lease.Id };
+            try
+            {
+                await Retry.UnconfirmedAsync(() => write(options), cancellationToken).ConfigureAwait(false);
+                return;
+            }
+            catch (QuorateException error) when (error.Reason == QuorateErrorReason.LeaseNotFound && attempt < 3)
+            {
+                Forget(end, grant);
+            }
+        }
+    }
+
+    private Task<LeaseAnswer> Take(long end, long present)
+    {
+        lock (_gate)
+        {
+            if (!_byEnd.TryGetValue(end, out var shared) || shared.Writes == WritesPerLease
+                || shared.Grant is { IsCompleted: true, IsCompletedSuccessfully: false })
+            {
+                foreach (var past in _byEnd.Keys.Where(other => other < present).ToList())
+                {
+                    _byEnd.Remove(past);
+                }
+
+                // Other writers wait for the same grant, so no caller can cancel it.
+                shared = (Task.Run(() => leases.GrantAsync(TimeSpan.FromSeconds(end - present))), 0);
+            }
+
+            _byEnd[end] = (shared.Grant, shared.Writes + 1);
+            return shared.Grant;
+        }
+    }
+
+    private void Forget(long end, Task<LeaseAnswer> grant)
+    {
+        lock (_gate)
+        {
+            if (_byEnd.GetValueOrDefault(end).Grant == grant)
+            {
+                _byEnd.Remove(end);
+            }
+        }
+    }
+}

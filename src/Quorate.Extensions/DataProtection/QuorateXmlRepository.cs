@@ -1,0 +1,155 @@
+using System.Diagnostics;
+using System.Xml;
+using System.Xml.Linq;
+using Microsoft.AspNetCore.DataProtection.Repositories;
+using Quorate.Client;
+
+namespace Quorate.Extensions;
+
+/// <summary>Stores each element of a key ring as one key directly under a prefix, and never overwrites one.</summary>
+/// <remarks>A failed read throws. Returning no elements would make Data Protection start a new key ring.</remarks>
+internal sealed class QuorateXmlRepository(IQuorateClient client, string prefix, Func<bool> generatesKeys)
+    : IDeletableXmlRepository
+{
+    private const int NameLengthMax = 200;
+
+    private static readonly TimeSpan ClaimTime = TimeSpan.FromSeconds(3);
+
+    // Names are escaped, so no element can have this key.
+    private readonly string _claimKey = prefix + "#creating";
+    private readonly string _id = Guid.NewGuid().ToString("N");
+
+    /// <inheritdoc/>
+    public IReadOnlyCollection<XElement> GetAllElements() =>
+        [.. Blocking.Run(ReadOrClaimAsync).Select(static stored => stored.Element)];
+
+    /// <inheritdoc/>
+    public void StoreElement(XElement element, string friendlyName)
+    {
+        ArgumentNullException.ThrowIfNull(element);
+        var name = friendlyName?.Length is > 0 and <= NameLengthMax ? Uri.EscapeDataString(friendlyName) : "element";
+        var xml = element.ToString(SaveOptions.DisableFormatting);
+        Blocking.Run(async () =>
+        {
+            var key = prefix + name;
+            while (!await TryCreateAsync(key, xml).ConfigureAwait(false))
+            {
+                key = $"{prefix}{name}-{Guid.NewGuid():N}";
+            }
+        });
+    }
+
+    /// <inheritdoc/>
+    public bool DeleteElements(Action<IReadOnlyCollection<IDeletableElement>> chooseElements)
+    {
+        ArgumentNullException.ThrowIfNull(chooseElements);
+        var elements = Blocking.Run(ReadAsync);
+        chooseElements(elements);
+        return elements.Where(static stored => stored.DeletionOrder is not null)
+            .OrderBy(static stored => stored.DeletionOrder)
+            .All(stored => Blocking.Run(() => TryDeleteAsync(stored.Source)));
+    }
+
+    // Instances that start together would each create a first key, and reject the others' cookies until their next
+    // daily refresh. So only one of them sees the empty ring, and the others wait briefly for its key.
+    private async Task<List<StoredElement>> ReadOrClaimAsync()
+    {
+        var startedAt = Stopwatch.GetTimestamp();
+        var elements = await ReadAsync().ConfigureAwait(false);
+        var mayWait = generatesKeys();
+        while (elements.Count == 0 && mayWait)
+        {
+            mayWait = !await TryClaimAsync().ConfigureAwait(false)
+                && Stopwatch.GetElapsedTime(startedAt) < 5 * ClaimTime;
+            await Task.Delay(mayWait ? Retry.Delay : TimeSpan.Zero).ConfigureAwait(false);
+            elements = await ReadAsync().ConfigureAwait(false);
+        }
+
+        return elements;
+    }
+
+    private async Task<bool> TryClaimAsync()
+    {
+        if ((await client.Kv.GetAsync(_claimKey).ConfigureAwait(false)).First is { } claim)
+        {
+            return claim.Value == _id;
+        }
+
+        var lease = await client.Lease.GrantAsync(ClaimTime).ConfigureAwait(false);
+        var put = new Op.Put(_claimKey, _id, new PutOptions { Lease = lease.Id });
+        try
+        {
+            return (await RunAsync(new Txn { If = [Compare.Missing(_claimKey)], Then = [put] }).ConfigureAwait(false))
+                .Succeeded;
+        }
+        catch (QuorateException error) when (error.Reason == QuorateErrorReason.LeaseNotFound)
+        {
+            return false;
+        }
+    }
+
+    private async Task<List<StoredElement>> ReadAsync()
+    {
+        var read = await client.Kv.GetAsync(KeyRange.Prefix(prefix)).ConfigureAwait(false);
+        return
+        [
+            .. from stored in read.KeyValues
+               let key = stored.Key.ToString()
+               where key != _claimKey && key.LastIndexOf('/') < prefix.Length
+               orderby stored.CreateRevision
+               select new StoredElement(stored, Parse(stored)),
+        ];
+    }
+
+    private async Task<bool> TryCreateAsync(Bytes key, Bytes xml)
+    {
+        var answer = await RunAsync(new Txn
+        {
+            If = [Compare.Missing(key)],
+            Then = [new Op.Put(key, xml), new Op.Delete(_claimKey)],
+            Else = [new Op.Get(key)],
+        }).ConfigureAwait(false);
+        return answer.Succeeded || ((GetAnswer)answer.Answers[0]).First!.Value == xml;
+    }
+
+    private async Task<bool> TryDeleteAsync(KeyValue stored)
+    {
+        var answer = await RunAsync(new Txn
+        {
+            If = [Compare.Unchanged(stored)],
+            Then = [new Op.Delete(stored.Key)],
+            Else = [new Op.Get(stored.Key)],
+        }).ConfigureAwait(false);
+        return answer.Succeeded || ((GetAnswer)answer.Answers[0]).First is null;
+    }
+
+    private Task<TxnAnswer> RunAsync(Txn txn) =>
+        Retry.UnconfirmedAsync(() => client.Kv.TxnAsync(txn), CancellationToken.None);
+
+    // A damaged element is not skipped, because it could be a revocation.
+    private XElement Parse(KeyValue stored)
+    {
+        try
+        {
+            using var reader = XmlReader.Create(
+                new MemoryStream(stored.Value.ToArray()), new XmlReaderSettings { IgnoreWhitespace = true });
+            return XElement.Load(reader);
+        }
+        catch (XmlException error)
+        {
+            throw new InvalidOperationException(
+                $"The key '{stored.Key}' does not contain valid XML: {error.Message} Only Data Protection elements "
+                + $"may be stored under '{prefix}'. Repair or delete the key, or use another prefix.",
+                error);
+        }
+    }
+
+    private sealed class StoredElement(KeyValue source, XElement element) : IDeletableElement
+    {
+        public KeyValue Source => source;
+
+        public XElement Element => element;
+
+        public int? DeletionOrder { get; set; }
+    }
+}

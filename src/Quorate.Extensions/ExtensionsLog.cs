@@ -1,0 +1,41 @@
+using Microsoft.Extensions.Logging;
+
+namespace Quorate.Extensions;
+
+/// <summary>The log messages of the integrations.</summary>
+internal static partial class ExtensionsLog
+{
+    [LoggerMessage(101, LogLevel.Information, "Became the leader of '{Election}' with fencing token {FencingToken}.")]
+    public static partial void Elected(this ILogger logger, string election, long fencingToken);
+
+    [LoggerMessage(102, LogLevel.Warning,
+        "Lost the leadership of '{Election}': its lease was not renewed in time, or its key was deleted. Stopping "
+        + "its services.")]
+    public static partial void LeadershipLost(this ILogger logger, string election);
+
+    [LoggerMessage(103, LogLevel.Information, "The services of '{Election}' have stopped; resigning.")]
+    public static partial void Resigning(this ILogger logger, string election);
+
+    [LoggerMessage(EventId = 104, Message = "Failed to campaign in '{Election}': {Cause}. Retrying.")]
+    public static partial void CampaignFailed(this ILogger logger, LogLevel level, string election, string cause);
+
+    [LoggerMessage(105, LogLevel.Error,
+        "{Service} failed while leading '{Election}'. This instance will resign and campaign again.")]
+    public static partial void ServiceFailed(this ILogger logger, Exception error, string service, string election);
+
+    [LoggerMessage(106, LogLevel.Warning,
+        "The services of '{Election}' did not stop within the shutdown timeout. Not resigning; another instance "
+        + "takes over when the lease expires.")]
+    public static partial void ServicesDidNotStop(this ILogger logger, string election);
+
+    [LoggerMessage(107, LogLevel.Warning,
+        "The election '{Election}' is waiting behind the key '{Key}', which is not one of its candidates. Use an "
+        + "election name that is not a prefix of other keys.")]
+    public static partial void BlockedByForeignKey(this ILogger logger, string election, string key);
+
+    [LoggerMessage(108, LogLevel.Error, "The election '{Election}' failed unexpectedly. Retrying.")]
+    public static partial void ElectionFailed(this ILogger logger, Exception error, string election);
+
+    [LoggerMessage(120, LogLevel.Warning, "Failed to extend the sliding expiration of a cache entry: {Cause}")]
+    public static partial void SlidingFailed(this ILogger logger, string cause);
+}

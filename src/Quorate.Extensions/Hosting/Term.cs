@@ -1,0 +1,103 @@
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+
+namespace Quorate.Extensions;
+
+/// <summary>Runs the services of an election for one term. If one of them fails, all are stopped.</summary>
+/// <param name="context">The term.</param>
+/// <param name="logger">The logger.</param>
+/// <param name="end">Canceled to stop the services.</param>
+/// <param name="deadline">Canceled when the host's shutdown is no longer graceful.</param>
+internal sealed class Term(
+    LeaderContext context, ILogger logger, CancellationTokenSource end, CancellationToken deadline)
+{
+    /// <summary>Completes when all services have stopped and are disposed.</summary>
+    public async Task RunAsync(IServiceProvider scope, LeaderElectionOptions options)
+    {
+        scope.GetRequiredService<TermScope>().Context = context;
+
+        // A service that blocks in its constructor or in StartAsync must not delay the others.
+        await Task.WhenAll(options.Services.Select(
+            service => Task.Run(() => RunAsync(service.Key, () => service.Value(scope))))).ConfigureAwait(false);
+    }
+
+    private async Task RunAsync(Type type, Func<IHostedService> create)
+    {
+        IHostedService? service = null;
+        await GuardAsync(type, () => ServeAsync(service = create())).ConfigureAwait(false);
+        if (service is null)
+        {
+            return;
+        }
+
+        await GuardAsync(type, () => StopAsync(service)).ConfigureAwait(false);
+
+        // BackgroundService.StopAsync returns at the deadline even if the service is still running.
+        if (service is BackgroundService { ExecuteTask: { } running })
+        {
+            await running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
+        await GuardAsync(type, () => DisposeAsync(service)).ConfigureAwait(false);
+    }
+
+    private async Task ServeAsync(IHostedService service)
+    {
+        (service as LeaderElectedBackgroundService)?.Context = context;
+        var lifecycle = service as IHostedLifecycleService;
+        await (lifecycle?.StartingAsync(end.Token) ?? Task.CompletedTask).ConfigureAwait(false);
+        await service.StartAsync(end.Token).ConfigureAwait(false);
+        await (lifecycle?.StartedAsync(end.Token) ?? Task.CompletedTask).ConfigureAwait(false);
+        if (service is BackgroundService { ExecuteTask: { } running })
+        {
+            await running.WaitAsync(end.Token).ConfigureAwait(false);
+        }
+
+        await Task.Delay(Timeout.Infinite, end.Token).ConfigureAwait(false);
+    }
+
+    private async Task StopAsync(IHostedService service)
+    {
+        var lifecycle = service as IHostedLifecycleService;
+        try
+        {
+            await (lifecycle?.StoppingAsync(deadline) ?? Task.CompletedTask).ConfigureAwait(false);
+        }
+        finally
+        {
+            await service.StopAsync(deadline).ConfigureAwait(false);
+        }
+
+        await (lifecycle?.StoppedAsync(deadline) ?? Task.CompletedTask).ConfigureAwait(false);
+    }
+
+    private static async Task DisposeAsync(IHostedService service)
+    {
+        if (service is IAsyncDisposable disposable)
+        {
+            await disposable.DisposeAsync().ConfigureAwait(false);
+        }
+        else
+        {
+            (service as IDisposable)?.Dispose();
+        }
+    }
+
+    private async Task GuardAsync(Type type, Func<Task> step)
+    {
+        try
+        {
+            await step().ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (end.IsCancellationRequested)
+        {
+            // The term has ended.
+        }
+        catch (Exception error)
+        {
+            logger.ServiceFailed(error, type.Name, context.Name);
+            await end.CancelAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+}
