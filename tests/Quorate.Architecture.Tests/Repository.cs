@@ -4,7 +4,10 @@ namespace Quorate.Architecture.Tests;
 internal static class Repository
 {
     private static readonly string[] NotOurs =
-        [".git", "bin", "obj", "artifacts", "TestResults", "BenchmarkDotNet.Artifacts", ".vs", ".vscode", ".idea"];
+    [
+        ".git", "bin", "obj", "artifacts", "TestResults", "BenchmarkDotNet.Artifacts", ".vs", ".vscode", ".idea",
+        "node_modules",
+    ];
 
     /// <summary>The folder that holds the solution.</summary>
     public static readonly string Root = FindRoot();

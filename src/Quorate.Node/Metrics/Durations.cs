@@ -29,6 +29,15 @@ public sealed class Durations
         Interlocked.Increment(ref bucket.Count);
     }
 
+    /// <summary>Adds the count of each bucket to totals, which have one element more than there are bounds.</summary>
+    internal void AddCountsTo(Span<long> totals)
+    {
+        for (var at = 0; at <= BoundCount; at++)
+        {
+            totals[at] += Volatile.Read(ref _buckets[at].Count);
+        }
+    }
+
     /// <summary>For each bucket that is not empty: how many times it holds, and their mean.</summary>
     public IEnumerable<(long Count, double MeanSeconds)> Read()
     {

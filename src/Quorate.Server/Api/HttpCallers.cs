@@ -27,5 +27,6 @@ internal static class HttpCallers
     /// <summary>Whether a web page has sent the request.</summary>
     /// <remarks>The GET of an image or a link has no Origin, but browsers mark it with Sec-Fetch-Site.</remarks>
     public static bool IsWebPage(IHeaderDictionary headers) =>
-        headers.Origin.Count > 0 || headers["Sec-Fetch-Site"].ToString() is "cross-site" or "same-site";
+        headers.Origin.Count > 0 || headers["Sec-Fetch-Site"].ToString() is "cross-site" or "same-site"
+        || BrowserRequests.HasDashboardHeader(headers);
 }

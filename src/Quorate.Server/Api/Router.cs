@@ -3,6 +3,7 @@ using Quorate.Server.Api.Grpc;
 using Quorate.Server.Api.Grpc.Gateway;
 using Quorate.Server.Api.Http;
 using Quorate.Server.Services;
+using static Quorate.Server.BrowserRequests;
 
 namespace Quorate.Server;
 
@@ -41,12 +42,13 @@ internal sealed class Router(WebAccess access, HttpApi api, GrpcApi grpc)
             return Task.CompletedTask;
         }
 
-        // Browsers open a WebSocket, and send a plain POST, without asking first.
-        if (!isOriginAllowed && IsFromElsewhere(request) && (isForGateway || IsPostOfKeys(http)))
+        if (IsForbiddenWrite(http, isForGateway, isOriginAllowed))
         {
             return PlainText.SendAsync(
                 http.Response, StatusCodes.Status403Forbidden,
-                $"Cross-origin requests from {request.Headers.Origin} are not allowed; add the origin to --cors.");
+                request.Headers.Origin.Count > 0
+                    ? $"Cross-origin requests from {request.Headers.Origin} are not allowed; add the origin to --cors."
+                    : "This request from a browser has no origin and may come from another site; send it with curl.");
         }
 
         return isForGateway ? grpc.Gateway.HandleAsync(http) : api.HandleAsync(http);
@@ -75,18 +77,31 @@ internal sealed class Router(WebAccess access, HttpApi api, GrpcApi grpc)
     private static bool IsListed(IReadOnlyList<string> list, string text) =>
         list.Contains(text, StringComparer.OrdinalIgnoreCase);
 
-    // As it was sent: the request's own property decodes international names, and throws for malformed ones.
-    private static string HostOf(HttpRequest request) => new HostString(request.Headers.Host.ToString()).Host;
-
-    // Libraries for WebSockets name an origin too: the host that they call, or localhost.
-    private static bool IsFromElsewhere(HttpRequest request) => request.Headers.Origin.Count > 0
-        && !(Uri.TryCreate(request.Headers.Origin, UriKind.Absolute, out var origin)
-            && (origin.IsLoopback || origin.Host.Equals(HostOf(request), StringComparison.OrdinalIgnoreCase)));
-
     private bool IsMonitoring(HttpContext http) => FindRouteName(http) is "metrics" or "health" or "livez" or "readyz";
 
-    private bool IsPostOfKeys(HttpContext http) =>
-        HttpMethods.IsPost(http.Request.Method) && FindRouteName(http) is "keys" or "txn";
+    // Browsers open a WebSocket, load an image and send a plain POST without a preflight request.
+    private bool IsForbiddenWrite(HttpContext http, bool isForGateway, bool isOriginAllowed)
+    {
+        var (request, method) = (http.Request, http.Request.Method);
+        if (isOriginAllowed)
+        {
+            return false;
+        }
+
+        var isSafeMethod = HttpMethods.IsGet(method) || HttpMethods.IsHead(method) || HttpMethods.IsOptions(method);
+        if (IsCrossOrigin(request))
+        {
+            return isForGateway || !isSafeMethod || FindRouteName(http) is "set" or "remove" or "join";
+        }
+
+        // For admin routes, AdminGuard applies this rule.
+        return NamesOtherHost(request) && (isForGateway || FindRouteName(http) switch
+        {
+            "set" or "remove" => !HttpMethods.IsOptions(method),
+            "key" or "keys" or "range" or "txn" or "ui_login" => !isSafeMethod,
+            _ => false,
+        });
+    }
 
     private string? FindRouteName(HttpContext http) =>
         RequestTarget.TryParse(RawTarget.Of(http), out var target) ? api.Routes.Match(target.Path, out _)?.Name : null;

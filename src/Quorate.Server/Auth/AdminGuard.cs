@@ -25,7 +25,10 @@ internal sealed class AdminGuard(IHostedMember member, bool isOpen, bool allowsR
         // A page in a browser on this machine connects from loopback too.
         if (caller.IsWebPage)
         {
-            return new Failure(FailureCode.Forbidden, "admin requests from web pages are not allowed");
+            return new Failure(
+                FailureCode.Forbidden,
+                "admin requests from web pages are not allowed, except from the dashboard when it is opened by IP "
+                + "address, as localhost, over HTTPS or by a name in --host-whitelist");
         }
 
         if (caller is not { IsEtcdClient: false, Certificate: null, Address: { } source }

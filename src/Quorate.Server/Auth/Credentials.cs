@@ -12,7 +12,7 @@ internal readonly record struct Credentials(IPAddress? Address)
 
     private const string BasicScheme = "Basic ", BearerScheme = "Bearer ", NoUser = "-", UserPrefix = "user=";
 
-    /// <summary>Whether a web page sent the request.</summary>
+    /// <summary>Whether a web page sent the request, other than the node's own dashboard.</summary>
     public bool IsWebPage { get; private init; }
 
     /// <summary>Whether it uses etcd's API, where admin calls are open to every host while auth is off.</summary>
@@ -55,7 +55,9 @@ internal readonly record struct Credentials(IPAddress? Address)
     /// The credentials of a request from a web page. Browsers add passwords and certificates on their own, also to
     /// requests of other sites, so only a token counts.
     /// </summary>
-    public Credentials FromWebPage() => new(Address) { IsWebPage = true, Token = Token };
+    /// <param name="isDashboard">Whether the page is known to be this node's dashboard.</param>
+    public Credentials FromWebPage(bool isDashboard = false) =>
+        new(Address) { IsWebPage = !isDashboard, Token = Token };
 
     /// <summary>The headers that carry these credentials to another member.</summary>
     public IEnumerable<(string Name, string Value)> ToForwardedHeaders()

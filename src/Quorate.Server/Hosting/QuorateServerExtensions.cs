@@ -51,6 +51,19 @@ public static class QuorateServerExtensions
     }
 
     /// <summary>
+    /// Maps the dashboard onto <c>/ui</c> of the host's own listeners. The page calls the API, so it also needs
+    /// <see cref="MapQuorate"/>.
+    /// </summary>
+    /// <param name="endpoints">The host's endpoint route builder.</param>
+    /// <returns>A builder for conventions, such as <c>RequireHost</c>, that apply to the dashboard's routes.</returns>
+    public static IEndpointConventionBuilder MapQuorateDashboard(this IEndpointRouteBuilder endpoints)
+    {
+        ArgumentNullException.ThrowIfNull(endpoints);
+        var node = endpoints.ServiceProvider.GetRequiredService<EmbeddedNode>();
+        return endpoints.Map(Api.Dashboard.DashboardRoutes.Root + "/{**rest}", (RequestDelegate)node.HandleAsync);
+    }
+
+    /// <summary>
     /// Enables HTTP/2 alongside HTTP/1.1 on a listener without TLS. Clients must use HTTP/2 with prior knowledge, as
     /// gRPC clients do.
     /// </summary>

@@ -12,6 +12,12 @@ public sealed record WebAccess
     public bool HasGateway { get; init; } = true;
 
     /// <summary>
+    /// Gets a value indicating whether the dashboard is served at <c>/ui</c> (<c>--enable-ui</c>). On a host
+    /// application's own listeners, it also needs <c>MapQuorateDashboard</c>.
+    /// </summary>
+    public bool HasDashboard { get; init; } = true;
+
+    /// <summary>
     /// Gets the origins allowed to make cross-origin requests, such as <c>https://ops.example.com</c> (<c>--cors</c>).
     /// Unlike in etcd, none is allowed by default.
     /// </summary>

@@ -53,12 +53,16 @@ public sealed class EdgeTests
         var targets = api.Api.Routes.All.Where(route => route.Find("GET") is not null).Select(SampleOf).ToArray();
 
         // The answer to a watch has no end to wait for.
-        Assert.Equal("text/event-stream", (await api.SendAsync(HttpMethod.Head, "/watch")).Header("Content-Type"));
+        string[] streams = ["/watch", "/ui/api/events"];
+        foreach (var stream in streams)
+        {
+            Assert.Equal("text/event-stream", (await api.SendAsync(HttpMethod.Head, stream)).Header("Content-Type"));
+        }
 
         // Two scrapes differ in length.
         var metrics = await api.SendAsync(HttpMethod.Head, "/metrics");
         Assert.Equal((HttpStatusCode.OK, 0), (metrics.Status, metrics.Bytes.Length));
-        foreach (var target in targets.Except(["/watch", "/metrics"]))
+        foreach (var target in targets.Except([.. streams, "/metrics"]))
         {
             var get = await api.GetAsync(target);
             var head = await api.SendAsync(HttpMethod.Head, target);

@@ -43,6 +43,7 @@ internal sealed class OddRoutes(OddValues values)
         {
             "members" => Uri.EscapeDataString(values.MemberName()),
             "readyz" or "livez" => values.Pick("data_corruption", "serializable_read", "linearizable_read", Key()),
+            "ui" => values.Pick("", "app.js", "lib/dom.js", Key()),
             _ => Key(),
         };
         var query = string.Join('&', parameters.Select(name => $"{name}={ValueOf(name, route)}"));
@@ -51,7 +52,7 @@ internal sealed class OddRoutes(OddValues values)
         {
             Headers = values.Chance(0.3) ? [Header()] : [],
             IsHttp2 = values.Chance(0.5),
-            IsOpenEnded = route.Name == "watch",
+            IsOpenEnded = route.Name is "watch" or "ui_events",
         };
         return request.ToCall(ResultOf);
     }
@@ -75,7 +76,9 @@ internal sealed class OddRoutes(OddValues values)
         "/members" or "/members/" => (Some(OfCluster), Json(Member("name", "learner", "announce"))),
         "/members/*" => (Some(OfCluster), Json(Member())),
         "/members/*/replace" => (Some(OfCluster), Json(Member("name"))),
-        "/leader" => (Some(OfCluster), Json(Fields(("to", values.MemberName())))),
+        "/ui" or "/ui/**" or "/ui/api/events" => (Some(["verbose"]), null),
+        "/ui/api/login" => (Some(OfCluster), Json(Fields(("name", values.Text()), ("password", values.Text())))),
+        "/leader" or "/ui/api/leader" => (Some(OfCluster), Json(Fields(("to", values.MemberName())))),
         "/join" when method == "POST" && values.Chance(0.7) => ([], Json(Fields(
             ("id", values.MemberName()), (values.Pick("addr", "raftAddr"), values.Address()),
             ("httpAddr", values.Address())))),

@@ -33,12 +33,13 @@ public sealed class EveryCallTests(SecuredNode node) : IClassFixture<SecuredNode
     private static readonly string[] OpenRoutes =
     [
         "GET /health", "GET /readyz", "GET /readyz/*", "GET /livez", "GET /livez/*", "GET /version", "GET /metrics",
+        "GET /ui", "GET /ui/**", "POST /ui/api/login",
     ];
 
     private static readonly string[] UserRoutes =
     [
         "GET /status", "GET /alarms", "GET /members", "GET /members/", "GET /members/*", "GET /leader", "GET /info",
-        "POST /info",
+        "POST /info", "GET /ui/api/events",
     ];
 
     private static readonly ByteString Key = Bytes("secret/key"), Name = Bytes("secret");
@@ -135,6 +136,8 @@ public sealed class EveryCallTests(SecuredNode node) : IClassFixture<SecuredNode
         "/set" => ("/set?key=secret/key&value=x", null),
         "/get" or "/remove" => ($"{path}?key=secret/key", null),
         "/readyz/*" or "/livez/*" => (path.Replace("*", "serializable_read"), null),
+        "/ui" or "/ui/**" => ("/ui/", null),
+        "/ui/api/login" => (path, $$"""{"name":"root","password":"{{SecuredNode.Password}}"}"""),
         _ => (path.Replace("*", "n1"), null),
     };
 

@@ -45,6 +45,7 @@ internal static class CommonFlags
         new("watch-progress-notify-interval", "DURATION", "Time between watch progress notifications. [default: 10m]"),
         new("listen-client-http-urls", "URLS", "Additional URLs to listen on for clients; not advertised."),
         ServeFlag.Switch("enable-grpc-gateway", "Serve etcd's API as JSON under /v3/. [default: true]"),
+        ServeFlag.Switch("enable-ui", "Serve the dashboard under /ui. [default: true]"),
         new("cors", "ORIGIN,...", "Origins allowed to make cross-origin requests; * for all. [default: none]"),
         new("host-whitelist", "HOST,...", "Host names accepted in HTTP requests. [default: *]"),
         new("listen-metrics-urls", "URLS", "Additional URLs that serve only metrics and health checks."),

@@ -5,7 +5,7 @@ namespace Quorate.Cli.Serve.Settings;
 /// <summary>The settings of the JSON gateway and for browsers, in etcd's words.</summary>
 internal static class WebSettings
 {
-    private const string Gateway = "enable-grpc-gateway";
+    private const string Gateway = "enable-grpc-gateway", Dashboard = "enable-ui";
 
     public static WebAccess Read(RawReader raw)
     {
@@ -20,6 +20,7 @@ internal static class WebSettings
         return new WebAccess
         {
             HasGateway = raw.Find(Gateway) is null || raw.Switch(Gateway),
+            HasDashboard = raw.Find(Dashboard) is null || raw.Switch(Dashboard),
             Origins = origins,
             Hosts = ListOf(raw, "host-whitelist") is { Length: > 0 } hosts ? hosts : [WebAccess.Any],
         };

@@ -1,6 +1,8 @@
 using System.Globalization;
+using System.Text.Json;
 using Microsoft.AspNetCore.Http;
 using Quorate.Mvcc;
+using Quorate.Node;
 using Quorate.Raft;
 using Quorate.Server.Services;
 
@@ -20,19 +22,11 @@ internal sealed class AlarmsEndpoint(AlarmCalls alarms, ClusterCalls cluster, Re
     /// <summary>An alarm as etcd calls it.</summary>
     public static string NameOf(AlarmKind kind) => kind.ToString().ToUpperInvariant();
 
-    private Task AnswerAsync(HttpContext http, Outcome<Alarm[]> outcome)
+    /// <summary>Writes the <c>alarms</c> property.</summary>
+    public static void Write(Utf8JsonWriter json, MemberStatus status, IEnumerable<Alarm> raised)
     {
-        if (!outcome.TryGet(out var found, out var refused))
-        {
-            return responder.SendErrorAsync(http, refused);
-        }
-
-        var status = cluster.Status;
-        var buffer = responder.Rent();
-        var json = buffer.Json;
-        json.WriteStartObject();
         json.WriteStartArray("alarms"u8);
-        foreach (var alarm in found)
+        foreach (var alarm in raised)
         {
             json.WriteStartObject();
             json.WriteString("alarm"u8, NameOf(alarm.Kind));
@@ -42,7 +36,20 @@ internal sealed class AlarmsEndpoint(AlarmCalls alarms, ClusterCalls cluster, Re
         }
 
         json.WriteEndArray();
-        json.WriteEndObject();
+    }
+
+    private Task AnswerAsync(HttpContext http, Outcome<Alarm[]> outcome)
+    {
+        if (!outcome.TryGet(out var found, out var refused))
+        {
+            return responder.SendErrorAsync(http, refused);
+        }
+
+        var status = cluster.Status;
+        var buffer = responder.Rent();
+        buffer.Json.WriteStartObject();
+        Write(buffer.Json, status, found);
+        buffer.Json.WriteEndObject();
         responder.StampMember(http.Response, status.Raft);
         return responder.SendAsync(http.Response, buffer);
     }

@@ -3,6 +3,7 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
 using Quorate.Node;
 using Quorate.Raft;
+using Quorate.Server.Api.Dashboard;
 using Quorate.Server.Api.Http.Compat;
 using Quorate.Server.Api.Http.Metrics;
 using Quorate.Server.Services;
@@ -21,6 +22,7 @@ internal sealed class HttpApi
         FailureCode.Internal, "internal server error; the request may or may not have been applied");
 
     private readonly ServiceLayer _services;
+    private readonly WebAccess _web;
     private readonly TimeProvider _time;
     private readonly ServerMetrics _metrics;
     private readonly ILogger _logger;
@@ -41,6 +43,7 @@ internal sealed class HttpApi
         Action<Exception> mustStop)
     {
         _services = services;
+        _web = options.Web;
         _time = tools.Time;
         _metrics = tools.Metrics;
         _logger = tools.Logger;
@@ -54,7 +57,7 @@ internal sealed class HttpApi
         var reads = new KeyReads(kv, cluster, _responder, redirects, mode);
         var ranges = new RangeReads(kv, cluster, _responder, redirects);
         var requests = new ClusterRequests(_responder, _time, usualTimeout, options.RequestTimeoutMax);
-        Routes = new RouteTable(new Endpoints(
+        var endpoints = new Endpoints(
             new KvEndpoints(options, _time, usualTimeout, _responder, writes, reads),
             new RangeEndpoint(options, _time, usualTimeout, _responder, writes, ranges),
             new TxnEndpoint(options, _time, usualTimeout, _responder, writes),
@@ -71,7 +74,10 @@ internal sealed class HttpApi
             new JoinEndpoint(cluster, requests, _responder),
             new PlainKvEndpoint(_responder, writes, reads, _time, usualTimeout),
             new SetupEndpoint(services.Setup, cluster, _responder),
-            new ProcessEndpoint(cluster, services.Ends, _responder, settings)));
+            new ProcessEndpoint(cluster, services.Ends, _responder, settings));
+        Routes = new RouteTable(endpoints, _web.HasDashboard
+            ? DashboardRoutes.Create(services, options, settings, tools, _responder, endpoints, () => Routes!.All)
+            : []);
     }
 
     /// <summary>What it answers.</summary>
@@ -143,7 +149,7 @@ internal sealed class HttpApi
             var user = http.Features.Get<Caller>()?.User;
             log.Record(new AuditEvent(HttpCallers.CredentialsOf(http), user, $"{verb.Method} {route.Path}", isDenied)
             {
-                Target = route.HasStar ? RawTarget.Of(http).Split('?')[0] : null,
+                Target = route.HasStar ? RawTarget.Of(http).Split('?')[0] : http.Features.Get<AuditTarget>()?.Text,
                 Error = status < StatusCodes.Status300MultipleChoices ? null : $"HTTP status {status}",
             });
         }
@@ -169,7 +175,9 @@ internal sealed class HttpApi
         route = Routes.Match(target.Path, out var rest);
         if (route is null)
         {
-            return _responder.SendErrorAsync(http, NoSuchPath(target.Path));
+            return target.Path is "/" && _web.HasDashboard && DashboardRoutes.WantsPage(http.Request)
+                ? DashboardRoutes.RedirectAsync(http)
+                : _responder.SendErrorAsync(http, NoSuchPath(target.Path));
         }
 
         if (asksForMethods)
@@ -183,7 +191,10 @@ internal sealed class HttpApi
         }
 
         var credentials = HttpCallers.CredentialsOf(http);
-        credentials = HttpCallers.IsWebPage(http.Request.Headers) ? credentials.FromWebPage() : credentials;
+        if (HttpCallers.IsWebPage(http.Request.Headers))
+        {
+            credentials = credentials.FromWebPage(BrowserRequests.IsOwnPage(http.Request, _web));
+        }
 
         // Kestrel creates this token on demand, which puts and gets do not need to pay for.
         var gone = verb.Access == Access.Scoped && credentials.Basic is null ? default : http.RequestAborted;

@@ -153,7 +153,10 @@ internal sealed class Responder(ClusterCalls cluster)
         var isUnauthenticated = error.Status == StatusCodes.Status401Unauthorized;
         if (isUnauthenticated)
         {
-            response.Headers.WWWAuthenticate = new(["Basic realm=\"quorate\", charset=\"UTF-8\"", "Bearer"]);
+            // A basic challenge would open the browser's own password dialog over the dashboard's login form.
+            response.Headers.WWWAuthenticate = BrowserRequests.HasDashboardHeader(http.Request.Headers)
+                ? new("Bearer")
+                : new(["Basic realm=\"quorate\", charset=\"UTF-8\"", "Bearer"]);
         }
 
         if (error.Allow is { } allowed)

@@ -64,9 +64,11 @@ internal sealed class RouteTable
     private readonly Route[] _patterns;
 
     /// <summary>The table over the endpoints that answer.</summary>
-    public RouteTable(Endpoints endpoints)
+    /// <param name="endpoints">The endpoints of the API.</param>
+    /// <param name="dashboard">The routes of the dashboard; none if it is off.</param>
+    public RouteTable(Endpoints endpoints, IEnumerable<Route> dashboard)
     {
-        All = [.. Rows.Select(row => new Route(row.Name, row.Path, row.Verbs(endpoints)))];
+        All = [.. Rows.Select(row => new Route(row.Name, row.Path, row.Verbs(endpoints))), .. dashboard];
         Allowed = string.Join(", ", All.SelectMany(static route => route.Allowed.Split(", ")).Distinct());
         _exact = All.Where(static route => !route.HasStar)
             .ToFrozenDictionary(static route => route.Path, StringComparer.Ordinal)

@@ -23,23 +23,28 @@ internal sealed class StatusEndpoint(
     {
         var status = cluster.Status;
         var buffer = responder.Rent();
-        buffer.Json.WriteStartObject();
-        WriteMembers(buffer, status);
-        WriteLog(buffer, status);
-        WriteStore(buffer.Json, status);
-        TransactionJson.WriteStatus(buffer.Json, transactions, status.Claims);
-        WriteElection(buffer.Json, status.Raft, LeaderInfo.NameOf(status, status.Raft.HardState.Vote));
-        WriteNode(buffer, status);
-        WriteSecurity(buffer.Json);
-        buffer.Json.WriteEndObject();
+        Write(buffer.Json, status);
         responder.StampMember(http.Response, status.Raft);
         responder.StampRevision(http.Response, status.Revision);
         return responder.SendAsync(http.Response, buffer);
     }
 
-    private void WriteMembers(AnswerBuffer buffer, MemberStatus status)
+    /// <summary>Writes the status as an object.</summary>
+    public void Write(Utf8JsonWriter json, MemberStatus status)
     {
-        var json = buffer.Json;
+        json.WriteStartObject();
+        WriteMembers(json, status);
+        WriteLog(json, status);
+        WriteStore(json, status);
+        TransactionJson.WriteStatus(json, transactions, status.Claims);
+        WriteElection(json, status.Raft, LeaderInfo.NameOf(status, status.Raft.HardState.Vote));
+        WriteNode(json, status);
+        WriteSecurity(json);
+        json.WriteEndObject();
+    }
+
+    private void WriteMembers(Utf8JsonWriter json, MemberStatus status)
+    {
         json.WriteStartObject("me"u8);
         json.WriteString("id"u8, status.Name);
         json.WriteString("address"u8, LeaderInfo.PeerAddressOf(status, status.Raft.Self));
@@ -57,16 +62,15 @@ internal sealed class StatusEndpoint(
         {
             if (other.Id != status.Raft.Self && other.Id != status.Raft.Leader)
             {
-                WriteFollower(buffer, status, other.Id);
+                WriteFollower(json, status, other.Id);
             }
         }
 
         json.WriteEndArray();
     }
 
-    private void WriteFollower(AnswerBuffer buffer, MemberStatus status, NodeId id)
+    private void WriteFollower(Utf8JsonWriter json, MemberStatus status, NodeId id)
     {
-        var json = buffer.Json;
         json.WriteStartObject();
         json.WriteString("id"u8, LeaderInfo.NameOf(status, id));
         json.WriteString("address"u8, LeaderInfo.PeerAddressOf(status, id));
@@ -79,16 +83,15 @@ internal sealed class StatusEndpoint(
         {
             if (follower.Id == id)
             {
-                WriteProgress(buffer, status, follower);
+                WriteProgress(json, status, follower);
             }
         }
 
         json.WriteEndObject();
     }
 
-    private void WriteProgress(AnswerBuffer buffer, MemberStatus status, in FollowerStatus follower)
+    private void WriteProgress(Utf8JsonWriter json, MemberStatus status, in FollowerStatus follower)
     {
-        var json = buffer.Json;
         json.WriteNumber("match"u8, follower.Match.Value);
         json.WriteNumber("next"u8, follower.Next.Value);
         json.WriteString("state"u8, follower.State.ToString().ToLowerInvariant());
@@ -104,9 +107,8 @@ internal sealed class StatusEndpoint(
         json.WriteNumber("lag"u8, status.Raft.Last.Index - follower.Match);
     }
 
-    private static void WriteLog(AnswerBuffer buffer, MemberStatus status)
+    private static void WriteLog(Utf8JsonWriter json, MemberStatus status)
     {
-        var json = buffer.Json;
         var raft = status.Raft;
         json.WriteString("role"u8, RoleOf(raft.Role));
         json.WriteNumber("term"u8, raft.HardState.Term.Value);
@@ -168,9 +170,8 @@ internal sealed class StatusEndpoint(
         json.WriteNumber("votesRequired"u8, raft.Config.Voters.IsEmpty ? 0 : (raft.Config.Voters.Length / 2) + 1);
     }
 
-    private void WriteNode(AnswerBuffer buffer, MemberStatus status)
+    private void WriteNode(Utf8JsonWriter json, MemberStatus status)
     {
-        var json = buffer.Json;
         json.WriteString("nodeState"u8, NodeStateText.Of(status.NodeState));
         json.WriteBoolean("changing"u8, status.Raft.IsChanging);
         json.WriteString(

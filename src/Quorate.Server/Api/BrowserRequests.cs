@@ -1,0 +1,59 @@
+using System.Net;
+using Microsoft.AspNetCore.Http;
+
+namespace Quorate.Server;
+
+/// <summary>Determines which web page, if any, has sent a request; see "Browsers" in SECURITY.md.</summary>
+internal static class BrowserRequests
+{
+    /// <summary>The dashboard sends it with every call. No other origin can, because CORS never allows it.</summary>
+    public const string DashboardHeader = "Quorate-Dashboard";
+
+    /// <summary>Whether the request claims to come from the dashboard.</summary>
+    public static bool HasDashboardHeader(IHeaderDictionary headers) => headers.ContainsKey(DashboardHeader);
+
+    /// <summary>Whether the page that sent the request has the origin that the request is addressed to.</summary>
+    /// <remarks>Browsers send <c>Sec-Fetch-Site</c> only to HTTPS and loopback, and not always for WebSockets.</remarks>
+    public static bool IsSameOrigin(HttpRequest request) => FetchSiteOf(request) is { } site
+        ? site == "same-origin"
+        : request.Headers.Origin.ToString().Split("://") is [var scheme, var authority]
+            && (scheme == "https" || (scheme == "http" && !request.IsHttps))
+            && authority.Equals(request.Headers.Host, StringComparison.OrdinalIgnoreCase);
+
+    /// <summary>Whether the dashboard has sent the request, under a host name that DNS rebinding cannot forge.</summary>
+    public static bool IsOwnPage(HttpRequest request, WebAccess access) =>
+        access.HasDashboard && HasDashboardHeader(request.Headers) && IsSameOrigin(request)
+        && HasTrustedHost(request, access);
+
+    /// <summary>Whether the request uses TLS, an IP address, localhost or a host that the operator has listed.</summary>
+    public static bool HasTrustedHost(HttpRequest request, WebAccess access) =>
+        request.IsHttps || (HostOf(request).Trim('[', ']') is var host
+            && (IPAddress.TryParse(host, out _) || host.Equals("localhost", StringComparison.OrdinalIgnoreCase)
+                || (host != WebAccess.Any && access.Hosts.Contains(host, StringComparer.OrdinalIgnoreCase))));
+
+    /// <summary>Whether a browser may have sent the request on behalf of a page of another origin.</summary>
+    public static bool IsCrossOrigin(HttpRequest request)
+    {
+        if (FetchSiteOf(request) is { } site)
+        {
+            return site is not ("same-origin" or "none");
+        }
+
+        // The GET of an image or a link has no Origin. PowerShell calls itself Mozilla too, but names no language.
+        var headers = request.Headers;
+        return headers.UserAgent.ToString().StartsWith("Mozilla/", StringComparison.Ordinal)
+            && (headers.Origin.Count > 0 ? !IsSameOrigin(request) : headers.ContainsKey("Accept-Language"));
+    }
+
+    /// <summary>Whether the request names an origin on another host, whichever program has sent it.</summary>
+    /// <remarks>WebSocket libraries send an origin too: the host that they call, or localhost.</remarks>
+    public static bool NamesOtherHost(HttpRequest request) =>
+        request.Headers.Origin.Count > 0 && FetchSiteOf(request) != "same-origin"
+        && !(Uri.TryCreate(request.Headers.Origin, UriKind.Absolute, out var origin)
+            && (origin.IsLoopback || origin.Host.Equals(HostOf(request), StringComparison.OrdinalIgnoreCase)));
+
+    /// <summary>The host as it was sent. The request's own property throws for malformed names.</summary>
+    public static string HostOf(HttpRequest request) => new HostString(request.Headers.Host.ToString()).Host;
+
+    private static string? FetchSiteOf(HttpRequest request) => request.Headers["Sec-Fetch-Site"];
+}

@@ -1,0 +1,84 @@
+using System.Text.Json;
+using Quorate.Node;
+using Quorate.Raft;
+using Quorate.Server.Api.Http;
+using Quorate.Server.Services;
+
+namespace Quorate.Server.Api.Dashboard;
+
+/// <summary>
+/// The <c>cluster</c> event, once a second: what any user gets from <c>/members</c>, <c>/alarms</c> and each member's
+/// <c>/status</c>, and whether this user may change the cluster.
+/// </summary>
+internal sealed class ClusterEvents(
+    ServiceLayer services, WebAccess access, TimeSpan tick, StatusEndpoint own, OtherMembers others, TimeProvider time)
+    : IEventSource
+{
+    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
+
+    /// <inheritdoc/>
+    public IEnumerable<string> ParameterNames => [];
+
+    /// <inheritdoc/>
+    public async Task RunAsync(EventStream stream, Parameters parameters, CancellationToken cancellationToken)
+    {
+        using var timer = new PeriodicTimer(Interval, time);
+
+        // The stream is a GET without an Origin, so the host is checked here as it will be for an admin request.
+        var isTrusted = BrowserRequests.HasTrustedHost(stream.Http.Request, access);
+        var credentials = stream.Caller.Credentials;
+        do
+        {
+            var reports = await others.GetReportsAsync(stream.Caller, cancellationToken);
+            var denial = await services.Authorizer.PredictAdminAsync(
+                stream.Caller, credentials.FromWebPage(isTrusted), cancellationToken);
+            if (services.Authorizer.Check(stream.Caller, Privilege.AnyUser) is null)
+            {
+                await stream.SendAsync("cluster", json => Write(json, stream.Caller, denial, reports));
+            }
+        }
+        while (await timer.WaitForNextTickAsync(cancellationToken));
+    }
+
+    private void Write(
+        Utf8JsonWriter json, Caller caller, Failure? adminDenial, Dictionary<NodeId, MemberReport?> reports)
+    {
+        var status = services.Cluster.Status;
+        json.WriteStartObject();
+        json.WriteString("user"u8, services.Authorizer.Table.IsEnabled ? caller.User : null);
+        json.WriteString("adminDenial"u8, adminDenial?.Message);
+        json.WritePropertyName("self"u8);
+        own.Write(json, status);
+        json.WriteStartArray("members"u8);
+        foreach (var member in status.Members)
+        {
+            MemberWriter.Write(json, status, member, tick);
+        }
+
+        json.WriteEndArray();
+        WriteReports(json, status, reports);
+        AlarmsEndpoint.Write(json, status, status.Alarms);
+        json.WriteEndObject();
+    }
+
+    private static void WriteReports(
+        Utf8JsonWriter json, MemberStatus status, Dictionary<NodeId, MemberReport?> reports)
+    {
+        json.WriteStartObject("reports"u8);
+        foreach (var (id, report) in reports)
+        {
+            json.WriteStartObject($"{id.Value:x16}");
+            json.WriteBoolean("linked"u8, !status.Away.Any(away => away.Id == id));
+            json.WriteString("error"u8, report?.Error);
+            if (report?.Status is { } theirs)
+            {
+                json.WritePropertyName("status"u8);
+                theirs.WriteTo(json);
+            }
+
+            json.WriteEndObject();
+        }
+
+        json.WriteEndObject();
+    }
+}

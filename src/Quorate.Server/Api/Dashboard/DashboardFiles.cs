@@ -1,0 +1,96 @@
+using System.Collections.Frozen;
+using System.Numerics;
+using Microsoft.AspNetCore.Http;
+
+namespace Quorate.Server.Api.Dashboard;
+
+/// <summary>Serves the dashboard's static files, which are embedded in this assembly.</summary>
+internal static class DashboardFiles
+{
+    private const string ResourcePrefix = "ui/";
+
+    // Trusted Types without a policy make every assignment of HTML throw.
+    private const string Policy =
+        "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; "
+        + "base-uri 'none'; form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'; "
+        + "trusted-types 'none'";
+
+    // Loaded on the first request, so that startup does not pay for it.
+    private static readonly Lazy<FrozenDictionary<string, StaticFile>> Files = new(Load);
+
+    /// <summary>Whether there is such a file. The empty name is the page.</summary>
+    public static bool Contains(string name) => Find(name) is not null;
+
+    /// <summary>Sends a file, or 304 if the browser has it, or 404.</summary>
+    /// <param name="http">A GET or HEAD request.</param>
+    /// <param name="name">The path under <c>/ui/</c>.</param>
+    public static async Task ServeAsync(HttpContext http, string name)
+    {
+        var (response, headers) = (http.Response, http.Response.Headers);
+        if (Find(name) is not { } file)
+        {
+            response.StatusCode = StatusCodes.Status404NotFound;
+            return;
+        }
+
+        headers.ContentSecurityPolicy = Policy;
+        headers.XContentTypeOptions = "nosniff";
+        headers.XFrameOptions = "DENY";
+        headers["Referrer-Policy"] = "same-origin";
+        headers["Cross-Origin-Resource-Policy"] = "same-origin";
+
+        // The names do not change with the version, so the browser must revalidate.
+        headers.CacheControl = "no-cache";
+        headers.ETag = file.ETag;
+        if (http.Request.Headers.IfNoneMatch.ToString() is var known
+            && (known == "*" || known.Contains(file.ETag, StringComparison.Ordinal)))
+        {
+            response.StatusCode = StatusCodes.Status304NotModified;
+            return;
+        }
+
+        response.ContentType = file.ContentType;
+        response.ContentLength = file.Bytes.Length;
+        if (!HttpMethods.IsHead(http.Request.Method))
+        {
+            await ResponseWrites.WriteAsync(http, file.Bytes, heldBytes: 0);
+        }
+    }
+
+    private static StaticFile? Find(string name) => Files.Value.GetValueOrDefault(name is "" ? "index.html" : name);
+
+    private static FrozenDictionary<string, StaticFile> Load()
+    {
+        var assembly = typeof(DashboardFiles).Assembly;
+        var files = new Dictionary<string, StaticFile>();
+        foreach (var resource in assembly.GetManifestResourceNames())
+        {
+            if (resource.StartsWith(ResourcePrefix, StringComparison.Ordinal))
+            {
+                using var stream = assembly.GetManifestResourceStream(resource)!;
+                var bytes = new byte[stream.Length];
+                stream.ReadExactly(bytes);
+
+                // A build on Windows names folders with backslashes.
+                files[resource[ResourcePrefix.Length..].Replace('\\', '/')] =
+                    new StaticFile(bytes, ContentTypeOf(resource), $"\"{bytes.Length:x}-{ChecksumOf(bytes):x8}\"");
+            }
+        }
+
+        return files.ToFrozenDictionary(StringComparer.Ordinal);
+    }
+
+    // Not SHA-256, which would need OpenSSL on a node that does not use TLS.
+    private static uint ChecksumOf(byte[] bytes) => bytes.Aggregate(uint.MaxValue, BitOperations.Crc32C);
+
+    private static string ContentTypeOf(string name) => Path.GetExtension(name) switch
+    {
+        ".html" => "text/html; charset=utf-8",
+        ".js" => "text/javascript; charset=utf-8",
+        ".css" => "text/css; charset=utf-8",
+        ".svg" => "image/svg+xml",
+        _ => "application/octet-stream",
+    };
+
+    private sealed record StaticFile(byte[] Bytes, string ContentType, string ETag);
+}

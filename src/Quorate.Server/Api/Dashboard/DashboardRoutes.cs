@@ -1,0 +1,66 @@
+using Microsoft.AspNetCore.Http;
+using Quorate.Node;
+using Quorate.Server.Api.Http;
+using Quorate.Server.Services;
+
+namespace Quorate.Server.Api.Dashboard;
+
+/// <summary>The routes of the dashboard; see docs/operations/dashboard.md.</summary>
+internal static class DashboardRoutes
+{
+    /// <summary>The path of the dashboard. All of its routes are under it.</summary>
+    public const string Root = "/ui";
+
+    /// <summary>Creates the routes. They are authorized like those of the HTTP API.</summary>
+    /// <param name="services">The service layer.</param>
+    /// <param name="options">The node's options.</param>
+    /// <param name="settings">The member's settings.</param>
+    /// <param name="tools">The clock and the metrics.</param>
+    /// <param name="responder">Writes responses.</param>
+    /// <param name="api">The endpoints of the HTTP API.</param>
+    /// <param name="routes">Returns all routes, once the table has been built.</param>
+    public static Route[] Create(
+        ServiceLayer services, ServerOptions options, MemberOptions settings, HttpApiServices tools,
+        Responder responder, Endpoints api, Func<IEnumerable<Route>> routes)
+    {
+        var time = tools.Time;
+        var others = new OtherMembers(services, time);
+        IEventSource[] sources =
+        [
+            new ClusterEvents(services, options.Web, settings.TickInterval, api.Status, others, time),
+            new SampleEvents(services, tools.Metrics, routes, time),
+        ];
+        var events = new EventsEndpoint(services, sources, responder, time);
+        var login = new LoginEndpoint(services.Users, responder);
+        var transfer = new TransferEndpoint(services.Cluster, api.Leader, others, responder);
+        return
+        [
+            Row("ui_events", "/ui/api/events", "GET", Access.User, events.GetAsync),
+            Row("ui_login", "/ui/api/login", "POST", Access.Anyone, api.Cluster.Timed(login.PostAsync)),
+            Row("ui_leader", "/ui/api/leader", "POST", Access.Admin, api.Cluster.Timed(transfer.PostAsync)),
+
+            // Patterns match in order, so the files come last.
+            Row("ui", Root, "GET", Access.Anyone, static (http, _, _) => RedirectAsync(http)),
+            Row("ui", "/ui/**", "GET", Access.Anyone, (http, name, _) => DashboardFiles.Contains(name.ToString())
+                ? DashboardFiles.ServeAsync(http, name.ToString())
+                : responder.SendErrorAsync(http, ApiError.NotFound($"unknown path /ui/{name}"))),
+        ];
+    }
+
+    /// <summary>Whether a browser is asking for a page.</summary>
+    public static bool WantsPage(HttpRequest request) =>
+        (HttpMethods.IsGet(request.Method) || HttpMethods.IsHead(request.Method))
+        && request.Headers.Accept.ToString().Contains("text/html", StringComparison.OrdinalIgnoreCase);
+
+    /// <summary>Redirects <c>/</c> or <c>/ui</c> to the page. The URL is relative, to keep a proxy's prefix.</summary>
+    public static Task RedirectAsync(HttpContext http)
+    {
+        http.Response.StatusCode = StatusCodes.Status302Found;
+        http.Response.Headers.Location = "ui/";
+        http.Response.ContentLength = 0;
+        return Task.CompletedTask;
+    }
+
+    private static Route Row(string name, string path, string method, Access access, RouteHandler handler) =>
+        new(name, path, new Verb(method, access, handler));
+}

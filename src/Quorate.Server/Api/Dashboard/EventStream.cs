@@ -1,0 +1,53 @@
+using System.Text;
+using System.Text.Json;
+using Microsoft.AspNetCore.Http;
+using Quorate.Server.Api.Http;
+
+namespace Quorate.Server.Api.Dashboard;
+
+/// <summary>
+/// The server-sent events of one page. It has no queue: a source waits until the transport has accepted its event.
+/// </summary>
+/// <param name="http">The request.</param>
+/// <param name="closing">Cancelled when the stream ends, which releases the sources that are waiting.</param>
+internal sealed class EventStream(HttpContext http, CancellationToken closing) : IDisposable
+{
+    private readonly SemaphoreSlim _writing = new(1);
+
+    /// <summary>The request.</summary>
+    public HttpContext Http => http;
+
+    /// <summary>The user of the page.</summary>
+    public Caller Caller { get; } = HttpCallers.CallerOf(http);
+
+    /// <summary>Sends one event.</summary>
+    /// <param name="type">The name of the event.</param>
+    /// <param name="write">Writes its data, which is one JSON value.</param>
+    public async Task SendAsync(string type, Action<Utf8JsonWriter> write)
+    {
+        await _writing.WaitAsync(closing);
+        try
+        {
+            var body = http.Response.BodyWriter;
+            Encoding.UTF8.GetBytes($"event: {type}\ndata: ", body);
+            using (var json = new Utf8JsonWriter(body, AnswerBuffer.Options))
+            {
+                write(json);
+            }
+
+            Encoding.UTF8.GetBytes("\n\n", body);
+            await body.FlushAsync(closing);
+        }
+        finally
+        {
+            _writing.Release();
+        }
+    }
+
+    /// <summary>Sends an event whose data is an error object of the HTTP API.</summary>
+    public Task SendErrorAsync(string type, Failure failure) =>
+        SendAsync(type, json => json.WriteRawValue(ApiError.Of(failure).ToJson()));
+
+    /// <inheritdoc/>
+    public void Dispose() => _writing.Dispose();
+}

@@ -1,0 +1,103 @@
+using Microsoft.AspNetCore.Http;
+using Quorate.Server.Api.Http;
+using Quorate.Server.Services;
+
+namespace Quorate.Server.Api.Dashboard;
+
+/// <summary>
+/// <c>GET /ui/api/events</c>: the one stream of a page, which all sources share. It stays open without a leader. It
+/// closes when the node stops, and with an <c>error</c> event when its credentials are no longer valid.
+/// </summary>
+internal sealed class EventsEndpoint(
+    ServiceLayer services, IReadOnlyList<IEventSource> sources, Responder responder, TimeProvider time)
+{
+    /// <summary>The maximum number of open streams per node.</summary>
+    public const int StreamsMax = 64;
+
+    private static readonly TimeSpan AuthInterval = TimeSpan.FromSeconds(1);
+
+    private static readonly Failure TooMany = new(
+        FailureCode.TooManyRequests, $"{StreamsMax} dashboards are open on this node; close one or use another member");
+
+    private readonly string[] _parameterNames = [.. sources.SelectMany(static source => source.ParameterNames)];
+    private int _open;
+
+    /// <summary>Handles the request.</summary>
+    public Task GetAsync(HttpContext http, ReadOnlySpan<char> rest, ReadOnlySpan<char> query)
+    {
+        var parameters = Parameters.Of(query.ToString(), _parameterNames);
+        return parameters.Fault is { } fault
+            ? responder.SendErrorAsync(http, ApiError.Invalid(fault))
+            : AdmitAsync(http, parameters);
+    }
+
+    private async Task AdmitAsync(HttpContext http, Parameters parameters)
+    {
+        try
+        {
+            await (Interlocked.Increment(ref _open) > StreamsMax
+                ? responder.SendErrorAsync(http, TooMany)
+                : StreamAsync(http, parameters));
+        }
+        finally
+        {
+            Interlocked.Decrement(ref _open);
+        }
+    }
+
+    private async Task StreamAsync(HttpContext http, Parameters parameters)
+    {
+        http.Response.ContentType = "text/event-stream";
+        http.Response.Headers.CacheControl = "no-store";
+
+        // Keeps nginx from buffering the events.
+        http.Response.Headers["X-Accel-Buffering"] = "no";
+        if (HttpMethods.IsHead(http.Request.Method))
+        {
+            return;
+        }
+
+        using var closing = CancellationTokenSource.CreateLinkedTokenSource(http.RequestAborted, services.Stopping);
+        using var stream = new EventStream(http, closing.Token);
+        await Task.WhenAll(
+        [
+            .. sources.Select(source => RunAsync(() => source.RunAsync(stream, parameters, closing.Token), closing)),
+            RunAsync(() => CloseWhenDeniedAsync(stream, closing), closing),
+        ]);
+    }
+
+    private static async Task RunAsync(Func<Task> run, CancellationTokenSource closing)
+    {
+        try
+        {
+            await run();
+        }
+        catch (OperationCanceledException) when (closing.IsCancellationRequested)
+        {
+            // The stream has ended.
+        }
+        catch
+        {
+            await closing.CancelAsync();
+            throw;
+        }
+    }
+
+    // Unlike a watch, the stream does not outlive its token: the page must notice that it needs a new one.
+    private async Task CloseWhenDeniedAsync(EventStream stream, CancellationTokenSource closing)
+    {
+        var (caller, denial) = (stream.Caller, (Failure?)null);
+        while (denial is null)
+        {
+            await Task.Delay(AuthInterval, time, closing.Token);
+            denial = caller.Credentials.Token is null
+                ? services.Authorizer.Check(caller, Privilege.AnyUser)
+                : (await services.Authorizer.AdmitAsync(caller.Credentials, Access.User, closing.Token)).Denial;
+        }
+
+        // A client that has stopped reading must not keep the sources running.
+        closing.CancelAfter(AuthInterval);
+        await stream.SendErrorAsync("error", denial);
+        await closing.CancelAsync();
+    }
+}

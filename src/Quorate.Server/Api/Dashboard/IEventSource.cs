@@ -1,0 +1,14 @@
+using Quorate.Server.Api.Http;
+
+namespace Quorate.Server.Api.Dashboard;
+
+/// <summary>Contributes events to the stream of each open dashboard. One instance serves all streams.</summary>
+internal interface IEventSource
+{
+    /// <summary>The query parameters of <c>/ui/api/events</c> that it reads.</summary>
+    IEnumerable<string> ParameterNames { get; }
+
+    /// <summary>Sends events until it is cancelled. If it returns earlier, the other sources continue.</summary>
+    /// <remarks>The caller is a user. Any further permission is for the source to check.</remarks>
+    Task RunAsync(EventStream stream, Parameters parameters, CancellationToken cancellationToken);
+}

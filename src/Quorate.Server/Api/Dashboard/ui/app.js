@@ -1,0 +1,44 @@
+import { onSignedOut } from './lib/api.js';
+import { onCluster, resetCluster } from './lib/cluster.js';
+import { closeDialogs } from './lib/dialog.js';
+import { startStream, stopStream } from './lib/stream.js';
+import { createFrame } from './shell/frame.js';
+import { createLogin } from './shell/login.js';
+import { startRouter } from './shell/router.js';
+
+let session = new AbortController();
+
+/** Removes everything that the previous user could see. */
+function restart() {
+  session.abort();
+  session = new AbortController();
+  closeDialogs();
+  resetCluster();
+  return session.signal;
+}
+
+function showDashboard() {
+  const signal = restart();
+  const frame = createFrame(signal);
+  document.body.replaceChildren(frame.element);
+
+  // The first event shows that no login is needed, so no view sends a request before it.
+  let isRouting = false;
+  onCluster(() => {
+    if (!isRouting) {
+      isRouting = true;
+      startRouter(frame, signal);
+    }
+  }, signal);
+  startStream();
+}
+
+onSignedOut((reason) => {
+  stopStream();
+  restart();
+  document.title = 'Sign in · Quorate';
+  document.body.replaceChildren(createLogin(reason, showDashboard));
+  document.querySelector('input')?.focus();
+});
+
+showDashboard();

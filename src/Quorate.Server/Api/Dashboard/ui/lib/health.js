@@ -1,0 +1,57 @@
+import { plural } from './format.js';
+
+/** @typedef {import('./cluster.js').Cluster} Cluster */
+/** @typedef {{voters: number, up: number, needed: number, tolerates: number}} Quorum */
+
+/** @param {Pick<import('./cluster.js').Member, 'state'>} member */
+export function isVoter(member) {
+  return member.state === 'voter';
+}
+
+/**
+ * Counts the voters. `tolerates` is negative if fewer than a majority are up.
+ * @param {Pick<import('./cluster.js').Member, 'state' | 'isUp'>[]} members
+ * @returns {Quorum}
+ */
+export function quorumOf(members) {
+  const voters = members.filter(isVoter);
+  const [up, needed] = [voters.filter((member) => member.isUp).length, Math.floor(voters.length / 2) + 1];
+  return { voters: voters.length, up, needed, tolerates: up - needed };
+}
+
+/**
+ * Sums up the cluster's health. The verdict is `${label}: ${summary}`.
+ * @param {Cluster} cluster
+ * @returns {{tone: 'ok' | 'warn' | 'danger', label: string, summary: string}}
+ */
+export function assess({ self, members, leader, alarms }) {
+  const { voters, up, needed, tolerates } = quorumOf(members);
+  const down = members.filter((member) => !member.isUp && member.state !== 'announced');
+  const tolerance = tolerates > 0 ? `tolerates ${plural(tolerates, 'failure')}` : 'tolerates no failures';
+  const danger = (/** @type {string} */ label, /** @type {string} */ summary) =>
+    /** @type {const} */ ({ tone: 'danger', label, summary });
+
+  if (self.nodeState === 'removed') return danger('Removed', 'this node is no longer a member of its cluster');
+  if (self.nodeState === 'went_back') return danger('Outdated', 'this node runs on an old copy of its data');
+  if (self.nodeState === 'unconfigured') {
+    return { tone: 'warn', label: 'Unconfigured', summary: 'this node is waiting to be added to a cluster' };
+  }
+
+  if (self.nodeState === 'first_start' || self.nodeState === 'starting') {
+    return { tone: 'warn', label: 'Starting', summary: 'the cluster has not formed yet' };
+  }
+
+  if (tolerates < 0) return danger('No quorum', `${up} of ${voters} voters reachable, ${needed} needed`);
+  if (!leader) return danger('No leader', 'writes wait until an election succeeds');
+  if (alarms.some(({ alarm }) => alarm === 'CORRUPT')) return danger('Alarm', 'data corruption was detected');
+  if (alarms.length > 0) return danger('Alarm', 'out of space, so puts are rejected');
+  if (down.length > 0) {
+    const who = down.length === 1 ? `${down[0].label} is` : `${down.length} members are`;
+    return { tone: 'warn', label: 'Degraded', summary: `${who} unreachable; ${tolerance}` };
+  }
+
+  const troubled = members.find((member) => member.status?.noSpace);
+  return troubled
+    ? { tone: 'warn', label: 'Degraded', summary: `the disk of ${troubled.label} is full` }
+    : { tone: 'ok', label: 'Healthy', summary: tolerance };
+}

@@ -1,0 +1,23 @@
+/**
+ * @typedef {object} ViewContext What a view's `mount` function receives.
+ * @property {HTMLElement} root The empty element to fill.
+ * @property {URLSearchParams} params The query of the route, as in `#/keys?prefix=a`.
+ * @property {(handler: (params: URLSearchParams) => void) => void} onParams Handles changes of the query. Without a
+ *   handler, the view is mounted again.
+ * @property {AbortSignal} signal Aborted when the user leaves the view or signs out.
+ */
+
+/**
+ * @typedef {object} View
+ * @property {string} path
+ * @property {string} title
+ * @property {import('./lib/icons.js').IconName} icon
+ * @property {() => Promise<{mount: (context: ViewContext) => void | Promise<void>}>} load
+ * @property {(cluster: import('./lib/cluster.js').Cluster) => boolean} [when] Whether the view is available.
+ */
+
+/** @type {View[]} The views in the order of the navigation. The first is the default. */
+export const views = [
+  { path: 'overview', title: 'Overview', icon: 'gauge', load: () => import('./views/overview/overview.js') },
+  { path: 'members', title: 'Members', icon: 'server', load: () => import('./views/members/members.js') },
+];
