@@ -9,6 +9,7 @@ namespace Quorate.Load;
 /// </summary>
 internal sealed class Connection(int number, LoadOptions options, Dialer dialer, Work work, int depth)
 {
+    private Stream? _opened;
     private IWire? _wire;
     private byte[] _received = new byte[16 * 1024];
     private int _filled;
@@ -17,15 +18,29 @@ internal sealed class Connection(int number, LoadOptions options, Dialer dialer,
 
     public Tally Tally { get; } = new();
 
+    private string Endpoint => options.Endpoints[_endpoint % options.Endpoints.Count];
+
+    /// <summary>Connects before the measurement. If that fails, the run tries again and counts the error.</summary>
+    public async Task OpenAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            _opened = await dialer.ConnectAsync(Endpoint, cancellationToken);
+        }
+        catch (Exception e) when (Dialer.IsConnectionError(e) || e is OperationCanceledException)
+        {
+            _opened = null;
+        }
+    }
+
     /// <summary>Works until there is nothing left to do, over as many sockets as it takes.</summary>
     public async Task RunAsync(CancellationToken cancellationToken)
     {
-        while (!work.IsOver && !cancellationToken.IsCancellationRequested)
+        while (_opened is not null || (!work.IsOver && !cancellationToken.IsCancellationRequested))
         {
-            var endpoint = options.Endpoints[_endpoint % options.Endpoints.Count];
             try
             {
-                await WorkAtAsync(endpoint, cancellationToken);
+                await WorkAtAsync(Endpoint, cancellationToken);
             }
             catch (Exception e) when (Dialer.IsConnectionError(e) || e is OperationCanceledException)
             {
@@ -39,7 +54,8 @@ internal sealed class Connection(int number, LoadOptions options, Dialer dialer,
 
     private async Task WorkAtAsync(string endpoint, CancellationToken cancellationToken)
     {
-        await using var stream = await ConnectAsync(endpoint, cancellationToken);
+        await using var stream = _opened ?? await ConnectAsync(endpoint, cancellationToken);
+        _opened = null;
         var value = NewValue();
         _wire = options.IsGrpc ? new GrpcWire(endpoint, options, value) : new HttpWire(endpoint, options, value);
         _filled = 0;

@@ -4,7 +4,7 @@ using System.Text.Json;
 namespace Quorate.Load;
 
 /// <summary>What a part of a run gave, as a table for people and as JSON for scripts.</summary>
-internal sealed class LoadResult(TimeSpan elapsed, Tally tally)
+internal sealed class LoadResult(TimeSpan elapsed, TimeSpan cpuTime, Tally tally)
 {
     private static readonly (string Name, double Share)[] Shares = [("p50", 0.5), ("p99", 0.99), ("p999", 0.999)];
 
@@ -61,7 +61,7 @@ internal sealed class LoadResult(TimeSpan elapsed, Tally tally)
             json.WriteNumber("told", tally.Told);
             WriteErrors(json, "refused", tally.Refused);
             WriteErrors(json, "unknown", tally.Unknown);
-            json.WriteNumber("processorSeconds", Math.Round(Environment.CpuUsage.TotalTime.TotalSeconds, 3));
+            json.WriteNumber("processorSeconds", Math.Round(cpuTime.TotalSeconds, 3));
             json.WriteEndObject();
         }
 

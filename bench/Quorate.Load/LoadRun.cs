@@ -7,10 +7,7 @@ internal sealed class LoadRun(LoadOptions options, TextWriter progress)
 {
     private readonly Dialer _dialer = new(options);
 
-    /// <summary>
-    /// Completes one handshake with each TLS endpoint. That reports a wrong certificate before the run, and keeps the
-    /// initialization of the TLS library out of the measurement.
-    /// </summary>
+    /// <summary>Completes one handshake with each TLS endpoint, to report a wrong certificate before the run.</summary>
     public async Task CheckTlsAsync(CancellationToken cancellationToken)
     {
         foreach (var endpoint in options.Endpoints.Where(Endpoint.IsTls))
@@ -53,8 +50,8 @@ internal sealed class LoadRun(LoadOptions options, TextWriter progress)
     {
         using var abandon = new CancellationTokenSource();
         await using var stop = cancellationToken.Register(work.End);
-        var connections = Connect(work);
-        var clock = Stopwatch.StartNew();
+        var connections = await ConnectAsync(work, cancellationToken);
+        var (clock, cpuBefore) = (Stopwatch.StartNew(), Environment.CpuUsage.TotalTime);
         var all = Task.WhenAll(connections.Select(connection => connection.RunAsync(abandon.Token)));
 
         await TellProgressAsync(name, connections, work, limit, clock, all);
@@ -64,18 +61,24 @@ internal sealed class LoadRun(LoadOptions options, TextWriter progress)
         work.End();
         abandon.CancelAfter(TimeSpan.FromSeconds(options.DrainSeconds));
         await all;
-        return new LoadResult(limit is null ? clock.Elapsed : elapsed, Sum(connections));
+        return new LoadResult(
+            limit is null ? clock.Elapsed : elapsed, Environment.CpuUsage.TotalTime - cpuBefore, Sum(connections));
     }
 
-    private List<Connection> Connect(Work work)
+    // Clients keep their connections, so a short run must not be charged for connecting and for TLS handshakes.
+    private async Task<List<Connection>> ConnectAsync(Work work, CancellationToken cancellationToken)
     {
         var count = options.ConnectionCount;
         var (depth, deeper) = Math.DivRem(options.Outstanding, count);
-        return
+        List<Connection> connections =
         [
             .. Enumerable.Range(0, count).Select(number =>
                 new Connection(number, options, _dialer, work, depth + (number < deeper ? 1 : 0)))
         ];
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        limit.CancelAfter(TimeSpan.FromSeconds(options.DrainSeconds));
+        await Task.WhenAll(connections.Select(connection => connection.OpenAsync(limit.Token)));
+        return connections;
     }
 
     private async Task TellProgressAsync(
