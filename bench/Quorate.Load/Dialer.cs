@@ -45,13 +45,12 @@ internal sealed class Dialer
         try
         {
             await socket.ConnectAsync(Endpoint.Parse(endpoint), cancellationToken);
-            var plain = new NetworkStream(socket, ownsSocket: true);
             if (!Endpoint.IsTls(endpoint))
             {
-                return plain;
+                return new NetworkStream(socket, ownsSocket: true);
             }
 
-            var tls = new SslStream(plain);
+            var tls = new SslStream(new TlsTransport(socket));
             owner = tls;
             Endpoint.TryParse(endpoint, out var host, out _);
             await tls.AuthenticateAsClientAsync(

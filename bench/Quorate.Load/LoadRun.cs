@@ -7,7 +7,7 @@ internal sealed class LoadRun(LoadOptions options, TextWriter progress)
 {
     private readonly Dialer _dialer = new(options);
 
-    /// <summary>Completes one handshake with each TLS endpoint, to report a wrong certificate before the run.</summary>
+    /// <summary>Completes a handshake with each TLS endpoint, to report a bad certificate before the run.</summary>
     public async Task CheckTlsAsync(CancellationToken cancellationToken)
     {
         foreach (var endpoint in options.Endpoints.Where(Endpoint.IsTls))
