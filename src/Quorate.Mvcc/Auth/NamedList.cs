@@ -35,6 +35,10 @@ internal sealed class NamedList<T> : IReadOnlyList<T>
 
     private readonly ImmutableList<T> _items;
 
+    // A request looks up its user several times, and consecutive requests tend to come from one connection.
+    [NonSerialized]
+    private T? _lastFound;
+
     private NamedList(ImmutableList<T> items) => _items = items;
 
     public int Count => _items.Count;
@@ -42,7 +46,10 @@ internal sealed class NamedList<T> : IReadOnlyList<T>
     public T this[int index] => _items[index];
 
     /// <summary>The item with this name, or null.</summary>
-    public T? Find(ReadOnlySpan<char> name) => IndexOf(name) is var at and >= 0 ? _items[at] : null;
+    public T? Find(ReadOnlySpan<char> name) =>
+        _lastFound is { } last && name.SequenceEqual(last.Name) ? last
+        : IndexOf(name) is var at and >= 0 ? _lastFound = _items[at]
+        : null;
 
     /// <summary>The list with an item added, or replacing the one with its name.</summary>
     public NamedList<T> With(T item) =>

@@ -92,7 +92,7 @@ internal sealed class Authorizer(IHostedMember member, Authenticator authenticat
     public Failure? Check(Caller caller, in Privilege needed)
     {
         var table = Table;
-        if (!table.IsEnabled || !needed.NeedsView(PermissionsOf(caller, table)))
+        if (!table.IsEnabled || !needed.IsForCommand || !needed.NeedsView(PermissionsOf(caller, table)))
         {
             return Check(caller, needed, table, view: null);
         }

@@ -32,6 +32,9 @@ internal readonly struct Privilege
     /// <summary>Whether only the root role has it.</summary>
     public bool NeedsRoot => _kind == Kind.Root;
 
+    /// <summary>Whether it is to run a command. No other kind needs a view.</summary>
+    public bool IsForCommand => _kind == Kind.Run;
+
     /// <summary>To read a key or a range.</summary>
     public static Privilege Read(ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> rangeEnd = default) =>
         new(Kind.Read, new KeySpan(key, rangeEnd));
