@@ -42,6 +42,26 @@ public readonly ref struct Burst : IDisposable
         }
     }
 
+    /// <summary>Removes a deferred turn of the node loop from this burst. The caller must have it executed.</summary>
+    internal IThreadPoolWorkItem? TakeTurn()
+    {
+        IThreadPoolWorkItem? turn = null;
+        for (var left = _own?.Count ?? 0; left > 0; left--)
+        {
+            var work = _own!.Dequeue();
+            if (turn is null && work is SharedPump)
+            {
+                turn = work;
+            }
+            else
+            {
+                _own.Enqueue(work);
+            }
+        }
+
+        return turn;
+    }
+
     /// <summary>Does what was deferred, in order, and what that defers.</summary>
     public void Dispose()
     {

@@ -47,6 +47,25 @@ public sealed class BurstTests
         }
     }
 
+    [Fact]
+    public void A_turn_that_is_taken_out_does_not_run_but_the_other_work_does()
+    {
+        var done = new List<string>();
+        var pump = new SharedPump("test", _ => throw new InvalidOperationException("It ran."), fault => throw fault);
+        IThreadPoolWorkItem? turn;
+
+        using (var burst = Burst.Begin())
+        {
+            Burst.Defer(new Work(() => done.Add("first")));
+            pump.Signal(mayPumpHere: true);
+            Burst.Defer(new Work(() => done.Add("second")));
+            turn = burst.TakeTurn();
+        }
+
+        Assert.Same(pump, turn);
+        Assert.Equal(["first", "second"], done);
+    }
+
     [Theory]
     [InlineData(5)]
     [InlineData(1000)]

@@ -31,6 +31,7 @@ internal sealed class Http2Connection
     private readonly ClientLimits _limits;
     private readonly Http2Sender _sender;
     private readonly Http2Receiver _receiver;
+    private readonly SocketThreadQueue? _turns;
     private volatile bool _wasHeard;
 
     // These belong to whoever ticks.
@@ -43,7 +44,7 @@ internal sealed class Http2Connection
         VerifiedCertificate? certificate = null)
     {
         var work = new WorkQueue();
-        (_socket, _limits) = (socket, limits);
+        (_socket, _limits, _turns) = (socket, limits, handlers.Turns);
         (_unsent, _isRejected) = (new SendBacklog(admission.Account), admission.Rejection is not null);
         _sender = new Http2Sender(socket, limits.ConcurrentStreams, _unsent, work, handlers);
         var client = new Http2Client(remote, _sender, _unsent, work)
@@ -187,6 +188,7 @@ internal sealed class Http2Connection
     private bool TryTakeFrames(long since)
     {
         using var burst = Burst.Begin();
+        var streamBefore = _receiver.LastStreamId;
         while (Frame.TryRead(_input.Filled, out var frame))
         {
             _receiver.Take(frame);
@@ -195,6 +197,13 @@ internal sealed class Http2Connection
             {
                 return false;
             }
+        }
+
+        // Several requests in one read suggest that other connections have some too. They can share the turn.
+        var requests = (_receiver.LastStreamId - streamBefore) / 2;
+        if (requests > 1 && _turns is not null && burst.TakeTurn() is { } turn)
+        {
+            _turns.Enqueue(turn);
         }
 
         return true;

@@ -1,0 +1,65 @@
+using System.Collections.Concurrent;
+using System.IO.Pipes;
+using Quorate.Node;
+
+namespace Quorate.Server;
+
+/// <summary>
+/// Runs brief work on an I/O thread, after the sockets that are already readable. .NET has no such hook, so the queue
+/// signals itself through a pipe, which the same epoll loop serves in order. See docs/adr/0035-shared-turns.md.
+/// </summary>
+internal sealed class SocketThreadQueue : IDisposable
+{
+    private readonly ConcurrentQueue<IThreadPoolWorkItem> _work = new();
+    private readonly AnonymousPipeServerStream _reader = new(PipeDirection.In);
+    private readonly AnonymousPipeClientStream _writer;
+    private readonly byte[] _signal = new byte[1];
+    private bool _isSignalled;
+
+    public SocketThreadQueue()
+    {
+        _writer = new AnonymousPipeClientStream(PipeDirection.Out, _reader.ClientSafePipeHandle);
+        _ = WaitAsync();
+    }
+
+    /// <summary>The queue of this process; null unless socket completions run on the I/O threads of epoll.</summary>
+    public static SocketThreadQueue? Shared { get; } =
+        OperatingSystem.IsLinux()
+        && Environment.GetEnvironmentVariable("DOTNET_SYSTEM_NET_SOCKETS_INLINE_COMPLETIONS") == "1"
+            ? new()
+            : null;
+
+    /// <summary>Queues work, which will run in a <see cref="Burst"/>. Any thread.</summary>
+    public void Enqueue(IThreadPoolWorkItem work)
+    {
+        _work.Enqueue(work);
+        if (!Interlocked.Exchange(ref _isSignalled, true))
+        {
+            _writer.WriteByte(0);
+        }
+    }
+
+    /// <inheritdoc/>
+    public void Dispose()
+    {
+        _writer.Dispose();
+        _reader.Dispose();
+    }
+
+    private async Task WaitAsync()
+    {
+        if (await _reader.ReadAsync(_signal) == 0)
+        {
+            return;
+        }
+
+        // The next wait starts first, so that an exception in this work cannot stop the queue.
+        _ = WaitAsync();
+        Interlocked.Exchange(ref _isSignalled, false);
+        using var burst = Burst.Begin();
+        while (_work.TryDequeue(out var work))
+        {
+            Burst.Defer(work);
+        }
+    }
+}
