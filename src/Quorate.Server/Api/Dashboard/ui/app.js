@@ -1,6 +1,7 @@
 import { onSignedOut } from './lib/api.js';
 import { onCluster, resetCluster } from './lib/cluster.js';
 import { closeDialogs } from './lib/dialog.js';
+import './lib/samples.js';
 import { startStream, stopStream } from './lib/stream.js';
 import { createFrame } from './shell/frame.js';
 import { createLogin } from './shell/login.js';

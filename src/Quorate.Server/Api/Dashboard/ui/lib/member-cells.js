@@ -1,0 +1,33 @@
+// How a member appears in the tables of several views.
+import { badge } from './components.js';
+import { h } from './dom.js';
+
+/** @typedef {import('./cluster.js').Member} Member */
+
+/**
+ * @param {Member} member
+ * @param {string} detail The second line.
+ */
+export function nameCell(member, detail) {
+  return h('div', { class: 'member-name' },
+    h('div', {}, h('strong', { class: 'truncate', title: member.label }, member.label),
+      member.isSelf && h('span', { class: 'hint' }, 'this node')),
+    h('div', { class: 'hint mono truncate' }, detail));
+}
+
+/** @param {Member} member */
+export function roleBadge(member) {
+  if (member.state === 'announced') return badge('Not started', 'neutral');
+  if (!member.isUp) return badge('Unreachable', 'danger', { dot: true, title: member.error });
+  if (member.state === 'learner') return badge('Learner', 'warn', { dot: true });
+  if (member.state === 'leaving') return badge('Leaving', 'warn', { dot: true });
+  if (member.leader) return badge('Leader', 'info', { icon: 'crown' });
+  return member.status?.role.endsWith('candidate')
+    ? badge('Candidate', 'warn', { dot: true })
+    : badge('Follower', 'ok', { dot: true });
+}
+
+/** @param {import('./dom.js').Child} value */
+export function orDash(value) {
+  return value ?? h('span', { class: 'muted' }, '–');
+}
