@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Quorate.Client;
+using Quorate.Server;
 
 namespace Quorate.Testing;
 
@@ -9,6 +10,12 @@ public sealed record TestClusterOptions
 {
     /// <summary>Gets the logger factory of the nodes. By default they log nothing.</summary>
     public ILoggerFactory LoggerFactory { get; init; } = NullLoggerFactory.Instance;
+
+    /// <summary>
+    /// Gets a callback that changes a node's options, such as its timeouts and limits, each time it starts. The cluster
+    /// sets the name, the URLs, the initial members and the storage.
+    /// </summary>
+    public Action<EmbeddedNodeOptions>? ConfigureNode { get; init; }
 
     /// <summary>
     /// Gets how long the cluster waits for its nodes or for a leader before it throws a <see cref="TimeoutException"/>.

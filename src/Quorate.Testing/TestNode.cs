@@ -13,6 +13,7 @@ public sealed class TestNode
     private readonly ReservedPort _clientPort = new();
     private readonly ReservedPort _peerPort = new();
     private readonly MemoryFileSystem _files = new();
+    private readonly string _root = Environment.CurrentDirectory;
     private readonly SemaphoreSlim _changing = new(1, 1);
     private volatile QuorateServer? _server;
     private bool _isDisposed;
@@ -96,27 +97,19 @@ public sealed class TestNode
         }
     });
 
-    private Task<QuorateServer> StartServerAsync(CancellationToken cancellationToken) => QuorateServer.StartAsync(
-        new ServerOptions
-        {
-            ListenClientUrls = [_clientPort.Url],
-            ListenPeerUrls = [PeerUrl],
-            Files = _files,
-            WrapTransport = transport => _cluster.Network.Attach(PeerUrl, transport),
-        },
-        new MemberOptions
-        {
-            Name = Name,
-            DataDirectory = Name,
-            InMemory = true,
-            InitialCluster = [.. _cluster.Nodes.Select(static node => new StartMember(node.Name, [node.PeerUrl]))],
-            InitialClusterToken = _cluster.Token,
-            AdvertisePeerUrls = [PeerUrl],
-            AdvertiseClientUrls = [_clientPort.Url],
-        },
-        _cluster.Options.LoggerFactory,
-        meters: null,
-        cancellationToken);
+    private Task<QuorateServer> StartServerAsync(CancellationToken cancellationToken)
+    {
+        var node = new EmbeddedNodeOptions { Name = Name };
+        _cluster.Options.ConfigureNode?.Invoke(node);
+        (node.Name, node.InMemory, node.Files, node.InitialClusterToken) = (Name, true, _files, _cluster.Token);
+        node.ListenClientUrls = node.AdvertiseClientUrls = [_clientPort.Url];
+        node.ListenPeerUrls = node.AdvertisePeerUrls = [PeerUrl];
+        node.InitialCluster = [.. _cluster.Nodes.Select(static one => new StartMember(one.Name, [one.PeerUrl]))];
+        node.WrapTransport = transport => _cluster.Network.Attach(PeerUrl, transport);
+        return QuorateServer.StartAsync(
+            node.ToServerOptions(_root), node.ToMemberOptions(_root), _cluster.Options.LoggerFactory, meters: null,
+            cancellationToken);
+    }
 
     private async Task ShutDownAsync(bool isGraceful)
     {

@@ -14,6 +14,9 @@ internal sealed class AttributePublisher(MemberAttributes ours, int retryTicks) 
     private int _refusals;
     private long _nextTick;
 
+    /// <summary>The URLs to publish. Those of an embedded node may become known after it has started.</summary>
+    public IReadOnlyList<string> ClientUrls { get; set; } = ours.ClientUrls;
+
     /// <summary>The command to propose now, or null.</summary>
     public byte[]? Next(MemberTable table, bool hasLeader, long tick)
     {
@@ -25,7 +28,7 @@ internal sealed class AttributePublisher(MemberAttributes ours, int retryTicks) 
         _nextTick = tick + ((long)retryTicks << Math.Min(Volatile.Read(ref _refusals), DoublingsMax));
         Volatile.Write(ref _underWay, true);
         var bytes = new ArrayBufferWriter<byte>();
-        CommandCodec.Write(new MemberPublishCommand(ours.Id, ours.Name, ours.ClientUrls), bytes);
+        CommandCodec.Write(new MemberPublishCommand(ours.Id, ours.Name, ClientUrls), bytes);
         return bytes.WrittenSpan.ToArray();
     }
 
@@ -40,5 +43,5 @@ internal sealed class AttributePublisher(MemberAttributes ours, int retryTicks) 
     private bool IsPublished(MemberTable table) =>
         table.Find(ours.Id) is { } known
         && known.Name == ours.Name
-        && known.ClientUrls.SequenceEqual(ours.ClientUrls);
+        && known.ClientUrls.SequenceEqual(ClientUrls);
 }

@@ -38,6 +38,7 @@ internal sealed class InternalProposals(
 
         // What somebody had published who is no member any more is gone for good.
         var isHeard = core.Leader != NodeId.None && core.Config.Config.Contains(context.Self);
+        _publisher.ClientUrls = context.Options.AdvertiseClientUrls;
         if (_publisher.Next(store.Members, isHeard, now) is { } command)
         {
             proposals.Enqueue(new ProposalRequest(command, deadline, _publisher));

@@ -10,6 +10,9 @@ public sealed class MemberOptions
     /// <summary>The default of <see cref="DiskReserveBytes"/>.</summary>
     public const long UsualDiskReserveBytes = 1024 * 1024 * 1024;
 
+    private volatile IReadOnlyList<string> _clientUrls = [];
+    private bool _derivesClientUrls;
+
     /// <summary>This member's name; with a start list, the line of the list that is this member.</summary>
     public required string Name { get; init; }
 
@@ -48,7 +51,7 @@ public sealed class MemberOptions
     public bool AdvertisedIsAssumed { get; init; }
 
     /// <summary>Where clients reach us; published through the log, used for redirects.</summary>
-    public IReadOnlyList<string> AdvertiseClientUrls { get; init; } = [];
+    public IReadOnlyList<string> AdvertiseClientUrls { get => _clientUrls; init => _clientUrls = value; }
 
     /// <summary>The first start goes on when a majority of the list has been met, not all of it.</summary>
     public bool BootstrapQuorum { get; init; }
@@ -280,6 +283,27 @@ public sealed class MemberOptions
                 $"initial cluster ({string.Join(", ", names)}) does not include this member ({Name})");
             var urls = InitialCluster.SelectMany(member => member.PeerUrls).ToArray();
             Require(IsDistinct(urls), "initial cluster lists a URL twice");
+        }
+    }
+
+    /// <summary>A copy for an embedded node, whose client URLs may be unknown until its listeners are open.</summary>
+    internal MemberOptions WithDerivedClientUrls()
+    {
+        var copy = (MemberOptions)MemberwiseClone();
+        copy._derivesClientUrls = true;
+        return copy;
+    }
+
+    /// <summary>Sets the client URLs of a copy from <see cref="WithDerivedClientUrls"/> that has none yet.</summary>
+    internal void DeriveClientUrls(IEnumerable<string> urls)
+    {
+        if (_derivesClientUrls && _clientUrls.Count == 0)
+        {
+            _clientUrls =
+            [
+                .. urls.Where(static url => MemberRules.FitsFrame(url, CommandLimits.MemberTextBytesMax))
+                    .Distinct().Take(CommandLimits.ClientUrlsMax),
+            ];
         }
     }
 

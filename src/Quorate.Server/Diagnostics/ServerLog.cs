@@ -72,6 +72,11 @@ internal static partial class ServerLog
     [LoggerMessage(2006, LogLevel.Critical, "Fatal error; the node must stop.")]
     public static partial void MustStop(this ILogger logger, Exception exception);
 
+    [LoggerMessage(2030, LogLevel.Error,
+        "The embedded Quorate node has stopped, and calls to it will fail. The application keeps running; restart it "
+        + "to start the node again.")]
+    public static partial void EmbeddedNodeStopped(this ILogger logger, Exception? exception);
+
     [LoggerMessage(
         2014, LogLevel.Warning,
         "Cannot accept client connections on {EndPoint}: too many open files. Raise the limit (ulimit -n, "

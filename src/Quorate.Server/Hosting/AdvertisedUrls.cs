@@ -1,8 +1,9 @@
+using System.Net;
 using Quorate.Node;
 
 namespace Quorate.Server;
 
-/// <summary>Checks at startup that the URLs which a member publishes or starts from can be dialed.</summary>
+/// <summary>Derives the URLs that a member publishes, and checks at startup that they can be dialed.</summary>
 internal static class AdvertisedUrls
 {
     /// <summary>Lists every URL that cannot; empty when all are valid.</summary>
@@ -16,6 +17,28 @@ internal static class AdvertisedUrls
            where NodeUrl.UsesTcp(url) && NodeUrl.ToRequestUrl(url) is null
            select $"advertised client URL '{url}' has no valid host and port",
     ];
+
+    /// <summary>The URLs at which others reach some listeners. A wildcard address is replaced by a host name.</summary>
+    public static IEnumerable<string> ForListeners(IEnumerable<string> urls, MemberOptions settings)
+    {
+        foreach (var url in urls)
+        {
+            if (!NodeUrl.UsesTcp(url))
+            {
+                yield return url;
+            }
+            else if (Uri.TryCreate(url, UriKind.Absolute, out var uri) && uri.Host != "unix")
+            {
+                var isWildcard = new NodeUrl(uri.IdnHost, uri.Port).IsWildcard;
+                yield return (isWildcard ? $"{new UriBuilder(uri) { Host = HostName(settings) }}" : url).TrimEnd('/');
+            }
+        }
+    }
+
+    // Peers are known to reach this machine under the host of its peer URL.
+    private static string HostName(MemberOptions settings) =>
+        settings.AdvertisePeerUrls.Where(NodeUrl.UsesTcp).Select(static url => new Uri(url))
+            .FirstOrDefault(static uri => !uri.IsLoopback)?.Host ?? Dns.GetHostName();
 
     private static IEnumerable<string> PeerFaults(string what, IEnumerable<string> urls) =>
         from url in urls

@@ -127,7 +127,7 @@ public sealed class QuorateServer : INodeControl, IAsyncDisposable
         ArgumentNullException.ThrowIfNull(options);
         ArgumentNullException.ThrowIfNull(settings);
         ArgumentNullException.ThrowIfNull(loggers);
-        string[] faults = [.. options.Validate(), .. settings.Validate(), .. AdvertisedUrls.FindFaults(settings)];
+        var faults = FindFaults(options, settings);
         if (faults.Length > 0)
         {
             throw new ArgumentException(string.Join("; ", faults));
@@ -194,6 +194,14 @@ public sealed class QuorateServer : INodeControl, IAsyncDisposable
     /// <inheritdoc/>
     void INodeControl.BeginStop(string askedBy) => _ = StopAsync(askedBy);
 
+    /// <summary>Returns a message for each invalid option.</summary>
+    internal static string[] FindFaults(ServerOptions options, MemberOptions settings) =>
+        [.. options.Validate(), .. settings.Validate(), .. AdvertisedUrls.FindFaults(settings)];
+
+    /// <summary>Publishes the URLs of the host's listeners, unless the node has client URLs already.</summary>
+    internal void AdvertiseIfNone(IEnumerable<string> urls) =>
+        _settings.DeriveClientUrls(AdvertisedUrls.ForListeners(urls, _settings));
+
     // All ports are opened before storage: a port in use then leaves nothing on disk, and early callers wait.
     private static async Task<QuorateServer> OpenAsync(
         ServerOptions options, MemberOptions settings, ILoggerFactory loggers, IMeterFactory? meters)
@@ -206,6 +214,10 @@ public sealed class QuorateServer : INodeControl, IAsyncDisposable
         {
             clientPorts = ClientPorts.Open(options.ListenClientUrls);
             metricsPorts = ClientPorts.Open(options.ListenMetricsUrls);
+            var hasPortZero = options.ListenClientUrls.Any(
+                static url => NodeUrl.TryParse(url, out var parsed) && parsed is { IsUnix: false, Port: 0 });
+            settings.DeriveClientUrls(
+                AdvertisedUrls.ForListeners(hasPortZero ? clientPorts.Urls : options.ListenClientUrls, settings));
             tls = NodeTls.Open(options, settings, loggers.CreateLogger("Quorate.Server"), TimeProvider.System);
             audit = options.AuditLogFile is { } path
                 ? new AuditLog(path, TimeProvider.System, loggers.CreateLogger("Quorate.Server"))

@@ -5,10 +5,17 @@ namespace Quorate.Server;
 /// <summary>Configures the listeners of a node and the limits of its client APIs.</summary>
 public sealed class ServerOptions
 {
+    private static readonly ListDefault DefaultClientUrls = new("http://localhost:2379");
+    private static readonly ListDefault DefaultPeerUrls = new("http://localhost:2380");
+
     /// <summary>
     /// Gets the URLs to listen on for clients. Leave it empty if the host application provides the listeners.
     /// </summary>
-    public IReadOnlyList<string> ListenClientUrls { get; init; } = ["http://localhost:2379"];
+    public IReadOnlyList<string> ListenClientUrls
+    {
+        get => field ?? DefaultClientUrls.For(this);
+        init => field = DefaultClientUrls.RemoveFrom(value, this);
+    }
 
     /// <summary>
     /// Gets additional URLs that serve only metrics and health checks. The client URLs serve both as well.
@@ -16,7 +23,11 @@ public sealed class ServerOptions
     public IReadOnlyList<string> ListenMetricsUrls { get; init; } = [];
 
     /// <summary>Gets the URLs to listen on for peers.</summary>
-    public IReadOnlyList<string> ListenPeerUrls { get; init; } = ["http://localhost:2380"];
+    public IReadOnlyList<string> ListenPeerUrls
+    {
+        get => field ?? DefaultPeerUrls.For(this);
+        init => field = DefaultPeerUrls.RemoveFrom(value, this);
+    }
 
     /// <summary>Gets the TLS settings of the <c>https</c> and <c>unixs</c> client and metrics URLs.</summary>
     public TlsOptions ClientTls { get; init; } = new();

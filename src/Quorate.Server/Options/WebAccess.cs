@@ -6,6 +6,8 @@ public sealed record WebAccess
     /// <summary>The wildcard that matches every origin or every host.</summary>
     public const string Any = "*";
 
+    private static readonly ListDefault DefaultHosts = new(Any);
+
     /// <summary>
     /// Gets a value indicating whether the etcd API is also served as JSON (<c>--enable-grpc-gateway</c>).
     /// </summary>
@@ -24,5 +26,9 @@ public sealed record WebAccess
     public IReadOnlyList<string> Origins { get; init; } = [];
 
     /// <summary>Gets the host names accepted in requests without TLS (<c>--host-whitelist</c>).</summary>
-    public IReadOnlyList<string> Hosts { get; init; } = [Any];
+    public IReadOnlyList<string> Hosts
+    {
+        get => field ?? DefaultHosts.For(this);
+        init => field = DefaultHosts.RemoveFrom(value, this);
+    }
 }

@@ -46,7 +46,7 @@ internal sealed class GrpcApi : IAsyncDisposable
         var container = new ServiceCollection();
         container.AddSingleton(loggers);
         container.AddSingleton(typeof(ILogger<>), typeof(Logger<>));
-        container.AddSingleton(new DiagnosticListener("Quorate.Server"));
+        container.AddSingleton(static _ => new DiagnosticListener("Quorate.Server"));
         container.AddRouting();
         container.AddGrpc(grpc =>
         {

@@ -9,7 +9,7 @@ internal sealed class Redirects(ClusterCalls cluster, Responder responder)
     /// <summary>Sends the caller to the leader, or says that there is none.</summary>
     public Task ToLeaderAsync(HttpContext http)
     {
-        if (!cluster.FindLeaderUrl(http.Request.Scheme).TryGet(out var url, out var refused))
+        if (!cluster.FindLeaderUrl(http.Request.Scheme, http.Request.PathBase).TryGet(out var url, out var refused))
         {
             return responder.SendErrorAsync(http, refused);
         }

@@ -169,7 +169,7 @@ internal sealed class Responder(ClusterCalls cluster)
         json.WriteStartObject();
         json.WriteString("code"u8, error.Code);
         json.WriteString("message"u8, error.Message);
-        WriteLeader(buffer, isUnauthenticated ? null : LeaderInfo.Of(status), http.Request.Scheme);
+        WriteLeader(buffer, isUnauthenticated ? null : LeaderInfo.Of(status), http.Request);
         json.WriteBoolean("retryable"u8, error.Retryable);
         json.WriteString("outcome"u8, error.Outcome);
         if (error.Reason is { } reason)
@@ -182,7 +182,7 @@ internal sealed class Responder(ClusterCalls cluster)
         return SendAsync(response, buffer);
     }
 
-    private static void WriteLeader(AnswerBuffer buffer, LeaderInfo? leader, string scheme)
+    private static void WriteLeader(AnswerBuffer buffer, LeaderInfo? leader, HttpRequest request)
     {
         var json = buffer.Json;
         if (leader is null)
@@ -194,7 +194,7 @@ internal sealed class Responder(ClusterCalls cluster)
         json.WriteStartObject("leader"u8);
         json.WriteString("id"u8, leader.Name);
         json.WriteString("address"u8, leader.PeerAddress);
-        json.WriteString("url"u8, leader.ClientUrl(scheme));
+        json.WriteString("url"u8, leader.ClientUrl(request.Scheme, request.PathBase));
         json.WriteEndObject();
     }
 

@@ -66,14 +66,15 @@ internal sealed class ClusterCalls(
 
     /// <summary>Where the leader's clients reach it.</summary>
     /// <param name="scheme">The scheme that is looked for first, as in <c>http</c>.</param>
-    public Outcome<string> FindLeaderUrl(string scheme)
+    /// <param name="pathBase">The prefix under which a host maps the API.</param>
+    public Outcome<string> FindLeaderUrl(string scheme, string pathBase = "")
     {
         if (LeaderInfo.Of(member.Status) is not { } leader)
         {
             return Failures.Of(RefusalReason.NoLeader);
         }
 
-        return leader.ClientUrl(scheme) is { } url
+        return leader.ClientUrl(scheme, pathBase) is { } url
             ? url.TrimEnd('/')
             : new Failure(
                 FailureCode.NotLeader, $"the leader is {leader.Name}, but its client URL is not known to this member");

@@ -18,12 +18,13 @@ internal sealed record LeaderInfo(string Name, string PeerAddress, IReadOnlyList
             status.ClientUrlsOf(status.Raft.Leader));
 
     /// <summary>The client URL for a caller that came by this scheme; null when no usable one was published.</summary>
-    public string? ClientUrl(string scheme)
-    {
-        string[] usable = [.. ClientUrls.Select(NodeUrl.ToRequestUrl).OfType<string>()];
-        return usable.FirstOrDefault(url => NodeUrl.UsesTls(url) == NodeUrl.UsesTls($"{scheme}://"))
-            ?? usable.FirstOrDefault();
-    }
+    /// <param name="scheme">The scheme of the request.</param>
+    /// <param name="pathBase">The prefix under which a host maps the API. A URL with the same one is preferred.</param>
+    public string? ClientUrl(string scheme, string pathBase = "") => ClientUrls
+        .Select(NodeUrl.ToRequestUrl).OfType<string>()
+        .MinBy(url => (
+            !url.TrimEnd('/').EndsWith(pathBase, StringComparison.OrdinalIgnoreCase),
+            NodeUrl.UsesTls(url) != NodeUrl.UsesTls($"{scheme}://")));
 
     /// <summary>A member's name; its id while the configuration does not name it.</summary>
     public static string NameOf(MemberStatus status, NodeId id) => status.Find(id)?.Name ?? $"{id.Value:x16}";

@@ -7,10 +7,12 @@ namespace Quorate.Server.Api.Grpc.InProcess;
 /// <summary>Calls to a node that starts with its host. Until then there is no leader.</summary>
 internal sealed class EmbeddedCalls(Func<CallInvoker?> find) : CallInvoker
 {
-    private static readonly Failure NotStarted = new(
-        FailureCode.NoLeader, "the embedded node is not running, because its host has not started yet");
+    public const string NotStarted = "the embedded node is not running, because its host has not started yet";
 
-    private CallInvoker Node => find() ?? throw GrpcErrors.Of(NotStarted);
+    private CallInvoker Node => find() ?? throw GrpcErrors.Of(new Failure(FailureCode.NoLeader, NotStarted));
+
+    /// <summary>The error of a call to a node that has stopped.</summary>
+    public static RpcException Stopped(string cause) => GrpcErrors.Of(new Failure(FailureCode.ShuttingDown, cause));
 
     /// <inheritdoc/>
     public override TResponse BlockingUnaryCall<TRequest, TResponse>(

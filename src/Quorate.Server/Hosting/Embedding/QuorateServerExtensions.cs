@@ -1,11 +1,7 @@
-using System.Diagnostics.Metrics;
 using Microsoft.AspNetCore.Builder;
-using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Hosting;
-using Microsoft.Extensions.Logging;
 using Quorate.Node;
 
 namespace Quorate.Server;
@@ -13,7 +9,7 @@ namespace Quorate.Server;
 /// <summary>Extension methods that embed a Quorate node in a .NET host.</summary>
 public static class QuorateServerExtensions
 {
-    /// <summary>Registers a node that starts and stops with the host.</summary>
+    /// <summary>Registers a node that runs with the host, its health check, and an in-process client.</summary>
     /// <param name="services">The host's service collection.</param>
     /// <param name="options">
     /// The listener and client API options. Without client URLs, clients are served only through
@@ -21,46 +17,32 @@ public static class QuorateServerExtensions
     /// </param>
     /// <param name="settings">The member options.</param>
     public static IServiceCollection AddQuorateServer(
-        this IServiceCollection services, ServerOptions options, MemberOptions settings)
-    {
-        ArgumentNullException.ThrowIfNull(services);
-        services.AddSingleton(provider => new EmbeddedNode(
-            options,
-            settings,
-            provider.GetRequiredService<ILoggerFactory>(),
-            provider.GetService<IMeterFactory>(),
-            provider.GetRequiredService<IHostApplicationLifetime>()));
-        return services.AddHostedService(provider => provider.GetRequiredService<EmbeddedNode>());
-    }
+        this IServiceCollection services, ServerOptions options, MemberOptions settings) =>
+        QuorateServerServiceCollectionExtensions.AddNode(services, _ => (options, settings));
 
     /// <summary>
     /// Maps the HTTP API and etcd's gRPC API onto the host's own listeners. gRPC requires an HTTP/2 listener: use TLS
-    /// or <see cref="UseHttp2WithoutTls"/>.
+    /// or <see cref="UseHttp2WithoutTls"/>. This includes the routes that stop or reset the node; use
+    /// <c>MapQuorateApi</c> to leave them out or to require authorization.
     /// </summary>
     /// <param name="endpoints">The host's endpoint route builder.</param>
     public static IEndpointRouteBuilder MapQuorate(this IEndpointRouteBuilder endpoints)
     {
         ArgumentNullException.ThrowIfNull(endpoints);
-        var node = endpoints.ServiceProvider.GetRequiredService<EmbeddedNode>();
-        foreach (var path in Router.Beginnings)
-        {
-            endpoints.Map(path.EndsWith('/') ? path + "{**rest}" : path, (RequestDelegate)node.HandleAsync);
-        }
-
+        MappedRoute.MapAll(endpoints, Router.Beginnings);
         return endpoints;
     }
 
     /// <summary>
     /// Maps the dashboard onto <c>/ui</c> of the host's own listeners. The page calls the API, so it also needs
-    /// <see cref="MapQuorate"/>.
+    /// <c>MapQuorateApi</c> or <see cref="MapQuorate"/> in the same route group.
     /// </summary>
     /// <param name="endpoints">The host's endpoint route builder.</param>
     /// <returns>A builder for conventions, such as <c>RequireHost</c>, that apply to the dashboard's routes.</returns>
     public static IEndpointConventionBuilder MapQuorateDashboard(this IEndpointRouteBuilder endpoints)
     {
         ArgumentNullException.ThrowIfNull(endpoints);
-        var node = endpoints.ServiceProvider.GetRequiredService<EmbeddedNode>();
-        return endpoints.Map(Api.Dashboard.DashboardRoutes.Root + "/{**rest}", (RequestDelegate)node.HandleAsync);
+        return MappedRoute.Map(endpoints, Api.Dashboard.DashboardRoutes.Root + "/");
     }
 
     /// <summary>

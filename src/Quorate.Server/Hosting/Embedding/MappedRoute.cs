@@ -1,0 +1,130 @@
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting.Server;
+using Microsoft.AspNetCore.Hosting.Server.Features;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
+using Microsoft.AspNetCore.Routing;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Quorate.Server.Api.Http;
+
+namespace Quorate.Server;
+
+/// <summary>
+/// One of the node's paths as an endpoint of the host. It moves the prefix of the route group to the path base before
+/// the node sees a request.
+/// </summary>
+/// <param name="node">The node that handles the requests.</param>
+/// <param name="path">An exact path, or one that ends with a slash and covers all paths below it.</param>
+internal sealed class MappedRoute(EmbeddedNode node, string path)
+{
+    private const string Rest = "{**rest}";
+
+    // Below every route of the host, and above its fallback.
+    private const int LastOrder = int.MaxValue - 1;
+
+    private static readonly string[] Probes = ["health", "livez", "readyz", "metrics", "version"];
+
+    private readonly string _name = path.Split('/')[1];
+    private readonly int _segments = path.Count('/');
+
+    /// <summary>
+    /// The paths of the APIs without process control, and without balsa's routes: they write on GET, so a link could
+    /// use the cookie of a signed-in user.
+    /// </summary>
+    public static IEnumerable<string> SafePaths =>
+        Router.Beginnings.Except(["/kill", "/shutdown", "/init", "/setup", "/info", "/set", "/get", "/remove"]);
+
+    /// <summary>Maps the paths, and has a node without client URLs publish the host's once it listens.</summary>
+    public static void MapAll(IEndpointRouteBuilder endpoints, IEnumerable<string> paths)
+    {
+        var services = endpoints.ServiceProvider;
+        var node = EmbeddedNode.In(services);
+        foreach (var path in paths)
+        {
+            Map(endpoints, path);
+        }
+
+        services.GetService<IHostApplicationLifetime>()?.ApplicationStarted.Register(
+            () => node.AdvertiseIfNone([.. FindHostUrls(services)]));
+    }
+
+    /// <summary>Maps one path.</summary>
+    public static IEndpointConventionBuilder Map(IEndpointRouteBuilder endpoints, string path)
+    {
+        var route = new MappedRoute(EmbeddedNode.In(endpoints.ServiceProvider), path);
+        var endpoint = endpoints.Map(path.EndsWith('/') ? path + Rest : path, (RequestDelegate)route.HandleAsync);
+        endpoint.Add(route.Adjust);
+        return endpoint;
+    }
+
+    private static IEnumerable<string> FindHostUrls(IServiceProvider services) =>
+        from endpoint in services.GetRequiredService<EndpointDataSource>().Endpoints.OfType<RouteEndpoint>()
+        where endpoint.Metadata.GetMetadata<MappedRoute>()?._name == "status"
+            && endpoint.RoutePattern.Parameters.Count == 0
+        from address in services.GetService<IServer>()?.Features.Get<IServerAddressesFeature>()?.Addresses ?? []
+        select $"{address.TrimEnd('/')}/{endpoint.RoutePattern.RawText!.TrimStart('/')}"[..^"/status".Length];
+
+    private static int IndexAfterSegments(ReadOnlySpan<char> text, int count)
+    {
+        var at = 0;
+        for (var i = 0; i < count && at < text.Length; i++)
+        {
+            at = text[(at + 1)..].IndexOfAny('/', '?') is >= 0 and var next ? at + 1 + next : text.Length;
+        }
+
+        return at;
+    }
+
+    private void Adjust(EndpointBuilder endpoint)
+    {
+        endpoint.Metadata.Add(this);
+        if (endpoint is RouteEndpointBuilder route && route.RoutePattern.PathSegments.Count == _segments
+            && Probes.Contains(_name))
+        {
+            route.Order = LastOrder;
+        }
+    }
+
+    private async Task HandleAsync(HttpContext http)
+    {
+        var request = http.Features.GetRequiredFeature<IHttpRequestFeature>();
+        var original = (request.PathBase, request.Path, request.RawTarget);
+        var prefixSegments = ((RouteEndpoint)http.GetEndpoint()!).RoutePattern.PathSegments.Count - _segments;
+        var split = IndexAfterSegments(request.Path, prefixSegments);
+        if (FindTarget(http, prefixSegments) is not { } target)
+        {
+            http.Response.StatusCode = StatusCodes.Status404NotFound;
+            return;
+        }
+
+        (request.PathBase, request.Path, request.RawTarget) =
+            (request.PathBase + request.Path[..split], request.Path[split..], target);
+        try
+        {
+            await node.HandleAsync(http);
+        }
+        finally
+        {
+            (request.PathBase, request.Path, request.RawTarget) = original;
+        }
+    }
+
+    // The node routes by the raw target, which preserves keys, but the host has routed by the normalized path. A target
+    // that does not lead to this route is rejected, so that it cannot reach one that the host has not mapped.
+    private string? FindTarget(HttpContext http, int prefixSegments)
+    {
+        var request = http.Request;
+
+        // A test server has no raw target.
+        var raw = RawTarget.Of(http).Length > 0
+            ? RawTarget.PathAndQuery(http)
+            : (request.PathBase + request.Path).ToUriComponent() + request.QueryString;
+
+        // A path base that a proxy has removed is not in the target.
+        int[] counts = [prefixSegments + (request.PathBase.Value ?? "").Count('/'), prefixSegments];
+        var own = path.TrimEnd('/');
+        return counts.Select(count => raw[IndexAfterSegments(raw, count)..]).FirstOrDefault(target =>
+            target.StartsWith(own, StringComparison.Ordinal) && target[own.Length..] is [] or ['/' or '?', ..]);
+    }
+}

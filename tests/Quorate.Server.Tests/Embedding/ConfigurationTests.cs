@@ -1,0 +1,116 @@
+using System.Security.Authentication;
+using System.Text;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Options;
+
+namespace Quorate.Server.Tests.Embedding;
+
+/// <summary>How <c>AddQuorateServer</c> reads its section. No node is started.</summary>
+public sealed class ConfigurationTests
+{
+    private static readonly string Root = Path.GetFullPath("app");
+
+    [Fact]
+    public void Without_settings_a_node_is_a_cluster_of_one_on_its_own_ports()
+    {
+        var options = Bind("{}");
+
+        var (server, member) = (options.ToServerOptions(Root), options.ToMemberOptions(Root));
+        Assert.Equal(["http://localhost:2379"], server.ListenClientUrls);
+        Assert.Equal(["http://localhost:2380"], server.ListenPeerUrls);
+        Assert.Equal(["http://localhost:2380"], Assert.Single(member.InitialCluster).PeerUrls);
+        Assert.Equal(Path.Combine(Root, "default.quorate"), member.DataDirectory);
+    }
+
+    [Fact]
+    public void Settings_are_bound_and_the_callback_overrides_them()
+    {
+        var options = Bind(
+            """
+            {
+              "name": "a", "DataDirectory": "data", "SnapshotCount": 5, "Compat": "raftdb",
+              "ListenClientUrls": ["https://10.0.0.1:1", "http://10.0.0.1:2"], "ListenPeerUrls": "http://10.0.0.1:3",
+              "ElectionTimeout": "2s", "HeartbeatInterval": "00:00:00.250", "History": { "Revisions": 7 },
+              "ClientTls": { "CertFile": "a.pem", "KeyFile": "a.key", "MinVersion": "TLS1.3" },
+              "Auth": { "Jwt": { "SignMethod": "RS256", "PrivateKeyFile": "jwt.key" } },
+              "Join": { "Targets": "b:1, c:1", "User": "root", "Password": " secret" },
+              "Web": { "Hosts": ["kv.example"] }, "Limits": { "RequestBytes": 4000000 }
+            }
+            """,
+            static options => options.SnapshotCount += 1);
+
+        var (server, member) = (options.ToServerOptions(Root), options.ToMemberOptions(Root));
+        Assert.Equal(("a", Path.Combine(Root, "data"), 6), (member.Name, member.DataDirectory, member.SnapshotCount));
+        Assert.Equal(["https://10.0.0.1:1", "http://10.0.0.1:2"], server.ListenClientUrls);
+        Assert.Equal((2000, 250), (member.ElectionTimeout.TotalMilliseconds, member.HeartbeatInterval.Milliseconds));
+        Assert.Equal(new Node.HistoryKept(Period: null, 7), member.History);
+        Assert.Equal(Path.Combine(Root, "a.pem"), server.ClientTls.CertFile);
+        Assert.Equal(SslProtocols.Tls13, server.ClientTls.MinVersion);
+        Assert.Equal(Path.Combine(Root, "jwt.key"), server.Auth.Jwt!.PrivateKeyFile);
+        Assert.Equal(["b:1", "c:1"], server.Join.Targets);
+        Assert.Equal(["10.0.0.1:3"], server.Join.Addresses);
+        Assert.Equal(" secret", server.Join.Credentials!.Password);
+        Assert.True(member.StartsUnconfigured);
+        Assert.Equal(["kv.example"], server.Web.Hosts);
+        Assert.Equal((Compat.Raftdb, 8_000_000), (server.Compat, server.BodyBytesMax));
+    }
+
+    [Theory]
+    [InlineData(""" "a=http://a:1, b=http://b:1" """)]
+    [InlineData(""" ["a=http://a:1", "b=http://b:1"] """)]
+    [InlineData(""" { "a": "http://a:1", "b": ["http://b:1"] } """)]
+    [InlineData(""" [{ "Name": "a", "PeerUrls": ["http://a:1"] }, { "Name": "b", "PeerUrls": "http://b:1" }] """)]
+    public void A_node_takes_its_peer_URLs_from_the_initial_cluster(string members)
+    {
+        var options = Bind($$"""{ "Name": "b", "InitialCluster": {{members}}, "ListenClientUrls": [] }""");
+
+        Assert.Equal(
+            ["a http://a:1", "b http://b:1"],
+            options.InitialCluster.Select(static member => $"{member.Name} {member.PeerUrls.Single()}"));
+        Assert.Equal(["http://b:1"], options.ToServerOptions(Root).ListenPeerUrls);
+        Assert.Empty(options.ListenClientUrls);
+    }
+
+    [Theory]
+    [InlineData(""" "data-dir": "x" """, "Unknown setting Quorate:data-dir. Did you mean DataDirectory?")]
+    [InlineData(""" "PeerTls": { "Ca": "x" } """, "Unknown setting Quorate:PeerTls:Ca. The settings there are Cert")]
+    [InlineData(""" "ElectionTimeout": 500 """, "Quorate:ElectionTimeout must be a duration with a unit")]
+    [InlineData(""" "InMemory": "yes", "SnapshotCount": 1.5 """, "not 'yes'.; Quorate:SnapshotCount must be a whole")]
+    [InlineData(""" "Compat": 7 """, "Quorate:Compat must be None, Raftdb or Balsa")]
+    [InlineData(""" "Name": ["a"] """, "Quorate:Name must be a single value")]
+    [InlineData(""" "ClientTls": true """, "Quorate:ClientTls must be a section")]
+    [InlineData(""" "ClientTls": { "MaxVersion": "Tls11" } """, "MaxVersion must be Tls12 or Tls13")]
+    [InlineData(""" "PeerTls": { "CertFile": "a" } """, "PeerTls:CertFile and PeerTls:KeyFile must be set together")]
+    [InlineData(""" "InitialCluster": "http://a:1" """, "Quorate:InitialCluster must list members as NAME=URL")]
+    [InlineData(""" "InitialCluster": "a=http://a:1" """, "does not include this member (default)")]
+    [InlineData(""" "ListenPeerUrls": "http://0.0.0.0:1" """, "peers cannot connect to http://0.0.0.0:1")]
+    [InlineData(""" "ListenClientUrls": "ftp://a:1" """, "listen client URL 'ftp://a:1'")]
+    [InlineData(""" "InitialCluster": "default=http://a:1", "Join": { "Targets": "b:1" } """, "used together")]
+    public void A_bad_setting_is_named(string json, string expected) =>
+        Assert.Contains(expected, Assert.Throws<OptionsValidationException>(() => Bind($"{{{json}}}")).Message);
+
+    [Theory]
+    [InlineData(""" "?": 1 """, typeof(EmbeddedNodeOptions))]
+    [InlineData(""" "PeerTls": { "?": 1 } """, typeof(TlsOptions))]
+    [InlineData(""" "Limits": { "?": 1 } """, typeof(ClientLimits))]
+    [InlineData(""" "Web": { "?": 1 } """, typeof(WebAccess))]
+    [InlineData(""" "Auth": { "?": 1 } """, typeof(AuthOptions))]
+    [InlineData(""" "Auth": { "Jwt": { "?": 1 } } """, typeof(JwtOptions))]
+    public void Every_option_has_a_key(string json, Type options)
+    {
+        var keys = Assert.Throws<OptionsValidationException>(() => Bind($"{{{json}}}")).Message.Split(' ', ',', '.');
+
+        Assert.Empty(options.GetProperties().Where(static one => one.CanWrite).Select(one => one.Name).Except(keys));
+    }
+
+    private static EmbeddedNodeOptions Bind(string json, Action<EmbeddedNodeOptions>? configure = null)
+    {
+        using var file = new MemoryStream(Encoding.UTF8.GetBytes($$"""{ "Quorate": {{json}} }"""));
+        using var services = new ServiceCollection()
+            .AddSingleton<IConfiguration>(new ConfigurationBuilder().AddJsonStream(file).Build())
+            .AddQuorateServer(configure ?? (static _ => { }))
+            .BuildServiceProvider();
+        return services.GetRequiredService<IOptions<EmbeddedNodeOptions>>().Value;
+    }
+}

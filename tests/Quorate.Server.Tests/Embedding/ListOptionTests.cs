@@ -1,0 +1,61 @@
+using Microsoft.Extensions.Configuration;
+
+namespace Quorate.Server.Tests.Embedding;
+
+/// <summary>The configuration binder appends to a list. A configured list must replace the default instead.</summary>
+public sealed class ListOptionTests
+{
+    private static readonly IConfiguration Configuration = new ConfigurationBuilder().AddCommandLine(
+    [
+        "ListenClientUrls:0=http://10.0.0.1:1", "ListenClientUrls:1=http://localhost:2379",
+        "ListenPeerUrls:0=http://10.0.0.1:2", "Web:Hosts:0=kv.example",
+    ]).Build();
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Configured_lists_replace_the_defaults(bool bindsInPlace)
+    {
+        var options = bindsInPlace ? new ServerOptions() : Configuration.Get<ServerOptions>()!;
+        if (bindsInPlace)
+        {
+            Configuration.Bind(options);
+        }
+
+        Assert.Equal(["http://10.0.0.1:1", "http://localhost:2379"], options.ListenClientUrls);
+        Assert.Equal(["http://10.0.0.1:2"], options.ListenPeerUrls);
+        Assert.Equal(["kv.example"], options.Web.Hosts);
+    }
+
+    [Fact]
+    public void A_list_that_is_not_configured_keeps_a_default_that_a_later_binding_replaces()
+    {
+        var options = new ConfigurationBuilder().AddCommandLine(["KeysMax=5", "Web:HasGateway=false"]).Build()
+            .Get<ServerOptions>()!;
+        Assert.Equal(["http://localhost:2380"], options.ListenPeerUrls);
+        Assert.Equal([WebAccess.Any], options.Web.Hosts);
+        options = new ServerOptions { Web = options.Web with { HasGateway = true } };
+
+        Configuration.Bind(options);
+
+        Assert.Equal(["http://10.0.0.1:2"], options.ListenPeerUrls);
+        Assert.Equal(["kv.example"], options.Web.Hosts);
+    }
+
+    [Fact]
+    public void Code_can_extend_or_clear_a_default()
+    {
+        var defaults = new ServerOptions();
+
+        var options = new ServerOptions
+        {
+            ListenClientUrls = [],
+            ListenPeerUrls = [.. defaults.ListenPeerUrls, "http://10.0.0.1:2"],
+            Web = defaults.Web with { Hosts = [.. defaults.Web.Hosts, "kv.example"] },
+        };
+
+        Assert.Empty(options.ListenClientUrls);
+        Assert.Equal(["http://localhost:2380", "http://10.0.0.1:2"], options.ListenPeerUrls);
+        Assert.Equal([WebAccess.Any, "kv.example"], options.Web.Hosts);
+    }
+}
