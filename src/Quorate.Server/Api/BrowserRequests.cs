@@ -26,8 +26,9 @@ internal static class BrowserRequests
         && HasTrustedHost(request, access);
 
     /// <summary>Whether the request uses TLS, an IP address, localhost or a host that the operator has listed.</summary>
+    /// <remarks><c>Sec-Fetch-Site</c> shows HTTPS or loopback also behind a proxy that terminates TLS.</remarks>
     public static bool HasTrustedHost(HttpRequest request, WebAccess access) =>
-        request.IsHttps || (HostOf(request).Trim('[', ']') is var host
+        request.IsHttps || FetchSiteOf(request) is not null || (HostOf(request).Trim('[', ']') is var host
             && (IPAddress.TryParse(host, out _) || host.Equals("localhost", StringComparison.OrdinalIgnoreCase)
                 || (host != WebAccess.Any && access.Hosts.Contains(host, StringComparer.OrdinalIgnoreCase))));
 

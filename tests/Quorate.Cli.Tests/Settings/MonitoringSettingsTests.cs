@@ -36,6 +36,18 @@ public sealed class MonitoringSettingsTests
     }
 
     [Theory]
+    [InlineData("", "ETCD_CORS", "*", true)]
+    [InlineData("--enable-ui=false", "QUORATE_ENABLE_UI", "true", false)]
+    [InlineData("", "QUORATE_ENABLE_UI", "false", false)]
+    public void The_dashboard_is_on_unless_it_is_turned_off(string flags, string variable, string value, bool isOn)
+    {
+        var (settings, faults) = StartLineRun.Of(flags, (variable, value));
+
+        Assert.Empty(faults);
+        Assert.Equal(isOn, ServeOptions.ToServer(settings).Web.HasDashboard);
+    }
+
+    [Theory]
     [InlineData("--cors=example.com", "--cors 'example.com' is not * or an origin")]
     [InlineData("--warning-apply-duration=5", "--warning-apply-duration '5' is not a duration")]
     [InlineData("--enable-distributed-tracing --distributed-tracing-address=a:b", "'a:b' is not HOST:PORT")]

@@ -57,3 +57,8 @@ export async function expectAccessible(page) {
 
   expect(findings).toEqual([]);
 }
+
+/** The row of a member in the overview or the members view. */
+export function memberRow(page, name) {
+  return page.getByRole('row').filter({ has: page.getByText(name, { exact: true }) });
+}

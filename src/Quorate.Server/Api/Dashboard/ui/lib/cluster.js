@@ -112,20 +112,20 @@ function describe(member, { self, members, reports }) {
   const isSelf = member.id === self.memberId;
   const leader = statusOf(members.find((one) => one.leader)?.id);
   const progress = leader?.followers.find((follower) => follower.id === (member.name || member.id));
-
-  // The leader knows best which followers respond. Without its report, this node's own connections must do.
   const report = reports[member.id];
-  const isUp = leader && progress?.lastContactMs !== undefined && !isSelf
-    ? progress.lastContactMs !== null && progress.lastContactMs < 2 * leader.electionMs
-      && (report?.linked === true || report?.status !== undefined)
-    : isSelf || (report?.linked === true && (member.leader || report.error === null || self.trouble === null));
+
+  // The leader knows best which followers respond, but a closed connection shows a crash sooner. Without the leader's
+  // report, an open connection is enough, unless the member does not respond and this node cannot serve requests.
+  const isUp = leader && progress?.lastContactMs !== undefined
+    ? (progress.lastContactMs ?? Infinity) < 2 * leader.electionMs && (report?.linked || report?.status)
+    : report?.linked && (report.error === null || self.trouble === null);
   const url = member.clientUrls.find((one) => one.startsWith(location.protocol))
     ?? member.clientUrls.find((one) => /^https?:/.test(one));
   return {
     ...member,
     label: member.name || member.id,
     isSelf,
-    isUp: isUp && member.state !== 'announced',
+    isUp: isSelf || (Boolean(isUp) && member.state !== 'announced'),
     status: statusOf(member.id),
     error: report?.error ?? null,
     match: member.leader ? leader?.last ?? null : progress?.match ?? null,

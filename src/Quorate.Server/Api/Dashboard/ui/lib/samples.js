@@ -14,7 +14,7 @@ import { onEvent } from './stream.js';
  * @property {number} memoryBytes
  */
 
-export const historyMs = 300_000;
+const historyMs = 300_000;
 
 const changes = new EventTarget();
 

@@ -16,7 +16,8 @@ await loadStyles(import.meta.resolve('./members.css'));
 export function mount({ root, signal }) {
   onCluster((cluster) => patch(root,
     pageHeader('Members', 'Add and remove nodes, or move the leadership, while the cluster serves clients.',
-      !cluster.adminDenial && button('Add member', { kind: 'primary', icon: 'plus', onclick: addMember })),
+      !cluster.adminDenial
+        && button('Add member', { kind: 'primary', icon: 'plus', disabled: !cluster.leader, onclick: addMember })),
     h('div', { class: 'stack' }, notices(cluster),
       cluster.members.length > 0
         ? [card({}, quorumSummary(cluster.members)), card({ flush: true }, list(cluster))]

@@ -12,6 +12,7 @@ import { icon } from '../../lib/icons.js';
  */
 export function quorumSummary(members) {
   const { voters, up, needed, tolerates } = quorumOf(members);
+  const leader = members.find((member) => member.leader && member.isUp);
   return h('div', { class: 'quorum' },
     h('div', { class: 'seats', 'aria-hidden': true }, members.map((member) => h('span', {
       class: `seat tone-${!member.isUp ? 'danger' : member.leader ? 'info' : 'ok'} ${isVoter(member) ? '' : 'no-vote'}`,
@@ -19,7 +20,7 @@ export function quorumSummary(members) {
     }, icon(!member.isUp ? 'close' : member.leader ? 'crown' : 'check')))),
     h('div', { class: 'quorum-text' },
       h('strong', {}, `${plural(voters, 'voter')}, quorum of ${needed}`),
-      h('div', { class: 'hint' }, up === voters ? 'All voters up' : `${up} of ${voters} voters up`)),
+      h('div', { class: 'hint' }, `${up} of ${voters} up`, leader && `, led by ${leader.label}`)),
     tolerates < 0 ? badge('No quorum', 'danger')
       : badge(tolerates > 0 ? `Tolerates ${plural(tolerates, 'failure')}` : 'Tolerates no failures',
         tolerates > 0 ? 'ok' : 'warn'));

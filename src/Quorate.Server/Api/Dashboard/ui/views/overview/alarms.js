@@ -1,6 +1,7 @@
+import { currentCluster } from '../../lib/cluster.js';
 import { command, notice } from '../../lib/components.js';
 import { h } from '../../lib/dom.js';
-import { formatBytes, formatNumber, messageOf, plural, shellQuote } from '../../lib/format.js';
+import { formatBytes, messageOf, plural, shellQuote } from '../../lib/format.js';
 
 /** @typedef {import('../../lib/cluster.js').Cluster} Cluster */
 
@@ -37,14 +38,14 @@ function noSpaceNotice({ members, self }, memberId) {
     : `A put would have exceeded the quota, or the disks are nearly full. ${usage} An alarm for disk space clears `
       + 'itself once there is space. Otherwise, discard the history and disarm the alarm:';
   return notice('danger', 'NOSPACE alarm: puts are rejected', h('p', {}, cause),
-    command(`${quorate()} compact && ${quorate()} alarm disarm`));
+    command(`${quorate()} compact`), command(`${quorate()} alarm disarm`));
 }
 
 /**
  * @param {Cluster} cluster
  * @param {string} memberId
  */
-function corruptNotice({ members, self }, memberId) {
+function corruptNotice({ members }, memberId) {
   const member = members.find(({ id }) => id === memberId);
   if (member) {
     return notice('danger', `CORRUPT alarm: the data of ${member.label} differs from the majority's`,
@@ -56,14 +57,15 @@ function corruptNotice({ members, self }, memberId) {
   }
 
   return notice('danger', 'CORRUPT alarm: all writes are rejected',
-    h('p', {}, `No majority agrees on the data at revision ${formatNumber(self.revision)}, or the alarm was raised by `
-      + 'hand. Start any stopped members so that the faulty one is outvoted, or replace it. Then run:'),
+    h('p', {}, 'No majority agrees on the data, or the alarm was raised by hand. Start any stopped members so that '
+      + 'the faulty one is outvoted, or replace it. Then run:'),
     command(`${quorate()} alarm disarm`));
 }
 
-/** The command with the endpoint of this page, unless that is the default. */
+/** The command with the flags that it needs to reach this node. */
 function quorate() {
-  return /^http:\/\/(localhost|127\.0\.0\.1):2379$/.test(location.origin)
-    ? 'quorate'
-    : `quorate --endpoints ${shellQuote(location.origin)}`;
+  const cluster = currentCluster();
+  const url = cluster?.members.find(({ isSelf }) => isSelf)?.clientUrls[0] ?? location.origin;
+  const endpoints = /^http:\/\/(localhost|127\.0\.0\.1):2379$/.test(url) ? '' : ` --endpoints ${shellQuote(url)}`;
+  return `quorate${endpoints}${cluster?.user ? ' --user root' : ''}`;
 }

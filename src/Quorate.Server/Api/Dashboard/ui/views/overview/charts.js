@@ -1,6 +1,6 @@
 import { h, patch, svg } from '../../lib/dom.js';
 import { formatBytes, formatCompact, formatDuration, formatLatency, formatTime } from '../../lib/format.js';
-import { historyMs, onSamples } from '../../lib/samples.js';
+import { onSamples } from '../../lib/samples.js';
 
 /** @typedef {import('../../lib/samples.js').Sample} Sample */
 /** @typedef {{from: number, to: number}} Span */
@@ -33,7 +33,7 @@ const charts = [
 ];
 
 const [width, height] = [1000, 100];
-const spanStepMs = 30_000;
+const spanMinMs = 30_000;
 
 /** A longer time between samples means that the node was down, and breaks the line. */
 const gapMs = 5000;
@@ -58,8 +58,7 @@ export function mountCharts(root, signal) {
 
   function render() {
     const to = samples.at(-1)?.at ?? Date.now();
-    const steps = Math.max(1, Math.ceil((to - (samples[0]?.at ?? to)) / spanStepMs));
-    const span = { from: to - Math.min(historyMs, steps * spanStepMs), to };
+    const span = { from: Math.min(samples[0]?.at ?? to, to - spanMinMs), to };
     const at = span.from + (pointer ?? 0) * (to - span.from);
     const pointed = pointer === null ? undefined : samples.find((sample) => sample.at >= at - 500);
     patch(root, charts.map((chart) => draw(chart, samples, span, pointed, onPointer)));
@@ -82,7 +81,7 @@ function draw({ title, format, least, idle, series }, samples, span, pointed, on
   const values = samples.flatMap((sample) => series.flatMap(({ field }) => sample[field] ?? []));
   const top = axisTop(Math.max(least, ...values), format === formatBytes);
   const xOf = (/** @type {number} */ at) => width * (at - span.from) / (span.to - span.from);
-  const seconds = (span.to - span.from) / 1000;
+  const seconds = Math.round((span.to - span.from) / 1000);
   const legend = series.map(({ name, field, color }) => {
     const value = (pointed ?? samples.slice(-5).findLast((sample) => sample[field] !== undefined))?.[field];
     return h('span', {}, h('span', { class: 'swatch', style: { background: `var(--chart-${color})` } }), `${name} `,

@@ -1,0 +1,98 @@
+import { request } from 'node:http';
+import { expect, expectAccessible, memberRow, open, test } from '../support/fixtures.js';
+import { withSite } from '../support/site.js';
+
+const verdict = (page) => page.getByRole('status').first();
+
+test('the overview shows the members, their logs and this node\'s load', async ({ page, cluster }) => {
+  const [node] = cluster.nodes;
+  await page.goto(node.url);
+  await expect(page).toHaveURL(`${node.url}/ui/`);
+  await expect(verdict(page)).toHaveText('Healthy: tolerates 1 failure');
+
+  await expect(async () => {
+    await cluster.http('PUT', '/key/overview', 'x', node);
+    for (const [chart, value] of Object.entries({
+      'Request rate': /This node [\d.]*[1-9]/, 'Request latency': /p50 \d.*p99 \d/, 'WAL fsync': /p50 \d/,
+      'Store size': /Size [1-9]/, Memory: /Resident [1-9][\d.,]* [MG]iB/,
+    })) await expect(page.getByRole('region', { name: chart })).toContainText(value, { timeout: 300 });
+  }).toPass({ intervals: [0] });
+  await expect(async () => {
+    for (const member of cluster.nodes) {
+      const { role, term, version, applied, last } = await cluster.http('GET', '/status', undefined, member);
+      await expect(memberRow(page, member.name).getByRole('cell')).toContainText(
+        [member.name, new RegExp(role, 'i'), `${term}`, version, /^0$/,
+          new RegExp(`applied ${applied.toLocaleString('en')} .* last ${last.toLocaleString('en')}`)],
+        { timeout: 1500 });
+    }
+  }).toPass();
+
+  await page.setViewportSize({ width: 360, height: 740 });
+  expect(await page.evaluate(() => document.documentElement.scrollWidth)).toBe(360);
+});
+
+test('an alarm shows a command that clears it', async ({ page, cluster }) => {
+  await open(page, cluster.nodes[0]);
+  await cluster.http('POST', '/v3/maintenance/alarm', { action: 'ACTIVATE', alarm: 'NOSPACE' });
+  try {
+    await expect(verdict(page)).toHaveText('Alarm: out of space, so puts are rejected');
+    await expectAccessible(page);
+
+    const [program, ...args] = (await page.locator('.command').last().innerText()).trim().split(' ');
+    expect([program, ...args.slice(0, 2)]).toEqual(['quorate', '--endpoints', cluster.nodes[0].url]);
+    await cluster.cli(...args.slice(2));
+
+    await expect(verdict(page)).toHaveText('Healthy: tolerates 1 failure');
+  } finally {
+    await cluster.http('DELETE', '/alarms');
+  }
+});
+
+test('the page follows failures, and points to another member when its node dies', async ({ page, cluster }) => {
+  const [n1, n2, n3] = cluster.nodes;
+  await open(page, n1);
+  await expect(verdict(page)).toHaveText('Healthy: tolerates 1 failure');
+
+  await n3.kill();
+  await expect(verdict(page)).toHaveText('Degraded: n3 is unreachable; tolerates no failures');
+  await expect(memberRow(page, 'n3')).toContainText('Unreachable');
+
+  await n1.kill();
+  await expect(page.getByRole('alert')).toContainText('Lost the connection to n1');
+  await expect(verdict(page)).toHaveText('Unknown: n1 is not responding');
+  await expectAccessible(page);
+
+  await page.getByRole('link', { name: 'n2' }).click();
+  await expect(page).toHaveURL(`${n2.url}/ui/#/`);
+  await expect(verdict(page)).toHaveText('No quorum: 1 of 3 voters reachable, 2 needed');
+
+  await cluster.heal();
+  await expect(verdict(page)).toHaveText('Healthy: tolerates 1 failure');
+});
+
+test('the page works under a path prefix, reconnects, and keeps its theme', async ({ page, cluster }) => {
+  let stream;
+  const proxy = (incoming, outgoing) => {
+    if (!incoming.url.startsWith('/db/')) return outgoing.writeHead(404).end();
+    if (incoming.url.includes('/events')) stream = outgoing;
+    const { method, headers } = incoming;
+    const forwarded = request(cluster.nodes[0].url + incoming.url.slice(3), { method, headers }, (response) =>
+      response.pipe(outgoing.writeHead(response.statusCode, response.headers)));
+    outgoing.on('close', () => forwarded.destroy());
+    incoming.pipe(forwarded.on('error', () => outgoing.destroy()));
+  };
+
+  await withSite(proxy, async (url) => {
+    await page.goto(`${url}/db/ui`);
+    await expect(verdict(page)).toHaveText('Healthy: tolerates 1 failure');
+
+    const first = stream;
+    first.destroy();
+    await expect.poll(() => stream !== first).toBe(true);
+    await expect(verdict(page)).toHaveText('Healthy: tolerates 1 failure');
+
+    await page.getByRole('button', { name: 'Switch theme' }).click();
+    await page.reload();
+    await expect(page.locator('html')).toHaveCSS('color-scheme', 'dark');
+  });
+});
