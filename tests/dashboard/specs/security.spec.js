@@ -1,3 +1,4 @@
+import { freePorts, startProcess, until } from '../support/cluster.js';
 import { expect, expectAccessible, memberRow, open, signIn, test } from '../support/fixtures.js';
 import { withSite } from '../support/site.js';
 
@@ -81,4 +82,27 @@ test('a page of another origin cannot write', async ({ page, cluster }) => {
 
   expect(responses).toEqual(Array(6).fill(403));
   expect((await cluster.http('GET', '/range?prefix=origin/&keys_only')).kvs).toEqual([{ key: 'origin/kept' }]);
+});
+
+test.describe('over HTTPS', () => {
+  test.use({ ignoreHTTPSErrors: true });
+
+  test('the page and its stream use HTTP/2, and a node without a cluster says so', async ({ page, cluster }) => {
+    const [client, peer] = (await freePorts(2)).map((port) => `127.0.0.1:${port}`);
+    const node = startProcess([
+      'serve', '--name', 'spare', '--data-dir', `${cluster.directory}/tls`, '--initial-cluster-state', 'existing',
+      '--auto-tls', '--listen-client-urls', `https://${client}`, '--listen-peer-urls', `http://${peer}`]);
+    try {
+      await until('the node to start', () => node.output.includes('Serving clients'));
+      await page.goto(`https://${client}`);
+
+      await expect(page.getByText('Unconfigured: this node is waiting to be added to a cluster')).toBeVisible();
+      expect(await page.evaluate(() => performance.getEntriesByType('navigation')[0].nextHopProtocol)).toBe('h2');
+      await page.reload();
+      await page.getByRole('link', { name: 'Members' }).click();
+      await expect(page.getByText('This node belongs to no cluster')).toBeVisible();
+    } finally {
+      await node.stop();
+    }
+  });
 });

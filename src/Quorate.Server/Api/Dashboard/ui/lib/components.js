@@ -119,13 +119,18 @@ export function notice(tone, title, ...content) {
     h('div', { class: 'notice-body' }, h('p', { class: 'notice-title' }, title), content));
 }
 
+/** @param {unknown} message An error or a message of the node, which puts commands between backticks. */
+export function sentence(message) {
+  return messageOf(message).split(/`([^`]+)`/).map((part, at) => (at % 2 === 1 ? h('code', {}, part) : part));
+}
+
 /**
  * @param {unknown} error
  * @param {string} [title]
  */
 export function errorNotice(error, title) {
   const isUnknown = error instanceof ApiError && error.outcome === 'unknown';
-  return notice('danger', title ?? messageOf(error), title && h('p', {}, messageOf(error)),
+  return notice('danger', title ?? sentence(error), title && h('p', {}, sentence(error)),
     isUnknown && h('p', {}, 'The change may have been applied. Check before you repeat it.'));
 }
 

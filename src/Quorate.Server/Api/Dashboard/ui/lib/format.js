@@ -54,7 +54,7 @@ export function plural(count, one, many = `${one}s`) {
 /** @param {unknown} error Its message as a sentence. The API's messages are lowercase clauses. */
 export function messageOf(error) {
   const text = (error instanceof Error ? error.message : String(error)).replace(/^etcdserver: /, '');
-  return text.replace(/^[a-z]+\b/, (word) => word[0].toUpperCase() + word.slice(1)) + (/[.?!]$/.test(text) ? '' : '.');
+  return text.replace(/^[a-z](?=[a-z]*[,:]? )/, (first) => first.toUpperCase()) + (/[.?!]$/.test(text) ? '' : '.');
 }
 
 /** @param {string} text Quoted for a POSIX shell, if it needs to be. */

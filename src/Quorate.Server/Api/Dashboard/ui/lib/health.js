@@ -41,6 +41,9 @@ export function assess({ self, members, leader, alarms }) {
     return { tone: 'warn', label: 'Starting', summary: 'the cluster has not formed yet' };
   }
 
+  // Another member may still report through its client port.
+  const distant = members.find(({ isUp, status }) => !isUp && status?.role === 'leader' && status.term >= self.term);
+  if (tolerates < 0 && distant) return danger('Isolated', `this node cannot reach the leader, ${distant.label}`);
   if (tolerates < 0) return danger('No quorum', `${up} of ${voters} voters reachable, ${needed} needed`);
   if (!leader) return danger('No leader', 'writes wait until an election succeeds');
   if (alarms.some(({ alarm }) => alarm === 'CORRUPT')) return danger('Alarm', 'data corruption was detected');

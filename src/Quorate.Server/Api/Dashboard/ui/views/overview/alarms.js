@@ -1,7 +1,7 @@
 import { currentCluster } from '../../lib/cluster.js';
-import { command, notice } from '../../lib/components.js';
+import { command, notice, sentence } from '../../lib/components.js';
 import { h } from '../../lib/dom.js';
-import { formatBytes, messageOf, plural, shellQuote } from '../../lib/format.js';
+import { formatBytes, plural, shellQuote } from '../../lib/format.js';
 
 /** @typedef {import('../../lib/cluster.js').Cluster} Cluster */
 
@@ -21,7 +21,7 @@ export function alarmNotices(cluster) {
       status?.damaged && notice('warn', `${label} has found ${plural(status.damaged.files, 'damaged file')}`,
         h('p', {}, `Check its disk. The latest was ${status.damaged.latest}.`)),
     ]),
-    self.warnings.map((warning) => notice('warn', `Warning from ${self.me.id}`, h('p', {}, messageOf(warning)))),
+    self.warnings.map((warning) => notice('warn', `Warning from ${self.me.id}`, h('p', {}, sentence(warning)))),
   ];
 }
 

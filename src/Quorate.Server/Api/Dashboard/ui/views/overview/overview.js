@@ -1,7 +1,7 @@
 import { onCluster } from '../../lib/cluster.js';
-import { card, stat, table, toneIcons } from '../../lib/components.js';
+import { card, sentence, stat, table, toneIcons } from '../../lib/components.js';
 import { h, loadStyles, patch } from '../../lib/dom.js';
-import { formatBytes, formatDuration, formatNumber, messageOf } from '../../lib/format.js';
+import { formatBytes, formatDuration, formatNumber } from '../../lib/format.js';
 import { assess, quorumOf } from '../../lib/health.js';
 import { icon } from '../../lib/icons.js';
 import { nameCell, orDash, roleBadge } from '../../lib/member-cells.js';
@@ -40,7 +40,7 @@ function verdict(cluster) {
   const { leader, self } = cluster;
   const isLost = connection().state === 'lost';
   const detail = isLost ? `The last known state was "${label}: ${summary}".`
-    : self.trouble ? messageOf(self.trouble)
+    : self.trouble ? sentence(self.trouble)
       : leader && `${leader.label} has been the leader for ${formatDuration((leader.status ?? self).termMs / 1000)}.`;
   return h('section', { class: `card verdict tone-${isLost ? 'neutral' : tone}` },
     h('div', { class: 'verdict-icon' }, icon(toneIcons[isLost ? 'neutral' : tone])),
