@@ -46,6 +46,7 @@ internal sealed class RaftGroup : IDisposable
 
         // Its part of what the process has once.
         var link = hub.LinkOf(id);
+        link.Observer = options.Observer;
         var sender = new PeerSender(link);
         Log = process.Log.Open(id, sender, _context.Inbox, options.Ticks(IdleTime));
         var ranges = new LogRanges(Log.Log.Store);

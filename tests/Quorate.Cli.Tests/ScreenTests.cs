@@ -7,6 +7,8 @@ namespace Quorate.Cli.Tests;
 /// <summary>What people see, as pictures in <c>screens/</c>: on terminals, without colour, and in a pipe.</summary>
 public sealed class ScreenTests
 {
+    private const string DashboardUrl = "http://127.0.0.1:2388/ui/#/raft";
+
     [Theory]
     [InlineData("status", "status")]
     [InlineData("member-list", "member", "list")]
@@ -65,6 +67,7 @@ public sealed class ScreenTests
 
         output.WriteLine(DevText.Begins(plan));
         foreach (var line in plan.Nodes.Select((node, i) => DevText.Started(plan, node, 4711 + i, "./quorate"))
+            .Append(DevText.Dashboard(DashboardUrl))
             .Concat(DevText.ToTry(plan)))
         {
             output.WriteLine(line);
@@ -139,7 +142,10 @@ public sealed class ScreenTests
                 new ScreenLine("n3 (pid 4713) exited with code 137", LineStyle.Bad),
             ],
             "start n3",
-            InputCursor: 8));
+            InputCursor: 8)
+        {
+            DashboardUrl = DashboardUrl,
+        });
         return TerminalScreen.Of($"{output}", columns, rows);
     }
 }

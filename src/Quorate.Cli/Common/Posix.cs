@@ -12,6 +12,11 @@ internal static partial class Posix
     private const int PrSetPdeathsig = 1;
     private const short PollErrorOrHangUp = 0x8 | 0x10;
 
+    // Linux and the BSDs, including macOS, number these two differently.
+    public static int Sigstop => OperatingSystem.IsLinux() ? 19 : 17;
+
+    public static int Sigcont => OperatingSystem.IsLinux() ? 18 : 19;
+
     [UnsupportedOSPlatform("windows")]
     public static void Signal(int pid, int signal) => _ = Kill(pid, signal);
 

@@ -3,10 +3,12 @@ using System.Globalization;
 using System.Net;
 using Quorate.Cli.Certs;
 using Quorate.Cli.Common;
+using Quorate.Cli.Dev.Dashboard;
+using Quorate.Cli.Serve.Supervised;
 
 namespace Quorate.Cli.Dev;
 
-/// <summary><c>quorate dev</c>: three nodes on this machine.</summary>
+/// <summary><c>quorate dev</c>: a cluster on this machine, with a dashboard.</summary>
 internal static class DevCommand
 {
     public const string Name = "dev";
@@ -22,9 +24,14 @@ internal static class DevCommand
         };
         var portBase = new Option<string?>("--port-base")
         {
-            Description = "Listen for clients on PORT, PORT+10 and PORT+20, and for peers one port above each. "
-                + "[default: 2379, 22379, 32379]",
+            Description = "Listen for clients on PORT, PORT+10 and so on, and for peers one port above each. The "
+                + "dashboard uses PORT+9. [default: 2379, 22379, 32379]",
             HelpName = "PORT",
+        };
+        var nodes = new Option<string?>("--nodes")
+        {
+            Description = $"The number of nodes, from 1 to {NodeCount.Max}. [default: {NodeCount.Default}]",
+            HelpName = "N",
         };
         var tls = new Option<bool>("--tls")
         {
@@ -33,17 +40,19 @@ internal static class DevCommand
         };
         var command = new Command(Name, "Run a three-node cluster on this machine for development.")
         {
-            dataDirectory, portBase, tls,
+            dataDirectory, nodes, portBase, tls,
         };
         command.SetAction(parsed =>
         {
             try
             {
-                var ports = ReadPortBase(parsed.GetValue(portBase));
+                var directory = ReadDirectory(parsed.GetValue(dataDirectory)?.Trim(), context);
+                var count = NodeCount.Resolve(parsed.GetValue(nodes), directory);
+                var ports = ReadPortBase(parsed.GetValue(portBase), DevPlan.PortBaseMaxFor(count));
                 var environment = new DevEnvironment(context);
-                RequireFreePorts(new DevPlan("", ports));
-                var directory = MakeDirectory(parsed.GetValue(dataDirectory)?.Trim(), context);
-                var plan = new DevPlan(directory, ports, parsed.GetValue(tls));
+                RequireFreePorts(new DevPlan("", ports, nodes: count));
+                var plan = new DevPlan(MakeDirectory(directory), ports, parsed.GetValue(tls), count);
+                NodeCount.Save(count, plan.Directory);
                 IssueCertificates(plan, context);
                 return Run(plan, environment, context);
             }
@@ -60,18 +69,22 @@ internal static class DevCommand
     private static int Run(DevPlan plan, DevEnvironment environment, CliContext context)
     {
         using var events = new DevEvents();
-        var nodes = plan.Nodes.Select(node => new DevNode(node, plan.ServeArguments(node), environment, events))
+        using var dashboard = DevDashboard.Start(plan, events);
+        var nodes = plan.Nodes
+            .Select(node => new DevNode(
+                node, [.. plan.ServeArguments(node), SupervisorLink.Flag, dashboard.Url], environment, events,
+                dashboard.Feed))
             .ToArray();
         using var signals = new StopSignals(() => events.Post(new DevEvent.Stop()));
-        Start(plan, nodes, context);
+        Start(plan, nodes, dashboard.Url, context);
         using var poller = new StatusPoller(plan, nodes);
         string? failure;
         using (IDevFront front = context is { IsInteractive: true, CanDraw: true }
-            ? new TerminalFront(context, plan.ShortLinesToTry(context.Called), events)
+            ? new TerminalFront(context, plan.ShortLinesToTry(context.Called), dashboard.Url, events)
             : new PlainFront(context.Out))
         {
-            var loop = new DevLoop(plan, nodes, events, front);
-            foreach (var line in environment.Describe())
+            var loop = new DevLoop(plan, nodes, events, front, dashboard);
+            foreach (var line in environment.Describe(nodes.Length))
             {
                 front.Say(new ScreenLine(line));
             }
@@ -85,7 +98,7 @@ internal static class DevCommand
     }
 
     // On the main screen, also where another one is used later, so that it stays when all is over.
-    private static void Start(DevPlan plan, DevNode[] nodes, CliContext context)
+    private static void Start(DevPlan plan, DevNode[] nodes, string dashboardUrl, CliContext context)
     {
         var output = context.Out;
         output.WriteLine(DevText.Begins(plan));
@@ -95,6 +108,7 @@ internal static class DevCommand
             output.WriteLine(DevText.Started(plan, node.Plan, node.Pid, context.Called));
         }
 
+        output.WriteLine(DevText.Dashboard(dashboardUrl));
         foreach (var line in DevText.ToTry(plan, context.Called))
         {
             output.WriteLine(line);
@@ -109,7 +123,11 @@ internal static class DevCommand
         {
             var now = context.Time.GetUtcNow();
             var issuer = new CertificateIssuer(directory, now) { RenewBefore = now + RenewalMargin };
-            _ = issuer.Run(CertificateSubject.LocalCluster);
+            _ = issuer.Run(
+            [
+                .. plan.Nodes.Select(node => CertificateSubject.Node(node.Name, CertificateSubject.Loopback)),
+                CertificateSubject.Client(CertificateSubject.RootUser),
+            ]);
         }
     }
 
@@ -125,7 +143,7 @@ internal static class DevCommand
         }
     }
 
-    private static int? ReadPortBase(string? text)
+    private static int? ReadPortBase(string? text, int max)
     {
         if (text is null)
         {
@@ -133,20 +151,18 @@ internal static class DevCommand
         }
 
         return int.TryParse(text.Trim(), NumberStyles.None, CultureInfo.InvariantCulture, out var port)
-            && port > 0 && port <= DevPlan.PortBaseMax
+            && port > 0 && port <= max
             ? port
-            : throw new CommandException($"--port-base '{text}' is not a port from 1 to {DevPlan.PortBaseMax}");
+            : throw new CommandException($"--port-base '{text}' is not a port from 1 to {max}");
     }
 
-    private static string MakeDirectory(string? path, CliContext context)
+    private static string? ReadDirectory(string? path, CliContext context) => path switch
     {
-        if (path is null)
-        {
-            return Directory.CreateTempSubdirectory("quorate-dev-").FullName;
-        }
+        null => null,
+        "" => throw new CommandException("--data-dir is empty"),
+        _ => HomePath.ExpandNew("--data-dir", path, context.Environment),
+    };
 
-        return path.Length > 0
-            ? Directory.CreateDirectory(HomePath.ExpandNew("--data-dir", path, context.Environment)).FullName
-            : throw new CommandException("--data-dir is empty");
-    }
+    private static string MakeDirectory(string? path) =>
+        (path is null ? Directory.CreateTempSubdirectory("quorate-dev-") : Directory.CreateDirectory(path)).FullName;
 }

@@ -4,10 +4,10 @@ using Quorate.Cli.Serve.Spellings;
 
 namespace Quorate.Cli.Dev;
 
-/// <summary>Decides which <c>QUORATE_*</c> and <c>ETCD_*</c> variables the three nodes inherit.</summary>
+/// <summary>Decides which <c>QUORATE_*</c> and <c>ETCD_*</c> variables the nodes inherit.</summary>
 internal sealed class DevEnvironment
 {
-    // These describe a single node, or would keep the three from forming a cluster that `dev` can poll.
+    // These describe a single node, or would keep the nodes from forming a cluster that `dev` can poll.
     private static readonly string[] Conflicting =
     [
         "name", "data-dir", "in-memory", "config-file", "listen-client-urls", "listen-client-http-urls",
@@ -49,11 +49,11 @@ internal sealed class DevEnvironment
     /// <summary>The variables that are removed from the nodes' environment.</summary>
     public IReadOnlyList<string> Ignored { get; }
 
-    /// <summary>The variables that configure all three nodes.</summary>
+    /// <summary>The variables that configure all nodes.</summary>
     public IReadOnlyList<string> Applied { get; }
 
     /// <summary>The lines that name both kinds at startup.</summary>
-    public IEnumerable<string> Describe()
+    public IEnumerable<string> Describe(int nodes = NodeCount.Default)
     {
         if (Ignored.Count > 0)
         {
@@ -62,7 +62,8 @@ internal sealed class DevEnvironment
 
         if (Applied.Count > 0)
         {
-            yield return $"passing environment variables to all three nodes: {string.Join(", ", Applied)}";
+            var receivers = nodes == 1 ? "the node" : $"all {DevText.Count(nodes)}";
+            yield return $"passing environment variables to {receivers}: {string.Join(", ", Applied)}";
         }
     }
 }

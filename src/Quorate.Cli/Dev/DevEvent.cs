@@ -16,6 +16,9 @@ internal abstract record DevEvent
     /// <summary>A node's process has ended.</summary>
     public sealed record Exited(DevNode Node, int Pid, int ExitCode) : DevEvent;
 
+    /// <summary>The dashboard sent one of the <see cref="DevControls.Verbs"/>.</summary>
+    public sealed record Control(string Verb, string Node, TaskCompletionSource<ControlResult> Result) : DevEvent;
+
     /// <summary>Somebody wants all this to end.</summary>
     public sealed record Stop : DevEvent;
 }

@@ -1,12 +1,15 @@
 using System.Diagnostics;
 using Quorate.Cli.Common;
+using Quorate.Cli.Dev.Dashboard;
+using Quorate.Cli.Serve.Supervised;
 
 namespace Quorate.Cli.Dev;
 
 /// <summary>
 /// Runs the cluster on the thread that started its nodes: does what is typed, and leaves no process behind.
 /// </summary>
-internal sealed class DevLoop(DevPlan plan, IReadOnlyList<DevNode> nodes, DevEvents events, IDevFront front)
+internal sealed class DevLoop(
+    DevPlan plan, IReadOnlyList<DevNode> nodes, DevEvents events, IDevFront front, DevDashboard dashboard)
 {
     private static readonly TimeSpan Refresh = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan StopLimit = TimeSpan.FromSeconds(10);
@@ -27,6 +30,7 @@ internal sealed class DevLoop(DevPlan plan, IReadOnlyList<DevNode> nodes, DevEve
             }
 
             NoteLeader();
+            dashboard.Publish(nodes);
             front.Show(Picture());
         }
 
@@ -49,6 +53,10 @@ internal sealed class DevLoop(DevPlan plan, IReadOnlyList<DevNode> nodes, DevEve
                 break;
             case DevEvent.Exited exited:
                 NoteExit(exited);
+                break;
+            case DevEvent.Control control:
+                front.Say(new ScreenLine($"dashboard> {control.Verb} {control.Node}", LineStyle.Bold));
+                control.Result.SetResult(Apply(control.Verb, Find(control.Node)!));
                 break;
             case DevEvent.Stop:
                 _stop = true;
@@ -74,11 +82,8 @@ internal sealed class DevLoop(DevPlan plan, IReadOnlyList<DevNode> nodes, DevEve
             case ["status"]:
                 SayStatus();
                 break;
-            case ["kill", var name] when Find(name) is { } node:
-                Kill(node);
-                break;
-            case ["start", var name] when Find(name) is { } node:
-                Start(node);
+            case [var verb, var name] when DevControls.Verbs.Contains(verb) && Find(name) is { } node:
+                Apply(verb, node);
                 break;
             default:
                 front.Say(new ScreenLine(DevWords.Explain(words, nodes.Select(node => node.Plan.Name)), LineStyle.Bad));
@@ -88,28 +93,19 @@ internal sealed class DevLoop(DevPlan plan, IReadOnlyList<DevNode> nodes, DevEve
 
     private DevNode? Find(string name) => nodes.FirstOrDefault(node => node.Plan.Name == name);
 
-    private void Kill(DevNode node)
+    private ControlResult Apply(string verb, DevNode node)
     {
-        if (node.Pid is not { } pid)
+        // Timestamped first, so that the timeline shows the command before its effects.
+        var line = new TraceLine(node.Plan.Name);
+        var result = DevControls.Apply(verb, node);
+        if (result.Event is not null)
         {
-            front.Say(new ScreenLine($"{node.Plan.Name} is not running"));
-            return;
+            dashboard.Feed.Add(line with { Event = result.Event });
         }
 
-        node.Kill();
-        front.Say(new ScreenLine($"{node.Plan.Name} (pid {pid}) killed; `start {node.Plan.Name}` restarts it"));
-    }
-
-    private void Start(DevNode node)
-    {
-        if (node.Pid is { } pid)
-        {
-            front.Say(new ScreenLine($"{node.Plan.Name} is already running (pid {pid})"));
-            return;
-        }
-
-        node.Start();
-        front.Say(new ScreenLine($"{node.Plan.Name} started (pid {node.Pid})"));
+        dashboard.Publish(nodes);
+        front.Say(new ScreenLine(result.Message));
+        return result;
     }
 
     private void SayStatus()
@@ -136,6 +132,12 @@ internal sealed class DevLoop(DevPlan plan, IReadOnlyList<DevNode> nodes, DevEve
             front.Say(new ScreenLine(line, LineStyle.Bad));
         }
 
+        if (!_stop && !exited.Node.WasKilled)
+        {
+            var why = $"Its log file is {exited.Node.Plan.LogFile}.";
+            dashboard.Feed.Add(new(name) { Event = new("fault", $"{name} exits with code {exited.ExitCode}.", why) });
+        }
+
         // If a node fails before there was any leader, its settings or its directory are at fault.
         if (!_stop && _leader.Length == 0 && exited.ExitCode == ExitCodes.Error)
         {
@@ -154,8 +156,10 @@ internal sealed class DevLoop(DevPlan plan, IReadOnlyList<DevNode> nodes, DevEve
         }
     }
 
-    private (string Name, DevStatus? Status) FindLeader() =>
-        nodes.Select(node => (node.Plan.Name, node.Status)).FirstOrDefault(node => node.Status?.Role == "leader");
+    // A leader that was paused or isolated claims its old term for a moment.
+    private (string Name, DevStatus? Status) FindLeader() => nodes.Select(node => (node.Plan.Name, node.Status))
+        .OrderByDescending(node => node.Status?.Term)
+        .FirstOrDefault(node => node.Status?.Role == "leader");
 
     private DevPicture Picture()
     {

@@ -1,20 +1,33 @@
 using System.Diagnostics;
 using Quorate.Cli.Common;
+using Quorate.Cli.Dev.Dashboard;
+using Quorate.Cli.Serve.Supervised;
 
 namespace Quorate.Cli.Dev;
 
 /// <summary>One node of the cluster: its process, and what it last said of itself.</summary>
 /// <remarks>Touched only by the loop, but for <see cref="Status"/>, which the poller sets.</remarks>
 internal sealed class DevNode(
-    DevNodePlan plan, IReadOnlyList<string> serveArguments, DevEnvironment environment, DevEvents events)
+    DevNodePlan plan, IReadOnlyList<string> serveArguments, DevEnvironment environment, DevEvents events,
+    TraceFeed feed)
 {
     private Process? _process;
+    private NodeOutput? _output;
+    private PauseGuard? _pauseGuard;
     private volatile DevStatus? _status;
+    private bool _isPaused;
+    private bool _isIsolated;
 
     public DevNodePlan Plan { get; } = plan;
 
     /// <summary>The process, or null while there is none.</summary>
     public int? Pid => _process?.Id;
+
+    /// <summary>The state of the process, including the faults that were injected.</summary>
+    public TracedProcess Process => new(Pid, _output is { HasTraced: true }, _isPaused, _isIsolated);
+
+    /// <summary>Whether the last process was ended by <see cref="Kill"/>.</summary>
+    public bool WasKilled { get; private set; }
 
     /// <summary>How the last process ended; null before it did.</summary>
     public int? LastExitCode { get; private set; }
@@ -22,7 +35,7 @@ internal sealed class DevNode(
     /// <summary>What the node said last; null when it does not answer.</summary>
     public DevStatus? Status
     {
-        get => _status;
+        get => _isPaused ? null : _status;
         set => _status = value;
     }
 
@@ -49,20 +62,48 @@ internal sealed class DevNode(
         }
 
         var process = new Process { StartInfo = start, EnableRaisingEvents = true };
-        var output = new NodeOutput(Plan, events);
-        process.OutputDataReceived += (_, line) => output.Take(line.Data);
-        process.ErrorDataReceived += (_, line) => output.Take(line.Data);
+        var output = new NodeOutput(Plan, events, feed);
+        process.OutputDataReceived += (_, line) => output.OnOutput(line.Data);
+        process.ErrorDataReceived += (_, line) => output.OnLog(line.Data);
         process.Start();
         var pid = process.Id;
         process.Exited += (_, _) => events.Post(new DevEvent.Exited(this, pid, process.ExitCode));
         process.BeginOutputReadLine();
         process.BeginErrorReadLine();
-        LastExitCode = null;
-        _process = process;
+        (_process, _output, LastExitCode, WasKilled) = (process, output, null, false);
     }
 
     /// <summary>Ends the process as a power cut would.</summary>
-    public void Kill() => _process?.Kill();
+    public void Kill()
+    {
+        WasKilled = true;
+        _process?.Kill();
+    }
+
+    /// <summary>Suspends or continues the running process. Does nothing on Windows.</summary>
+    public void SetPaused(bool isPaused)
+    {
+        if (!OperatingSystem.IsWindows() && _process is not null && isPaused != _isPaused)
+        {
+            _pauseGuard ??= PauseGuard.StartIfNeeded(_process.Id);
+            Posix.Signal(_process.Id, isPaused ? Posix.Sigstop : Posix.Sigcont);
+            (_isPaused, _status) = (isPaused, null);
+        }
+    }
+
+    /// <summary>Cuts or restores the running process's connections to its peers.</summary>
+    public void SetIsolated(bool isIsolated)
+    {
+        try
+        {
+            _process?.StandardInput.WriteLine(isIsolated ? SupervisorLink.Isolate : SupervisorLink.Reconnect);
+            _isIsolated = isIsolated;
+        }
+        catch (IOException)
+        {
+            // The process has just exited, which the loop is about to report.
+        }
+    }
 
     /// <summary>Asks the process to stop in order.</summary>
     public void BeginStop()
@@ -79,6 +120,7 @@ internal sealed class DevNode(
         else
         {
             Posix.Signal(_process.Id, Posix.Sigterm);
+            SetPaused(isPaused: false);
         }
     }
 
@@ -91,8 +133,8 @@ internal sealed class DevNode(
         }
 
         _process.Dispose();
-        _process = null;
-        _status = null;
+        _pauseGuard?.Dispose();
+        (_process, _output, _pauseGuard, _status, _isPaused, _isIsolated) = (null, null, null, null, false, false);
         LastExitCode = exitCode;
         return true;
     }

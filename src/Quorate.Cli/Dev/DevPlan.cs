@@ -14,28 +14,31 @@ internal sealed record DevNodePlan(string Name, int ClientPort, int PeerPort, st
     public string LogFile => $"{Directory}.log";
 }
 
-/// <summary>The three nodes: names, ports, directories and the command that starts each one alone.</summary>
+/// <summary>The nodes: names, ports, directories and the command that starts each one alone.</summary>
 internal sealed class DevPlan
 {
-    private const int NodeCount = 3;
-    private const int FirstClientPort = 2379;
+    private const int PortStep = 10;
 
-    // As etcd's own local cluster: 2379, 22379, 32379.
-    private static readonly int[] EtcdOffsets = [0, 20_000, 30_000];
+    // The first three are those of etcd's own local cluster. The rest stay below Linux's ephemeral ports.
+    private static readonly int[] DefaultClientPorts = [2379, 22379, 32379, 32389, 32399, 32409, 32419];
 
-    public DevPlan(string directory, int? portBase, bool usesTls = false)
+    public DevPlan(string directory, int? portBase, bool usesTls = false, int nodes = NodeCount.Default)
     {
         Directory = directory;
         Certificates = usesTls ? new CertificateDirectory(Path.Combine(directory, "certs")) : null;
-        Nodes = [.. Enumerable.Range(0, NodeCount).Select(i => PlanNode(i, directory, portBase))];
+        Nodes = [.. Enumerable.Range(0, nodes).Select(i => PlanNode(i, directory, portBase))];
         string[] ports = portBase is null ? [] : ["--port-base", $"{portBase}"];
         string[] tls = usesTls ? ["--tls"] : [];
-        DevArguments = ["dev", "--data-dir", directory, .. ports, .. tls];
+        string[] size = nodes == NodeCount.Default ? [] : ["--nodes", $"{nodes}"];
+        DevArguments = ["dev", "--data-dir", directory, .. size, .. ports, .. tls];
         Cluster = string.Join(',', Nodes.Select(node => $"{node.Name}={Url(node.PeerAddress)}"));
     }
 
     /// <summary>The highest base at which the last port is still one.</summary>
-    public static int PortBaseMax => ushort.MaxValue - (10 * (NodeCount - 1)) - 1;
+    public static int PortBaseMax => PortBaseMaxFor(NodeCount.Default);
+
+    /// <summary>The preferred port of the dashboard: the last one of the first node's ten.</summary>
+    public int DashboardPort => Nodes[0].ClientPort + PortStep - 1;
 
     public string Directory { get; }
 
@@ -51,6 +54,10 @@ internal sealed class DevPlan
 
     private string[] RootFlags =>
         Certificates is null ? [] : TlsFlags.OfClient(Certificates, CertificateSubject.RootUser);
+
+    /// <summary>The same as <see cref="PortBaseMax"/> for a cluster of any size.</summary>
+    public static int PortBaseMaxFor(int nodes) =>
+        ushort.MaxValue - Math.Max(PortStep - 1, (PortStep * (nodes - 1)) + 1);
 
     /// <summary>What follows <c>quorate</c> to start a node alone.</summary>
     public IReadOnlyList<string> ServeArguments(DevNodePlan node) =>
@@ -82,14 +89,14 @@ internal sealed class DevPlan
         ?
         [
             $"curl -s {Nodes[0].ClientAddress}/key -d '{{\"color\":\"green\"}}'",
-            $"curl -s {Nodes[1].ClientAddress}/key/color",
-            $"curl -s {Nodes[2].ClientAddress}/status",
+            $"curl -s {Nodes[1 % Nodes.Count].ClientAddress}/key/color",
+            $"curl -s {Nodes[2 % Nodes.Count].ClientAddress}/status",
         ]
         :
         [
             ShellLine.Of(called, ["put", "color", "green", "--wait", "30s", .. Connection(Nodes[0])]),
-            ShellLine.Of("curl", ["-s", $"{Url(Nodes[1].ClientAddress)}/key/color", .. RootFlags]),
-            ShellLine.Of(called, ["status", .. Connection(Nodes[2])]),
+            ShellLine.Of("curl", ["-s", $"{Url(Nodes[1 % Nodes.Count].ClientAddress)}/key/color", .. RootFlags]),
+            ShellLine.Of(called, ["status", .. Connection(Nodes[2 % Nodes.Count])]),
         ];
 
     /// <summary>The same for the live screen, which cuts long lines. With TLS, the flags become variables.</summary>
@@ -102,17 +109,18 @@ internal sealed class DevPlan
             $"{called} put color green",
         ];
 
+    /// <summary>The URL of a node's client or peer address.</summary>
+    public string Url(string address) => $"{(Certificates is null ? "http" : "https")}://{address}";
+
     private static string Export(string name, string value) => OperatingSystem.IsWindows()
         ? $"$env:{name} = '{value.Replace("'", "''", StringComparison.Ordinal)}'"
         : $"export {name}={ShellLine.Quoted(value)}";
 
     private string[] Connection(DevNodePlan node) => ["--endpoints", Url(node.ClientAddress), .. RootFlags];
 
-    private string Url(string address) => $"{(Certificates is null ? "http" : "https")}://{address}";
-
     private static DevNodePlan PlanNode(int i, string directory, int? portBase)
     {
-        var clients = portBase is { } first ? first + (10 * i) : FirstClientPort + EtcdOffsets[i];
+        var clients = portBase is { } first ? first + (PortStep * i) : DefaultClientPorts[i];
         return new DevNodePlan($"n{i + 1}", clients, clients + 1, Path.Combine(directory, $"n{i + 1}"));
     }
 }

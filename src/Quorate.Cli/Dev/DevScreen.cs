@@ -9,7 +9,8 @@ internal sealed record DevFrame(IReadOnlyList<ScreenLine> Lines, int CursorRow, 
 internal static class DevScreen
 {
     private const string Prompt = "> ";
-    private const string Commands = "kill n2 | start n2 | status | quit";
+    private const string Commands =
+        "kill/start NODE | pause/resume NODE | isolate/reconnect NODE | status | quit";
     private const string Margin = "  ";
 
     // As wide as the name of a node before its line.
@@ -51,6 +52,11 @@ internal static class DevScreen
         var lines = new List<ScreenLine> { new(view.Title, LineStyle.Bold), new("") };
         lines.AddRange(Table(view.Rows, width));
         lines.Add(new ScreenLine(""));
+        if (view.DashboardUrl is { } url)
+        {
+            lines.AddRange([new(Margin + DevText.Dashboard(url), LineStyle.Keyword), new("")]);
+        }
+
         lines.AddRange(view.LinesToTry.Select(line => new ScreenLine($"{Margin}{line}", LineStyle.Dim)));
         lines.Add(new ScreenLine(""));
         return lines;
@@ -70,7 +76,8 @@ internal static class DevScreen
 
     private static LineStyle StyleOf(DevRow row) => row switch
     {
-        { Pid: null } or { Role: DevRow.NoAnswer } => LineStyle.Bad,
+        { Pid: null } or { Role: DevRow.NoAnswer or DevRow.Paused } => LineStyle.Bad,
+        _ when row.Role.EndsWith(DevRow.IsolatedSuffix, StringComparison.Ordinal) => LineStyle.Bad,
         { Role: "leader" } => LineStyle.Good,
         _ => LineStyle.Plain,
     };

@@ -6,7 +6,14 @@ namespace Quorate.Cli.Dev;
 internal static class DevText
 {
     /// <summary>The line before all others.</summary>
-    public static string Begins(DevPlan plan) => $"starting three nodes on loopback, data in {plan.Directory}";
+    public static string Begins(DevPlan plan) =>
+        $"starting {Count(plan.Nodes.Count)} on loopback, data in {plan.Directory}";
+
+    /// <summary>Where to watch the cluster in a browser.</summary>
+    public static string Dashboard(string url) => $"dashboard: {url}";
+
+    /// <summary>As in <c>three nodes</c>.</summary>
+    public static string Count(int nodes) => nodes == NodeCount.Default ? "three nodes" : Plural.Of(nodes, "node");
 
     /// <summary>A node that has been started, and the line that starts it alone.</summary>
     public static string Started(DevPlan plan, DevNodePlan node, int? pid, string called) =>

@@ -7,6 +7,8 @@ internal sealed record DevRow(
     string Name, string Clients, int? Pid, string Role, string Term, string Commit, string Applied, string Lag)
 {
     public const string NoAnswer = "unreachable";
+    public const string Paused = "paused";
+    public const string IsolatedSuffix = ",isolated";
     private const string Unknown = "-";
 
     /// <summary>The row of a node. Its lag is what the leader says.</summary>
@@ -18,13 +20,15 @@ internal sealed record DevRow(
             return new DevRow(name, clients, node.Pid, Absence(node), Unknown, Unknown, Unknown, Unknown);
         }
 
+        var role = node.Process.Isolated ? status.Role + IsolatedSuffix : status.Role;
         return new DevRow(
-            name, clients, node.Pid, status.Role, $"{status.Term}", $"{status.Commit}", $"{status.Applied}",
+            name, clients, node.Pid, role, $"{status.Term}", $"{status.Commit}", $"{status.Applied}",
             LagOf(name, status.Role, all));
     }
 
     private static string Absence(DevNode node) => node switch
     {
+        { Process.Paused: true } => Paused,
         { Pid: not null } => NoAnswer,
         { LastExitCode: { } code } => $"exited ({code})",
         _ => "not started",
@@ -47,4 +51,8 @@ internal sealed record DevView(
     IReadOnlyList<string> LinesToTry,
     IReadOnlyList<ScreenLine> Messages,
     string Input,
-    int InputCursor);
+    int InputCursor)
+{
+    /// <summary>Where the dashboard is served.</summary>
+    public string? DashboardUrl { get; init; }
+}

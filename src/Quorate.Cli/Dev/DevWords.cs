@@ -7,7 +7,7 @@ internal static class DevWords
 {
     private const int DateChars = 10;
     private const int DateTimeChars = 24;
-    private static readonly string[] Verbs = ["kill", "start", "status", "quit"];
+    private static readonly string[] Verbs = [.. DevControls.Verbs, "status", "quit"];
 
     /// <summary>A log line without the date, which a person at the screen knows.</summary>
     public static string WithoutDate(string line) =>
@@ -18,7 +18,7 @@ internal static class DevWords
     public static string Explain(string[] words, IEnumerable<string> nodes)
     {
         var names = string.Join(", ", nodes);
-        if (words is ["kill" or "start", ..])
+        if (DevControls.Verbs.Contains(words[0]))
         {
             return words.Length == 2
                 ? $"unknown node '{words[1]}'; the nodes are {names}"
@@ -27,7 +27,7 @@ internal static class DevWords
 
         var meant = Suggestion.For(words[0], Verbs);
         return meant is null || meant == words[0]
-            ? "commands: kill NODE, start NODE, status, quit"
+            ? $"commands: {string.Join(", ", DevControls.Verbs.Select(verb => $"{verb} NODE"))}, status, quit"
             : $"unknown command '{words[0]}', did you mean '{meant}'?";
     }
 }

@@ -1,28 +1,52 @@
+using System.Text.Json;
 using Quorate.Cli.Common;
+using Quorate.Cli.Dev.Dashboard;
+using Quorate.Cli.Serve.Supervised;
 
 namespace Quorate.Cli.Dev;
 
-/// <summary>Keeps what a node's process writes in a file beside its data directory, and passes the lines on.</summary>
+/// <summary>
+/// Receives the output of one node process. Its trace goes to the dashboard. Everything else goes to the terminal and
+/// to a file beside its data directory.
+/// </summary>
 internal sealed class NodeOutput
 {
     private readonly Lock _gate = new();
     private readonly StreamWriter _file;
     private readonly string _node;
     private readonly DevEvents _events;
+    private readonly TraceFeed _feed;
     private int _openStreams = 2;
+    private volatile bool _hasTraced;
 
-    public NodeOutput(DevNodePlan plan, DevEvents events)
+    public NodeOutput(DevNodePlan plan, DevEvents events, TraceFeed feed)
     {
-        _node = plan.Name;
-        _events = events;
+        (_node, _events, _feed) = (plan.Name, events, feed);
 
         // A node that is killed and started at once has two writers for a moment.
         var file = new FileStream(plan.LogFile, FileMode.Append, FileAccess.Write, FileShare.ReadWrite);
         _file = new StreamWriter(file) { AutoFlush = true };
     }
 
-    /// <summary>Takes a line of either stream; null is the end of that stream.</summary>
-    public void Take(string? line)
+    /// <summary>Whether the node has reported its Raft state, which it does as soon as it has started.</summary>
+    public bool HasTraced => _hasTraced;
+
+    /// <summary>Accepts a line of standard output; null is the end of the stream.</summary>
+    public void OnOutput(string? line)
+    {
+        if (line is not null && ParseTrace(line) is { } traced)
+        {
+            _feed.Add(traced);
+            _hasTraced = true;
+        }
+        else
+        {
+            OnLog(line);
+        }
+    }
+
+    /// <summary>Accepts a line of standard error; null is the end of the stream.</summary>
+    public void OnLog(string? line)
     {
         lock (_gate)
         {
@@ -35,6 +59,21 @@ internal sealed class NodeOutput
             {
                 _file.Dispose();
             }
+        }
+    }
+
+    private TraceLine? ParseTrace(string line)
+    {
+        try
+        {
+            return JsonSerializer.Deserialize(line, TraceJson.Default.TraceLine) is { } traced && traced.Node == _node
+                ? traced
+                : null;
+        }
+        catch (JsonException)
+        {
+            // The runtime itself may write here, for example when it cannot start.
+            return null;
         }
     }
 }

@@ -12,10 +12,11 @@ internal sealed class TerminalFront : IDevFront
     private readonly LineEditor _editor = new();
     private readonly List<ScreenLine> _messages = [];
     private readonly IReadOnlyList<string> _linesToTry;
+    private readonly string _dashboardUrl;
 
-    public TerminalFront(CliContext context, IReadOnlyList<string> linesToTry, DevEvents events)
+    public TerminalFront(CliContext context, IReadOnlyList<string> linesToTry, string dashboardUrl, DevEvents events)
     {
-        _linesToTry = linesToTry;
+        (_linesToTry, _dashboardUrl) = (linesToTry, dashboardUrl);
         _painter = new TerminalPainter(context);
         KeyReader.Start(
             context.ReadKey,
@@ -30,7 +31,10 @@ internal sealed class TerminalFront : IDevFront
     }
 
     public void Show(DevPicture picture) => _painter.Paint(
-        new DevView(picture.Title, picture.Rows, _linesToTry, _messages, _editor.Text, _editor.Cursor));
+        new DevView(picture.Title, picture.Rows, _linesToTry, _messages, _editor.Text, _editor.Cursor)
+        {
+            DashboardUrl = _dashboardUrl,
+        });
 
     public string? Press(ConsoleKeyInfo key)
     {

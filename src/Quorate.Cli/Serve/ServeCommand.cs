@@ -2,6 +2,7 @@ using System.CommandLine;
 using Quorate.Cli.Common;
 using Quorate.Cli.Serve.Settings;
 using Quorate.Cli.Serve.Spellings;
+using Quorate.Cli.Serve.Supervised;
 
 namespace Quorate.Cli.Serve;
 
@@ -15,7 +16,8 @@ internal static class ServeCommand
         var directory = new Argument<string?>(RaftdbSpelling.Directory) { Arity = ArgumentArity.ZeroOrOne };
         var verbose = new Option<bool>("--verbose") { Description = "Print stack traces with errors." };
         var parent = new Option<int?>("--exit-with-parent") { Hidden = true };
-        var command = new Command(Name, "Run one node.") { directory, verbose, parent };
+        var dashboard = new Option<string?>(SupervisorLink.Flag) { Hidden = true };
+        var command = new Command(Name, "Run one node.") { directory, verbose, parent, dashboard };
 
         // All options are texts here. They are judged together later, so that all faults are told at once.
         foreach (var flag in ServeStart.AllFlags)
@@ -39,7 +41,10 @@ internal static class ServeCommand
                 return ExitCodes.Error;
             }
 
-            var serve = new ServeRun(read, parsed.GetValue(verbose), context.Error);
+            var serve = new ServeRun(read, parsed.GetValue(verbose), context.Error)
+            {
+                Supervisor = parsed.GetValue(dashboard) is { } url ? new SupervisorLink(read.Name, url) : null,
+            };
             return await serve.RunAsync(parsed.GetValue(parent), cancellationToken);
         });
         return command;

@@ -1,4 +1,5 @@
 using Quorate.Cli.Serve.Settings;
+using Quorate.Cli.Serve.Supervised;
 using Quorate.Node;
 using Quorate.Server;
 
@@ -7,7 +8,7 @@ namespace Quorate.Cli.Serve;
 /// <summary>From the settings of the command line to those of the parts.</summary>
 internal static class ServeOptions
 {
-    public static ServerOptions ToServer(ServeSettings settings) => new()
+    public static ServerOptions ToServer(ServeSettings settings, SupervisorLink? supervisor = null) => new()
     {
         ListenClientUrls = settings.ListenClientUrls,
         ListenPeerUrls = settings.ListenPeerUrls,
@@ -25,6 +26,8 @@ internal static class ServeOptions
         RequestTimeout = settings.RequestTimeout,
         Limits = settings.Limits,
         ConnectionsMax = settings.ConnectionsMax,
+        WrapTransport = supervisor is null ? null : supervisor.Transport.Wrap,
+        DevDashboardUrl = supervisor?.DashboardUrl,
 
         // JSON escapes and base64 take more room than the bytes they stand for.
         BodyBytesMax = 2 * settings.Limits.RequestBytes,
@@ -36,7 +39,7 @@ internal static class ServeOptions
         },
     };
 
-    public static MemberOptions ToMember(ServeSettings settings) => new()
+    public static MemberOptions ToMember(ServeSettings settings, SupervisorLink? supervisor = null) => new()
     {
         Name = settings.Name,
         NameIsAssumed = settings.NameIsAssumed,
@@ -57,6 +60,7 @@ internal static class ServeOptions
         QuotaBytes = settings.QuotaBytes,
         DiskReserveBytes = settings.DiskReserveBytes,
         History = settings.History,
+        Observer = supervisor?.Observer,
     };
 
     // The name of this machine may mean nothing to the others; the address that they see it call from does.

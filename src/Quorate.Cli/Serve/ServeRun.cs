@@ -2,6 +2,7 @@ using Microsoft.Extensions.Logging;
 using Quorate.Cli.Common;
 using Quorate.Cli.Serve.Logging;
 using Quorate.Cli.Serve.Settings;
+using Quorate.Cli.Serve.Supervised;
 using Quorate.Node;
 using Quorate.Raft;
 using Quorate.Server;
@@ -23,6 +24,9 @@ internal sealed class ServeRun(ServeSettings start, bool verbose, TextWriter err
     /// process; when the node is stopped it is told, and ends.
     /// </summary>
     public Func<QuorateServer, CancellationToken, Task<int>>? Guest { get; init; }
+
+    /// <summary>The link to <c>quorate dev</c>, if that started this node.</summary>
+    public SupervisorLink? Supervisor { get; init; }
 
     private bool ShowsStacks => verbose || _settings.LogLevel <= LogLevel.Debug;
 
@@ -80,8 +84,8 @@ internal sealed class ServeRun(ServeSettings start, bool verbose, TextWriter err
         _settings = port?.ApplyTo(_settings) ?? _settings;
         SayWhatStarts(logger);
         var server = await QuorateServer.StartAsync(
-            ServeOptions.ToServer(_settings), ServeOptions.ToMember(_settings), loggers, meters: null,
-            cancellationToken);
+            ServeOptions.ToServer(_settings, Supervisor), ServeOptions.ToMember(_settings, Supervisor), loggers,
+            meters: null, cancellationToken);
         if (port is not null)
         {
             await KeepAsync(port, server, logger);

@@ -111,6 +111,7 @@ internal sealed partial class NodeLoop
         _membership.EndTurn();
         _requests.EndTurn();
         _link.FlushTurn();
+        _context.Options.Observer?.OnTurnEnded(new CoreView(_core));
         _context.Completions.Tell();
     }
 

@@ -144,6 +144,7 @@ internal sealed class ReadyExecutor
         foreach (var fact in facts)
         {
             FactHappened?.Invoke(fact);
+            _context.Options.Observer?.OnFact(fact, _core);
             if (_context.Facts.Tell(fact))
             {
                 _membership.PublishStatus();

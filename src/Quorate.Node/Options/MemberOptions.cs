@@ -185,6 +185,9 @@ public sealed class MemberOptions
         }
         : new WalOptions { SegmentBytes = SegmentBytes };
 
+    /// <summary>Watches the member's Raft messages and events; null except under <c>quorate dev</c>.</summary>
+    internal IRaftObserver? Observer { get; init; }
+
     /// <summary>Ticks in an election timeout.</summary>
     public int ElectionTicks => Ticks(ElectionTimeout);
 

@@ -21,6 +21,9 @@ public sealed class GroupLink
         _self = self;
     }
 
+    /// <summary>Sees the Raft messages that are sent; null except under <c>quorate dev</c>.</summary>
+    internal IRaftObserver? Observer { get; set; }
+
     /// <summary>
     /// Says whom the group talks with; this member itself is passed over. A member that no group names is not dialed.
     /// </summary>
@@ -52,19 +55,19 @@ public sealed class GroupLink
     public bool Send(Message message)
     {
         _hub.Promise(_group, message);
-        return _hub.OutputOf(message.To) is { } output && output.Add(_group, message);
+        return Observe(message, _hub.OutputOf(message.To) is { } output && output.Add(_group, message));
     }
 
     /// <summary>Adds an append, with its entry records as they stand in the log.</summary>
     public bool SendAppend(in AppendToSend append, IReadOnlyList<ReadOnlyMemory<byte>> records) =>
-        _hub.OutputOf(append.To) is { } output && output.AddAppend(_group, _self, append, records);
+        Observe(append, _hub.OutputOf(append.To) is { } output && output.AddAppend(_group, _self, append, records));
 
     /// <summary>
     /// Sends forwarded proposals, behind what the turn has gathered for the same peer, at once. False means that they
     /// were never sent, and are certainly not done.
     /// </summary>
     public bool SendForward(Message.ForwardedProposals forward, IReadOnlyList<ReadOnlyMemory<byte>> payloads) =>
-        _hub.OutputOf(forward.To) is { } output && output.SendForward(_group, forward, payloads);
+        Observe(forward, _hub.OutputOf(forward.To) is { } output && output.SendForward(_group, forward, payloads));
 
     /// <summary>Ends a turn: what was gathered leaves in one send per peer, in the order of member ids.</summary>
     public void FlushTurn() => _hub.Flush();
@@ -73,12 +76,12 @@ public sealed class GroupLink
     public bool SendNow(Message message)
     {
         _hub.Promise(_group, message);
-        return _hub.OutputOf(message.To) is { } output && output.SendNow(_group, message);
+        return Observe(message, _hub.OutputOf(message.To) is { } output && output.SendNow(_group, message));
     }
 
     /// <summary>Sends an append at once.</summary>
     public bool SendAppendNow(in AppendToSend append, IReadOnlyList<ReadOnlyMemory<byte>> records) =>
-        _hub.OutputOf(append.To) is { } output && output.SendAppendNow(_group, _self, append, records);
+        Observe(append, _hub.OutputOf(append.To) is { } output && output.SendAppendNow(_group, _self, append, records));
 
     /// <summary>Sends a piece of a snapshot at once.</summary>
     public bool SendSnapshotChunk(NodeId to, in SnapshotChunk chunk) =>
@@ -102,4 +105,16 @@ public sealed class GroupLink
     /// <summary>Adds our vitals to what this turn sends.</summary>
     internal bool SendVitals(NodeId to, Vitals vitals) =>
         _hub.OutputOf(to) is { } output && output.AddVitals(_group, to, vitals);
+
+    private bool Observe(Message message, bool isSent)
+    {
+        Observer?.OnSend(message, isSent);
+        return isSent;
+    }
+
+    private bool Observe(in AppendToSend append, bool isSent)
+    {
+        Observer?.OnSend(append, isSent);
+        return isSent;
+    }
 }

@@ -55,6 +55,9 @@ public sealed class ServerOptions
     /// <summary>Wraps the peer transport, so that a test cluster can partition its nodes.</summary>
     internal Func<Node.IPeerTransport, Node.IPeerTransport>? WrapTransport { get; init; }
 
+    /// <summary>The URL of the Raft view, if <c>quorate dev</c> started this node. The dashboard links to it.</summary>
+    internal string? DevDashboardUrl { get; init; }
+
     /// <summary>
     /// Gets the file to which admin requests and denied requests are appended, or <see langword="null"/> for none.
     /// </summary>

@@ -20,8 +20,8 @@ namespace Quorate.Server;
 /// </summary>
 internal sealed class ClientListener : IHttpApplication<HttpContext>, IDisposable
 {
-    // A key in a path is up to three times as long as its bytes. Longer ones come in bodies.
-    private const int RequestLineBytesMax = 64 * 1024;
+    /// <summary>A key in a path is up to three times as long as its bytes. Longer ones come in bodies.</summary>
+    public const int RequestLineBytesMax = 64 * 1024;
 
     // Connections that were not admitted stay open briefly to receive their error. More than these are just closed.
     private const int RejectedMax = 1024;

@@ -24,7 +24,7 @@ public sealed class DevScreenTests
                 "two",
                 "", "", "", "",
                 "> kill n2",
-                "kill n2 | start n2 | status | quit",
+                "kill/start NODE | pause/resume NODE | isolate/reconnect NODE | status | quit",
             ],
             frame.Lines.Select(line => line.Text));
         Assert.Equal((14, 6), (frame.CursorRow, frame.CursorColumn));

@@ -4,13 +4,17 @@ namespace Quorate.Cli.Tests.Dev;
 
 public sealed class DevWordsTests
 {
+    private const string Commands =
+        "commands: kill NODE, start NODE, pause NODE, resume NODE, isolate NODE, reconnect NODE, status, quit";
+
     [Theory]
     [InlineData("kill n9", "unknown node 'n9'; the nodes are n1, n2, n3")]
     [InlineData("kill", "usage: kill NODE; the nodes are n1, n2, n3")]
     [InlineData("start n1 n2", "usage: start NODE; the nodes are n1, n2, n3")]
+    [InlineData("isolate", "usage: isolate NODE; the nodes are n1, n2, n3")]
     [InlineData("klil n1", "unknown command 'klil', did you mean 'kill'?")]
-    [InlineData("status n1", "commands: kill NODE, start NODE, status, quit")]
-    [InlineData("make coffee", "commands: kill NODE, start NODE, status, quit")]
+    [InlineData("status n1", Commands)]
+    [InlineData("make coffee", Commands)]
     public void A_wrong_line_is_explained(string line, string expected) =>
         Assert.Equal(expected, DevWords.Explain(line.Split(' '), ["n1", "n2", "n3"]));
 

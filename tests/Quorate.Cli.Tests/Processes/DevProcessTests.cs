@@ -3,6 +3,7 @@ using System.Net;
 using System.Runtime.Versioning;
 using System.Text.RegularExpressions;
 using Quorate.Cli.Common;
+using Quorate.Cli.Dev;
 using Quorate.Cli.Tests.Fakes;
 
 namespace Quorate.Cli.Tests.Processes;
@@ -31,9 +32,11 @@ public sealed partial class DevProcessTests : IDisposable
         dev.AwaitLine("ready: n");
         await Say("OK\n", other, "put", "color", "red");
         await Say("color\nred\n", other, "get", "color");
+        await PauseAsync(dev, $"n{other + 1}");
         dev.Signal(Posix.Sigterm);
         Assert.Equal(0, await dev.AwaitExitAsync());
         await AwaitEnd(nodes);
+        Assert.DoesNotContain($"(pid {nodes[other]}) exited with code", dev.Output);
         Assert.Contains("command: ./quorate serve --name n1 ", dev.Output);
         Assert.Contains($"with the same data, run: ./quorate dev --data-dir {_directory}", dev.Output);
         Assert.DoesNotContain("quorate.dll", dev.Output);
@@ -67,16 +70,29 @@ public sealed partial class DevProcessTests : IDisposable
     }
 
     [Fact]
-    public async Task No_node_outlives_a_killed_parent()
+    public async Task No_node_outlives_a_killed_parent_even_if_it_is_paused()
     {
         using var dev = StartDev();
         var nodes = ReadPids(dev);
-        dev.AwaitLine("ready: n");
+        await PauseAsync(dev, dev.AwaitLine("ready: n").Split(' ')[1]);
 
         dev.Signal(Posix.Sigkill);
         await dev.AwaitExitAsync();
 
         await AwaitEnd(nodes);
+    }
+
+    [Fact]
+    public async Task The_pause_guard_continues_a_process_when_its_input_closes()
+    {
+        using var paused = QuorateProcess.StartScript(
+            "-c", [], "trap 'exit 7' CONT; echo waiting; while :; do sleep 0.05; done");
+        paused.AwaitLine("waiting");
+        paused.Signal(Posix.Sigstop);
+
+        PauseGuard.Start(paused.Pid).Dispose();
+
+        Assert.Equal(7, await paused.AwaitExitAsync());
     }
 
     [Fact]
@@ -137,6 +153,14 @@ public sealed partial class DevProcessTests : IDisposable
     private static int[] ReadPids(QuorateProcess dev) =>
         [.. Enumerable.Range(1, 3).Select(i => int.Parse(PidOf().Match(dev.AwaitLine($"n{i}: pid ")).Value))];
 
+    private static async Task PauseAsync(QuorateProcess dev, string node)
+    {
+        var dashboard = new Uri(DashboardOf().Match(dev.Output).Value);
+        using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
+        using var response = await http.PostAsync(new Uri(dashboard, $"api/dev/nodes/{node}/pause"), content: null);
+        Assert.Equal(HttpStatusCode.NoContent, response.StatusCode);
+    }
+
     private static async Task AwaitEnd(int[] pids)
     {
         foreach (var pid in pids)
@@ -156,6 +180,9 @@ public sealed partial class DevProcessTests : IDisposable
 
     [GeneratedRegex(@"(?<=pid )\d+")]
     private static partial Regex PidOf();
+
+    [GeneratedRegex(@"(?<=dashboard: )http://127\.0\.0\.1:\d+/ui/")]
+    private static partial Regex DashboardOf();
 
     private QuorateProcess StartDev(params string[] flags) => QuorateProcess.StartWith(
         [("QUORATE_CALLED_AS", "./quorate")], ["dev", "--data-dir", _directory, "--port-base", $"{_base}", .. flags]);

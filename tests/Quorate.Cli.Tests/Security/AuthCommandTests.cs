@@ -48,7 +48,7 @@ public sealed class AuthCommandTests(SecuredNode node) : IClassFixture<SecuredNo
     public async Task Dev_still_sees_a_node_whose_status_it_may_not_read()
     {
         var plan = new DevPlan("/unused", node.Port);
-        var shown = new DevNode(plan.Nodes[0], [], environment: null!, events: null!);
+        var shown = new DevNode(plan.Nodes[0], [], environment: null!, events: null!, feed: null!);
         using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(2));
         using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(10));
 

@@ -23,6 +23,8 @@ export const launchOptions = {
 /** With UI_FROM_DISK=1, the page's files come from the source folder, so that a change needs no build. */
 export async function serveFromDiskIfAsked(context) {
   if (!process.env.UI_FROM_DISK) return;
-  await context.route(/\/ui\/[^?]*\.(js|css|svg)$/, (route) =>
+
+  // `quorate dev` generates lib/dev.js.
+  await context.route(/\/ui\/(?!lib\/dev\.js)[^?]*\.(js|css|svg)$/, (route) =>
     route.fulfill({ path: join(sources, new URL(route.request().url()).pathname.split('/ui/')[1]) }));
 }

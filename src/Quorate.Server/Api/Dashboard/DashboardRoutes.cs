@@ -41,8 +41,10 @@ internal static class DashboardRoutes
 
             // Patterns match in order, so the files come last.
             Row("ui", Root, "GET", Access.Anyone, static (http, _, _) => RedirectAsync(http)),
-            Row("ui", "/ui/**", "GET", Access.Anyone, (http, name, _) => DashboardFiles.Contains(name.ToString())
-                ? DashboardFiles.ServeAsync(http, name.ToString())
+            Row("ui", "/ui/**", "GET", Access.Anyone, (http, name, _) =>
+                options.DevDashboardUrl is { } url && name is DevScript.Name
+                    ? DevScript.ServeAsync(http, url, isSupervisor: false)
+                : DashboardFiles.Contains(name.ToString()) ? DashboardFiles.ServeAsync(http, name.ToString())
                 : responder.SendErrorAsync(http, ApiError.NotFound($"unknown path /ui/{name}"))),
         ];
     }

@@ -40,6 +40,10 @@ internal sealed class NodeConnection : IDisposable
     public Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken) =>
         _http.SendAsync(request, cancellationToken);
 
+    /// <summary>Like <see cref="SendAsync"/>, but returns as soon as the response headers have arrived.</summary>
+    public Task<HttpResponseMessage> StreamAsync(HttpRequestMessage request, CancellationToken cancellationToken) =>
+        _http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancellationToken);
+
     /// <summary>Creates a gRPC channel. Its connections belong to this object, and outlive the channel.</summary>
     public GrpcChannel CreateChannel() =>
         GrpcChannel.ForAddress(_root, new GrpcChannelOptions { HttpClient = _http, MaxReceiveMessageSize = null });

@@ -1,8 +1,9 @@
 import { onSignedOut } from './lib/api.js';
 import { onCluster, resetCluster } from './lib/cluster.js';
+import { dev } from './lib/dev.js';
 import { closeDialogs } from './lib/dialog.js';
 import './lib/samples.js';
-import { startStream, stopStream } from './lib/stream.js';
+import { connection, onConnection, startStream, stopStream } from './lib/stream.js';
 import { createFrame } from './shell/frame.js';
 import { createLogin } from './shell/login.js';
 import { startRouter } from './shell/router.js';
@@ -25,12 +26,16 @@ function showDashboard() {
 
   // The first event shows that no login is needed, so no view sends a request before it.
   let isRouting = false;
-  onCluster(() => {
+  const route = () => {
     if (!isRouting) {
       isRouting = true;
       startRouter(frame, signal);
     }
-  }, signal);
+  };
+  onCluster(route, signal);
+
+  // The Raft view is needed most when no node responds.
+  if (dev?.isSupervisor) onConnection(() => connection().state === 'lost' && route(), signal);
   startStream();
 }
 

@@ -1,3 +1,5 @@
+import { dev } from './lib/dev.js';
+
 /**
  * @typedef {object} ViewContext What a view's `mount` function receives.
  * @property {HTMLElement} root The empty element to fill.
@@ -14,6 +16,7 @@
  * @property {import('./lib/icons.js').IconName} icon
  * @property {() => Promise<{mount: (context: ViewContext) => void | Promise<void>}>} load
  * @property {(cluster: import('./lib/cluster.js').Cluster) => boolean} [when] Whether the view is available.
+ * @property {boolean} [standalone] Whether the view stays live without a connection to a node.
  */
 
 /** @type {View[]} The views in the order of the navigation. The first is the default. */
@@ -21,3 +24,8 @@ export const views = [
   { path: 'overview', title: 'Overview', icon: 'gauge', load: () => import('./views/overview/overview.js') },
   { path: 'members', title: 'Members', icon: 'server', load: () => import('./views/members/members.js') },
 ];
+
+if (dev) {
+  const load = () => import('./views/raft/raft.js');
+  views.push({ path: 'raft', title: 'Raft', icon: 'network', standalone: true, load });
+}

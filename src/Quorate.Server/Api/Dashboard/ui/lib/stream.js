@@ -1,10 +1,14 @@
 // The page's one stream of server-sent events. It is read with fetch, because EventSource cannot send a token.
 import { ApiError, request, requireLogin } from './api.js';
+import { dev } from './dev.js';
 import { messageOf } from './format.js';
 
 /** The node sends an event every second, so a longer silence means that it hangs or is cut off. */
 const silenceMs = 8000;
 const retryMs = 1000;
+
+/** `quorate dev` switches to another node by itself, so the first retry is quick and shows no warning. */
+const failoverMs = 300;
 
 /** A browser allows only six connections to a host, so a hidden tab gives up its stream after this time. */
 const hiddenMs = 30_000;
@@ -87,6 +91,7 @@ async function connect() {
   const silent = new AbortController();
   let watchdog = setTimeout(() => silent.abort(), silenceMs);
   let error = null;
+  let wasLive = false;
   try {
     const query = Object.assign({}, ...[...paramSources].map((source) => source()));
     const response = await request('ui/api/events', { query, signal: AbortSignal.any([own.signal, silent.signal]) });
@@ -100,6 +105,7 @@ async function connect() {
       }
 
       if (type === 'cluster') setStatus('live');
+      wasLive = true;
       events.dispatchEvent(new CustomEvent(type, { detail: data }));
     }
   } catch (caught) {
@@ -108,7 +114,10 @@ async function connect() {
     clearTimeout(watchdog);
   }
 
-  if (!own.signal.aborted) {
+  if (own.signal.aborted) return;
+  if (dev?.isSupervisor && wasLive) {
+    reconnect(failoverMs);
+  } else {
     setStatus('lost', error);
     reconnect(retryMs);
   }

@@ -1,6 +1,7 @@
 import { signOut } from '../lib/api.js';
 import { currentCluster, onCluster } from '../lib/cluster.js';
 import { badge, button, notice } from '../lib/components.js';
+import { dev } from '../lib/dev.js';
 import { h, patch } from '../lib/dom.js';
 import { formatTime } from '../lib/format.js';
 import { assess } from '../lib/health.js';
@@ -31,7 +32,8 @@ export function createFrame(signal) {
   function render() {
     const cluster = currentCluster();
     const isLost = connection().state === 'lost';
-    element.classList.toggle('is-offline', isLost);
+    const isStale = isLost && !views.some((view) => view.path === selected && view.standalone);
+    element.classList.toggle('is-offline', isStale);
     patch(nav, views.filter(isAvailable).map((view) => h('a',
       { href: `#/${view.path}`, 'aria-current': view.path === selected && 'page', 'data-key': view.path },
       icon(view.icon), view.title)));
@@ -39,7 +41,7 @@ export function createFrame(signal) {
       h('div', {}, `Version ${cluster.self.version.split('+')[0]}`),
       h('div', { title: cluster.self.clusterId }, `Cluster ${cluster.self.clusterId.slice(0, 8)}`)]);
     patch(bar, topBar(cluster, isLost));
-    patch(warning, isLost && lostNotice(cluster));
+    patch(warning, isStale && lostNotice(cluster));
   }
 
   onCluster(render, signal);
@@ -83,7 +85,7 @@ function lostNotice(cluster) {
   return notice('danger', `Lost the connection to ${cluster?.self.me.id ?? location.host}`,
     h('p', {}, connection().error ?? 'The node has stopped or cannot be reached.', ' Retrying. ',
       cluster && `The data below is from ${formatTime(cluster.receivedAt)}.`),
-    others.length > 0 && h('p', { class: 'row' }, 'Open the dashboard on another member:', others.map((member) =>
-      h('a', { class: 'button button-small', href: member.dashboardUrl + location.hash },
+    others.length > 0 && !dev?.isSupervisor && h('p', { class: 'row' }, 'Open the dashboard on another member:',
+      others.map((member) => h('a', { class: 'button button-small', href: member.dashboardUrl + location.hash },
         h('span', { class: 'truncate' }, member.label), icon('external')))));
 }

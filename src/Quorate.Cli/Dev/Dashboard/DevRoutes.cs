@@ -1,0 +1,112 @@
+using System.Net;
+using System.Text.Json;
+using Microsoft.AspNetCore.Http;
+using Quorate.Cli.Serve.Supervised;
+using Quorate.Server;
+using Quorate.Server.Api.Dashboard;
+using Quorate.Server.Api.Http;
+
+namespace Quorate.Cli.Dev.Dashboard;
+
+/// <summary>The routes of the <c>dev</c> dashboard; see docs/operations/dev.md.</summary>
+internal sealed class DevRoutes(string url, string[] nodes, TraceFeed feed, DevEvents events, NodeProxy proxy)
+{
+    private static readonly TimeSpan BatchInterval = TimeSpan.FromMilliseconds(50);
+
+    public async Task HandleAsync(HttpContext http)
+    {
+        var request = http.Request;
+        var isRead = HttpMethods.IsGet(request.Method) || HttpMethods.IsHead(request.Method);
+        await ((request.Path.Value ?? "").Split('/') switch
+        {
+            _ when !HasLoopbackHost(request) => SendErrorAsync(
+                http, new(421, "forbidden", $"this dashboard is served on loopback only; open {url}")),
+
+            // Other pages may link to the dashboard. The files are the same for everyone.
+            ["", "" or "ui"] when isRead => RedirectAsync(http),
+            ["", "ui", not "api", ..] when isRead => ServeFileAsync(http, request.Path.Value!["/ui/".Length..]),
+            _ when IsCrossSite(request) => SendErrorAsync(
+                http, new(403, "forbidden", "requests from other web pages are not allowed")),
+            ["", "ui", "api", "dev", "events"] => HttpMethods.IsGet(request.Method)
+                ? StreamAsync(http)
+                : SendErrorAsync(http, ApiError.WrongMethod("use GET", "GET")),
+            ["", "ui", "api", "dev", "nodes", var node, var verb] => HttpMethods.IsPost(request.Method)
+                ? ControlAsync(http, node, verb)
+                : SendErrorAsync(http, ApiError.WrongMethod("use POST", "POST")),
+            _ when BrowserRequests.HasDashboardHeader(request.Headers) => proxy.ForwardAsync(http),
+            _ => SendErrorAsync(
+                http, ApiError.NotFound("this port serves only the dashboard; send API requests to a node")),
+        });
+    }
+
+    /// <summary>Sends an error in the format of the HTTP API.</summary>
+    public static async Task SendErrorAsync(HttpContext http, ApiError error)
+    {
+        var response = http.Response;
+        (response.StatusCode, response.ContentType) = (error.Status, "application/json");
+        response.Headers.XContentTypeOptions = "nosniff";
+        response.Headers.Allow = error.Allow;
+        await response.Body.WriteAsync(error.ToJson());
+    }
+
+    // Any other name may belong to a site that has pointed its DNS at this machine.
+    private static bool HasLoopbackHost(HttpRequest request) =>
+        BrowserRequests.HostOf(request) is var host
+        && (host.Equals("localhost", StringComparison.OrdinalIgnoreCase)
+            || (IPAddress.TryParse(host, out var address) && IPAddress.IsLoopback(address)));
+
+    private static bool IsCrossSite(HttpRequest request) => BrowserRequests.IsCrossOrigin(request)
+        || (request.Headers.Origin.Count > 0 && request.Headers.Origin != $"http://{request.Headers.Host}");
+
+    private static Task RedirectAsync(HttpContext http)
+    {
+        http.Response.Redirect("/ui/#/raft");
+        return Task.CompletedTask;
+    }
+
+    private Task ServeFileAsync(HttpContext http, string name) => name == DevScript.Name
+        ? DevScript.ServeAsync(http, url, isSupervisor: true)
+        : DashboardFiles.ServeAsync(http, name);
+
+    private async Task ControlAsync(HttpContext http, string node, string verb)
+    {
+        if (!nodes.Contains(node) || !DevControls.Verbs.Contains(verb))
+        {
+            await SendErrorAsync(http, ApiError.NotFound(
+                $"unknown node or command; the nodes are {string.Join(", ", nodes)}, and the commands are "
+                + string.Join(", ", DevControls.Verbs)));
+            return;
+        }
+
+        var done = new TaskCompletionSource<ControlResult>(TaskCreationOptions.RunContinuationsAsynchronously);
+        events.Post(new DevEvent.Control(verb, node, done));
+        var result = await done.Task.WaitAsync(http.RequestAborted);
+        if (result.Event is null)
+        {
+            await SendErrorAsync(http, new(409, "conflict", result.Message));
+        }
+        else
+        {
+            http.Response.StatusCode = StatusCodes.Status204NoContent;
+        }
+    }
+
+    private async Task StreamAsync(HttpContext http)
+    {
+        http.Response.ContentType = "text/event-stream";
+        http.Response.Headers.CacheControl = "no-store";
+        using var timer = new PeriodicTimer(BatchInterval);
+        long? position = null;
+        do
+        {
+            var (isSnapshot, lines) = feed.Read(ref position);
+            if (isSnapshot || lines.Length > 0)
+            {
+                var data = JsonSerializer.Serialize(lines, TraceJson.Default.TraceLineArray);
+                await http.Response.WriteAsync(
+                    $"event: {(isSnapshot ? "snapshot" : "trace")}\ndata: {data}\n\n", http.RequestAborted);
+            }
+        }
+        while (await timer.WaitForNextTickAsync(http.RequestAborted));
+    }
+}

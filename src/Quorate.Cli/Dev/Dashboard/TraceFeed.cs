@@ -1,0 +1,70 @@
+using Quorate.Cli.Serve.Supervised;
+
+namespace Quorate.Cli.Dev.Dashboard;
+
+/// <summary>Merges the traces of all nodes, and keeps what a page needs when it opens. Thread-safe.</summary>
+internal sealed class TraceFeed
+{
+    private const int RecentMax = 4096;
+    private const int TimelineMax = 200;
+    private readonly Lock _gate = new();
+    private readonly Queue<TraceLine> _recent = [];
+    private readonly Queue<TraceLine> _timeline = [];
+    private readonly SortedDictionary<string, TraceLine> _processes = new(StringComparer.Ordinal);
+    private readonly SortedDictionary<string, TraceLine> _states = new(StringComparer.Ordinal);
+    private long _count;
+
+    public void Add(TraceLine line)
+    {
+        lock (_gate)
+        {
+            if (line.Process is not null)
+            {
+                if (_processes.GetValueOrDefault(line.Node)?.Process == line.Process)
+                {
+                    return;
+                }
+
+                _processes[line.Node] = line;
+            }
+            else if (line.State is not null)
+            {
+                _states[line.Node] = line;
+            }
+            else if (line.Event is not null)
+            {
+                Append(_timeline, line, TimelineMax);
+            }
+
+            Append(_recent, line, RecentMax);
+            _count++;
+        }
+    }
+
+    /// <summary>Returns the lines after a position, and advances the position.</summary>
+    /// <param name="position">Null for a new reader.</param>
+    /// <returns>
+    /// A new reader, or one that has fallen too far behind, gets a snapshot instead: each node's process and state,
+    /// and the timeline.
+    /// </returns>
+    public (bool IsSnapshot, TraceLine[] Lines) Read(ref long? position)
+    {
+        lock (_gate)
+        {
+            var missed = _count - position;
+            position = _count;
+            return missed <= _recent.Count
+                ? (false, [.. _recent.TakeLast((int)missed).OrderBy(line => line.At)])
+                : (true, [.. _processes.Values, .. _states.Values, .. _timeline.OrderBy(line => line.At)]);
+        }
+    }
+
+    private static void Append(Queue<TraceLine> queue, TraceLine line, int max)
+    {
+        queue.Enqueue(line);
+        if (queue.Count > max)
+        {
+            queue.Dequeue();
+        }
+    }
+}

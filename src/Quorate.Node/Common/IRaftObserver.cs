@@ -1,0 +1,21 @@
+using Quorate.Raft;
+
+namespace Quorate.Node;
+
+/// <summary>Watches Raft at work without affecting it, for <c>quorate dev</c>. No method may block.</summary>
+internal interface IRaftObserver
+{
+    /// <summary>A message was handed to the link to its receiver. Called on any thread.</summary>
+    /// <param name="message">The message.</param>
+    /// <param name="isSent">False if it was dropped, because the link is down or full.</param>
+    void OnSend(Message message, bool isSent);
+
+    /// <summary>The same for an append, which the core describes by its range of entries.</summary>
+    void OnSend(in AppendToSend append, bool isSent);
+
+    /// <summary>The core reported an event. Called by the node loop, before it sends the resulting messages.</summary>
+    void OnFact(RaftFact fact, CoreView core);
+
+    /// <summary>A turn of the node loop has ended. There is one for each tick, even when the node is idle.</summary>
+    void OnTurnEnded(CoreView core);
+}

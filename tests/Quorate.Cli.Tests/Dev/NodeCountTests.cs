@@ -1,0 +1,63 @@
+using Quorate.Cli.Common;
+using Quorate.Cli.Dev;
+
+namespace Quorate.Cli.Tests.Dev;
+
+public sealed class NodeCountTests : IDisposable
+{
+    private readonly string _directory = Directory.CreateTempSubdirectory("quorate-dev-test-").FullName;
+
+    [Fact]
+    public void A_directory_remembers_its_size()
+    {
+        NodeCount.Save(NodeCount.Resolve("5", _directory), _directory);
+
+        Assert.Equal(5, NodeCount.Resolve(flag: null, _directory));
+        Assert.Contains(
+            "holds a cluster of 5 nodes",
+            Assert.Throws<CommandException>(() => NodeCount.Resolve("3", _directory)).Message);
+    }
+
+    [Fact]
+    public void An_existing_cluster_without_the_file_has_three_nodes()
+    {
+        Directory.CreateDirectory(Path.Combine(_directory, "n1"));
+
+        Assert.Equal(3, NodeCount.Resolve(flag: null, _directory));
+        Assert.Throws<CommandException>(() => NodeCount.Resolve("5", _directory));
+    }
+
+    [Fact]
+    public void The_file_may_have_a_byte_order_mark_and_Windows_line_endings()
+    {
+        File.WriteAllText(Path.Combine(_directory, "nodes"), "\uFEFF5\r\n");
+
+        Assert.Equal(5, NodeCount.Resolve(flag: null, _directory));
+    }
+
+    [Theory]
+    [InlineData("0")]
+    [InlineData("8")]
+    [InlineData("many")]
+    public void An_invalid_count_is_rejected(string flag) => Assert.Equal(
+        $"--nodes '{flag}' is not a number from 1 to 7",
+        Assert.Throws<CommandException>(() => NodeCount.Resolve(flag, directory: null)).Message);
+
+    [Fact]
+    public void Every_size_has_distinct_ports_and_commands_to_try()
+    {
+        foreach (var count in Enumerable.Range(1, NodeCount.Max))
+        {
+            foreach (var portBase in new int?[] { null, DevPlan.PortBaseMaxFor(count) })
+            {
+                var plan = new DevPlan("/d", portBase, nodes: count);
+                int[] ports = [plan.DashboardPort, .. plan.Nodes.SelectMany(n => new[] { n.ClientPort, n.PeerPort })];
+
+                Assert.Equal((2 * count) + 1, ports.Distinct().Count(port => port <= ushort.MaxValue));
+                Assert.Equal(3, plan.LinesToTry().Count);
+            }
+        }
+    }
+
+    public void Dispose() => Directory.Delete(_directory, recursive: true);
+}
