@@ -1,0 +1,30 @@
+namespace Quorate.DistributedLock;
+
+/// <summary>A validated timeout with DistributedLock's meaning: zero is one attempt, and null is infinite.</summary>
+internal readonly struct WaitLimit
+{
+    private readonly int _milliseconds;
+
+    /// <summary>Validates a timeout.</summary>
+    public WaitLimit(TimeSpan? timeout) =>
+        _milliseconds = (long?)timeout?.TotalMilliseconds switch
+        {
+            null => Timeout.Infinite,
+            >= Timeout.Infinite and <= int.MaxValue and var valid => (int)valid,
+            _ => throw new ArgumentOutOfRangeException(
+                nameof(timeout), timeout, "The timeout must be infinite, or from 0 to Int32.MaxValue milliseconds."),
+        };
+
+    /// <summary>Creates a source that is canceled when the time is up, or with the caller's token.</summary>
+    public CancellationTokenSource Start(CancellationToken cancellationToken)
+    {
+        var source = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        if (_milliseconds == 0)
+        {
+            source.Cancel();
+        }
+
+        source.CancelAfter(_milliseconds);
+        return source;
+    }
+}
