@@ -13,7 +13,7 @@ internal sealed class QuorateXmlRepository(IQuorateClient client, string prefix,
 {
     private const int NameLengthMax = 200;
 
-    private static readonly TimeSpan ClaimTime = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan ClaimTime = TimeSpan.FromSeconds(5);
 
     // Names are escaped, so no element can have this key.
     private readonly string _claimKey = prefix + "#creating";
@@ -60,7 +60,7 @@ internal sealed class QuorateXmlRepository(IQuorateClient client, string prefix,
         while (elements.Count == 0 && mayWait)
         {
             mayWait = !await TryClaimAsync().ConfigureAwait(false)
-                && Stopwatch.GetElapsedTime(startedAt) < 5 * ClaimTime;
+                && Stopwatch.GetElapsedTime(startedAt) < 3 * ClaimTime;
             await Task.Delay(mayWait ? Retry.Delay : TimeSpan.Zero).ConfigureAwait(false);
             elements = await ReadAsync().ConfigureAwait(false);
         }

@@ -1,0 +1,190 @@
+using System.Buffers;
+using Microsoft.Extensions.Caching.Distributed;
+using Microsoft.Extensions.Caching.Hybrid;
+using Microsoft.Extensions.DependencyInjection;
+using Quorate.Client;
+
+namespace Quorate.Extensions.Tests.Integrations;
+
+public sealed class CacheTests : IClassFixture<OneNode>
+{
+    private readonly OneNode _node;
+    private readonly Clock _clock = new();
+    private readonly string _prefix = $"{Guid.NewGuid():N}/";
+    private readonly IBufferDistributedCache _cache;
+
+    public CacheTests(OneNode node)
+    {
+        _node = node;
+        _cache = Services(node.Client).BuildServiceProvider().GetRequiredService<IBufferDistributedCache>();
+    }
+
+    [Fact]
+    public async Task A_session_continues_at_another_instance()
+    {
+        await using var a = await SessionApp.StartAsync(_node.Client);
+        await using var b = await SessionApp.StartAsync(_node.Client);
+        using var browser = SessionApp.NewBrowser();
+
+        Assert.Equal("visit 1", await browser.GetStringAsync(a.Urls.Single()));
+        Assert.Equal("visit 2", await browser.GetStringAsync(b.Urls.Single()));
+        Assert.Equal("visit 3", await browser.GetStringAsync(a.Urls.Single()));
+    }
+
+    [Fact]
+    public async Task HybridCache_shares_values_and_removals_between_instances()
+    {
+        await NewHybridCache().SetAsync("price", "42");
+
+        Assert.Equal("42", await NewHybridCache().GetOrCreateAsync("price", _ => ValueTask.FromResult("miss")));
+        await NewHybridCache().RemoveAsync("price");
+        Assert.Equal("miss", await NewHybridCache().GetOrCreateAsync("price", _ => ValueTask.FromResult("miss")));
+
+        HybridCache NewHybridCache() =>
+            Services(_node.Client).AddHybridCache().Services.BuildServiceProvider().GetRequiredService<HybridCache>();
+    }
+
+    [Fact]
+    public Task Synchronous_methods_work_on_a_thread_whose_context_is_blocked() => BlockedContext.RunAsync(() =>
+    {
+        var read = new ArrayBufferWriter<byte>();
+
+        _cache.Set("bytes", new ReadOnlySequence<byte>([1, 2]), new() { SlidingExpiration = TimeSpan.MaxValue });
+        _cache.Set("", [], new DistributedCacheEntryOptions());
+        _cache.Refresh("bytes");
+        _cache.Refresh("missing");
+
+        Assert.True(_cache.TryGet("bytes", read));
+        Assert.Equal([1, 2], read.WrittenSpan.ToArray());
+        Assert.Empty(_cache.Get("")!);
+        _cache.Remove("bytes");
+        Assert.False(_cache.TryGet("bytes", read));
+    });
+
+    [Theory]
+    [InlineData(600, null)]
+    [InlineData(null, 600)]
+    [InlineData(600, 900)]
+    [InlineData(900, 600)]
+    public async Task An_expired_entry_is_not_returned_although_its_key_still_exists(int? absolute, int? relative)
+    {
+        await _cache.SetStringAsync("k", "v", new DistributedCacheEntryOptions
+        {
+            AbsoluteExpiration = absolute is { } at ? _clock.Now.AddSeconds(at) : null,
+            AbsoluteExpirationRelativeToNow = relative is { } after ? TimeSpan.FromSeconds(after) : null,
+        });
+
+        Assert.Equal("v", await ReadAfterAsync(599.999));
+        Assert.Null(await ReadAfterAsync(0.001));
+        Assert.Equal(1, await _node.CountAsync(_prefix));
+    }
+
+    [Fact]
+    public async Task Reads_and_refreshes_extend_a_sliding_entry_up_to_its_absolute_expiration()
+    {
+        var options = new DistributedCacheEntryOptions()
+            .SetSlidingExpiration(TimeSpan.FromSeconds(1000)).SetAbsoluteExpiration(TimeSpan.FromSeconds(3000));
+        await _cache.SetStringAsync("k", "v", options);
+        await _cache.SetStringAsync("idle", "v", options);
+
+        Assert.Equal("v", await ReadAfterAsync(900));
+        _clock.Now += TimeSpan.FromSeconds(900);
+        await _cache.RefreshAsync("k");
+        await _cache.RefreshAsync("idle");
+
+        Assert.Null(await _cache.GetAsync("idle"));
+        Assert.Equal("v", await ReadAfterAsync(900));
+        Assert.Equal("v", await ReadAfterAsync(299));
+        Assert.Null(await ReadAfterAsync(1));
+    }
+
+    [Fact]
+    public async Task Most_reads_of_a_sliding_entry_write_nothing()
+    {
+        await _cache.SetStringAsync("k", "v", options: new() { SlidingExpiration = TimeSpan.FromSeconds(1000) });
+
+        for (var second = 0; second < 60; second++)
+        {
+            Assert.Equal("v", await ReadAfterAsync(1));
+        }
+
+        Assert.Equal(2, (await StoredAsync("k")).Version);
+    }
+
+    [Fact]
+    public async Task Entries_share_leases_that_outlive_them_and_a_revoked_lease_is_replaced()
+    {
+        var options = new DistributedCacheEntryOptions().SetAbsoluteExpiration(TimeSpan.FromHours(1));
+        for (var key = 0; key < 50; key++)
+        {
+            _clock.Now += TimeSpan.FromSeconds(1);
+            await _cache.SetStringAsync($"{key}", "v", options);
+        }
+
+        var stored = await _node.Client.Kv.GetAsync(KeyRange.Prefix(_prefix));
+        var last = (await StoredAsync("49")).Lease;
+        Assert.InRange(stored.KeyValues.DistinctBy(key => key.Lease).Count(), 1, 2);
+        Assert.InRange((await _node.Client.Lease.GetAsync(last)).Granted.TotalSeconds, 3600, 3600 * 1.125);
+
+        await _node.Client.Lease.RevokeAsync(last);
+        await _cache.SetStringAsync("49", "again", options);
+        Assert.Equal("again", await _cache.GetStringAsync("49"));
+    }
+
+    [Fact]
+    public async Task An_expired_entry_is_deleted_but_one_that_was_overwritten_without_expiration_is_not()
+    {
+        var brief = new DistributedCacheEntryOptions().SetAbsoluteExpiration(TimeSpan.FromMilliseconds(1));
+        await _cache.SetStringAsync("kept", "old", brief);
+        await _cache.SetStringAsync("kept", "new");
+        await _cache.SetStringAsync("brief", "v", brief);
+
+        await _node.UntilCountAsync(_prefix, 1);
+
+        Assert.Equal("new", await _cache.GetStringAsync("kept"));
+    }
+
+    [Theory]
+    [InlineData(1_600_000)]
+    [InlineData(9_000_000)]
+    public async Task An_oversized_value_is_rejected_and_keeps_the_old_one(int bytes)
+    {
+        await _cache.SetStringAsync("k", "old");
+
+        var error = await Assert.ThrowsAsync<QuorateException>(() => _cache.SetAsync("k", new byte[bytes]));
+
+        Assert.Equal(QuorateErrorReason.TooLarge, error.Reason);
+        Assert.Contains($"{bytes} bytes", error.Message);
+        Assert.Equal("old", await _cache.GetStringAsync("k"));
+    }
+
+    [Fact]
+    public async Task A_past_expiration_is_rejected_and_a_foreign_value_is_a_miss()
+    {
+        await _node.Client.Kv.PutAsync(_prefix + "k", new string('x', 100));
+
+        await Assert.ThrowsAsync<ArgumentOutOfRangeException>(
+            () => _cache.SetStringAsync("k", "v", options: new() { AbsoluteExpiration = _clock.Now }));
+        Assert.Null(await _cache.GetAsync("k"));
+    }
+
+    private IServiceCollection Services(IQuorateClient client) => new ServiceCollection()
+        .AddKeyedSingleton("cache", client)
+        .AddSingleton<TimeProvider>(_clock)
+        .AddQuorateDistributedCache(options => (options.Prefix, options.ClientKey) = (_prefix, "cache"));
+
+    private async Task<KeyValue> StoredAsync(string key) => (await _node.Client.Kv.GetAsync(_prefix + key)).First!;
+
+    private Task<string?> ReadAfterAsync(double seconds)
+    {
+        _clock.Now += TimeSpan.FromMilliseconds(Math.Round(seconds * 1000));
+        return _cache.GetStringAsync("k");
+    }
+
+    private sealed class Clock : TimeProvider
+    {
+        public DateTimeOffset Now { get; set; } = DateTimeOffset.UtcNow;
+
+        public override DateTimeOffset GetUtcNow() => Now;
+    }
+}
