@@ -43,7 +43,7 @@ internal sealed class QuorateXmlRepository(IQuorateClient client, string prefix,
     public bool DeleteElements(Action<IReadOnlyCollection<IDeletableElement>> chooseElements)
     {
         ArgumentNullException.ThrowIfNull(chooseElements);
-        var elements = Blocking.Run(ReadAsync);
+        var elements = ElementsOf(Blocking.Run(ReadAsync));
         chooseElements(elements);
         return elements.Where(static stored => stored.DeletionOrder is not null)
             .OrderBy(static stored => stored.DeletionOrder)
@@ -55,32 +55,36 @@ internal sealed class QuorateXmlRepository(IQuorateClient client, string prefix,
     private async Task<List<StoredElement>> ReadOrClaimAsync()
     {
         var startedAt = Stopwatch.GetTimestamp();
-        var elements = await ReadAsync().ConfigureAwait(false);
-        var mayWait = generatesKeys();
-        while (elements.Count == 0 && mayWait)
+        while (true)
         {
-            mayWait = !await TryClaimAsync().ConfigureAwait(false)
-                && Stopwatch.GetElapsedTime(startedAt) < 3 * ClaimTime;
-            await Task.Delay(mayWait ? Retry.Delay : TimeSpan.Zero).ConfigureAwait(false);
-            elements = await ReadAsync().ConfigureAwait(false);
-        }
+            var read = await ReadAsync().ConfigureAwait(false);
+            var elements = ElementsOf(read);
+            if (elements.Count > 0 || !generatesKeys() || Stopwatch.GetElapsedTime(startedAt) > 3 * ClaimTime
+                || await TryClaimAsync(read).ConfigureAwait(false))
+            {
+                return elements;
+            }
 
-        return elements;
+            await Task.Delay(Retry.Delay).ConfigureAwait(false);
+        }
     }
 
-    private async Task<bool> TryClaimAsync()
+    private async Task<bool> TryClaimAsync(GetAnswer empty)
     {
-        if ((await client.Kv.GetAsync(_claimKey).ConfigureAwait(false)).First is { } claim)
+        if (empty.KeyValues.FirstOrDefault(stored => stored.Key == _claimKey) is { } claim)
         {
             return claim.Value == _id;
         }
 
         var lease = await client.Lease.GrantAsync(ClaimTime).ConfigureAwait(false);
-        var put = new Op.Put(_claimKey, _id, new PutOptions { Lease = lease.Id });
+        var txn = new Txn
+        {
+            If = [new Compare.ModRevision(KeyRange.Prefix(prefix), CompareResult.Less, empty.Header.Revision + 1)],
+            Then = [new Op.Put(_claimKey, _id, new PutOptions { Lease = lease.Id })],
+        };
         try
         {
-            return (await RunAsync(new Txn { If = [Compare.Missing(_claimKey)], Then = [put] }).ConfigureAwait(false))
-                .Succeeded;
+            return (await RunAsync(txn).ConfigureAwait(false)).Succeeded;
         }
         catch (QuorateException error) when (error.Reason == QuorateErrorReason.LeaseNotFound)
         {
@@ -88,18 +92,16 @@ internal sealed class QuorateXmlRepository(IQuorateClient client, string prefix,
         }
     }
 
-    private async Task<List<StoredElement>> ReadAsync()
-    {
-        var read = await client.Kv.GetAsync(KeyRange.Prefix(prefix)).ConfigureAwait(false);
-        return
-        [
-            .. from stored in read.KeyValues
-               let key = stored.Key.ToString()
-               where key != _claimKey && key.LastIndexOf('/') < prefix.Length
-               orderby stored.CreateRevision
-               select new StoredElement(stored, Parse(stored)),
-        ];
-    }
+    private Task<GetAnswer> ReadAsync() => client.Kv.GetAsync(KeyRange.Prefix(prefix));
+
+    private List<StoredElement> ElementsOf(GetAnswer read) =>
+    [
+        .. from stored in read.KeyValues
+           let key = stored.Key.ToString()
+           where key != _claimKey && key.LastIndexOf('/') < prefix.Length
+           orderby stored.CreateRevision
+           select new StoredElement(stored, Parse(stored)),
+    ];
 
     private async Task<bool> TryCreateAsync(Bytes key, Bytes xml)
     {
