@@ -21,7 +21,7 @@ mutants:
 bench:
 	dotnet run eng/bench.cs
 
-# One file for Linux x64, in two forms: artifacts/package/aot and artifacts/package/server.
+# Executables, archives and the Debian package, in artifacts/package.
 package:
 	dotnet run eng/package.cs
 

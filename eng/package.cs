@@ -1,115 +1,169 @@
 #:property PublishAot=false
-// Publishes `quorate` for Linux x64 in two forms, one file each; docs/operations/package.md says which to take when.
+// Builds the executables, archives and Debian package in artifacts/package. See docs/operations/package.md.
 //
-//   dotnet run eng/package.cs [-- aot | server]        without a word: both
+//   dotnet run eng/package.cs [-- TARGET ...]        default: all targets
 //
-//   artifacts/package/aot/quorate       machine code, compiled ahead of time; needs a C compiler to link
-//   artifacts/package/server/quorate    the runtime inside, ReadyToRun code that is compiled anew where it is hot
+//   aot                                              aot/quorate: Native AOT for Linux x64
+//   server                                           server/quorate: ReadyToRun with the runtime, for Linux x64
+//   deb                                              a Debian package of aot
+//   linux-x64, linux-arm64, win-x64, osx-arm64       an archive of the server form for that system
 //
-// Exit code: 0 published, 1 not, 2 wrong options.
+// Exit code: 0 success, 1 failure, 2 usage error.
 
 using System.ComponentModel;
 using System.Diagnostics;
+using System.Formats.Tar;
+using System.IO.Compression;
 
-const string Runtime = "linux-x64";
-const string NoCompiler = """
-    package: the ahead-of-time form needs a C compiler to link: clang or gcc, with binutils and the C library's headers.
-    package: on Debian and Ubuntu: apt-get update && apt-get install -y gcc libc6-dev
-    """;
-
+string[] systems = ["linux-x64", "linux-arm64", "win-x64", "osx-arm64"];
+string[] targets = ["aot", "server", "deb", .. systems];
 var root = Path.GetDirectoryName((string)AppContext.GetData("EntryPointFileDirectoryPath")!)!;
 var package = Path.Combine(root, "artifacts", "package");
-var wanted = args.Length == 0 ? ["aot", "server"] : args.Distinct().ToArray();
-if (wanted.Any(form => form is not ("aot" or "server")))
+
+// All targets share this folder, so the libraries are compiled once. It is separate from the ordinary build.
+var build = Path.Combine(package, "work", "build");
+var published = new Dictionary<string, string>();
+
+var wanted = args.Length == 0 ? targets : args.Distinct().ToArray();
+if (wanted.Except(targets).FirstOrDefault() is { } unknown)
 {
-    Console.Error.WriteLine("package: the forms are aot and server; without a word both are made.");
+    Console.Error.WriteLine($"package: unknown target '{unknown}'. Choose from: {string.Join(", ", targets)}.");
     return 2;
 }
 
-if (wanted.Contains("aot") && !CanLink())
+try
 {
-    Console.Error.WriteLine(NoCompiler);
+    CheckTools();
+    foreach (var target in wanted)
+    {
+        var clock = Stopwatch.StartNew();
+        var file = new FileInfo(target switch
+        {
+            "aot" or "server" => Publish(target, "linux-x64"),
+            "deb" => Run(Path.Combine(root, "deploy/debian/build.sh"), Publish("aot", "linux-x64"), package),
+            _ => Archive(Publish(target == "linux-x64" ? "server" : target, target), target),
+        });
+        Console.WriteLine($"{file.FullName}: {file.Length / 1e6:F1} MB, {clock.Elapsed.TotalSeconds:F0} s");
+    }
+
+    return 0;
+}
+catch (Exception e) when (e is InvalidOperationException or Win32Exception or IOException)
+{
+    Console.Error.WriteLine($"package: {e.Message}");
     return 1;
 }
 
-foreach (var form in wanted)
+// Fails before the long builds, not after them.
+void CheckTools()
 {
-    if (!Publish(form))
-    {
-        return 1;
-    }
-
-    var file = new FileInfo(Path.Combine(package, form, "quorate"));
-    Console.WriteLine($"{file.FullName}: {file.Length / 1e6:F1} MB, {Output(file.FullName, "--version").Trim()}");
-}
-
-return 0;
-
-// Each form is built in a folder of its own: what is built for a runtime never mixes with the ordinary build.
-bool Publish(string form)
-{
-    var work = Path.Combine(package, "work", form);
-    var output = Path.Combine(work, "out");
-
-    // The framework comes ReadyToRun already; composite, the default here, would compile all of it again.
-    string[] readyToRun = ["-p:PublishReadyToRun=true", "-p:PublishReadyToRunComposite=false"];
-    string[] arguments =
-    [
-        "publish", Path.Combine("src", "Quorate.Cli"), "-c", "Release", "-r", Runtime, "-v", "quiet", "--nologo",
-        "--artifacts-path", work, "-o", output,
-        .. form == "aot"
-            ? (string[])["-p:PublishAot=true"]
-            : ["--self-contained", "-p:PublishSingleFile=true", .. readyToRun],
-    ];
-    var clock = Stopwatch.StartNew();
-    using var process = Process.Start(new ProcessStartInfo("dotnet", arguments) { WorkingDirectory = root })
-        ?? throw new InvalidOperationException("dotnet cannot be started.");
-    process.WaitForExit();
-    if (process.ExitCode != 0)
-    {
-        Console.Error.WriteLine($"package: {form} was not published; dotnet ended with {process.ExitCode}");
-        return false;
-    }
-
-    // Symbols and documentation stay behind. A file that runs is replaced, not written over.
-    var folder = Directory.CreateDirectory(Path.Combine(package, form)).FullName;
-    var fresh = Path.Combine(folder, "quorate.new");
-    File.Copy(Path.Combine(output, "quorate"), fresh, overwrite: true);
-    File.Move(fresh, Path.Combine(folder, "quorate"), overwrite: true);
-    Console.WriteLine($"{form}: {clock.Elapsed.TotalSeconds:F0} s");
-    return true;
-}
-
-// What the publish will use: the first of the two that is there, and the tool that strips the result.
-static bool CanLink()
-{
-    const string script = """
+    const string links = """
         cc=$(command -v clang || command -v gcc) && command -v objcopy &&
         printf '#include <stdio.h>\nint main(void) { return 0; }\n' | "$cc" -x c - -o /dev/null -lm
         """;
-    return Run("sh", "-c", script).Code == 0;
+    if (wanted.Any(target => target is "aot" or "deb"))
+    {
+        Require(
+            links,
+            "aot and deb need Linux with clang or gcc, binutils and the C library headers. On Debian and Ubuntu: "
+            + "apt-get install gcc libc6-dev");
+    }
+
+    if (wanted.Contains("deb"))
+    {
+        Require("command -v dpkg-deb", "deb needs dpkg-deb. Install dpkg, or name the other targets.");
+    }
 }
 
-static string Output(string file, params string[] arguments) => Run(file, arguments).Text;
+// Publishes one executable into the folder `name`, once per run.
+string Publish(string name, string system)
+{
+    if (published.TryGetValue(name, out var done))
+    {
+        return done;
+    }
 
-static (int Code, string Text) Run(string file, params string[] arguments)
+    // The framework is ReadyToRun already. A composite image, the default here, would compile all of it again.
+    string[] form = name == "aot"
+        ? ["-p:PublishToolAot=true"]
+        : [
+            "--self-contained", "-p:PublishSingleFile=true", "-p:PublishReadyToRun=true",
+            "-p:PublishReadyToRunComposite=false",
+        ];
+    var output = Path.Combine(package, "work", name, "out");
+    string[] arguments =
+    [
+        "publish", Path.Combine("src", "Quorate.Cli"), "-c", "Release", "-r", system, "-v", "quiet", "--nologo",
+        "--artifacts-path", build, "-o", output, .. form,
+    ];
+    using var process = Process.Start(new ProcessStartInfo("dotnet", arguments) { WorkingDirectory = root })!;
+    process.WaitForExit();
+    if (process.ExitCode != 0)
+    {
+        throw new InvalidOperationException($"failed to publish {name}: dotnet exited with {process.ExitCode}.");
+    }
+
+    // Renaming replaces an executable that is running, whereas overwriting it would fail.
+    var fileName = system == "win-x64" ? "quorate.exe" : "quorate";
+    var executable = Path.Combine(Directory.CreateDirectory(Path.Combine(package, name)).FullName, fileName);
+    File.Copy(Path.Combine(output, fileName), $"{executable}.new", overwrite: true);
+    File.Move($"{executable}.new", executable, overwrite: true);
+    return published[name] = executable;
+}
+
+string Archive(string executable, string system)
+{
+    var assembly = Path.Combine(build, "bin", "Quorate.Cli", $"release_{system}", "quorate.dll");
+    var name = $"quorate-{FileVersionInfo.GetVersionInfo(assembly).ProductVersion!.Split('+')[0]}-{system}";
+    string[] files = [executable, Path.Combine(root, "LICENSE"), Path.Combine(root, "README.md")];
+    var path = Path.Combine(package, name + (system == "win-x64" ? ".zip" : ".tar.gz"));
+    using var archive = File.Create(path);
+    if (system == "win-x64")
+    {
+        using var zip = new ZipArchive(archive, ZipArchiveMode.Create);
+        foreach (var file in files)
+        {
+            zip.CreateEntryFromFile(file, $"{name}/{Path.GetFileName(file)}");
+        }
+
+        return path;
+    }
+
+    using var tar = new TarWriter(new GZipStream(archive, CompressionLevel.Optimal));
+    foreach (var file in files)
+    {
+        // The mode and owner must not depend on the machine that builds the archive.
+        using var content = File.OpenRead(file);
+        tar.WriteEntry(new UstarTarEntry(TarEntryType.RegularFile, $"{name}/{Path.GetFileName(file)}")
+        {
+            DataStream = content,
+            Mode = (UnixFileMode)Convert.ToInt32(file == executable ? "755" : "644", 8),
+        });
+    }
+
+    return path;
+}
+
+static void Require(string script, string advice)
 {
     try
     {
-        var start = new ProcessStartInfo(file, arguments)
-        {
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
-        };
-        using var process = Process.Start(start)!;
-        process.ErrorDataReceived += (_, _) => { };
-        process.BeginErrorReadLine();
-        var text = process.StandardOutput.ReadToEnd();
-        process.WaitForExit();
-        return (process.ExitCode, text);
+        _ = Run("sh", "-c", script);
     }
-    catch (Win32Exception e)
+    catch (Exception e) when (e is InvalidOperationException or Win32Exception)
     {
-        return (-1, e.Message);
+        throw new InvalidOperationException(advice, e);
     }
+}
+
+// Returns the standard output of a command that must succeed.
+static string Run(string file, params string[] arguments)
+{
+    var start = new ProcessStartInfo(file, arguments) { RedirectStandardOutput = true };
+    using var process = Process.Start(start)!;
+    var output = process.StandardOutput.ReadToEnd().Trim();
+    process.WaitForExit();
+    return process.ExitCode == 0
+        ? output
+        : throw new InvalidOperationException($"{file} exited with {process.ExitCode}.");
 }
