@@ -6,6 +6,7 @@ import json
 import os
 import shutil
 import time
+from pathlib import Path
 
 import pytest
 from cluster import until
@@ -145,3 +146,14 @@ def test_kube_apiserver_survives_a_leader_kill(members, apiserver, cleanup):
     objects.change("restarted")
     objects.check("after the restart", members)
     apiserver.wait_for_probes()
+
+
+def test_kube_apiserver_accepts_our_manifests_as_restricted_pods(apiserver):
+    manifests = Path(__file__).parents[2] / "deploy/kubernetes.yaml"
+    kubectl = Kubectl(apiserver.machine)
+    until("default namespace", lambda: kubectl("get", "namespace", "default"))
+    kubectl("label", "namespace", "default", "pod-security.kubernetes.io/warn=restricted")
+
+    created = kubectl("apply", "--validate=strict", "--warnings-as-errors", f"--filename={manifests}")
+
+    assert created.count(" created\n") == manifests.read_text().count("\nkind: ")
