@@ -105,7 +105,7 @@ public sealed class SourceRulesTests
             return;
         }
 
-        foreach (var script in (string[])["quorate", ".ci/run"])
+        foreach (var script in (string[])["quorate", ".ci/run", ".ci/packages", "deploy/debian/build.sh"])
         {
             var mode = File.GetUnixFileMode(Path.Combine(Repository.Root, script));
             Assert.True(mode.HasFlag(UnixFileMode.UserExecute), $"{script} cannot be executed");
