@@ -27,6 +27,9 @@ internal sealed unsafe class ChangeReader
     /// <summary>The whole change. This also looks up the previous version, so check the key first.</summary>
     public StoredChange Current => _view.Change(_record, _oldest);
 
+    /// <summary>Identifies the current change, for <see cref="At"/>.</summary>
+    public Mark Position => new((nint)_record);
+
     /// <summary>Reads all changes from a revision on.</summary>
     /// <param name="view">The view to read.</param>
     /// <param name="from">The first revision; at least <paramref name="oldest"/>.</param>
@@ -83,6 +86,12 @@ internal sealed unsafe class ChangeReader
         return _record is not null;
     }
 
+    /// <summary>A change that this reader has passed.</summary>
+    public StoredChange At(Mark position) => _view.Change((Record*)position.Address, _oldest);
+
     private static (long, uint) OrderOf(nint record) =>
         (((Record*)record)->ModRevision, ((Record*)record)->SubRevision);
+
+    /// <summary>The position of a change. It is valid while the view is open.</summary>
+    public readonly record struct Mark(nint Address);
 }

@@ -18,6 +18,10 @@ internal sealed class KeyCoverage
         }
     }
 
+    /// <summary>The ranges, in key order.</summary>
+    public IEnumerable<KeySpan> Spans =>
+        _ranges.Select(static range => new KeySpan(range.Start, range.End ?? KeyRange.FromKey));
+
     /// <summary>Finds the range that contains a key. <paramref name="end"/> is null if it has no upper bound.</summary>
     public bool TryFind(ReadOnlySpan<byte> key, out byte[]? end)
     {

@@ -25,6 +25,11 @@ internal sealed class UserPermissions
     /// <summary>Whether the principal exists, even if it has no permission.</summary>
     public bool IsKnown => this != None;
 
+    /// <summary>The keys that may be read.</summary>
+    public SpanSet Readable => new(IsRoot
+        ? [new KeySpan(default, KeyRange.FromKey)]
+        : _roles.SelectMany(static role => role.CoverageOf(KeyAccess.Read).Spans));
+
     /// <summary>The permissions of a user with these roles.</summary>
     public static UserPermissions Of(AuthRole[] roles) => new(roles);
 

@@ -63,6 +63,23 @@ internal unsafe struct KeyCursor
         SkipEnd();
     }
 
+    /// <summary>
+    /// Moves to the next leaf, or to <paramref name="end"/> if that comes first, and returns how many of the entries
+    /// that it passed are not tombstones. It reads no records.
+    /// </summary>
+    public int PassLeaf(in KeyCursor end, out int passed)
+    {
+        var stop = _leaf == end._leaf ? end._at : _leaf->Head.Count;
+        var live = passed = stop - _at;
+        for (; _at < stop; _at++)
+        {
+            live -= (_leaf->Values[_at] & KeyIndex.TombstoneBit) != 0 ? 1 : 0;
+        }
+
+        SkipEnd();
+        return live;
+    }
+
     /// <summary>Moves to the entry before.</summary>
     public void MovePrevious()
     {

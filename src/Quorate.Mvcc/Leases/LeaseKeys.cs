@@ -39,12 +39,14 @@ internal sealed class LeaseKeys
     /// <summary>One immutable version of the index.</summary>
     public readonly struct Version(ImmutableSortedSet<Entry> entries)
     {
+        /// <summary>All leased keys, by lease and then by key.</summary>
+        public IReadOnlyCollection<Entry> All => entries;
+
         /// <summary>The keys of a lease, in order. The arrays belong to the index and must not be changed.</summary>
         public List<byte[]> Of(long lease)
         {
             List<byte[]> keys = [];
-            var first = entries.IndexOf(new Entry(lease, []));
-            for (var at = first < 0 ? ~first : first; at < entries.Count && entries[at].Lease == lease; at++)
+            for (var at = CountBefore(lease, []); at < entries.Count && entries[at].Lease == lease; at++)
             {
                 keys.Add(entries[at].Key);
             }
@@ -55,10 +57,16 @@ internal sealed class LeaseKeys
         /// <summary>The first key of a lease that is not below <paramref name="from"/>, or null.</summary>
         public byte[]? FindFirst(long lease, byte[] from)
         {
-            var found = entries.IndexOf(new Entry(lease, from));
-            var at = found < 0 ? ~found : found;
+            var at = CountBefore(lease, from);
             return at < entries.Count && entries[at] is var entry && entry.Lease == lease ? entry.Key : null;
         }
+
+        /// <summary>How many keys a lease has.</summary>
+        public int CountOf(long lease) =>
+            (lease == long.MaxValue ? entries.Count : CountBefore(lease + 1, [])) - CountBefore(lease, []);
+
+        private int CountBefore(long lease, byte[] key) =>
+            entries.IndexOf(new Entry(lease, key)) is var found && found < 0 ? ~found : found;
     }
 
     /// <summary>A key and the lease that it is attached to.</summary>

@@ -52,6 +52,9 @@ public sealed class LeaseTable : ReplicatedTable
         return at >= 0;
     }
 
+    /// <summary>How many leases have a lower id.</summary>
+    internal int CountBefore(long id) => _leases.BinarySearch(new Lease(id, 0, 0), ById) is var at && at < 0 ? ~at : at;
+
     /// <inheritdoc/>
     internal override int RowLength(int row) => RowBytes;
 

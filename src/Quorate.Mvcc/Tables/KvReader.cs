@@ -24,6 +24,10 @@ internal readonly unsafe struct KvReader(
         return value == 0 ? null : VersionAt(value, revision);
     }
 
+    /// <summary>The latest change of a key, a tombstone too; null if the index does not have the key.</summary>
+    public Record* FindLatest(ReadOnlySpan<byte> key) =>
+        index.Find(root, key) is var value and not 0 ? index.RecordOf(value) : null;
+
     /// <summary>The latest change of the key that a leaf's value leads to, a tombstone too.</summary>
     public Record* LatestAt(ulong value) => index.RecordOf(value);
 

@@ -38,6 +38,26 @@ internal sealed class SpanSet
             || (next < _ranges.Count && span.Contains(_ranges[next].Key.Span));
     }
 
+    /// <summary>The parts of a range that lie in the set, in key order.</summary>
+    public IEnumerable<KeySpan> Intersect(KeySpan range)
+    {
+        for (var at = Math.Max(0, CountUpTo(range.Key.Span) - 1); at < _ranges.Count; at++)
+        {
+            var own = _ranges[at];
+            var start = KeyRange.Order.Compare(own.Key, range.Key) > 0 ? own.Key : range.Key;
+            if (!range.Contains(start.Span))
+            {
+                yield break;
+            }
+
+            if (own.Contains(start.Span))
+            {
+                var endsInside = !KeyRange.IsFromKey(own.RangeEnd.Span) && range.Contains(own.RangeEnd.Span);
+                yield return new KeySpan(start, endsInside ? own.RangeEnd : range.RangeEnd);
+            }
+        }
+    }
+
     // How many ranges begin at a key or before it.
     private int CountUpTo(ReadOnlySpan<byte> key)
     {

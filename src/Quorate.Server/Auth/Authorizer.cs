@@ -121,6 +121,10 @@ internal sealed class Authorizer(IHostedMember member, Authenticator authenticat
             : AuthFailures.Denied;
     }
 
+    /// <summary>What the caller may do with the keys of a view, for calls that omit what it may not read.</summary>
+    public static UserPermissions PermissionsIn(ReadView view, Caller caller) =>
+        view.Auth.IsEnabled ? PermissionsOf(caller, view.Auth) : UserPermissions.Root;
+
     /// <summary>Adds the caller to the head of its command, so that apply can authorize it again.</summary>
     public CommandHead Stamp(CommandHead head, Caller caller, Command command)
     {

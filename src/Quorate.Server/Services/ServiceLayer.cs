@@ -45,6 +45,7 @@ internal sealed class ServiceLayer : IDisposable
         Alarms = new AlarmCalls(Kv);
         Users = new AuthCalls(member, Kv, passwords, jwt, time);
         Leases = new LeaseCalls(member, Kv, proposer, (long)Math.Ceiling(1.5 * settings.ElectionTimeout.TotalSeconds));
+        Browse = new BrowseCalls(member, Kv);
         Watches = new WatchCalls(member, Authorizer, time, _stopping.Token);
         Transactions = new TransactionCalls(member, Authorizer, Kv, attempts, commands, time);
         var locks = new LockQueue(Kv, UsualTimeout, time, _stopping.Token);
@@ -85,6 +86,9 @@ internal sealed class ServiceLayer : IDisposable
 
     /// <summary>Leases.</summary>
     public LeaseCalls Leases { get; }
+
+    /// <summary>Paged reads of keys, leases and locks, for the dashboard.</summary>
+    public BrowseCalls Browse { get; }
 
     /// <summary>Optimistic transactions.</summary>
     public TransactionCalls Transactions { get; }

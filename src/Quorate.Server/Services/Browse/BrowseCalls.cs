@@ -1,0 +1,88 @@
+using Quorate.Mvcc;
+using Quorate.Node;
+
+namespace Quorate.Server.Services;
+
+/// <summary>
+/// Paged reads for a person who is exploring the store. Any user may make them: they omit the keys that the user may
+/// not read, from names and counts alike. Each call reads one view, on the <see cref="ReadThreads"/>.
+/// </summary>
+/// <param name="member">Reports the remaining time to live of leases.</param>
+/// <param name="kv">Opens views.</param>
+internal sealed class BrowseCalls(IHostedMember member, KvCalls kv)
+{
+    /// <summary>The keys and folders directly under a prefix.</summary>
+    public ValueTask<Outcome<KeyPage>> ListAsync(PageQuery query, CallOptions options) =>
+        ReadAsync(Privilege.AnyUser, options, (view, user) => FolderListing.Read(view, user.Readable, query));
+
+    /// <summary>The keys under a prefix that contain a text, ignoring case. A page may be empty and not last.</summary>
+    public ValueTask<Outcome<KeyPage>> SearchAsync(PageQuery query, string text, bool inValues, CallOptions options) =>
+        ReadAsync(
+            Privilege.AnyUser, options, (view, user) => KeySearch.Read(view, user.Readable, query, text, inValues));
+
+    /// <summary>The versions of a key that were written before a revision, newest first.</summary>
+    public ValueTask<Outcome<HistoryPage>> HistoryAsync(byte[] key, long before, int limit, CallOptions options) =>
+        ReadAsync(Privilege.Read(key), options, (view, user) =>
+        {
+            List<KeySummary> versions = [];
+            var history = new KeyHistory(view, key);
+            while (versions.Count <= limit && history.MoveBefore(before))
+            {
+                versions.Add(KeySummary.Of(history.Current, history.IsDelete));
+                before = versions[^1].ModRevision;
+            }
+
+            var lease = versions is [var newest, ..] && view.Leases.TryGet(newest.Lease, out var found)
+                ? TimeOf(found, view)
+                : (LeaseFound?)null;
+            return new HistoryPage(
+                view.Revision, view.CompactRevision, [.. versions.Take(limit)], More: versions.Count > limit,
+                IsWritable: user.CanWrite(key, []), lease);
+        });
+
+    /// <summary>The value that was written to a key in a revision; null if there is none, or it is compacted.</summary>
+    public ValueTask<Outcome<byte[]?>> ValueAsync(byte[] key, long revision, CallOptions options) =>
+        ReadAsync(Privilege.Read(key), options, (view, _) =>
+        {
+            var history = new KeyHistory(view, key);
+            return history.MoveBefore(revision + 1) && !history.IsDelete
+                && history.Current.ModRevision.Value == revision
+                ? history.Current.Value.ToArray()
+                : null;
+        });
+
+    /// <summary>The latest changes under a prefix since a revision.</summary>
+    public ValueTask<Outcome<ChangePage>> ChangesAsync(byte[] prefix, long after, CallOptions options) =>
+        ReadAsync(Privilege.AnyUser, options, (view, user) => RecentChanges.Read(view, user.Readable, prefix, after));
+
+    /// <summary>The leases from an id on.</summary>
+    public ValueTask<Outcome<LeasePage>> LeasesAsync(long from, int limit, CallOptions options) =>
+        ReadAsync(Privilege.AnyUser, options, (view, user) => new LeaseListing(view, user, TimeOf).List(from, limit));
+
+    /// <summary>One lease, with its keys from a cursor on. The page is empty if the caller may not see it.</summary>
+    public ValueTask<Outcome<LeasePage>> LeaseAsync(long id, byte[] cursor, int limit, CallOptions options) =>
+        ReadAsync(
+            Privilege.AnyUser, options, (view, user) => new LeaseListing(view, user, TimeOf).Find(id, cursor, limit));
+
+    /// <summary>The locks and elections from a name on, with their holders and waiters.</summary>
+    public ValueTask<Outcome<LockPage>> LocksAsync(byte[] cursor, int limit, CallOptions options) =>
+        ReadAsync(Privilege.AnyUser, options, (view, user) => LockListing.Read(view, user, TimeOf, cursor, limit));
+
+    private LeaseFound TimeOf(Lease lease, ReadView view) =>
+        new(lease, Math.Max(0, member.SecondsLeft(lease)), view.Revision);
+
+    private async ValueTask<Outcome<T>> ReadAsync<T>(
+        Privilege needed, CallOptions options, Func<ReadView, UserPermissions, T> read)
+    {
+        if (!(await kv.ViewAsync(needed, options with { IsExpensive = true })).TryGet(out var view, out var error))
+        {
+            return error;
+        }
+
+        using (view)
+        {
+            options.CallerGone.ThrowIfCancellationRequested();
+            return read(view, Authorizer.PermissionsIn(view, options.Caller));
+        }
+    }
+}

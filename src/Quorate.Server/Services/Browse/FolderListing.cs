@@ -1,0 +1,59 @@
+using Quorate.Mvcc;
+
+namespace Quorate.Server.Services;
+
+/// <summary>Lists the keys and folders directly under a prefix, seeking past the keys of each folder.</summary>
+internal sealed class FolderListing : IRangeSink
+{
+    // About 50 ms of counting. Larger counts are reported as lower bounds.
+    private const long EntriesMax = 8_000_000;
+
+    private readonly List<KeyFolder> _folders = [];
+    private readonly List<KeySummary> _keys = [];
+    private readonly PageQuery _query;
+    private byte[]? _folder;
+
+    private FolderListing(PageQuery query) => _query = query;
+
+    /// <summary>Reads one page.</summary>
+    public static KeyPage Read(ReadView view, SpanSet readable, PageQuery query)
+    {
+        var (listing, scanner) = (new FolderListing(query), new KeyScanner(view, readable, EntriesMax));
+        var rest = query.Rest;
+        var cursor = scanner.Scan(rest, listing);
+        while (listing._folder is { } folder)
+        {
+            var end = KeyRange.PrefixEnd(folder);
+            listing._folders.Add(new KeyFolder(Excerpt.OfKey(folder), scanner.Count(new KeySpan(folder, end))));
+            listing._folder = null;
+            cursor = scanner.Scan(rest with { Key = end }, listing);
+        }
+
+        // A folder that fits on one page has been counted by now.
+        var count = query.Cursor.Length == 0 && cursor is null
+            ? new KeyCount(
+                listing._keys.Count + listing._folders.Sum(static folder => folder.Count.Keys),
+                listing._folders.TrueForAll(static folder => folder.Count.IsExact))
+            : new KeyScanner(view, readable, EntriesMax).Count((query with { Cursor = [] }).Rest);
+        return new KeyPage(view.Revision, listing._folders, listing._keys, cursor) { Count = count };
+    }
+
+    /// <inheritdoc/>
+    public bool TryTake(in StoredKeyValue kv)
+    {
+        if (_folders.Count + _keys.Count == _query.Limit)
+        {
+            return false;
+        }
+
+        var slash = kv.Key[_query.Prefix.Length..].IndexOf((byte)'/');
+        if (slash >= 0)
+        {
+            _folder = kv.Key[..(_query.Prefix.Length + slash + 1)].ToArray();
+            return false;
+        }
+
+        _keys.Add(KeySummary.Of(kv));
+        return true;
+    }
+}

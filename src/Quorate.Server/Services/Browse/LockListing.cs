@@ -1,0 +1,82 @@
+using System.Globalization;
+using Quorate.Mvcc;
+
+namespace Quorate.Server.Services;
+
+/// <summary>
+/// Lists locks and elections. The store has no table of them, so they are recognized by their keys:
+/// <c>NAME/LEASE</c>, attached to the lease whose id they end with, in hexadecimal. As for the Leader call, the user
+/// needs read permission on all of <c>NAME/</c>.
+/// </summary>
+internal sealed class LockListing : IRangeSink
+{
+    private const int LeasedKeysMax = 200_000, QueueEntriesMax = 20_000, ContendersShown = 10;
+
+    private readonly List<KeySummary> _oldest = [];
+    private long _count;
+
+    /// <summary>Reads one page.</summary>
+    public static LockPage Read(
+        ReadView view, UserPermissions user, Func<Lease, ReadView, LeaseFound> timeOf, byte[] cursor, int limit)
+    {
+        var (leased, readable) = (view.Root.Leased.All, user.Readable);
+        var queues = new SortedSet<ReadOnlyMemory<byte>>(KeyRange.Order);
+        foreach (var (lease, key) in leased.Take(LeasedKeysMax))
+        {
+            var prefix = key.AsMemory(0, key.AsSpan().LastIndexOf((byte)'/') + 1);
+            if (!prefix.IsEmpty && IsIdOf(lease, key.AsSpan(prefix.Length))
+                && (user.IsRoot || user.CanRead(prefix.Span, KeyRange.PrefixEnd(prefix.Span))))
+            {
+                queues.Add(prefix);
+            }
+        }
+
+        var page = queues.SkipWhile(prefix => prefix.Span.SequenceCompareTo(cursor) < 0).Take(limit + 1).ToList();
+        var locks = page.Take(limit).Select(prefix => Summarize(view, readable, timeOf, prefix));
+        return new LockPage(
+            view.Revision, [.. locks], queues.Count, page.Count > limit ? page[^1].ToArray() : null,
+            IsComplete: leased.Count <= LeasedKeysMax);
+    }
+
+    /// <inheritdoc/>
+    public bool TryTake(in StoredKeyValue kv)
+    {
+        _count++;
+        var at = _oldest.Count;
+        while (at > 0 && _oldest[at - 1].CreateRevision > kv.CreateRevision.Value)
+        {
+            at--;
+        }
+
+        if (at < ContendersShown)
+        {
+            _oldest.Insert(at, KeySummary.Of(kv));
+        }
+
+        if (_oldest.Count > ContendersShown)
+        {
+            _oldest.RemoveAt(ContendersShown);
+        }
+
+        return true;
+    }
+
+    private static bool IsIdOf(long lease, ReadOnlySpan<byte> text) =>
+        long.TryParse(text, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out var id) && id == lease;
+
+    // Every key under the prefix is in the queue, whatever its name, and the oldest one holds the lock.
+    private static LockSummary Summarize(
+        ReadView view, SpanSet readable, Func<Lease, ReadView, LeaseFound> timeOf, ReadOnlyMemory<byte> prefix)
+    {
+        var queue = new LockListing();
+        var isWhole = new KeyScanner(view, readable, QueueEntriesMax)
+            .Scan(new KeySpan(prefix, KeyRange.PrefixEnd(prefix.Span)), queue) is null;
+        ReadThreads.Yield();
+        var contenders = queue._oldest.Select(key =>
+            new Contender(key, view.Leases.TryGet(key.Lease, out var lease) ? timeOf(lease, view) : null));
+
+        // Without the whole queue, the holder is unknown.
+        return new LockSummary(
+            Excerpt.OfKey(prefix.Span[..^1]), isWhole ? [.. contenders] : [], new KeyCount(queue._count, isWhole));
+    }
+}

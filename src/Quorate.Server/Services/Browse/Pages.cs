@@ -1,0 +1,76 @@
+using Quorate.Mvcc;
+
+namespace Quorate.Server.Services;
+
+/// <summary>Selects a page of the keys under a prefix.</summary>
+/// <param name="Prefix">Empty for all keys.</param>
+/// <param name="Cursor">The key from which to continue; empty for the first page.</param>
+/// <param name="Limit">The most entries to return.</param>
+internal readonly record struct PageQuery(byte[] Prefix, byte[] Cursor, int Limit)
+{
+    /// <summary>The keys of this page and all later ones.</summary>
+    public KeySpan Rest => new(
+        Cursor.AsSpan().SequenceCompareTo(Prefix) > 0 ? Cursor : Prefix, KeyRange.PrefixEnd(Prefix));
+}
+
+/// <summary>A key or a value, cut so that a page stays small.</summary>
+/// <param name="Bytes">Its first bytes.</param>
+/// <param name="Length">Its whole length.</param>
+internal readonly record struct Excerpt(byte[] Bytes, int Length)
+{
+    /// <summary>Longer keys are cut.</summary>
+    public const int KeyBytesMax = 4096;
+
+    private const int ValueBytesMax = 128;
+
+    public static Excerpt OfKey(ReadOnlySpan<byte> key) => Of(key, KeyBytesMax);
+
+    public static Excerpt OfValue(ReadOnlySpan<byte> value) => Of(value, ValueBytesMax);
+
+    private static Excerpt Of(ReadOnlySpan<byte> bytes, int max) =>
+        new(bytes[..Math.Min(bytes.Length, max)].ToArray(), bytes.Length);
+}
+
+/// <summary>One version of a key, or its deletion, as lists show it.</summary>
+internal sealed record KeySummary(
+    Excerpt Key, Excerpt Value, long CreateRevision, long ModRevision, long Version, long Lease, bool IsDelete)
+{
+    public static KeySummary Of(in StoredKeyValue kv, bool isDelete = false) => new(
+        Excerpt.OfKey(kv.Key), Excerpt.OfValue(kv.Value), kv.CreateRevision.Value, kv.ModRevision.Value, kv.Version,
+        kv.Lease, isDelete);
+}
+
+/// <summary>The keys that share a prefix up to and including a slash.</summary>
+internal sealed record KeyFolder(Excerpt Prefix, KeyCount Count);
+
+/// <summary>A page of a folder or of a search. The cursor is null on the last page.</summary>
+internal sealed record KeyPage(
+    Revision At, IReadOnlyList<KeyFolder> Folders, IReadOnlyList<KeySummary> Keys, byte[]? Cursor)
+{
+    /// <summary>For a folder, all keys under its prefix. For a search, the keys that this page examined.</summary>
+    public required KeyCount Count { get; init; }
+}
+
+/// <summary>Versions of a key, newest first, and the lease of the first one if that still exists.</summary>
+internal sealed record HistoryPage(
+    Revision At, Revision CompactRevision, IReadOnlyList<KeySummary> Versions, bool More, bool IsWritable,
+    LeaseFound? Lease);
+
+/// <summary>Changes up to a revision, oldest first. If it is not complete, some were left out.</summary>
+internal sealed record ChangePage(Revision At, IReadOnlyList<KeySummary> Changes, bool IsComplete);
+
+/// <summary>A lease with some of its keys, and the key from which to continue if there are more.</summary>
+internal sealed record LeaseSummary(LeaseFound Time, int KeyCount, IReadOnlyList<Excerpt> Keys, byte[]? Cursor);
+
+/// <summary>Leases by id, how many the caller may see in all, and the id at which the next page starts.</summary>
+internal sealed record LeasePage(Revision At, IReadOnlyList<LeaseSummary> Leases, int Count, long? Next);
+
+/// <summary>A key in the queue of a lock or an election.</summary>
+internal sealed record Contender(KeySummary Key, LeaseFound? Lease);
+
+/// <summary>A lock or an election: the holder and the first waiters, and the length of the whole queue.</summary>
+internal sealed record LockSummary(Excerpt Name, IReadOnlyList<Contender> Queue, KeyCount Count);
+
+/// <summary>Locks and elections by name. If it is not complete, there were too many leased keys to examine.</summary>
+internal sealed record LockPage(
+    Revision At, IReadOnlyList<LockSummary> Locks, int Count, byte[]? Cursor, bool IsComplete);

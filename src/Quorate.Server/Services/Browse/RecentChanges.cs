@@ -1,0 +1,79 @@
+using Quorate.Mvcc;
+
+namespace Quorate.Server.Services;
+
+/// <summary>
+/// Reads the latest changes under a prefix from the store's history. A watch must deliver every change; this leaves
+/// some out instead, so that its cost and its result stay bounded under any write load.
+/// </summary>
+internal static class RecentChanges
+{
+    /// <summary>The most changes in one page.</summary>
+    public const int ChangesMax = 50;
+
+    private const int RecordsMax = 1 << 17, IndexEntriesMax = 4096, RecentRevisions = 1024;
+
+    /// <summary>Reads the changes after a revision.</summary>
+    public static ChangePage Read(ReadView view, SpanSet readable, byte[] prefix, long after)
+    {
+        var (range, now) = (new KeySpan(prefix, KeyRange.PrefixEnd(prefix)), view.Revision.Value);
+        if (after >= now)
+        {
+            return new ChangePage(view.Revision, [], IsComplete: true);
+        }
+
+        var from = after + 1 >= view.CompactRevision.Value ? after + 1 : view.CompactRevision.Value + 1;
+        var scope = new SpanSet(readable.Intersect(range));
+
+        // Under a busy prefix, the last few revisions are enough to fill the page.
+        if (now - from > RecentRevisions
+            && Collect(view, scope, OfLog(view, now - RecentRevisions)) is { Changes.Count: ChangesMax } busy)
+        {
+            return busy with { IsComplete = false };
+        }
+
+        // The index finds the changes of a small range, however much was written elsewhere.
+        var reader = OfIndex(view, scope, from);
+        if (reader is null)
+        {
+            from = Math.Max(from, now - (RecordsMax / 2));
+            reader = OfLog(view, from);
+        }
+
+        var page = Collect(view, scope, reader);
+        return page with { IsComplete = page.IsComplete && from == after + 1 };
+    }
+
+    private static ChangeReader OfLog(ReadView view, long from) =>
+        ChangeReader.OfLog(view, from, Math.Max(view.CompactRevision.Value, view.HistoryStart));
+
+    private static ChangeReader? OfIndex(ReadView view, SpanSet scope, long from)
+    {
+        var budget = IndexEntriesMax;
+        return scope.Ranges is [var first, ..] and [.., var last]
+            ? ChangeReader.OfRange(view, first.Key.Span, last.RangeEnd.Span, from, ref budget)
+            : null;
+    }
+
+    private static ChangePage Collect(ReadView view, SpanSet scope, ChangeReader reader)
+    {
+        // Only the last matches are copied.
+        var (latest, records, matches) = (new ChangeReader.Mark[ChangesMax], 0, 0);
+        for (; records < RecordsMax && reader.MoveNext(); records++)
+        {
+            if (scope.Contains(reader.Key))
+            {
+                latest[matches++ % ChangesMax] = reader.Position;
+            }
+        }
+
+        List<KeySummary> changes = [];
+        for (var at = Math.Max(0, matches - ChangesMax); at < matches; at++)
+        {
+            var change = reader.At(latest[at % ChangesMax]);
+            changes.Add(KeySummary.Of(change.Kv, change.IsDelete));
+        }
+
+        return new ChangePage(view.Revision, changes, IsComplete: matches <= ChangesMax && records < RecordsMax);
+    }
+}

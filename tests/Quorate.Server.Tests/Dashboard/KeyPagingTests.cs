@@ -1,0 +1,195 @@
+using System.Text;
+using Quorate.Mvcc;
+using Quorate.Mvcc.Tests;
+using Quorate.Server.Services;
+using static Quorate.Mvcc.Tests.StoreDriver;
+
+namespace Quorate.Server.Tests.Dashboard;
+
+/// <summary>Folders, searches, histories and recent changes of a store, compared with simple models.</summary>
+public sealed class KeyPagingTests
+{
+    private static readonly SpanSet Everything = UserPermissions.Root.Readable;
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    [InlineData(3)]
+    public void Pages_of_folders_and_searches_have_exactly_the_readable_keys(int seed)
+    {
+        var random = new Random(seed);
+        using var store = new StoreDriver();
+        var keys = new SortedSet<string>(StringComparer.Ordinal);
+        for (var step = 0; step < 4000; step++)
+        {
+            var key = Draw(random, 1, 6);
+            var isPut = random.Next(3) > 0;
+            store.Gather(isPut ? new PutCommand(Bytes(key), Bytes("v")) : new DeleteRangeCommand(Bytes(key)));
+            _ = isPut ? keys.Add(key) : keys.Remove(key);
+        }
+
+        store.Flush();
+        using var view = store.State.OpenView();
+        for (var round = 0; round < 60; round++)
+        {
+            KeySpan[] spans = [.. Enumerable.Range(0, random.Next(5)).Select(_ =>
+                new KeySpan(Bytes(Draw(random, 1, 3)), Bytes(Draw(random, 0, 3))))];
+            var scope = round % 3 == 0 ? Everything : new SpanSet(spans);
+            var (prefix, limit) = (Draw(random, 0, 2), random.Next(1, 9));
+            var visible = keys.Where(key => key.StartsWith(prefix, StringComparison.Ordinal)
+                && (round % 3 == 0 || spans.Any(span => span.Contains(Bytes(key).Span)))).ToList();
+
+            var pages = PagesOf(prefix, limit, query => FolderListing.Read(view, scope, query));
+            var found = PagesOf(prefix, 50, query => KeySearch.Read(view, scope, query, "A/", inValues: false));
+
+            var byFolder = visible.ToLookup(key => key[..(key.IndexOf('/', prefix.Length) + 1)]);
+            Assert.Equal(byFolder[""], pages.SelectMany(page => page.Keys).Select(key => Text(key.Key)));
+            Assert.Equal(
+                byFolder.Where(group => group.Key != "").Select(group => (group.Key, (long)group.Count())),
+                pages.SelectMany(page => page.Folders).Select(folder => (Text(folder.Prefix), folder.Count.Keys)));
+            Assert.All(pages, page => Assert.Equal(new KeyCount(visible.Count, IsExact: true), page.Count));
+            Assert.All(pages[..^1], page => Assert.Equal(limit, page.Keys.Count + page.Folders.Count));
+            Assert.Equal(
+                visible.Where(key => key.Contains("a/", StringComparison.Ordinal)),
+                found.SelectMany(page => page.Keys).Select(key => Text(key.Key)));
+        }
+    }
+
+    [Fact]
+    public void Scans_and_counts_stop_at_their_limit_also_among_deleted_keys()
+    {
+        using var store = new StoreDriver();
+        Fill(store, "k", 5000);
+        store.Delete("k0000", "k3000");
+        using var view = store.State.OpenView();
+        var (all, sink) = (new KeySpan(Bytes("k"), Bytes("l")), new FullSink());
+
+        Assert.Equal("k2", Encoding.Latin1.GetString(new KeyScanner(view, Everything, 2000).Scan(all, sink)!));
+        Assert.Equal("k3", Encoding.Latin1.GetString(new KeyScanner(view, Everything, 4000).Scan(all, sink)!));
+        Assert.Equal(new KeyCount(2000, IsExact: true), new KeyScanner(view, Everything, 5000).Count(all));
+        Assert.True(new KeyScanner(view, Everything, 4000).Count(all) is { IsExact: false, Keys: >= 1000 and < 2000 });
+    }
+
+    [Fact]
+    public void Search_of_large_values_takes_several_pages()
+    {
+        using var store = new StoreDriver(new StateMachineOptions());
+        for (var i = 0; i < 20; i++)
+        {
+            store.Put($"k{i:d2}", new string('x', 1 << 20) + (i == 19 ? "Needle" : ""));
+        }
+
+        using var view = store.State.OpenView();
+        var pages = PagesOf("", 100, query => KeySearch.Read(view, Everything, query, "needle", inValues: true));
+
+        Assert.Equal([0, 1], pages.Select(page => page.Keys.Count));
+        Assert.Equal(20, pages.Sum(page => page.Count.Keys));
+        Assert.Equal((128, (1 << 20) + 6), (pages[1].Keys[0].Value.Bytes.Length, pages[1].Keys[0].Value.Length));
+    }
+
+    [Theory]
+    [InlineData(0, "6 5 -4 3 2")]
+    [InlineData(3, "6 5 -4 3")]
+    [InlineData(4, "6 5 -4")]
+    [InlineData(5, "6 5")]
+    [InlineData(7, "6")]
+    public void History_crosses_deletes_and_ends_at_the_compaction(long compact, string expected)
+    {
+        using var store = new StoreDriver();
+        store.Put("k", "a");
+        store.Put("k", "b");
+        store.Delete("k");
+        store.Put("k", "c");
+        store.Put("k", "d");
+        store.Put("other", "x");
+        if (compact > 0)
+        {
+            store.Apply(new CompactCommand(compact));
+        }
+
+        Assert.Equal(expected, HistoryOf(store, "k"));
+        store.CompactFully();
+        Assert.Equal(expected, HistoryOf(store, "k"));
+        Assert.Equal("", HistoryOf(store, "missing"));
+    }
+
+    [Fact]
+    public void Recent_changes_are_the_latest_ones_and_report_what_is_left_out()
+    {
+        using var store = new StoreDriver();
+        store.Put("quiet/a", "1");
+        store.Delete("quiet/a");
+        Fill(store, "busy/", 5000);
+        store.Put("busy/rare", "1");
+        Fill(store, "busy/", 2000);
+        var rare = new SpanSet([new KeySpan(Bytes("busy/rare")), new KeySpan(Bytes("busy/")), new KeySpan(Bytes("z"))]);
+
+        Assert.Equal(("quiet/a -quiet/a", true), ChangesOf(store, Everything, "quiet/", after: 1));
+        Assert.Equal(("-quiet/a", true), ChangesOf(store, Everything, "quiet/", after: 2));
+        Assert.Equal(("busy/rare", true), ChangesOf(store, rare, "", after: 1));
+        Assert.Equal(("", true), ChangesOf(store, UserPermissions.None.Readable, "", after: 1));
+        Assert.Equal(("busy/1998 busy/1999", true), ChangesOf(store, Everything, "", after: 7002));
+        Assert.Equal(("", true), ChangesOf(store, Everything, "", after: 9000));
+        Assert.Equal(
+            (string.Join(' ', Enumerable.Range(1950, 50).Select(i => $"busy/{i}")), false),
+            ChangesOf(store, Everything, "busy/", after: 1));
+
+        store.Apply(new CompactCommand(7003));
+        store.CompactFully();
+
+        Assert.Equal(("", false), ChangesOf(store, Everything, "quiet/", after: 1));
+        Assert.Equal(("busy/1998 busy/1999", true), ChangesOf(store, Everything, "", after: 7002));
+    }
+
+    private static string Draw(Random random, int min, int max) =>
+        new(random.GetItems<char>("ab/0\0\u00ff", random.Next(min, max + 1)));
+
+    private static string Text(Excerpt excerpt) => Encoding.Latin1.GetString(excerpt.Bytes);
+
+    private static void Fill(StoreDriver store, string prefix, int count)
+    {
+        for (var i = 0; i < count; i++)
+        {
+            store.Gather(new PutCommand(Bytes($"{prefix}{i:d4}"), default));
+        }
+
+        store.Flush();
+    }
+
+    private static List<KeyPage> PagesOf(string prefix, int limit, Func<PageQuery, KeyPage> read)
+    {
+        List<KeyPage> pages = [];
+        for (byte[]? cursor = []; cursor is not null; cursor = pages[^1].Cursor)
+        {
+            pages.Add(read(new PageQuery(Bytes(prefix).ToArray(), cursor, limit)));
+            Assert.True(pages.Count < 5000, "the cursor does not advance");
+        }
+
+        return pages;
+    }
+
+    private static string HistoryOf(StoreDriver store, string key)
+    {
+        using var view = store.State.OpenView();
+        List<long> revisions = [];
+        for (var history = new KeyHistory(view, Bytes(key).Span); history.MoveBefore(long.MaxValue);)
+        {
+            revisions.Add(history.Current.ModRevision.Value * (history.IsDelete ? -1 : 1));
+        }
+
+        return string.Join(' ', revisions);
+    }
+
+    private static (string Keys, bool IsComplete) ChangesOf(StoreDriver store, SpanSet scope, string prefix, long after)
+    {
+        using var view = store.State.OpenView();
+        var page = RecentChanges.Read(view, scope, Bytes(prefix).ToArray(), after);
+        var keys = page.Changes.Select(key => (key.IsDelete ? "-" : "") + Text(key.Key));
+        return (string.Join(' ', keys), page.IsComplete);
+    }
+
+    private sealed class FullSink : IRangeSink
+    {
+        public bool TryTake(in StoredKeyValue kv) => false;
+    }
+}
