@@ -12,6 +12,7 @@ internal sealed class OddRoutes(OddValues values)
     private const int Weight = 4;
     private static readonly string[] OfKeys = ["level", "encoding", "verbose", "redirect", "wait", "timeout"];
     private static readonly string[] OfCluster = ["timeout", "force"];
+    private static readonly string[] OfPages = ["cursor", "limit", "level"];
     private static readonly string[] OfRanges = ["prefix", "start", "end", .. OfKeys];
 
     private static readonly string[] OfReads =
@@ -76,7 +77,14 @@ internal sealed class OddRoutes(OddValues values)
         "/members" or "/members/" => (Some(OfCluster), Json(Member("name", "learner", "announce"))),
         "/members/*" => (Some(OfCluster), Json(Member())),
         "/members/*/replace" => (Some(OfCluster), Json(Member("name"))),
-        "/ui" or "/ui/**" or "/ui/api/events" => (Some(["verbose"]), null),
+        "/ui" or "/ui/**" => (Some(["verbose"]), null),
+        "/ui/api/events" => (Most("changes", "changes_after"), null),
+        "/ui/api/keys" => (Some(["prefix", .. OfPages]), null),
+        "/ui/api/keys/search" => ([.. Some(["prefix", "values", .. OfPages]), .. Most("text")], null),
+        "/ui/api/keys/history" => ([.. Some(["before", "limit", "level"]), .. Most("key")], null),
+        "/ui/api/keys/value" => (Most("key", "revision"), null),
+        "/ui/api/leases" => (Some(["id", .. OfPages]), null),
+        "/ui/api/locks" => (Some(OfPages), null),
         "/ui/api/login" => (Some(OfCluster), Json(Fields(("name", values.Text()), ("password", values.Text())))),
         "/leader" or "/ui/api/leader" => (Some(OfCluster), Json(Fields(("to", values.MemberName())))),
         "/join" when method == "POST" && values.Chance(0.7) => ([], Json(Fields(
@@ -102,13 +110,16 @@ internal sealed class OddRoutes(OddValues values)
         "raftPort" => values.Pick(values.Addresses.Ports),
         _ when values.Chance(0.05) => Key(),
         "key" when route.Name == "keys" => Base64Url.EncodeToString(values.Bytes()),
-        "key" or "value" or "prefix" or "start" or "end" => Key(),
+        "key" or "prefix" or "changes" when route.Name.StartsWith("ui_", StringComparison.Ordinal) =>
+            Base64Url.EncodeToString(values.Bytes()),
+        "key" or "value" or "prefix" or "start" or "end" or "text" => Key(),
+        "id" => $"{values.Number():x}",
         "cursor" => Base64Url.EncodeToString(values.Bytes()),
         "level" => values.Pick("default", "consistent", "stale"),
         "encoding" => "base64",
         "wait" or "timeout" => values.Pick("0s", "0.1us", "1ms", "100ms", "0m0.2s", "-1s", "25h", $"{new('9', 400)}s"),
         "limit" or "max_bytes" => $"{values.Number()}",
-        "revision" => $"{values.Revision()}",
+        "revision" or "before" or "changes_after" => $"{values.Revision()}",
         "order" => values.Pick("ascend", "descend"),
         "sort_by" => values.Pick("key", "create", "modify", "version", "value"),
         "nodeId" => Uri.EscapeDataString(values.MemberName()),

@@ -39,7 +39,8 @@ public sealed class EveryCallTests(SecuredNode node) : IClassFixture<SecuredNode
     private static readonly string[] UserRoutes =
     [
         "GET /status", "GET /alarms", "GET /members", "GET /members/", "GET /members/*", "GET /leader", "GET /info",
-        "POST /info", "GET /ui/api/events",
+        "POST /info", "GET /ui/api/events", "GET /ui/api/keys", "GET /ui/api/keys/search", "GET /ui/api/leases",
+        "GET /ui/api/locks",
     ];
 
     private static readonly ByteString Key = Bytes("secret/key"), Name = Bytes("secret");
@@ -137,6 +138,8 @@ public sealed class EveryCallTests(SecuredNode node) : IClassFixture<SecuredNode
         "/get" or "/remove" => ($"{path}?key=secret/key", null),
         "/readyz/*" or "/livez/*" => (path.Replace("*", "serializable_read"), null),
         "/ui" or "/ui/**" => ("/ui/", null),
+        "/ui/api/keys/search" => ($"{path}?text=secret", null),
+        "/ui/api/keys/history" or "/ui/api/keys/value" => ($"{path}?key=c2VjcmV0L2tleQ", null),
         "/ui/api/login" => (path, $$"""{"name":"root","password":"{{SecuredNode.Password}}"}"""),
         _ => (path.Replace("*", "n1"), null),
     };

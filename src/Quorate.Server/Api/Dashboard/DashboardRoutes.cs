@@ -29,15 +29,23 @@ internal static class DashboardRoutes
         [
             new ClusterEvents(services, options.Web, settings.TickInterval, api.Status, others, time),
             new SampleEvents(services, tools.Metrics, routes, time),
+            new ChangeFeed(services, time),
         ];
         var events = new EventsEndpoint(services, sources, responder, time);
         var login = new LoginEndpoint(services.Users, responder);
         var transfer = new TransferEndpoint(services.Cluster, api.Leader, others, responder);
+        var browse = new BrowseEndpoint(services, time, responder);
         return
         [
             Row("ui_events", "/ui/api/events", "GET", Access.User, events.GetAsync),
             Row("ui_login", "/ui/api/login", "POST", Access.Anyone, api.Cluster.Timed(login.PostAsync)),
             Row("ui_leader", "/ui/api/leader", "POST", Access.Admin, api.Cluster.Timed(transfer.PostAsync)),
+            Row("ui_keys", "/ui/api/keys", "GET", Access.User, browse.ListAsync),
+            Row("ui_search", "/ui/api/keys/search", "GET", Access.User, browse.SearchAsync),
+            Row("ui_history", "/ui/api/keys/history", "GET", Access.Scoped, browse.HistoryAsync),
+            Row("ui_value", "/ui/api/keys/value", "GET", Access.Scoped, browse.ValueAsync),
+            Row("ui_leases", "/ui/api/leases", "GET", Access.User, browse.LeasesAsync),
+            Row("ui_locks", "/ui/api/locks", "GET", Access.User, browse.LocksAsync),
 
             // Patterns match in order, so the files come last.
             Row("ui", Root, "GET", Access.Anyone, static (http, _, _) => RedirectAsync(http)),

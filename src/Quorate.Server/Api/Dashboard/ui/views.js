@@ -22,6 +22,9 @@ import { dev } from './lib/dev.js';
 /** @type {View[]} The views in the order of the navigation. The first is the default. */
 export const views = [
   { path: 'overview', title: 'Overview', icon: 'gauge', load: () => import('./views/overview/overview.js') },
+  { path: 'keys', title: 'Keys', icon: 'key', load: () => import('./views/keys/keys.js') },
+  { path: 'leases', title: 'Leases', icon: 'clock', load: () => import('./views/leases/leases.js') },
+  { path: 'locks', title: 'Locks', icon: 'lock', load: () => import('./views/locks/locks.js') },
   { path: 'members', title: 'Members', icon: 'server', load: () => import('./views/members/members.js') },
 ];
 
