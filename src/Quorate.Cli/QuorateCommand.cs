@@ -15,6 +15,7 @@ using Quorate.Cli.Ctl.Mirroring;
 using Quorate.Cli.Ctl.Users;
 using Quorate.Cli.Dev;
 using Quorate.Cli.Offline;
+using Quorate.Cli.Offline.Inspect;
 using Quorate.Cli.Offline.Snapshots;
 using Quorate.Cli.Serve;
 using Quorate.Cli.Shell;
@@ -102,6 +103,7 @@ internal static class QuorateCommand
             root.Subcommands.Add(verb.ToCommand(context));
         }
 
+        root.Subcommands.Add(DbCommand.Create(context));
         root.Subcommands.Add(ReaddressCommand.Create(context));
         root.Subcommands.Add(RecoverCommand.Create(context));
         root.Subcommands.Add(ResetCommand.Create(context));

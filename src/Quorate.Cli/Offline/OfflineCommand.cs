@@ -66,7 +66,7 @@ internal static class OfflineCommand
     }
 
     /// <summary>Opens and locks a directory; who uses it is named where the system tells.</summary>
-    public static DataDirectory Open(IFileSystem files, string path)
+    public static DataDirectory Open(IFileSystem files, string path, string advice = "stop the node first")
     {
         try
         {
@@ -74,7 +74,7 @@ internal static class OfflineCommand
         }
         catch (IdentityException e) when (e.IsInUse)
         {
-            throw new CommandException($"{path} is in use by {OpenFiles.DescribeUser(path)}: stop the node first");
+            throw new CommandException($"{path} is in use by {OpenFiles.DescribeUser(path)}: {advice}");
         }
     }
 }

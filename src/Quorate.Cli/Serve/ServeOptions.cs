@@ -20,6 +20,7 @@ internal static class ServeOptions
         AuditLogFile = settings.Monitoring.AuditLog,
         Web = settings.Web,
         Auth = settings.Auth,
+        Backup = settings.Backup,
         InsecureAdmin = settings.InsecureAdmin,
         AllowsRemoteSetup = settings.AllowsRemoteSetup,
         Compat = settings.Compat,

@@ -22,8 +22,7 @@ internal sealed class Scrubber : IDisposable
     // Reading files costs the disk's time, so that walk rests longer, and the longer the more there was to read.
     private const int FileRestFactor = 3;
 
-    // No more than a twentieth of a disk is kept free; a quarter more ends a shortage, so that it does not flap.
-    private const int ReserveShare = 20;
+    // A shortage ends only at a quarter more than the reserve, so that it does not flap.
     private const int ReliefShare = 4;
 
     private readonly MemberOptions _options;
@@ -176,7 +175,7 @@ internal sealed class Scrubber : IDisposable
         {
             if (measure() is { } room)
             {
-                var reserve = Math.Min(_options.DiskReserveBytes, room.TotalBytes / ReserveShare);
+                var reserve = room.Reserve(_options.DiskReserveBytes);
                 if (!_isShortOfRoom && room.FreeBytes < reserve)
                 {
                     _isShortOfRoom = true;

@@ -8,9 +8,36 @@ namespace Quorate.Node;
 /// <summary>Applies entries of a log that nobody writes to, for whoever has no apply loop.</summary>
 internal sealed class LogReplay(StateMachine machine) : IApplySink
 {
+    private const int StepBytes = 1024 * 1024;
     private const int BytesMax = 4 * 1024 * 1024;
     private readonly List<ReadOnlyMemory<byte>> _records = [];
     private readonly List<CommittedEntry> _entries = [];
+
+    /// <summary>Loads the snapshot of a stopped node, and applies its log up to an entry.</summary>
+    /// <exception cref="RecoveryRefusedException">The log was written by a newer program.</exception>
+    public static StateMachine Load(DataDirectory directory, LogIndex last)
+    {
+        using var wal = directory.OpenLog(new WalOptions());
+        var log = wal.OpenGroup(GroupId.First);
+        var (machine, _) = NodeStarter.LoadState(
+            directory, log, directory.OpenSnapshots(), new StateMachineOptions(), StepBytes);
+        try
+        {
+            new LogReplay(machine).ApplyTo(log.Store, last);
+            return machine;
+        }
+        catch (UnknownCommandException fault)
+        {
+            machine.Dispose();
+            throw new RecoveryRefusedException(
+                $"{directory.Path} was written by a newer version of Quorate: use that version ({fault.Message})");
+        }
+        catch (StorageException)
+        {
+            machine.Dispose();
+            throw;
+        }
+    }
 
     /// <summary>Applies all that the log holds behind the state, up to and including an entry.</summary>
     /// <exception cref="UnknownCommandException">An entry is of a newer program.</exception>

@@ -10,8 +10,6 @@ namespace Quorate.Node;
 /// </summary>
 public static class QuorumRecovery
 {
-    private const int StepBytes = 1024 * 1024;
-
     /// <summary>Does what the plan says.</summary>
     /// <param name="directory">The plan's own directory, locked since it was surveyed.</param>
     /// <param name="plan">What was judged, and confirmed.</param>
@@ -44,7 +42,7 @@ public static class QuorumRecovery
             Doubts = plan.Doubts,
             Program = program,
         };
-        using var machine = LoadState(directory, plan);
+        using var machine = LogReplay.Load(directory, plan.Own.Last.Index);
         var start = SnapshotStart.Of(machine, EntryBehind(plan.Own), ConfigOf(plan, identity), note);
         directory.Begin(identity, start with { Log = log });
         return new RecoveredCluster(identity, machine.CurrentRevision, machine.Stats.Keys);
@@ -61,31 +59,6 @@ public static class QuorumRecovery
         var self = new MemberInfo(identity.Member, identity.Name, urls) { Directory = identity.Directory };
         var roster = new Roster([self], [.. old.Removed, .. old.Members.Select(member => member.Id)]);
         return new ClusterConfig([self.Id], attachment: roster.ToBytes());
-    }
-
-    private static StateMachine LoadState(DataDirectory directory, RecoveryPlan plan)
-    {
-        using var wal = directory.OpenLog(new WalOptions());
-        var log = wal.OpenGroup(GroupId.First);
-        var (machine, _) = NodeStarter.LoadState(
-            directory, log, directory.OpenSnapshots(), new StateMachineOptions(), StepBytes);
-        try
-        {
-            new LogReplay(machine).ApplyTo(log.Store, plan.Own.Last.Index);
-            return machine;
-        }
-        catch (UnknownCommandException fault)
-        {
-            machine.Dispose();
-            throw new RecoveryRefusedException(
-                $"{directory.Path} was written by a newer version of Quorate: use that version to recover it "
-                + $"({fault.Message})");
-        }
-        catch (StorageException)
-        {
-            machine.Dispose();
-            throw;
-        }
     }
 }
 

@@ -15,6 +15,9 @@ public sealed class BackupFile
     private const int SectorBytes = 512;
     private const int StepBytes = 1 << 20;
 
+    // For a lease that ended before the backup, whose TTL is therefore unknown.
+    private const long RecreatedLeaseSeconds = 3600;
+
     private readonly IFile _file;
     private readonly BoltReader _bolt;
 
@@ -59,7 +62,7 @@ public sealed class BackupFile
     public bool HasDigest => _file.Length % SectorBytes == SHA256.HashSizeInBytes;
 
     // Without the bump marker, which has no key.
-    private IEnumerable<KeyVersion> Versions => EntriesOf(BackupSchema.Keys)
+    internal IEnumerable<KeyVersion> Versions => EntriesOf(BackupSchema.Keys)
         .Select(BackupSchema.DecodeVersion).Where(static version => !version.Kv.Key.IsEmpty);
 
     /// <summary>Throws unless it ends with the SHA-256 of all that comes before.</summary>
@@ -104,6 +107,44 @@ public sealed class BackupFile
             EntriesOf(BackupAuth.Roles), EntriesOf(BackupAuth.Users));
         var state = new StateImport(Revision, CompactRevision, Versions, leases, Hash).WithAuth(auth);
         return marker.Key.IsEmpty ? state : state.WithBumpMarker(RevisionOf(marker.Key.Span).Value);
+    }
+
+    /// <summary>The same with the keys as they were at a revision that the history holds.</summary>
+    internal StateImport ToState(Revision at)
+    {
+        var state = ToState();
+        if (at == Revision)
+        {
+            return state;
+        }
+
+        // A key whose lease does not exist would never expire.
+        var versions = Versions.TakeWhile(version => version.Kv.ModRevision <= at);
+        var known = state.Leases.Select(static lease => lease.Id).Append(0).ToHashSet();
+        var orphans = new Dictionary<ByteString, long>();
+        foreach (var (kv, _, _) in versions)
+        {
+            if (known.Contains(kv.Lease))
+            {
+                orphans.Remove(UnsafeByteOperations.UnsafeWrap(kv.Key));
+            }
+            else
+            {
+                orphans[ByteString.CopyFrom(kv.Key.Span)] = kv.Lease;
+            }
+        }
+
+        var recreated = orphans.Values.Distinct().Order()
+            .Select(static id => new Lease(id, RecreatedLeaseSeconds, RenewedAt: 1));
+
+        // The hash differs, so that members restored at different revisions reject each other even after a bump.
+        return state with
+        {
+            Revision = at,
+            Versions = versions,
+            Leases = [.. state.Leases, .. recreated],
+            Hash = state.Hash ^ ulong.RotateLeft((ulong)at.Value, 32),
+        };
     }
 
     private static Revision RevisionOf(ReadOnlySpan<byte> key) =>

@@ -36,12 +36,14 @@ public sealed class QuorateServer : INodeControl, IAsyncDisposable
     private readonly Lock _gate = new();
     private Task _join = Task.CompletedTask;
     private Task _ready = Task.CompletedTask;
+    private Task _backups = Task.CompletedTask;
     private volatile JoinClient? _asker;
     private Task? _stop;
 
     private QuorateServer(
         ServerOptions options, MemberOptions settings, NodeProcess node, NodeTls tls, ClientPorts clientPorts,
-        ClientPorts metricsPorts, JwtKeys? jwtKeys, AuditLog? audit, ILoggerFactory loggers, IMeterFactory? meters)
+        ClientPorts metricsPorts, JwtKeys? jwtKeys, AuditLog? audit, BackupDirectory? backups, ILoggerFactory loggers,
+        IMeterFactory? meters)
     {
         _options = options;
         _settings = settings;
@@ -50,7 +52,7 @@ public sealed class QuorateServer : INodeControl, IAsyncDisposable
         _node = node;
         _tls = tls;
         _hostCertificates = new HostCertificates(tls);
-        _services = new ServiceLayer(node.Host, options, settings, TimeProvider.System, this, _logger, jwtKeys)
+        _services = new ServiceLayer(node.Host, options, settings, TimeProvider.System, this, _logger, jwtKeys, backups)
         {
             Audit = audit,
         };
@@ -222,9 +224,12 @@ public sealed class QuorateServer : INodeControl, IAsyncDisposable
             audit = options.AuditLogFile is { } path
                 ? new AuditLog(path, TimeProvider.System, loggers.CreateLogger("Quorate.Server"))
                 : null;
+            var backups = options.Backup.Directory is { } directory
+                ? BackupDirectory.Open(directory, settings.DataDirectory, settings.DiskReserveBytes)
+                : null;
             var node = await NodeProcess.StartAsync(options, settings, tls.Peer, loggers, meters);
             return new QuorateServer(
-                options, settings, node, tls, clientPorts, metricsPorts, jwtKeys, audit, loggers, meters);
+                options, settings, node, tls, clientPorts, metricsPorts, jwtKeys, audit, backups, loggers, meters);
         }
         catch
         {
@@ -262,6 +267,7 @@ public sealed class QuorateServer : INodeControl, IAsyncDisposable
 
         _ready = Readiness.LogWhenReadyAsync(
             _node.Host, _settings, _security, _logger, TimeProvider.System, _starting.Token);
+        _backups = _services.Backups?.RunAsync(_starting.Token) ?? _backups;
 
         // Only now: a member that it asks may ask this node back before it answers.
         if (_options.Join.Targets.Count > 0)
@@ -302,6 +308,9 @@ public sealed class QuorateServer : INodeControl, IAsyncDisposable
         _metricsListener?.Dispose();
         await _grpc.DisposeAsync();
         await (_services.Audit?.DisposeAsync() ?? default);
+
+        // A backup directory that hangs must not prevent the shutdown.
+        await _backups.WaitAsync(_options.DrainTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await _node.DisposeAsync();
         _tls.Dispose();
         _services.Dispose();

@@ -69,6 +69,9 @@ public sealed class ServerOptions
     /// <summary>Gets the settings for tokens and password hashing.</summary>
     public AuthOptions Auth { get; init; } = new();
 
+    /// <summary>Gets the settings for scheduled backups.</summary>
+    public BackupOptions Backup { get; init; } = new();
+
     /// <summary>Gets the compatibility mode of the HTTP API.</summary>
     public Compat Compat { get; init; }
 
@@ -128,6 +131,7 @@ public sealed class ServerOptions
         faults.AddRange(Join.Faults());
         faults.AddRange(Limits.Faults());
         faults.AddRange(Auth.Faults());
+        faults.AddRange(Backup.Faults());
         Require(
             Join.Targets.Count == 0 || Join.Addresses.Count > 0,
             "a node that joins a cluster must advertise an address");

@@ -20,9 +20,10 @@ internal sealed class ServiceLayer : IDisposable
     /// <param name="node">The process around the member.</param>
     /// <param name="logger">Where slow requests are logged.</param>
     /// <param name="jwtKeys">The keys of <see cref="AuthOptions.Jwt"/>; null for simple tokens.</param>
+    /// <param name="backups">The directory of <see cref="BackupOptions"/>; null for no scheduled backups.</param>
     public ServiceLayer(
         IHostedMember member, ServerOptions options, MemberOptions settings, TimeProvider time, INodeControl node,
-        ILogger logger, JwtKeys? jwtKeys = null)
+        ILogger logger, JwtKeys? jwtKeys = null, BackupDirectory? backups = null)
     {
         UsualTimeout = options.RequestTimeout ?? TimeSpan.FromSeconds(5) + 2 * settings.ElectionTimeout;
         Memory = MemoryBudget.Of(options.Limits.MemoryBudgetBytes);
@@ -54,6 +55,7 @@ internal sealed class ServiceLayer : IDisposable
         Cluster = new ClusterCalls(member, Authorizer, attempts, outages, node.BeginStop);
         Reconfig = new ReconfigCalls(member, Cluster, Kv, options.Limits, time);
         Maintenance = new MaintenanceCalls(member, Authorizer, Kv);
+        Backups = backups is null ? null : new BackupScheduler(backups, options.Backup, member, Kv, time, logger);
         Outgoing = node.Outgoing;
         Setup = new SetupCalls(member, Authorizer, settings, Outgoing, time);
         Ends = new EndCalls(member, Authorizer, settings, Outgoing, node.BeginStop);
@@ -107,6 +109,9 @@ internal sealed class ServiceLayer : IDisposable
 
     /// <summary>Backups, reclaimed space, downgrades.</summary>
     public MaintenanceCalls Maintenance { get; }
+
+    /// <summary>Scheduled backups; null if they are off.</summary>
+    public BackupScheduler? Backups { get; }
 
     /// <summary>Several nodes at once.</summary>
     public SetupCalls Setup { get; }

@@ -5,6 +5,9 @@ namespace Quorate.Storage;
 /// <param name="TotalBytes">Its size.</param>
 public readonly record struct DiskRoom(long FreeBytes, long TotalBytes)
 {
+    /// <summary>The space to keep free: what was asked for, but at most 5% of the file system.</summary>
+    internal long Reserve(long wantedBytes) => Math.Min(wantedBytes, TotalBytes / 20);
+
     /// <summary>Asks the file system that holds a directory; null when it does not say.</summary>
     public static DiskRoom? Measure(string directory)
     {

@@ -58,6 +58,76 @@ public sealed class SnapshotCommandTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Earlier_revision_is_restored_with_its_history_and_a_lease_that_was_revoked_since()
+    {
+        var lease = (await _node.RunAsync("lease", "grant", "7200")).Out.Split(' ')[1];
+        foreach (var line in new[] { $"put held 1 --lease {lease}", $"lease revoke {lease}", "del a" })
+        {
+            await _node.RunAsync(line.Split(' '));
+        }
+
+        await _node.RunAsync("snapshot", "save", Saved);
+        var url = $"http://{FreePorts.TakeAddress()}";
+        var restore = await RestoreAsync("a", "--name=a", $"--initial-cluster=a={url}", "--revision=6");
+        await using var node = await StartAsync("a", url);
+        string[] at = ["--endpoints", node.ClientUrls[0], "--wait", "2m"];
+
+        Assert.Contains("Restored 2 keys at revision 6", restore.Out);
+        Assert.Contains("--bump-revision", restore.Error);
+        Assert.Equal("a\n2\nheld\n1\n", (await TestRun.OfAsync(["get", "--prefix", "", .. at])).Out);
+        Assert.Equal("b\n1\n", (await TestRun.OfAsync(["get", "b", "--rev=4", .. at])).Out);
+        Assert.Matches(
+            @"TTL\(3600s\).*held", (await TestRun.OfAsync(["lease", "timetolive", lease, "--keys", .. at])).Out);
+    }
+
+    [Fact]
+    public async Task Revision_must_be_in_the_history_and_a_bump_counts_from_the_latest()
+    {
+        await _node.RunAsync("compact", "3");
+        await _node.RunAsync("snapshot", "save", Saved);
+        string[] bump = [List, "--name=a", "--bump-revision=100", "--mark-compacted", "--json"];
+
+        foreach (var revision in new[] { 0, 2, 6 })
+        {
+            var run = await RestoreAsync("none", $"--revision={revision}");
+            Assert.Equal((2, true), (run.ExitCode, run.Error.Contains("holds revisions 3 to 5")));
+        }
+
+        var third = JsonDocument.Parse((await RestoreAsync("3", ["--revision=3", .. bump])).Out).RootElement;
+        var fourth = JsonDocument.Parse((await RestoreAsync("4", ["--revision=4", .. bump])).Out).RootElement;
+        Assert.Equal(105, third.GetProperty("revision").GetInt64());
+        Assert.Equal((1, 2), (third.GetProperty("keys").GetInt32(), fourth.GetProperty("keys").GetInt32()));
+        Assert.NotEqual(third.GetProperty("clusterId").GetString(), fourth.GetProperty("clusterId").GetString());
+    }
+
+    [Fact]
+    public async Task Inspect_groups_a_backup_and_a_data_directory_by_prefix()
+    {
+        string[] lines = ["put /r/pods/x/1 12345", "put /r/pods/x/1 1", "put /r/pods/y 1", "put /r/\u001b/1 1"];
+        foreach (var line in lines)
+        {
+            await _node.RunAsync(line.Split(' '));
+        }
+
+        await _node.RunAsync("snapshot", "save", Saved);
+        await RestoreAsync("data");
+
+        foreach (var path in new[] { Saved, Path.Combine(_folder, "data") })
+        {
+            Assert.Equal(
+                "/r/pods/, 2, 22 B, 3, 38 B\n\"/r/\\x1b/\", 1, 7 B, 1, 7 B\n(others), 1, 2 B, 4, 7 B\n",
+                (await TestRun.OfAsync(["db", "inspect", path, "--limit=2"])).Out);
+        }
+
+        Assert.Equal(
+            """[{"prefix":"/r/pods/x/","keys":1,"liveSize":12,"versions":2,"totalSize":28},"""
+            + """{"prefix":"/r/pods/y","keys":1,"liveSize":10,"versions":1,"totalSize":10}]""" + "\n",
+            (await TestRun.OfAsync(["db", "inspect", Saved, "--prefix=/r/pods/", "--json"])).Out);
+        Assert.Equal(2, (await TestRun.OfAsync(["db", "inspect"])).ExitCode);
+        Assert.Equal(1, (await TestRun.OfAsync(["db", "inspect", _folder])).ExitCode);
+    }
+
+    [Fact]
     public async Task Members_belong_together_only_if_they_were_restored_from_the_same_state()
     {
         var (one, same) = (await ClusterOfAsync("1", "--name=a"), await ClusterOfAsync("2", "--name=b"));

@@ -35,6 +35,8 @@ internal sealed class RunningNode(
 
     public string? AuditLogFile { get; set; }
 
+    public BackupOptions Backup { get; set; } = new();
+
     public string Name => name;
 
     public string ClientUrl => clientUrl;
@@ -78,6 +80,7 @@ internal sealed class RunningNode(
         ListenPeerUrls = cluster.Single(member => member.Name == name).PeerUrls,
         Compat = Compat,
         AuditLogFile = AuditLogFile,
+        Backup = Backup,
         Limits = Limits,
         Auth = Auth,
         ConnectionsMax = ConnectionsMax,

@@ -35,7 +35,7 @@ internal static class RestoreCommand
             var member = options.ReadMember(parsed, context);
             return SnapshotCommand.WithFile(path, backup =>
             {
-                var state = options.Bump(parsed, backup.ToState());
+                var state = options.ReadState(parsed, backup);
                 if (!parsed.GetValue(skip))
                 {
                     Verify(context, backup, path);
@@ -114,7 +114,7 @@ internal static class RestoreCommand
             Member {cluster.Identity.Member.Value:x16} of the new cluster {cluster.Identity.Cluster:x32}
             Start it with its usual flags, or: {ShellLine.Of(context.Called, start)} --listen-peer-urls {urls}
             """);
-        if (cluster.Revision == backup.Revision)
+        if (cluster.Revision <= backup.Revision)
         {
             context.Error.WriteLine(
                 $"note: if clients have seen revisions beyond {cluster.Revision}, their watches will miss changes; "

@@ -3,6 +3,7 @@ using Quorate.Cli.Common;
 using Quorate.Cli.Serve.Settings;
 using Quorate.Mvcc;
 using Quorate.Node;
+using Quorate.Server;
 using Command = System.CommandLine.Command;
 
 namespace Quorate.Cli.Offline.Snapshots;
@@ -24,6 +25,9 @@ internal sealed class RestoreOptions
         "--initial-advertise-peer-urls", "URL,...",
         $"Peer URLs of this member. [default: from --initial-cluster, or {ServeSettingsReader.DefaultPeerUrl}]");
 
+    private readonly Option<long> _revision = NumberOption.Create(
+        "--revision", "Restore the keys as they were at this revision. [default: the snapshot's latest]");
+
     private readonly Option<long> _bump = NumberOption.Create(
         "--bump-revision", "Increase the revision by N, to exceed any that clients have seen.");
 
@@ -34,7 +38,7 @@ internal sealed class RestoreOptions
 
     public void AddTo(Command command)
     {
-        foreach (var option in new Option[] { _path, _name, _list, _token, _urls, _bump, _compacted })
+        foreach (var option in new Option[] { _path, _name, _list, _token, _urls, _revision, _bump, _compacted })
         {
             command.Options.Add(option);
         }
@@ -75,18 +79,25 @@ internal sealed class RestoreOptions
         return member;
     }
 
-    /// <summary>The state with its revision raised, if that is asked for.</summary>
-    public StateImport Bump(ParseResult parsed, StateImport state)
+    /// <summary>The state of a backup at the chosen revision, with the bump if one is asked for.</summary>
+    public StateImport ReadState(ParseResult parsed, BackupFile backup)
     {
+        var (first, last) = (Math.Max(1, backup.CompactRevision.Value), backup.Revision.Value);
+        var at = parsed.GetResult(_revision) is null ? last : parsed.GetValue(_revision);
+        Refuse(_revision, at >= first && at <= last
+            ? null
+            : $"{at} is not in this snapshot, which holds revisions {first} to {last}");
+        var state = backup.ToState(new Revision(at));
+
         // Half of all revisions are left for what is still to be written.
-        var (bump, most) = (parsed.GetValue(_bump), (long.MaxValue / 2) - state.Revision.Value);
+        var (bump, most) = (parsed.GetValue(_bump), (long.MaxValue / 2) - last);
         if (bump == 0)
         {
             return state;
         }
 
         Refuse(_bump, bump <= most ? null : $"must be at most {most}");
-        var revision = new Revision(state.Revision.Value + bump);
+        var revision = new Revision(last + bump);
         return state.WithBumpMarker(revision.Value) with { Revision = revision, CompactRevision = revision };
     }
 

@@ -30,6 +30,7 @@ internal static class CommonFlags
         new("auto-compaction-retention", "VALUE",
             "History to keep: a duration (a bare number is hours), or a number of revisions in revision mode; "
             + "0 keeps everything. [default: 1h]"),
+        .. BackupSettings.Flags,
         new("max-request-bytes", "SIZE", "Maximum size of a client request. [default: 1.5MiB]"),
         new("max-txn-ops", "N", "Maximum operations in one branch of a transaction. [default: 128]"),
         new("max-learners", "N", "Maximum learners that can be added through etcd's API. [default: 1]"),

@@ -97,6 +97,8 @@ internal sealed record ServeSettings
 
     public AuthOptions Auth { get; init; } = new();
 
+    public BackupOptions Backup { get; init; } = new();
+
     /// <summary>Where DNS names the members of the first start; null where it does not.</summary>
     public required SrvDomain? Discovery { get; init; }
 

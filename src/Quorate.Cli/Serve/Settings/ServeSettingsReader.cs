@@ -79,6 +79,7 @@ internal sealed class ServeSettingsReader(
             ClientTls = clientTls,
             PeerTls = peerTls,
             Auth = AuthSettings.Read(raw, environment),
+            Backup = BackupSettings.Read(raw, environment),
             Discovery = ReadDiscovery(),
             BootstrapQuorum = raw.Switch("bootstrap-quorum"),
             InsecureAdmin = insecureAdmin,

@@ -77,6 +77,7 @@ internal sealed partial class EmbeddedNodeBinder : IValidateOptions<EmbeddedNode
         to.Auth = Read(read.Section(nameof(to.Auth)), to.Auth);
         to.InsecureAdmin = read.Switch(nameof(to.InsecureAdmin)) ?? to.InsecureAdmin;
         to.AuditLogFile = read.Text(nameof(to.AuditLogFile)) ?? to.AuditLogFile;
+        to.Backup = Read(read.Section(nameof(to.Backup)), to.Backup);
         to.Web = Read(read.Section(nameof(to.Web)), to.Web);
         to.Compat = read.Parse<Compat>(nameof(to.Compat), TryParseCompat, "None, Raftdb or Balsa") ?? to.Compat;
         to.Limits = Read(read.Section(nameof(to.Limits)), to.Limits);
@@ -182,6 +183,13 @@ internal sealed partial class EmbeddedNodeBinder : IValidateOptions<EmbeddedNode
         PublicKeyFile = read.Text(nameof(jwt.PublicKeyFile)) ?? jwt.PublicKeyFile,
         PrivateKeyFile = read.Text(nameof(jwt.PrivateKeyFile)) ?? jwt.PrivateKeyFile,
         Ttl = read.Duration(nameof(jwt.Ttl)) ?? jwt.Ttl,
+    };
+
+    private static BackupOptions Read(SettingsReader read, BackupOptions backup) => backup with
+    {
+        Directory = read.Text(nameof(backup.Directory)) ?? backup.Directory,
+        Interval = read.Duration(nameof(backup.Interval)) ?? backup.Interval,
+        Keep = read.Int32(nameof(backup.Keep)) ?? backup.Keep,
     };
 
     private static WebAccess Read(SettingsReader read, WebAccess web) => web with

@@ -105,6 +105,9 @@ public sealed class EmbeddedNodeOptions
     /// <inheritdoc cref="ServerOptions.AuditLogFile"/>
     public string? AuditLogFile { get; set; }
 
+    /// <inheritdoc cref="ServerOptions.Backup"/>
+    public BackupOptions Backup { get; set; } = new();
+
     /// <inheritdoc cref="ServerOptions.Web"/>
     public WebAccess Web { get; set; } = new();
 
@@ -193,6 +196,7 @@ public sealed class EmbeddedNodeOptions
             },
             InsecureAdmin = InsecureAdmin,
             AuditLogFile = Full(AuditLogFile),
+            Backup = Backup with { Directory = Full(Backup.Directory) },
             Web = Web,
             Compat = Compat,
             Limits = Limits,

@@ -22,6 +22,11 @@ internal sealed class MetricsEndpoint(
             TlsSeries.Write(page, tls);
         }
 
+        if (services.Backups is { } backups)
+        {
+            BackupSeries.Write(page, backups);
+        }
+
         var text = Encoding.UTF8.GetBytes(await page.PrintAsync(http.RequestAborted));
 
         // Over HTTP/1.1 a connection has one response at a time, and monitoring must work when memory is short.

@@ -1,0 +1,104 @@
+using System.CommandLine;
+using System.Text;
+using Quorate.Cli.Common;
+using Quorate.Cli.Ctl;
+using Quorate.Cli.Ctl.Printing;
+using Quorate.Cli.Offline.Snapshots;
+using Quorate.Node;
+using Quorate.Storage;
+
+namespace Quorate.Cli.Offline.Inspect;
+
+/// <summary><c>quorate db inspect</c>: which prefixes use the space in a backup or a data directory.</summary>
+internal static class DbCommand
+{
+    private const string Others = "(others)";
+
+    public static Command Create(CliContext context) =>
+        new("db", "Examine a backup or the data directory of a stopped node.") { CreateInspect(context) };
+
+    private static Command CreateInspect(CliContext context)
+    {
+        var path = new Argument<string?>("path")
+        {
+            Description = "A snapshot file, or the data directory of a stopped node.",
+            Arity = ArgumentArity.ZeroOrOne,
+        };
+        var directory = new Option<string>("--data-dir") { Description = "The same as the path.", HelpName = "DIR" };
+        var prefix = new Option<string>("--prefix") { Description = "Show only these keys.", HelpName = "PREFIX" };
+        var depth = NumberOption.Create("--depth", "Group keys by this many path segments.", usual: 2);
+        var limit = NumberOption.Create("--limit", "Show the largest N; 0 shows all.", usual: 20, most: int.MaxValue);
+        var command = new Command("inspect", "Show which prefixes use the space.")
+        {
+            path, directory, prefix, depth, limit,
+        };
+        var options = new ClientOptions(context) { HasFields = true };
+        options.AddFormsTo(command);
+        OfflineCommand.SetBody(command, context, parsed =>
+        {
+            var given = (parsed.GetValue(path), parsed.GetValue(directory)) switch
+            {
+                ({ } file, null) => file,
+                (null, { } folder) => folder,
+                _ => throw CommandException.Usage("give one snapshot file or data directory"),
+            };
+            var under = Encoding.UTF8.GetBytes(parsed.GetValue(prefix) ?? "");
+            return WithHistory(OfflineCommand.FullPath(given, context), history =>
+            {
+                var groups = PrefixUsage.Measure(history, under, parsed.GetValue(depth));
+                if ((int)parsed.GetValue(limit) is var shown and > 0 && groups.Count > shown)
+                {
+                    groups = [.. groups[..shown], PrefixUsage.Sum(groups[shown..])];
+                }
+
+                Listing().Print(context, options.FormOf(parsed.CommandResult), groups);
+                return ExitCodes.Ok;
+            });
+        });
+        return command;
+    }
+
+    private static int WithHistory(string path, Func<IEnumerable<Mvcc.KeyVersion>, int> use)
+    {
+        if (!Directory.Exists(path))
+        {
+            return SnapshotCommand.WithFile(path, backup => use(backup.Versions));
+        }
+
+        // The overlay keeps recovery and migration from changing any file.
+        using var directory = OfflineCommand.Open(
+            new OverlayFileSystem(new RealFileSystem()), path, "stop the node, or inspect a backup of it");
+        using var machine = LogReplay.Load(directory, DirectorySurvey.Read(directory).Last.Index);
+        using var view = machine.OpenView();
+        return use(view.ReadVersions());
+    }
+
+    private static Listing<PrefixUsage> Listing() => new(
+        [new("prefix"), Number("keys"), Number("live-size"), Number("versions"), Number("total-size")],
+        static usage =>
+        [
+            NameOf(usage), $"{usage.Keys}", GoUnits.Size(usage.LiveBytes), $"{usage.Versions}",
+            GoUnits.Size(usage.TotalBytes),
+        ],
+        static (fields, usage) =>
+        {
+            fields.PrintText("Prefix", NameOf(usage));
+            fields.Print("Keys", usage.Keys);
+            fields.Print("LiveSize", usage.LiveBytes);
+            fields.Print("Versions", usage.Versions);
+            fields.Print("TotalSize", usage.TotalBytes);
+        },
+        static (json, usage) =>
+        {
+            json.WriteString("prefix", usage.Prefix is null ? null : NameOf(usage));
+            json.WriteNumber("keys", usage.Keys);
+            json.WriteNumber("liveSize", usage.LiveBytes);
+            json.WriteNumber("versions", usage.Versions);
+            json.WriteNumber("totalSize", usage.TotalBytes);
+        });
+
+    private static TableColumn Number(string title) => new(title) { IsNumber = true };
+
+    private static string NameOf(PrefixUsage usage) =>
+        usage.Prefix is { } prefix ? PlainText.Of(prefix) ?? GoText.Quote(prefix) : Others;
+}

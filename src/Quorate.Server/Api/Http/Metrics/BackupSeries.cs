@@ -1,0 +1,15 @@
+using Quorate.Server.Services;
+
+namespace Quorate.Server.Api.Http.Metrics;
+
+/// <summary>The series about scheduled backups.</summary>
+internal static class BackupSeries
+{
+    /// <summary>Writes them.</summary>
+    public static void Write(MetricsPage page, BackupScheduler backups)
+    {
+        page.Gauge("quorate_backup_age_seconds", "Age of the last good backup; +Inf if none.", backups.AgeSeconds);
+        page.Gauge("quorate_backup_size_bytes", "Size of the last good backup.", backups.Latest?.Bytes ?? 0);
+        page.Counter("quorate_backup_failures_total", "Number of failed scheduled backups.", backups.Failures);
+    }
+}

@@ -1,0 +1,32 @@
+namespace Quorate.Server;
+
+/// <summary>Configures the backups that a node writes on a schedule.</summary>
+public sealed record BackupOptions
+{
+    /// <summary>Gets the directory for the backups, or <see langword="null"/> for no scheduled backups.</summary>
+    public string? Directory { get; init; }
+
+    /// <summary>Gets the time between two backups. The default is one hour.</summary>
+    public TimeSpan Interval { get; init; } = TimeSpan.FromHours(1);
+
+    /// <summary>Gets how many of its backups the node keeps. The default is 24.</summary>
+    public int Keep { get; init; } = 24;
+
+    internal IEnumerable<string> Faults()
+    {
+        if (Directory is not null && string.IsNullOrWhiteSpace(Directory))
+        {
+            yield return "--backup-dir must not be empty";
+        }
+
+        if (Interval < TimeSpan.FromSeconds(1) || Interval > TimeSpan.FromDays(31))
+        {
+            yield return "--backup-interval must be from 1s to 31d";
+        }
+
+        if (Keep < 1)
+        {
+            yield return "--backup-keep must be at least 1";
+        }
+    }
+}

@@ -1,0 +1,26 @@
+using Quorate.Cli.Serve;
+using Quorate.Cli.Tests.Fakes;
+using Quorate.Server;
+
+namespace Quorate.Cli.Tests.Settings;
+
+public sealed class BackupSettingsTests
+{
+    [Fact]
+    public void Flags_and_variables_reach_the_server()
+    {
+        var run = StartLineRun.Of("--backup-dir /backups --backup-interval 15m", ("QUORATE_BACKUP_KEEP", "7"));
+
+        Assert.Equal(
+            new BackupOptions { Directory = "/backups", Interval = TimeSpan.FromMinutes(15), Keep = 7 },
+            ServeOptions.ToServer(run.Settings).Backup);
+    }
+
+    [Theory]
+    [InlineData("--backup-interval 1h", "--backup-interval needs --backup-dir")]
+    [InlineData("--backup-keep 3", "--backup-keep needs --backup-dir")]
+    [InlineData("--backup-dir /backups --backup-keep 0", "not a number from 1")]
+    [InlineData("--backup-dir /backups --backup-interval 60", "with a unit")]
+    public void Invalid_values_are_explained(string line, string expected) =>
+        Assert.Contains(expected, Assert.Single(StartLineRun.Of(line).Faults), StringComparison.Ordinal);
+}
