@@ -1,4 +1,5 @@
 using System.Text;
+using System.Text.Json.Serialization;
 using Google.Protobuf;
 
 namespace Quorate.Client;
@@ -10,6 +11,7 @@ namespace Quorate.Client;
 /// Strings are encoded as UTF-8. Arrays and memory are not copied, so do not modify them until the operation has
 /// completed.
 /// </remarks>
+[JsonConverter(typeof(BytesJsonConverter))]
 public readonly struct Bytes : IEquatable<Bytes>, IComparable<Bytes>
 {
     private readonly ByteString? _wire;

@@ -1,4 +1,9 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Diagnostics.Metrics;
 using Grpc.Core;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
 using Quorate.Client.Admin;
 using Quorate.Client.Calls;
 
@@ -32,7 +37,7 @@ public sealed class QuorateClient : IQuorateClient, IDisposable
     /// <summary>Creates a client with the specified options.</summary>
     /// <exception cref="ArgumentException">An option is invalid.</exception>
     public QuorateClient(QuorateClientOptions options)
-        : this(new EndpointPool(Checked(options)), options)
+        : this(Checked(options), calls: null)
     {
     }
 
@@ -44,26 +49,37 @@ public sealed class QuorateClient : IQuorateClient, IDisposable
     {
     }
 
-    private QuorateClient(QuorateClientOptions options, CallInvoker calls)
-        : this(new EndpointPool(options, calls), options)
+    /// <summary>Creates a client that uses a container's logging and metrics. Dependency injection calls it.</summary>
+    /// <param name="services">The service container.</param>
+    /// <param name="options">
+    /// The client options. The default is the <see cref="QuorateClientSettings"/> or
+    /// <see cref="QuorateClientOptions"/> that are configured in the container.
+    /// </param>
+    /// <param name="calls">A call invoker to use instead of the endpoints. The client does not dispose it.</param>
+    /// <exception cref="ArgumentException">An option is invalid.</exception>
+    [SuppressMessage(
+        "ApiDesign", "RS0026",
+        Justification = "A container needs one constructor whose parameters include those of all others.")]
+    public QuorateClient(IServiceProvider services, QuorateClientOptions? options = null, CallInvoker? calls = null)
+        : this(Checked(Complete(options, services)), calls)
     {
     }
 
-    private QuorateClient(EndpointPool endpoints, QuorateClientOptions options)
+    private QuorateClient(QuorateClientOptions options, CallInvoker? calls)
     {
-        _endpoints = endpoints;
+        var endpoints = _endpoints = new EndpointPool(options, calls);
         _leader = new LeaderFinder(endpoints, options);
         _keeper = new LeaseKeeper(endpoints, options);
         var caller = new Caller(endpoints, _leader, options);
+        var leases = new LeaseClient(caller, _keeper, options);
         _stream = new WatchStream(caller, options, Caller.LeaderNeeded);
         _keyStream = new WatchStream(caller, options, KeyWatches.UntilSnapshot);
-        var kv = new KvClient(caller);
+        var kv = new KvClient(caller, leases);
         Kv = kv;
         Watch = new WatchClient(_stream);
-        var calls = new TransactionCalls(caller);
-        var keyWatches = new KeyWatches(new WatchClient(_keyStream), calls, options);
-        _transactions = new TransactionClient(calls, Watch, keyWatches);
-        var leases = new LeaseClient(caller, _keeper, options);
+        var transactionCalls = new TransactionCalls(caller);
+        var keyWatches = new KeyWatches(new WatchClient(_keyStream), transactionCalls, options);
+        _transactions = new TransactionClient(transactionCalls, Watch, keyWatches);
         Lease = leases;
         _candidates = new Candidates(kv, Watch, leases);
         Lock = new LockClient(_candidates);
@@ -107,6 +123,8 @@ public sealed class QuorateClient : IQuorateClient, IDisposable
     /// <inheritdoc/>
     public IReadOnlyList<string> Endpoints => _endpoints.Names;
 
+    internal ILogger Logger => _endpoints.Logger;
+
     /// <inheritdoc/>
     public ITransaction BeginTransaction(TransactionOptions? options = null) => _transactions.Begin(options);
 
@@ -129,29 +147,33 @@ public sealed class QuorateClient : IQuorateClient, IDisposable
     /// <summary>Does the same as <see cref="DisposeAsync"/>, and blocks until it is done.</summary>
     public void Dispose() => Task.Run(() => DisposeAsync().AsTask()).GetAwaiter().GetResult();
 
+    // Returns a copy, because a configuration binder can modify the original.
     private static QuorateClientOptions Checked(QuorateClientOptions options)
     {
         ArgumentNullException.ThrowIfNull(options);
-        Require(options.Endpoints.Count > 0, "at least one endpoint is required");
-        Require(options.ConnectTimeout > TimeSpan.Zero, "the connect timeout must be greater than 0");
-        Require(options.CallTimeout > TimeSpan.Zero, "the call timeout must be greater than 0");
-        Require(options.CallTimeout <= TimeSpan.FromDays(1), "the call timeout must be at most one day");
-        Require(options.LeaderTimeout >= TimeSpan.Zero, "the leader timeout must not be negative");
-        Require(options.SilenceMax >= TimeSpan.FromSeconds(1), "SilenceMax must be at least one second");
-        Require(options.WatchAnswersMax > 0, "WatchAnswersMax must be at least 1");
-        Require(options.KeyWatchesMax > 0, "the limit on key watches must be at least 1");
-        Require(
-            options.KeyWatchLifetime.TotalDays is > 0 and <= 30,
-            "the key watch lifetime must be greater than 0 and at most 30 days");
-        options.Tls?.Validate();
-        return options;
-
-        static void Require(bool condition, string fault)
+        if (options.FindErrors() is [var error, ..])
         {
-            if (!condition)
-            {
-                throw new ArgumentException(fault, nameof(options));
-            }
+            throw new ArgumentException(error, nameof(options));
         }
+
+        options.Tls?.Validate();
+        return options with { };
+    }
+
+    // Without any registration, both kinds of options resolve to their defaults.
+    private static QuorateClientOptions FindOptions(IServiceProvider services) =>
+        services.GetService<IOptions<QuorateClientSettings>>()?.Value is { HasEndpoints: true } settings
+            ? settings.ToOptions()
+            : services.GetService<IOptions<QuorateClientOptions>>()?.Value ?? new QuorateClientOptions();
+
+    private static QuorateClientOptions Complete(QuorateClientOptions? options, IServiceProvider services)
+    {
+        ArgumentNullException.ThrowIfNull(services);
+        options ??= FindOptions(services);
+        return options with
+        {
+            LoggerFactory = options.LoggerFactory ?? services.GetService<ILoggerFactory>(),
+            MeterFactory = options.MeterFactory ?? services.GetService<IMeterFactory>(),
+        };
     }
 }

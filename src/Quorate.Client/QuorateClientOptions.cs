@@ -1,46 +1,66 @@
+using System.Diagnostics.Metrics;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.Logging;
+
 namespace Quorate.Client;
 
 /// <summary>Configures the endpoints, security, timeouts and retries of a <see cref="QuorateClient"/>.</summary>
-public sealed record QuorateClientOptions
+public sealed partial record QuorateClientOptions
 {
+    private IReadOnlyList<string> _endpoints = ["localhost:2379"];
+    private ClientTlsOptions? _tls;
+    private ClientCredentials? _credentials;
+    private TimeSpan _connectTimeout = TimeSpan.FromSeconds(2);
+    private TimeSpan _callTimeout = TimeSpan.FromSeconds(10);
+    private TimeSpan _leaderTimeout = TimeSpan.FromSeconds(5);
+    private bool _needsLeader;
+    private TimeSpan _silenceMax = TimeSpan.FromSeconds(5);
+    private bool _preferLeader = true;
+    private int _watchAnswersMax = 64;
+    private int _keyWatchesMax = 10_000;
+    private TimeSpan _keyWatchLifetime = TimeSpan.FromDays(30);
+
     /// <summary>
     /// Gets the client addresses of members, as <c>host:port</c> or as http, https, unix or unixs URLs. One is enough;
     /// with several, the client fails over when a member becomes unavailable.
     /// </summary>
     /// <value>The default is <c>localhost:2379</c>.</value>
-    public IReadOnlyList<string> Endpoints { get; init; } = ["localhost:2379"];
+    [ConfigurationKeyName(NotBound)]
+    public IReadOnlyList<string> Endpoints { get => _endpoints; init => _endpoints = value; }
 
     /// <summary>
     /// Gets the TLS settings. If they are set, an endpoint without a scheme uses TLS. Otherwise only https and unixs
     /// endpoints do, with the system's trust store.
     /// </summary>
-    public ClientTlsOptions? Tls { get; init; }
+    [ConfigurationKeyName(NotBound)]
+    public ClientTlsOptions? Tls { get => _tls; init => _tls = value; }
 
     /// <summary>
     /// Gets the credentials for all calls. They also work with a cluster that has authentication disabled.
     /// </summary>
-    public ClientCredentials? Credentials { get; init; }
+    [ConfigurationKeyName(NotBound)]
+    public ClientCredentials? Credentials { get => _credentials; init => _credentials = value; }
 
     /// <summary>Gets how long to wait for a connection before trying the next endpoint.</summary>
     /// <value>The default is 2 seconds.</value>
-    public TimeSpan ConnectTimeout { get; init; } = TimeSpan.FromSeconds(2);
+    public TimeSpan ConnectTimeout { get => _connectTimeout; init => _connectTimeout = value; }
 
     /// <summary>Gets the total time limit of a call, including retries.</summary>
     /// <value>The default is 10 seconds.</value>
-    public TimeSpan CallTimeout { get; init; } = TimeSpan.FromSeconds(10);
+    public TimeSpan CallTimeout { get => _callTimeout; init => _callTimeout = value; }
 
     /// <summary>
     /// Gets how long a call is retried while no member is reachable or no leader is known. Every endpoint is tried at
     /// least once.
     /// </summary>
     /// <value>The default is 5 seconds.</value>
-    public TimeSpan LeaderTimeout { get; init; } = TimeSpan.FromSeconds(5);
+    public TimeSpan LeaderTimeout { get => _leaderTimeout; init => _leaderTimeout = value; }
 
     /// <summary>
     /// Gets a value indicating whether a member without a leader rejects calls immediately, so that the client can try
     /// another member or report the error. Otherwise, the member waits for a leader and the call may time out.
     /// </summary>
-    public bool NeedsLeader { get; init; }
+    public bool NeedsLeader { get => _needsLeader; init => _needsLeader = value; }
 
     /// <summary>
     /// Gets how long a connection with calls in progress may be idle before the client sends a keepalive ping. The
@@ -48,35 +68,44 @@ public sealed record QuorateClientOptions
     /// second.
     /// </summary>
     /// <value>The default is 5 seconds.</value>
-    public TimeSpan SilenceMax { get; init; } = TimeSpan.FromSeconds(5);
+    public TimeSpan SilenceMax { get => _silenceMax; init => _silenceMax = value; }
+
+    /// <summary>
+    /// Gets or sets how long a member may send nothing, not even a response to a status request, while calls wait for
+    /// it. After that, the client fails over as soon as another endpoint serves linearizable reads. Writes in progress
+    /// then fail with <see cref="QuorateErrorReason.OutcomeUnknown"/>. <see cref="Timeout.InfiniteTimeSpan"/> disables
+    /// this.
+    /// </summary>
+    /// <value>The default is 1.5 seconds.</value>
+    public TimeSpan StallTimeout { get; set; } = TimeSpan.FromSeconds(1.5);
 
     /// <summary>
     /// Gets a value indicating whether calls are sent directly to the leader when its endpoint is known, which avoids
     /// forwarding. Otherwise, the client keeps using the first endpoint that responds.
     /// </summary>
     /// <value>The default is <see langword="true"/>.</value>
-    public bool PreferLeader { get; init; } = true;
+    public bool PreferLeader { get => _preferLeader; init => _preferLeader = value; }
 
     /// <summary>
     /// Gets the maximum number of unread responses buffered for each watch. Later events are fetched from the store
     /// after the buffered ones have been read.
     /// </summary>
     /// <value>The default is 64.</value>
-    public int WatchAnswersMax { get; init; } = 64;
+    public int WatchAnswersMax { get => _watchAnswersMax; init => _watchAnswersMax = value; }
 
     /// <summary>
     /// Gets the maximum number of pending key watches. Exceeding it completes the oldest one with
     /// <see cref="KeyWatchReason.Evicted"/>.
     /// </summary>
     /// <value>The default is 10,000.</value>
-    public int KeyWatchesMax { get; init; } = 10_000;
+    public int KeyWatchesMax { get => _keyWatchesMax; init => _keyWatchesMax = value; }
 
     /// <summary>
     /// Gets how long a key watch waits before it completes with <see cref="KeyWatchReason.Expired"/>. The maximum is 30
     /// days.
     /// </summary>
     /// <value>The default is 30 days.</value>
-    public TimeSpan KeyWatchLifetime { get; init; } = TimeSpan.FromDays(30);
+    public TimeSpan KeyWatchLifetime { get => _keyWatchLifetime; init => _keyWatchLifetime = value; }
 
     /// <summary>
     /// Called when disposing a lock, a leadership or a lease fails to release it, because <c>DisposeAsync</c> does not
@@ -85,4 +114,41 @@ public sealed record QuorateClientOptions
     /// </summary>
     public Action<QuorateException> OnReleaseFailed { get; init; } =
         static error => System.Diagnostics.Trace.TraceWarning(error.Message);
+
+    /// <summary>Gets the factory for the client's logger, whose category is <c>Quorate.Client</c>.</summary>
+    /// <value>By default, a client from a service container uses the container's, and others do not log.</value>
+    public ILoggerFactory? LoggerFactory { get; init; }
+
+    /// <summary>Gets the factory for the client's meter, which is named <c>Quorate.Client</c>.</summary>
+    /// <value>By default, a client from a service container uses the container's, and others share one meter.</value>
+    public IMeterFactory? MeterFactory { get; init; }
+
+    /// <summary>Returns every reason why a client cannot be created with these options.</summary>
+    internal List<string> FindErrors()
+    {
+        List<string> errors = [];
+        Require(Endpoints.Count > 0, "at least one endpoint is required");
+        Require(ConnectTimeout > TimeSpan.Zero, "the connect timeout must be greater than 0");
+        Require(CallTimeout > TimeSpan.Zero, "the call timeout must be greater than 0");
+        Require(CallTimeout <= TimeSpan.FromDays(1), "the call timeout must be at most one day");
+        Require(LeaderTimeout >= TimeSpan.Zero, "the leader timeout must not be negative");
+        Require(SilenceMax >= TimeSpan.FromSeconds(1), "SilenceMax must be at least one second");
+        Require(
+            StallTimeout == Timeout.InfiniteTimeSpan || StallTimeout is { TotalSeconds: >= 0.1, TotalDays: <= 1 },
+            "the stall timeout must be between 100 ms and one day, or infinite");
+        Require(WatchAnswersMax > 0, "WatchAnswersMax must be at least 1");
+        Require(KeyWatchesMax > 0, "the limit on key watches must be at least 1");
+        Require(
+            KeyWatchLifetime.TotalDays is > 0 and <= 30,
+            "the key watch lifetime must be greater than 0 and at most 30 days");
+        return errors;
+
+        void Require(bool condition, string error)
+        {
+            if (!condition)
+            {
+                errors.Add(error);
+            }
+        }
+    }
 }

@@ -27,8 +27,11 @@ internal sealed record CallFault(QuorateErrorReason Reason, bool IsNotDone, bool
     /// <summary>What the server said in etcd's words; null when it was the transport that failed.</summary>
     public string? ServerMessage => IsByServer(Cause) ? Cause.Status.Detail : null;
 
+    /// <summary>Replaces the transport's message if the client closed the connection itself.</summary>
+    public string? Explanation { get; init; }
+
     /// <summary>The sentence for people.</summary>
-    public string Message => SentenceOf(Cause) ?? ServerMessage ?? InnermostOf(Cause);
+    public string Message => Explanation ?? SentenceOf(Cause) ?? ServerMessage ?? InnermostOf(Cause);
 
     /// <inheritdoc/>
     public Exception? TransportError => Cause.Status.DebugException;

@@ -11,16 +11,24 @@ namespace Quorate.Client.Calls;
 /// </summary>
 internal sealed class Caller(EndpointPool endpoints, LeaderFinder leader, QuorateClientOptions options)
 {
+    private const string HasLeader = "hasleader";
+
     /// <summary>Wants an answer only from a member that knows a leader.</summary>
-    public static readonly Metadata LeaderNeeded = new() { { "hasleader", "true" } };
+    public static readonly Metadata LeaderNeeded = new() { { HasLeader, "true" } };
 
     private readonly Metadata _wishes = options.NeedsLeader ? LeaderNeeded : Metadata.Empty;
+    private readonly ClientTelemetry _telemetry = new(options.MeterFactory);
 
     /// <summary>The revision in the header of a recent answer: the store has come at least so far.</summary>
     public long HeardRevision { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); }
 
     /// <summary>Where members are asked.</summary>
     public EndpointPool Endpoints => endpoints;
+
+    /// <summary>Lets a member respond without a leader, and keeps the other headers.</summary>
+    public static CallOptions WithoutLeader(CallOptions limits) => limits.Headers?.Get(HasLeader) is { } entry
+        ? limits.WithHeaders([.. limits.Headers.Where(other => other != entry)])
+        : limits;
 
     /// <summary>Makes one call, in as many tries as it takes.</summary>
     /// <param name="attempt">One try.</param>
@@ -34,10 +42,22 @@ internal sealed class Caller(EndpointPool endpoints, LeaderFinder leader, Quorat
         AskAsync(attempt, what, isHarmlessTwice, logsIn: true, cancellationToken);
 
     /// <summary>The same; without <c>logsIn</c>, the attempt handles credentials itself or needs none.</summary>
-    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
-    public async ValueTask<Answered<T>> AskAsync<TWhat, T>(
+    public ValueTask<Answered<T>> AskAsync<TWhat, T>(
         Func<Endpoint, TWhat, CallOptions, Task<T>> attempt, TWhat what, bool isHarmlessTwice, bool logsIn,
-        CancellationToken cancellationToken)
+        CancellationToken cancellationToken) => _telemetry.IsEnabled
+        ? ObserveAnyAsync(attempt, what, isHarmlessTwice, logsIn, cancellationToken)
+        : AskAnyAsync(attempt, what, isHarmlessTwice, logsIn, observed: null, cancellationToken);
+
+    // A separate method, so that a call without listeners does not allocate the closure.
+    private ValueTask<Answered<T>> ObserveAnyAsync<TWhat, T>(
+        Func<Endpoint, TWhat, CallOptions, Task<T>> attempt, TWhat what, bool isHarmlessTwice, bool logsIn,
+        CancellationToken cancellationToken) => _telemetry.ObserveAsync<TWhat, T>(
+        observed => AskAnyAsync(attempt, what, isHarmlessTwice, logsIn, observed, cancellationToken));
+
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    private async ValueTask<Answered<T>> AskAnyAsync<TWhat, T>(
+        Func<Endpoint, TWhat, CallOptions, Task<T>> attempt, TWhat what, bool isHarmlessTwice, bool logsIn,
+        ObservedCall? observed, CancellationToken cancellationToken)
     {
         var startedAt = Stopwatch.GetTimestamp();
         var endpoint = endpoints.Current;
@@ -48,6 +68,8 @@ internal sealed class Caller(EndpointPool endpoints, LeaderFinder leader, Quorat
             ICallFault fault;
             var session = logsIn ? endpoint.Session : null;
             Login? login = null;
+            var headers = observed?.BeginAttempt(endpoint, _wishes) ?? _wishes;
+            endpoint.Detector?.OnCallStarted();
             try
             {
                 var deadline = DateTime.UtcNow + options.CallTimeout - Stopwatch.GetElapsedTime(startedAt);
@@ -56,7 +78,7 @@ internal sealed class Caller(EndpointPool endpoints, LeaderFinder leader, Quorat
                     login = await session.GetAsync(endpoint, deadline, cancellationToken).ConfigureAwait(false);
                 }
 
-                var limits = new CallOptions(_wishes, deadline, cancellationToken);
+                var limits = new CallOptions(headers, deadline, cancellationToken);
                 return new Answered<T>(await attempt(endpoint, what, limits).ConfigureAwait(false), endpoint);
             }
             catch (RpcException cause)
@@ -76,9 +98,16 @@ internal sealed class Caller(EndpointPool endpoints, LeaderFinder leader, Quorat
             {
                 fault = failed;
             }
+            finally
+            {
+                endpoint.Detector?.OnCallEnded();
+            }
 
             tries ??= new Tries(endpoints, options, isHarmlessTwice, startedAt);
-            endpoint = await tries.AfterAsync(fault, endpoint, cancellationToken).ConfigureAwait(false);
+            var next = await tries.AfterAsync(fault, endpoint, cancellationToken).ConfigureAwait(false);
+            endpoints.Logger.Retrying(OperationName<TWhat, T>.Value, endpoint.Name, fault.Reason, next.Name);
+            observed?.OnRetry(fault.Reason);
+            endpoint = next;
         }
     }
 
@@ -89,13 +118,20 @@ internal sealed class Caller(EndpointPool endpoints, LeaderFinder leader, Quorat
         CancellationToken cancellationToken) => AskOneAsync(name, attempt, what, logsIn: true, cancellationToken);
 
     /// <summary>The same; without <c>logsIn</c>, the attempt handles credentials itself.</summary>
-    public async Task<Answered<T>> AskOneAsync<TWhat, T>(
+    public Task<Answered<T>> AskOneAsync<TWhat, T>(
         string name, Func<Endpoint, TWhat, CallOptions, Task<T>> attempt, TWhat what, bool logsIn,
-        CancellationToken cancellationToken)
+        CancellationToken cancellationToken) => _telemetry.IsEnabled
+        ? _telemetry.ObserveAsync<TWhat, T>(
+            observed => AskOnlyAsync(name, attempt, what, logsIn, observed, cancellationToken)).AsTask()
+        : AskOnlyAsync(name, attempt, what, logsIn, observed: null, cancellationToken).AsTask();
+
+    private async ValueTask<Answered<T>> AskOnlyAsync<TWhat, T>(
+        string name, Func<Endpoint, TWhat, CallOptions, Task<T>> attempt, TWhat what, bool logsIn,
+        ObservedCall? observed, CancellationToken cancellationToken)
     {
         var endpoint = endpoints.Find(name);
         var limits = new CallOptions(
-            deadline: DateTime.UtcNow + options.CallTimeout, cancellationToken: cancellationToken);
+            observed?.BeginAttempt(endpoint, Metadata.Empty), DateTime.UtcNow + options.CallTimeout, cancellationToken);
         ICallFault fault;
         try
         {

@@ -15,7 +15,7 @@ internal static class Connections
     private static readonly TimeSpan PingTimeoutMin = TimeSpan.FromSeconds(1);
 
     /// <summary>A long-lived HTTP/2 connection for gRPC.</summary>
-    public static GrpcChannel ForGrpc(EndpointAddress address, QuorateClientOptions options)
+    public static GrpcChannel ForGrpc(EndpointAddress address, QuorateClientOptions options, Traffic traffic)
     {
         var handler = CreateHandler(address, options, SslApplicationProtocol.Http2);
         handler.PooledConnectionIdleTimeout = Timeout.InfiniteTimeSpan;
@@ -27,14 +27,14 @@ internal static class Connections
         handler.KeepAlivePingPolicy = HttpKeepAlivePingPolicy.WithActiveRequests;
         return GrpcChannel.ForAddress(address.Url, new GrpcChannelOptions
         {
-            HttpHandler = new DirectHandler(handler, address),
+            HttpHandler = new DirectHandler(handler, address, traffic),
             DisposeHttpClient = true,
             MaxReceiveMessageSize = null,
         });
     }
 
     /// <summary>Single-use connections for the admin routes of the HTTP API.</summary>
-    public static HttpClient ForHttp(EndpointAddress address, QuorateClientOptions options)
+    public static HttpClient ForHttp(EndpointAddress address, QuorateClientOptions options, Traffic traffic)
     {
         var handler = CreateHandler(address, options, SslApplicationProtocol.Http11);
 
@@ -44,7 +44,7 @@ internal static class Connections
 
         // The handler silently resends a request, even a write, when a reused connection breaks.
         handler.PooledConnectionIdleTimeout = TimeSpan.Zero;
-        return new HttpClient(new DirectHandler(handler, address))
+        return new HttpClient(new DirectHandler(handler, address, traffic))
         {
             BaseAddress = address.Url,
             Timeout = Timeout.InfiniteTimeSpan,

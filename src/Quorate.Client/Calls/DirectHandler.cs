@@ -16,10 +16,10 @@ internal sealed class DirectHandler : HttpMessageHandler
     private long _responded;
     private long _closed;
 
-    public DirectHandler(SocketsHttpHandler connections, EndpointAddress address)
+    public DirectHandler(SocketsHttpHandler connections, EndpointAddress address, Traffic traffic)
     {
         connections.PlaintextStreamFilter = (context, _) => new(new FirstResponseStream(
-            context.PlaintextStream, isHttp2: context.NegotiatedHttpVersion.Major == 2, address,
+            traffic.Add(context.PlaintextStream), isHttp2: context.NegotiatedHttpVersion.Major == 2, address, traffic,
             () => Interlocked.Increment(ref _responded), () => Interlocked.Increment(ref _closed)));
         _invoker = new(connections);
     }

@@ -23,10 +23,16 @@ internal sealed class Endpoint : IDisposable
 
     /// <summary>An endpoint at the other end of a connection.</summary>
     public Endpoint(string name, EndpointAddress address, QuorateClientOptions options, Session? session)
-        : this(name, Connections.ForGrpc(address, options), session)
+        : this(name, address, options, session, new Traffic())
     {
-        Address = address;
-        Http = Connections.ForHttp(address, options);
+    }
+
+    private Endpoint(
+        string name, EndpointAddress address, QuorateClientOptions options, Session? session, Traffic traffic)
+        : this(name, Connections.ForGrpc(address, options, traffic), session)
+    {
+        (Address, Traffic) = (address, traffic);
+        Http = Connections.ForHttp(address, options, traffic);
         WithholdsCredentials = session is null && options.Credentials is not null;
         _diagnosis = new TlsDiagnosis(address, options);
     }
@@ -39,6 +45,15 @@ internal sealed class Endpoint : IDisposable
 
     /// <summary>Null for an in-process client.</summary>
     public EndpointAddress? Address { get; }
+
+    /// <summary>Its connections; null for an in-process client.</summary>
+    public Traffic? Traffic { get; }
+
+    /// <summary>Null if the client has no other endpoint to fail over to.</summary>
+    public StallDetector? Detector { get; set; }
+
+    /// <summary>Whether the client has given up on it because it does not respond.</summary>
+    public bool IsStalled => Detector is { IsStalled: true };
 
     /// <summary>Supplies the token for calls to this endpoint; null if they carry no credentials.</summary>
     public Session? Session { get; }
@@ -73,7 +88,9 @@ internal sealed class Endpoint : IDisposable
     /// <inheritdoc cref="TlsDiagnosis.ExplainAsync"/>
     public ValueTask<ICallFault> ExplainAsync(
         ICallFault fault, bool mayProbePlaintext, CancellationToken cancellationToken) =>
-        _diagnosis?.ExplainAsync(fault, mayProbePlaintext, cancellationToken) ?? new(fault);
+        !IsStalled ? _diagnosis?.ExplainAsync(fault, mayProbePlaintext, cancellationToken) ?? new(fault)
+        : fault is CallFault { ServerMessage: null } lost ? new(lost with { Explanation = "it stopped responding" })
+        : new(fault);
 
     /// <summary>Explains an authentication error that results from withheld credentials.</summary>
     public string Annotate(QuorateErrorReason reason, string message) =>

@@ -1,5 +1,7 @@
 using System.Collections.Concurrent;
 using Grpc.Core;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Quorate.Client.Calls;
 
@@ -13,6 +15,7 @@ internal sealed class EndpointPool : IDisposable
     private readonly ConcurrentDictionary<string, Endpoint> _others = new(StringComparer.Ordinal);
     private readonly QuorateClientOptions _options;
     private readonly Session? _session;
+    private readonly CancellationTokenSource _closed = new();
     private int _current;
     private int _moves;
 
@@ -25,7 +28,15 @@ internal sealed class EndpointPool : IDisposable
             ? [.. options.Endpoints.Select(name => new Endpoint(name, Parse(name), options, _session))]
             : [new Endpoint("in-process", inProcess, _session)];
         Names = Array.ConvertAll(_all, static endpoint => endpoint.Name);
+        Logger = options.LoggerFactory?.CreateLogger(ClientTelemetry.Name) ?? NullLogger.Instance;
+        if (_all.Length > 1 && options.StallTimeout != Timeout.InfiniteTimeSpan)
+        {
+            Array.ForEach(_all, one => one.Detector = new StallDetector(one, this, options, _closed.Token));
+        }
     }
+
+    /// <summary>The client's logger.</summary>
+    public ILogger Logger { get; }
 
     /// <summary>How they are called.</summary>
     public IReadOnlyList<string> Names { get; }
@@ -46,9 +57,16 @@ internal sealed class EndpointPool : IDisposable
     public Endpoint After(Endpoint failed)
     {
         var at = Array.IndexOf(_all, failed);
+        var next = (at + 1) % _all.Length;
+
+        // A frozen process still accepts connections, so a write that is sent there has an unknown outcome.
+        for (var skipped = 0; skipped < _all.Length && _all[next].IsStalled; skipped++)
+        {
+            next = (next + 1) % _all.Length;
+        }
 
         // Of many calls that fail at once only the first moves on.
-        if (Interlocked.CompareExchange(ref _current, (at + 1) % _all.Length, at) == at)
+        if (Interlocked.CompareExchange(ref _current, next, at) == at)
         {
             Interlocked.Increment(ref _moves);
         }
@@ -58,6 +76,13 @@ internal sealed class EndpointPool : IDisposable
 
     /// <summary>From now on calls go there.</summary>
     public void Prefer(Endpoint endpoint) => Volatile.Write(ref _current, Array.IndexOf(_all, endpoint));
+
+    /// <summary>Moves to an endpoint that is known to work, if calls still go to the one that has failed.</summary>
+    public void Replace(Endpoint failed, Endpoint working)
+    {
+        Interlocked.CompareExchange(ref _current, Array.IndexOf(_all, working), Array.IndexOf(_all, failed));
+        Interlocked.Increment(ref _moves);
+    }
 
     /// <summary>The endpoint of that name, or at that address.</summary>
     public Endpoint Find(string name) =>
@@ -72,6 +97,7 @@ internal sealed class EndpointPool : IDisposable
     /// <inheritdoc/>
     public void Dispose()
     {
+        _closed.Cancel();
         foreach (var endpoint in _all.Concat(_others.Values))
         {
             endpoint.Dispose();

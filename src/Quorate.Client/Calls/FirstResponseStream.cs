@@ -6,10 +6,11 @@ namespace Quorate.Client.Calls;
 /// <param name="inner">The connection, after any TLS handshake.</param>
 /// <param name="isHttp2">Whether the client speaks HTTP/2 on it.</param>
 /// <param name="address">Where it leads.</param>
+/// <param name="traffic">Counts its reads, and can close it.</param>
 /// <param name="onResponse">Called at the first response.</param>
 /// <param name="onClosed">Called when it is closed, if there was a response.</param>
 internal sealed class FirstResponseStream(
-    Stream inner, bool isHttp2, EndpointAddress address, Action onResponse, Action onClosed) : Stream
+    Stream inner, bool isHttp2, EndpointAddress address, Traffic traffic, Action onResponse, Action onClosed) : Stream
 {
     private const byte TlsAlert = 21;
 
@@ -31,8 +32,17 @@ internal sealed class FirstResponseStream(
         || (response.StartsWith("HTTP/1."u8) && response.IndexOf(" 400"u8) == "HTTP/1.1".Length
             && (response.IndexOf("HTTPS"u8) >= 0 || response.IndexOf("https://"u8) >= 0));
 
-    public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default) =>
-        _hasResponse ? inner.ReadAsync(buffer, cancellationToken) : ReadFirstAsync(buffer, cancellationToken);
+    public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
+    {
+        if (!_hasResponse)
+        {
+            return ReadFirstAsync(buffer, cancellationToken);
+        }
+
+        // The start of a read means that the previous one has completed.
+        traffic.OnRead();
+        return inner.ReadAsync(buffer, cancellationToken);
+    }
 
     public override ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default) =>
         inner.WriteAsync(buffer, cancellationToken);
@@ -53,6 +63,7 @@ internal sealed class FirstResponseStream(
     {
         if (disposing)
         {
+            traffic.Remove(inner);
             inner.Dispose();
             if (_hasResponse && !Interlocked.Exchange(ref _isClosed, true))
             {
@@ -77,6 +88,7 @@ internal sealed class FirstResponseStream(
             _hasResponse = address.IsTls || !AsksForTls(buffer.Span[..count])
                 ? true
                 : throw TlsFailure.WrongScheme(address);
+            traffic.OnRead();
             onResponse();
         }
 

@@ -3,6 +3,9 @@ namespace Quorate.Client.Calls;
 /// <summary>A failed attempt over gRPC or HTTP, classified so that one retry policy serves both.</summary>
 internal interface ICallFault
 {
+    /// <summary>Why the attempt failed.</summary>
+    QuorateErrorReason Reason { get; }
+
     /// <summary>Whether the attempt definitely had no effect and never will.</summary>
     bool IsNotDone { get; }
 

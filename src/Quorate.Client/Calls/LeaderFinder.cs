@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Grpc.Core;
 using Quorate.Protocol;
 
@@ -40,13 +41,18 @@ internal sealed class LeaderFinder(EndpointPool endpoints, QuorateClientOptions 
 
     private async Task FindAsync(ulong term, int moves)
     {
+        // The search is not part of the call that has triggered it.
+        Activity.Current = null;
+
         // Saving a hop is no reason to leave TLS.
         var current = endpoints.Current;
-        foreach (var endpoint in endpoints.All.Where(other => !current.IsDowngradeTo(other.Address)))
+        var candidates = endpoints.All.Where(other => !other.IsStalled && !current.IsDowngradeTo(other.Address));
+        foreach (var endpoint in candidates)
         {
             if (await LeadsAsync(endpoint).ConfigureAwait(false))
             {
                 endpoints.Prefer(endpoint);
+                endpoints.Logger.LeaderFound(endpoint.Name, term);
                 break;
             }
         }

@@ -35,6 +35,7 @@ internal sealed class Tries(EndpointPool endpoints, QuorateClientOptions options
         var next = fault.MayPass || !fault.IsNotDone ? endpoints.After(failed) : failed;
         if (!fault.IsNotDone && !isHarmlessTwice)
         {
+            endpoints.Logger.OutcomeUnknown(failed.Name, fault.Reason);
             throw fault.ToUnknownOutcome(failed);
         }
 

@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace Quorate.Client;
 
 /// <summary>The response to a get.</summary>
@@ -9,5 +11,6 @@ public sealed record GetAnswer(AnswerHeader Header, IReadOnlyList<KeyValue> KeyV
     : Answer(Header)
 {
     /// <summary>Gets the first key-value pair that was found, or <see langword="null"/> if there is none.</summary>
+    [JsonIgnore]
     public KeyValue? First => KeyValues.Count > 0 ? KeyValues[0] : null;
 }

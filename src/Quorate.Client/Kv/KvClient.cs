@@ -1,12 +1,11 @@
 using System.Runtime.CompilerServices;
-using Grpc.Core;
 using Quorate.Client.Calls;
 using Quorate.Protocol;
 
 namespace Quorate.Client;
 
 /// <summary>Keys, over the service KV.</summary>
-internal sealed class KvClient(Caller caller) : IKvClient
+internal sealed class KvClient(Caller caller, LeaseClient leases) : IKvClient
 {
     /// <inheritdoc/>
     public async Task<GetAnswer> GetAsync(
@@ -14,7 +13,7 @@ internal sealed class KvClient(Caller caller) : IKvClient
     {
         var (response, from) = await caller.AskAsync(
             static (endpoint, request, limits) => endpoint.Kv.RangeAsync(
-                request, request.Serializable ? limits.WithHeaders(Metadata.Empty) : limits).ResponseAsync,
+                request, request.Serializable ? Caller.WithoutLeader(limits) : limits).ResponseAsync,
             KvRequests.Of(keys, options), isHarmlessTwice: true, cancellationToken).ConfigureAwait(false);
         return KvAnswers.Of(response, caller.HeaderOf(from, response.Header));
     }
@@ -38,7 +37,7 @@ internal sealed class KvClient(Caller caller) : IKvClient
         while (!scan.IsOver)
         {
             var (piece, _) = await caller.AskAsync(
-                static (endpoint, scan, limits) => scan.NextAsync(endpoint, limits.CancellationToken),
+                static (endpoint, scan, limits) => scan.NextAsync(endpoint, limits),
                 scan, isHarmlessTwice: true, cancellationToken).ConfigureAwait(false);
             foreach (var kv in piece)
             {
@@ -51,6 +50,11 @@ internal sealed class KvClient(Caller caller) : IKvClient
     public async Task<PutAnswer> PutAsync(
         Bytes key, Bytes value, PutOptions? options = null, CancellationToken cancellationToken = default)
     {
+        if (options?.TimeToLive is { } timeToLive)
+        {
+            return await PutExpiringAsync(key, value, timeToLive, options, cancellationToken).ConfigureAwait(false);
+        }
+
         var (response, from) = await caller.AskAsync(
             static (endpoint, request, limits) => endpoint.Kv.PutAsync(request, limits).ResponseAsync,
             KvRequests.Of(key, value, options), isHarmlessTwice: false, cancellationToken).ConfigureAwait(false);
@@ -92,5 +96,30 @@ internal sealed class KvClient(Caller caller) : IKvClient
             new CompactionRequest { Revision = revision, Physical = waitForSpace },
             isHarmlessTwice: false, cancellationToken).ConfigureAwait(false);
         return new Answer(caller.HeaderOf(from, response.Header));
+    }
+
+    private async Task<PutAnswer> PutExpiringAsync(
+        Bytes key, Bytes value, TimeSpan timeToLive, PutOptions options, CancellationToken cancellationToken)
+    {
+        ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(timeToLive, TimeSpan.Zero);
+        if (options.Lease != LeaseId.None || options.IgnoreLease)
+        {
+            throw new ArgumentException("TimeToLive cannot be combined with Lease or IgnoreLease", nameof(options));
+        }
+
+        var lease = await leases.GrantAsync(timeToLive, id: default, cancellationToken).ConfigureAwait(false);
+        try
+        {
+            return await PutAsync(key, value, options with { TimeToLive = null, Lease = lease.Id }, cancellationToken)
+                .ConfigureAwait(false);
+        }
+        catch (QuorateException error)
+            when (error.Reason != QuorateErrorReason.OutcomeUnknown && !Outage.IsTransient(error))
+        {
+            // The put was rejected. In the other cases the lease stays until it expires, because it may hold the key.
+            await leases.EnsureRevokedAsync(lease.Id, cancellationToken)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            throw;
+        }
     }
 }

@@ -61,6 +61,8 @@ internal static class KvRequests
     private static RequestOp Of(Op op) => op switch
     {
         Op.Get get => new RequestOp { RequestRange = Of(get.Keys, get.Options) },
+        Op.Put { Options.TimeToLive: not null } => throw new ArgumentException(
+            "a put in a transaction cannot have a TimeToLive; grant a lease and set PutOptions.Lease instead"),
         Op.Put put => new RequestOp { RequestPut = Of(put.Key, put.Value, put.Options) },
         Op.Delete delete => new RequestOp { RequestDeleteRange = Of(delete.Keys, delete.Options) },
         _ => new RequestOp { RequestTxn = Of(((Op.Nested)op).Txn) },

@@ -6,6 +6,13 @@ public sealed record PutOptions
     /// <summary>Gets the lease to attach the key to. The key is deleted when the lease expires or is revoked.</summary>
     public LeaseId Lease { get; init; }
 
+    /// <summary>
+    /// Gets the time after which the key is deleted, rounded up to whole seconds and to the cluster's shortest lease.
+    /// The client grants a new lease for the put, so this cannot be combined with <see cref="Lease"/> or used in a
+    /// <see cref="Txn"/>. A later put replaces or removes the TTL.
+    /// </summary>
+    public TimeSpan? TimeToLive { get; init; }
+
     /// <summary>Gets a value indicating whether the response includes the previous key-value pair.</summary>
     public bool ReturnPrevious { get; init; }
 

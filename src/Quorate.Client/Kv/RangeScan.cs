@@ -16,14 +16,14 @@ internal sealed class RangeScan(RangeRequest rest) : IDisposable
     public bool IsOver { get; private set; }
 
     /// <summary>The next piece.</summary>
-    public async Task<IReadOnlyList<Protocol.KeyValue>> NextAsync(
-        Endpoint endpoint, CancellationToken cancellationToken)
+    public async Task<IReadOnlyList<Protocol.KeyValue>> NextAsync(Endpoint endpoint, CallOptions limits)
     {
+        var cancellationToken = limits.CancellationToken;
         if (_stream is null || _from != endpoint)
         {
             Dispose();
             _from = endpoint;
-            _stream = endpoint.Kv.RangeStream(rest, cancellationToken: cancellationToken);
+            _stream = endpoint.Kv.RangeStream(rest, Caller.WithoutLeader(limits).Headers, null, cancellationToken);
         }
 
         try

@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace Quorate.Client;
 
 /// <summary>The response to a <see cref="Txn"/>.</summary>
@@ -7,4 +9,7 @@ namespace Quorate.Client;
 /// One response for each operation that ran, in order: a <see cref="GetAnswer"/>, <see cref="PutAnswer"/>,
 /// <see cref="DeleteAnswer"/> or <see cref="TxnAnswer"/>.
 /// </param>
-public sealed record TxnAnswer(AnswerHeader Header, bool Succeeded, IReadOnlyList<Answer> Answers) : Answer(Header);
+public sealed record TxnAnswer(
+    AnswerHeader Header,
+    bool Succeeded,
+    [property: JsonConverter(typeof(TxnAnswersJsonConverter))] IReadOnlyList<Answer> Answers) : Answer(Header);

@@ -46,6 +46,9 @@ internal sealed class KeptLease : IKeptLease
     /// <inheritdoc/>
     public CancellationToken Lost => _lost.Token;
 
+    /// <summary>Whether its owner has given it up.</summary>
+    public bool IsReleased { get; private set; }
+
     /// <summary>Whether a renewal was sent so long ago that there should be an answer.</summary>
     public bool IsOverdue => Volatile.Read(ref _sentAt) is not 0 and var at && Stopwatch.GetElapsedTime(at) > Interval;
 
@@ -93,6 +96,7 @@ internal sealed class KeptLease : IKeptLease
     /// </summary>
     public async Task RevokeAsync(CancellationToken cancellationToken)
     {
+        IsReleased = true;
         _keeper.Remove(this);
         await _lost.CancelAsync().ConfigureAwait(false);
         await _leases.EnsureRevokedAsync(Id, cancellationToken).ConfigureAwait(false);

@@ -19,6 +19,15 @@ internal sealed class LeaseClient(Caller caller, LeaseKeeper keeper, QuorateClie
         var granted = await GrantAsync(timeToLive, id: default, cancellationToken).ConfigureAwait(false);
         var lease = new KeptLease(granted.Id, granted.TimeToLive, askedAt, this, keeper);
         keeper.Add(lease);
+        lease.Lost.UnsafeRegister(
+            _ =>
+            {
+                if (!lease.IsReleased && !keeper.Closed.IsCancellationRequested)
+                {
+                    caller.Endpoints.Logger.LeaseLost(lease.Id);
+                }
+            },
+            state: null);
         return lease;
     }
 
@@ -64,7 +73,7 @@ internal sealed class LeaseClient(Caller caller, LeaseKeeper keeper, QuorateClie
 
     /// <summary>Creates a release that is retried for as long as this client lives.</summary>
     public Release NewRelease(string subject, Func<CancellationToken, Task> attempt) =>
-        new(subject, attempt, options, keeper.Closed);
+        new(subject, attempt, ReportReleaseFailure, keeper.Closed);
 
     /// <inheritdoc/>
     public async Task<LeaseStatusAnswer> GetAsync(
@@ -108,6 +117,12 @@ internal sealed class LeaseClient(Caller caller, LeaseKeeper keeper, QuorateClie
         return await stream.ResponseStream.MoveNext(limits.CancellationToken).ConfigureAwait(false)
             ? stream.ResponseStream.Current
             : throw new RpcException(new Status(StatusCode.Cancelled, "the member closed the stream"));
+    }
+
+    private void ReportReleaseFailure(QuorateException error)
+    {
+        caller.Endpoints.Logger.ReleaseFailed(error);
+        options.OnReleaseFailed(error);
     }
 
     private static QuorateException NoLease(LeaseId id, Endpoint from) =>

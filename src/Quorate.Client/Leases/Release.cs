@@ -3,10 +3,10 @@ namespace Quorate.Client;
 /// <summary>A revoke or a delete that is retried until it succeeds or the client is disposed.</summary>
 /// <param name="subject">What is released, for error messages.</param>
 /// <param name="attempt">One attempt. It must be safe to repeat.</param>
-/// <param name="options">The client's options.</param>
+/// <param name="onFailed">Reports a failure that is not thrown.</param>
 /// <param name="closed">Signals that the client is disposed.</param>
 internal sealed class Release(
-    string subject, Func<CancellationToken, Task> attempt, QuorateClientOptions options, CancellationToken closed)
+    string subject, Func<CancellationToken, Task> attempt, Action<QuorateException> onFailed, CancellationToken closed)
 {
     private readonly Lock _gate = new();
     private Task<QuorateException?>? _current;
@@ -25,7 +25,7 @@ internal sealed class Release(
     {
         if (await Start(out var isFirst).ConfigureAwait(false) is { } failure && isFirst)
         {
-            options.OnReleaseFailed(failure);
+            onFailed(failure);
         }
     }
 

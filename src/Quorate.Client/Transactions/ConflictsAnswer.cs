@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace Quorate.Client;
 
 /// <summary>Statistics about the conflicts that a member has seen since it started.</summary>
@@ -10,5 +12,6 @@ public sealed record ConflictsAnswer(
     AnswerHeader Header,
     long Commits,
     long Conflicts,
+    [property: JsonConverter(typeof(ConflictCountsJsonConverter))]
     IReadOnlyList<(Bytes Prefix, long Conflicts)> Prefixes,
     IReadOnlyList<TransactionConflict> Recent) : Answer(Header);

@@ -168,7 +168,7 @@ internal sealed class TransactionCalls(Caller caller)
         new(caller.HeaderOf(claim.From, claim.Value.Header), Isolation.Linearizable, claim.Value.Revision);
 
     // What a member answers by itself must not be refused for want of a leader.
-    private static CallOptions Local(CallOptions call) => call.WithHeaders(Metadata.Empty);
+    private static CallOptions Local(CallOptions call) => Caller.WithoutLeader(call);
 
     // Rounded up, since 0 means "no bound".
     private static long Milliseconds(TimeSpan time) => (long)Math.Ceiling(time.TotalMilliseconds);

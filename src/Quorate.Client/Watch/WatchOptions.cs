@@ -27,4 +27,10 @@ public sealed record WatchOptions
     /// Gets a value indicating whether the first response is an empty one that confirms that the watch was created.
     /// </summary>
     public bool TellCreated { get; init; }
+
+    /// <summary>
+    /// Whether the watch fails like a compacted one if it resumes at a store that lacks changes which it has already
+    /// received, as after a restore from a backup. It would otherwise wait for revisions that may never come.
+    /// </summary>
+    internal bool DetectsRollback { get; init; }
 }

@@ -131,6 +131,7 @@ internal sealed class WatchStream(Caller caller, QuorateClientOptions options, M
                 var fault = await endpoint.ExplainAsync(CallFault.Of(cause), failures >= count, _ends.Token)
                     .ConfigureAwait(false);
                 tlsFaultsInRow = fault is TlsFault ? tlsFaultsInRow + 1 : 0;
+                caller.Endpoints.Logger.WatchInterrupted(endpoint.Name, fault.Reason);
                 var isRoundOver = failures % count == 0;
                 GiveUp(fault, endpoint, isRoundOver, tlsFaultsInRow >= count ? TimeSpan.Zero : options.LeaderTimeout);
                 caller.Endpoints.After(endpoint);

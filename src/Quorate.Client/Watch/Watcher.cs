@@ -16,6 +16,7 @@ internal sealed class Watcher(KeyRange keys, WatchOptions options, int answersMa
         new BoundedChannelOptions(answersMax) { SingleReader = true, SingleWriter = true });
 
     private long _next = options.StartRevision;
+    private ulong _clusterId;
 
     /// <summary>What its reader has not read yet.</summary>
     public ChannelReader<WatchAnswer> Answers => _answers.Reader;
@@ -70,6 +71,12 @@ internal sealed class Watcher(KeyRange keys, WatchOptions options, int answersMa
     /// <summary>A member has created it.</summary>
     public void Stands(AnswerHeader header)
     {
+        if (options.DetectsRollback && HasStood && (header.ClusterId != _clusterId || header.Revision < _next - 1))
+        {
+            Fail(new QuorateException(QuorateErrorReason.Compacted, "the member has an older or different history"));
+        }
+
+        _clusterId = header.ClusterId;
         _next = _next == 0 ? header.Revision + 1 : _next;
         if (!HasStood && options.TellCreated)
         {

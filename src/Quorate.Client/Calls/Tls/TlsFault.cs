@@ -7,6 +7,8 @@ namespace Quorate.Client.Calls.Tls;
 /// <param name="IsHttp">Whether it was an admin call.</param>
 internal sealed record TlsFault(TlsFailure Failure, bool IsHttp) : ICallFault
 {
+    public QuorateErrorReason Reason => QuorateErrorReason.TlsHandshakeFailed;
+
     public bool IsNotDone => true;
 
     public bool MayPass => true;
@@ -16,7 +18,7 @@ internal sealed record TlsFault(TlsFailure Failure, bool IsHttp) : ICallFault
     public Exception? TransportError => null;
 
     public QuorateException ToException(Endpoint asked) =>
-        new(QuorateErrorReason.TlsHandshakeFailed, $"cannot connect to {asked.Name}: {Failure.Message}", Failure)
+        new(Reason, $"cannot connect to {asked.Name}: {Failure.Message}", Failure)
         {
             Endpoint = asked.Name,
             Details = IsHttp ? new ErrorDetails("tls_handshake_failed") : null,

@@ -1,0 +1,138 @@
+using System.Diagnostics;
+using Grpc.Core;
+using Quorate.Protocol;
+
+namespace Quorate.Client.Calls;
+
+/// <summary>
+/// Fails over from a member that keeps its connections open but sends nothing, such as a frozen process. Keepalive
+/// pings alone take too long for that, and etcd disconnects clients that send them more often.
+/// </summary>
+/// <remarks>
+/// A slow call is not a stall: the member must also ignore a status request. And the client leaves only once another
+/// member completes a linearizable read, because until the election is over, that member would forward writes to the
+/// frozen leader. The detector never resends anything. It closes the connections, and <see cref="Tries"/> decides.
+/// </remarks>
+internal sealed class StallDetector(
+    Endpoint endpoint, EndpointPool endpoints, QuorateClientOptions options, CancellationToken closed)
+{
+    // Silence is counted in ticks instead of elapsed time, so that a pause of this process counts only once.
+    private const int TicksBeforeProbe = 2;
+    private const int TicksBeforeFailover = 6;
+
+    private readonly Traffic _traffic = endpoint.Traffic!;
+    private int _calls;
+    private int _stalls;
+    private bool _isWatching;
+
+    /// <summary>Whether the endpoint has been left and has not responded since.</summary>
+    public bool IsStalled => Volatile.Read(ref _stalls) > 0;
+
+    private TimeSpan Tick => options.StallTimeout / TicksBeforeFailover;
+
+    private bool HasCalls => Volatile.Read(ref _calls) > 0 && !closed.IsCancellationRequested;
+
+    public void OnCallStarted()
+    {
+        Interlocked.Increment(ref _calls);
+        if (!Volatile.Read(ref _isWatching) && !Interlocked.Exchange(ref _isWatching, true))
+        {
+            _ = WatchAsync();
+        }
+    }
+
+    public void OnCallEnded() => Interlocked.Decrement(ref _calls);
+
+    private async Task WatchAsync()
+    {
+        // Probes are not part of the trace of the call that has started the loop.
+        Activity.Current = null;
+        do
+        {
+            await WatchSilenceAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            Interlocked.Exchange(ref _isWatching, false);
+        }
+        while (HasCalls && !Interlocked.Exchange(ref _isWatching, true));
+    }
+
+    // Returns as soon as data has arrived or no call is waiting.
+    private async Task WatchSilenceAsync()
+    {
+        var reads = _traffic.Reads;
+        var others = endpoints.All.Where(other => other != endpoint).ToArray();
+        var probes = new Task<bool>?[others.Length];
+        for (var ticks = 1; ; ticks++)
+        {
+            await Task.Delay(Tick, closed).ConfigureAwait(false);
+            if (!HasCalls || _traffic.Reads != reads)
+            {
+                return;
+            }
+
+            if (ticks == TicksBeforeProbe)
+            {
+                _ = RequestStatusAsync();
+            }
+
+            // The others are probed one tick early, so that their responses are there in time.
+            for (var i = 0; i < others.Length && ticks >= TicksBeforeFailover - 1; i++)
+            {
+                if (probes[i] is { IsCompletedSuccessfully: true, Result: true })
+                {
+                    FailOver(others[i]);
+                    return;
+                }
+
+                probes[i] = probes[i] is { IsCompleted: false } pending ? pending : IsServingAsync(others[i]);
+            }
+        }
+    }
+
+    private void FailOver(Endpoint to)
+    {
+        _ = AvoidUntilRecoveredAsync();
+        endpoints.Replace(endpoint, to);
+        _traffic.Abort();
+        endpoints.Logger.EndpointStalled(endpoint.Name, to.Name);
+    }
+
+    // The status request ends when the member responds, exits or times out. After that it gets calls like any other.
+    private async Task AvoidUntilRecoveredAsync()
+    {
+        Interlocked.Increment(ref _stalls);
+        await Task.Delay(Tick, closed).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await RequestStatusAsync().ConfigureAwait(false);
+        Interlocked.Decrement(ref _stalls);
+    }
+
+    private async Task RequestStatusAsync()
+    {
+        try
+        {
+            var limits = new CallOptions(deadline: DateTime.UtcNow + options.CallTimeout, cancellationToken: closed);
+            await endpoint.Maintenance.StatusAsync(new StatusRequest(), limits).ResponseAsync.ConfigureAwait(false);
+        }
+        catch (Exception error) when (error is RpcException or ObjectDisposedException)
+        {
+            // An error from the member is traffic too.
+        }
+    }
+
+    // Listing members needs no permission for any key.
+    private async Task<bool> IsServingAsync(Endpoint other)
+    {
+        try
+        {
+            var deadline = DateTime.UtcNow + options.ConnectTimeout;
+            await other.Cluster.MemberListAsync(
+                new MemberListRequest { Linearizable = true }, new CallOptions(Caller.LeaderNeeded, deadline, closed))
+                .ResponseAsync.ConfigureAwait(false);
+            return true;
+        }
+        catch (Exception error) when (error is RpcException or ObjectDisposedException)
+        {
+            // The client may be unable to log in because its login is waiting for the stalled member.
+            return error is RpcException cause && CallFault.Of(cause).Reason == QuorateErrorReason.Unauthenticated;
+        }
+    }
+}

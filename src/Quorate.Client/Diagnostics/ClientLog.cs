@@ -1,0 +1,33 @@
+using Microsoft.Extensions.Logging;
+
+namespace Quorate.Client;
+
+/// <summary>The client's log messages, with event ids 4000 to 4099. They contain no values or credentials.</summary>
+internal static partial class ClientLog
+{
+    [LoggerMessage(4001, LogLevel.Debug, "{Operation} failed at {Endpoint} ({Reason}); retrying at {NextEndpoint}.")]
+    public static partial void Retrying(
+        this ILogger logger, string operation, string endpoint, QuorateErrorReason reason, string nextEndpoint);
+
+    [LoggerMessage(
+        4002, LogLevel.Warning, "{Endpoint} did not confirm a write ({Reason}). It may or may not have been applied.")]
+    public static partial void OutcomeUnknown(this ILogger logger, string endpoint, QuorateErrorReason reason);
+
+    [LoggerMessage(4003, LogLevel.Warning, "{Endpoint} stopped responding; failing over to {NextEndpoint}.")]
+    public static partial void EndpointStalled(this ILogger logger, string endpoint, string nextEndpoint);
+
+    [LoggerMessage(4004, LogLevel.Information, "Sending calls to {Endpoint}, the leader in term {Term}.")]
+    public static partial void LeaderFound(this ILogger logger, string endpoint, ulong term);
+
+    [LoggerMessage(4005, LogLevel.Debug, "The watch stream to {Endpoint} failed ({Reason}).")]
+    public static partial void WatchInterrupted(this ILogger logger, string endpoint, QuorateErrorReason reason);
+
+    [LoggerMessage(4006, LogLevel.Warning, "Lease {Lease} is lost: it was revoked or could not be renewed in time.")]
+    public static partial void LeaseLost(this ILogger logger, LeaseId lease);
+
+    [LoggerMessage(4007, LogLevel.Warning, "Failed to release a lock, a leadership or a lease.")]
+    public static partial void ReleaseFailed(this ILogger logger, Exception error);
+
+    [LoggerMessage(4008, LogLevel.Warning, "A prefix view cannot be updated and stays at revision {Revision}.")]
+    public static partial void ViewFailed(this ILogger logger, long revision, Exception error);
+}

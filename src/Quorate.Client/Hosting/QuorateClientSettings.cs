@@ -1,0 +1,182 @@
+using System.ComponentModel;
+using Microsoft.Extensions.Configuration;
+using Quorate.Client.Calls;
+
+namespace Quorate.Client;
+
+/// <summary>
+/// The mutable counterpart of <see cref="QuorateClientOptions"/>, for <c>AddQuorateClient</c> and the options pattern.
+/// </summary>
+public sealed class QuorateClientSettings
+{
+    // There is no default endpoint: a missing setting must not send writes to whatever runs on this machine.
+    private QuorateClientOptions _options = new() { Endpoints = [] };
+    private string? _readError;
+
+    /// <summary>
+    /// Gets or sets a connection string, such as <c>host1:2379,host2:2379;User=app;Password=secret</c>. Setting it
+    /// sets the other properties that it specifies. Errors are reported by <see cref="ToOptions"/>.
+    /// </summary>
+    public string? ConnectionString
+    {
+        get;
+        set
+        {
+            // A configuration binder writes back the values that it has not changed.
+            if (value is not null && value != field)
+            {
+                Read(() => SettingsReader.ReadConnectionString(value, this));
+            }
+
+            field = value;
+        }
+    }
+
+    /// <summary>Gets or sets the members' addresses. Either this or <see cref="ConnectionString"/> is needed.</summary>
+    [ConfigurationKeyName(QuorateClientOptions.NotBound)]
+    public IReadOnlyList<string> Endpoints
+    {
+        get => _options.Endpoints;
+        set => _options = _options with { Endpoints = value };
+    }
+
+    /// <inheritdoc cref="QuorateClientOptions.Tls"/>
+    [ConfigurationKeyName(QuorateClientOptions.NotBound)]
+    public ClientTlsOptions? Tls { get => _options.Tls; set => _options = _options with { Tls = value }; }
+
+    /// <inheritdoc cref="QuorateClientOptions.Credentials"/>
+    [ConfigurationKeyName(QuorateClientOptions.NotBound)]
+    public ClientCredentials? Credentials
+    {
+        get => _options.Credentials;
+        set => _options = _options with { Credentials = value };
+    }
+
+    /// <inheritdoc cref="QuorateClientOptions.ConnectTimeout"/>
+    public TimeSpan ConnectTimeout
+    {
+        get => _options.ConnectTimeout;
+        set => _options = _options with { ConnectTimeout = value };
+    }
+
+    /// <inheritdoc cref="QuorateClientOptions.CallTimeout"/>
+    public TimeSpan CallTimeout
+    {
+        get => _options.CallTimeout;
+        set => _options = _options with { CallTimeout = value };
+    }
+
+    /// <inheritdoc cref="QuorateClientOptions.LeaderTimeout"/>
+    public TimeSpan LeaderTimeout
+    {
+        get => _options.LeaderTimeout;
+        set => _options = _options with { LeaderTimeout = value };
+    }
+
+    /// <inheritdoc cref="QuorateClientOptions.StallTimeout"/>
+    public TimeSpan StallTimeout
+    {
+        get => _options.StallTimeout;
+        set => _options = _options with { StallTimeout = value };
+    }
+
+    /// <inheritdoc cref="QuorateClientOptions.SilenceMax"/>
+    public TimeSpan SilenceMax { get => _options.SilenceMax; set => _options = _options with { SilenceMax = value }; }
+
+    /// <inheritdoc cref="QuorateClientOptions.NeedsLeader"/>
+    public bool NeedsLeader { get => _options.NeedsLeader; set => _options = _options with { NeedsLeader = value }; }
+
+    /// <inheritdoc cref="QuorateClientOptions.PreferLeader"/>
+    public bool PreferLeader { get => _options.PreferLeader; set => _options = _options with { PreferLeader = value }; }
+
+    /// <inheritdoc cref="QuorateClientOptions.WatchAnswersMax"/>
+    public int WatchAnswersMax
+    {
+        get => _options.WatchAnswersMax;
+        set => _options = _options with { WatchAnswersMax = value };
+    }
+
+    /// <inheritdoc cref="QuorateClientOptions.KeyWatchesMax"/>
+    public int KeyWatchesMax
+    {
+        get => _options.KeyWatchesMax;
+        set => _options = _options with { KeyWatchesMax = value };
+    }
+
+    /// <inheritdoc cref="QuorateClientOptions.KeyWatchLifetime"/>
+    public TimeSpan KeyWatchLifetime
+    {
+        get => _options.KeyWatchLifetime;
+        set => _options = _options with { KeyWatchLifetime = value };
+    }
+
+    /// <inheritdoc cref="QuorateClientOptions.OnReleaseFailed"/>
+    public Action<QuorateException> OnReleaseFailed
+    {
+        get => _options.OnReleaseFailed;
+        set => _options = _options with { OnReleaseFailed = value };
+    }
+
+    /// <inheritdoc cref="QuorateClientOptions.BoundEndpoints"/>
+    [ConfigurationKeyName(nameof(Endpoints)), EditorBrowsable(EditorBrowsableState.Never)]
+    public IConfigurationSection? BoundEndpoints { get => null; set => Read(() => _options.BoundEndpoints = value); }
+
+    /// <inheritdoc cref="QuorateClientOptions.BoundTls"/>
+    [ConfigurationKeyName(nameof(Tls)), EditorBrowsable(EditorBrowsableState.Never)]
+    public IConfigurationSection? BoundTls { get => null; set => Read(() => _options.BoundTls = value); }
+
+    /// <inheritdoc cref="QuorateClientOptions.BoundCredentials"/>
+    [ConfigurationKeyName(nameof(Credentials)), EditorBrowsable(EditorBrowsableState.Never)]
+    public IConfigurationSection? BoundCredentials
+    {
+        get => null;
+        set => Read(() => _options.BoundCredentials = value);
+    }
+
+    internal bool HasEndpoints => Endpoints.Count > 0 || ConnectionString is not null;
+
+    /// <summary>Validates the settings and converts them to options for a <see cref="QuorateClient"/>.</summary>
+    /// <exception cref="ArgumentException">A setting is invalid.</exception>
+    public QuorateClientOptions ToOptions()
+    {
+        var options = _options with { };
+        if (_readError is not null || options.Endpoints.Count == 0)
+        {
+            throw new ArgumentException(_readError
+                ?? "no endpoint is configured; set Endpoints or ConnectionString, such as host1:2379,host2:2379");
+        }
+
+        var errors = options.FindErrors();
+        foreach (var endpoint in options.Endpoints)
+        {
+            if (EndpointAddress.TryParse(endpoint, defaultsToTls: false, out var error) is null)
+            {
+                errors.Add(error);
+            }
+        }
+
+        try
+        {
+            options.Tls?.Validate();
+        }
+        catch (ArgumentException error)
+        {
+            errors.Add(error.Message);
+        }
+
+        return errors.Count == 0 ? options : throw new ArgumentException(string.Join("; ", errors));
+    }
+
+    /// <summary>Runs a reader and keeps its error, so that validation reports it like any other.</summary>
+    internal void Read(Action read)
+    {
+        try
+        {
+            read();
+        }
+        catch (ArgumentException error)
+        {
+            _readError ??= error.Message;
+        }
+    }
+}

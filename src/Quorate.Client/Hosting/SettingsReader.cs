@@ -1,0 +1,176 @@
+using System.Data.Common;
+using System.Globalization;
+using Microsoft.Extensions.Configuration;
+
+namespace Quorate.Client;
+
+/// <summary>
+/// Reads client settings from configuration and connection strings, without reflection. It throws
+/// <see cref="ArgumentException"/> with the name of the invalid setting, and never with a password or token.
+/// </summary>
+internal static class SettingsReader
+{
+    private const StringSplitOptions Tidy = StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries;
+
+    private static readonly string[] CredentialKeys = ["User", "Password", "Token"];
+    private static readonly string[] TlsKeys = ["CaFile", "CertFile", "KeyFile", "ServerName", "InsecureSkipVerify"];
+
+    private static readonly (string Key, Action<QuorateClientSettings, Setting> Apply)[] Scalars =
+    [
+        ("Timeout", static (to, setting) => to.CallTimeout = setting.ToDuration()),
+        ("CallTimeout", static (to, setting) => to.CallTimeout = setting.ToDuration()),
+        ("ConnectTimeout", static (to, setting) => to.ConnectTimeout = setting.ToDuration()),
+        ("LeaderTimeout", static (to, setting) => to.LeaderTimeout = setting.ToDuration()),
+        ("StallTimeout", static (to, setting) => to.StallTimeout = setting.ToDuration()),
+        ("SilenceMax", static (to, setting) => to.SilenceMax = setting.ToDuration()),
+        ("KeyWatchLifetime", static (to, setting) => to.KeyWatchLifetime = setting.ToDuration()),
+        ("NeedsLeader", static (to, setting) => to.NeedsLeader = setting.ToBoolean()),
+        ("PreferLeader", static (to, setting) => to.PreferLeader = setting.ToBoolean()),
+        ("WatchAnswersMax", static (to, setting) => to.WatchAnswersMax = setting.ToInt32()),
+        ("KeyWatchesMax", static (to, setting) => to.KeyWatchesMax = setting.ToInt32()),
+    ];
+
+    /// <summary>Applies a section. Unknown keys at its top level are ignored, since others may share it.</summary>
+    public static void Read(IConfiguration configuration, QuorateClientSettings to)
+    {
+        // A section such as ConnectionStrings:Quorate has a value instead of children.
+        to.ConnectionString =
+            configuration["ConnectionString"] ?? (configuration as IConfigurationSection)?.Value ?? to.ConnectionString;
+        to.Endpoints = ReadEndpoints(configuration.GetSection("Endpoints")) ?? to.Endpoints;
+        Read(key => Find(configuration, key), to);
+        to.Tls = ReadTls(configuration.GetSection("Tls"), to.Tls);
+        to.Credentials = ReadCredentials(configuration.GetSection("Credentials"), to.Credentials);
+    }
+
+    /// <summary>Applies <c>endpoints;Key=value;...</c>. Values are quoted as in ADO.NET.</summary>
+    public static void ReadConnectionString(string text, QuorateClientSettings to)
+    {
+        var parts = text.Split(';', 2);
+        var startsWithEndpoints = !parts[0].Contains('=', StringComparison.Ordinal);
+        var pairs = new DbConnectionStringBuilder();
+        try
+        {
+            pairs.ConnectionString = !startsWithEndpoints ? text : parts.ElementAtOrDefault(1);
+        }
+        catch (ArgumentException)
+        {
+            throw new ArgumentException(
+                "the connection string is malformed; use host1:2379,host2:2379;Key=value and put quotes around a "
+                + "value that contains a semicolon");
+        }
+
+        string[] known = ["Endpoints", .. CredentialKeys, .. TlsKeys, .. Scalars.Select(static scalar => scalar.Key)];
+        RejectUnknown("the connection string", pairs.Keys.Cast<string>(), known);
+        var endpoints = $"{(startsWithEndpoints ? parts[0] : "")},{Lookup("Endpoints")?.Value}".Split(',', Tidy);
+        to.Endpoints = endpoints.Length > 0 ? endpoints : to.Endpoints;
+        Read(Lookup, to);
+
+        Setting? Lookup(string key) => pairs.TryGetValue(key, out var value) ? new(key, (string)value) : null;
+    }
+
+    /// <summary>Reads a comma-separated list or an array. Returns null if the section does not exist.</summary>
+    public static string[]? ReadEndpoints(IConfigurationSection? section)
+    {
+        if (!section.Exists())
+        {
+            return null;
+        }
+
+        // An environment variable that sets the whole list overrides an array in a file.
+        string?[] lists = section.Value is { Length: > 0 } list
+            ? [list]
+            : [.. section.GetChildren().Select(static child => child.Value)];
+        return string.Join(',', lists).Split(',', Tidy);
+    }
+
+    public static ClientTlsOptions? ReadTls(IConfigurationSection? section, ClientTlsOptions? current) =>
+        HasSettings(section, TlsKeys) ? ReadTls(key => Find(section!, key), current) : current;
+
+    public static ClientCredentials? ReadCredentials(IConfigurationSection? section, ClientCredentials? current) =>
+        HasSettings(section, CredentialKeys) ? ReadCredentials(key => Find(section!, key), current) : current;
+
+    private static void Read(Func<string, Setting?> find, QuorateClientSettings to)
+    {
+        to.Tls = ReadTls(find, to.Tls);
+        to.Credentials = ReadCredentials(find, to.Credentials);
+        foreach (var (key, apply) in Scalars)
+        {
+            if (find(key) is { } setting)
+            {
+                apply(to, setting);
+            }
+        }
+    }
+
+    private static ClientTlsOptions? ReadTls(Func<string, Setting?> find, ClientTlsOptions? current) =>
+        TlsKeys.All(key => find(key) is null) ? current : (current ?? new()) with
+        {
+            CaFile = find("CaFile")?.Value ?? current?.CaFile,
+            CertFile = find("CertFile")?.Value ?? current?.CertFile,
+            KeyFile = find("KeyFile")?.Value ?? current?.KeyFile,
+            ServerName = find("ServerName")?.Value ?? current?.ServerName,
+            InsecureSkipVerify = find("InsecureSkipVerify")?.ToBoolean() ?? current?.InsecureSkipVerify ?? false,
+        };
+
+    private static ClientCredentials? ReadCredentials(Func<string, Setting?> find, ClientCredentials? current) =>
+        (find("User"), find("Password"), find("Token")) switch
+        {
+            (null, null, null) => current,
+            (null, null, { } token) => ClientCredentials.FromToken(token.Value),
+            ({ } user, { } password, null) => ClientCredentials.FromPassword(user.Value, password.Value),
+            (_, _, { } token) => throw new ArgumentException($"{token.Name} cannot be combined with User or Password"),
+            ({ } user, _, _) => throw new ArgumentException($"{user.Name} is set, but Password is not"),
+            (_, { } password, _) => throw new ArgumentException($"{password.Name} is set, but User is not"),
+        };
+
+    private static Setting? Find(IConfiguration configuration, string key) =>
+        configuration.GetSection(key) is { Value: { Length: > 0 } value } section ? new(section.Path, value) : null;
+
+    // A misspelled key here would silently weaken security.
+    private static bool HasSettings(IConfigurationSection? section, string[] known)
+    {
+        if (section?.Value is { Length: > 0 })
+        {
+            throw new ArgumentException($"{section.Path} must be a section with the keys {string.Join(", ", known)}");
+        }
+
+        RejectUnknown(section?.Path, section?.GetChildren().Select(static child => child.Key) ?? [], known);
+        return section is not null && known.Any(key => Find(section, key) is not null);
+    }
+
+    private static void RejectUnknown(string? source, IEnumerable<string> keys, string[] known)
+    {
+        if (keys.Except(known, StringComparer.OrdinalIgnoreCase).FirstOrDefault() is { } unknown)
+        {
+            throw new ArgumentException(
+                $"{source} has the unknown setting '{unknown}'; valid settings are {string.Join(", ", known)}");
+        }
+    }
+
+    private sealed record Setting(string Name, string Value)
+    {
+        public bool ToBoolean() => bool.TryParse(Value, out var value) ? value : throw Invalid("true or false");
+
+        public int ToInt32() =>
+            int.TryParse(Value, CultureInfo.InvariantCulture, out var value) ? value : throw Invalid("an integer");
+
+        // A number without a unit is rejected, because TimeSpan would read it as days.
+        public TimeSpan ToDuration()
+        {
+            var text = Value.Trim().ToLowerInvariant();
+            var digits = text.TrimEnd('m', 's', 'h');
+            var unitMs = text[digits.Length..] switch
+            {
+                "ms" => 1, "s" => 1000, "m" => 60_000, "h" => 3_600_000, _ => 0,
+            };
+            var culture = CultureInfo.InvariantCulture;
+            return text == "infinite" ? Timeout.InfiniteTimeSpan
+                : text.Contains(':', StringComparison.Ordinal) && TimeSpan.TryParse(text, culture, out var span) ? span
+                : unitMs > 0 && double.TryParse(digits, NumberStyles.AllowDecimalPoint, culture, out var count)
+                    && count is >= 0 and < 1e8 ? TimeSpan.FromMilliseconds(count * unitMs)
+                : throw Invalid("a duration such as 500ms, 5s or 00:00:05");
+        }
+
+        private ArgumentException Invalid(string expected) => new($"{Name} is '{Value}', but must be {expected}");
+    }
+}

@@ -1,0 +1,28 @@
+using System.ComponentModel;
+using System.Text.Json;
+using System.Text.Json.Serialization;
+
+namespace Quorate.Client;
+
+/// <summary>
+/// Converts <see cref="ConflictsAnswer.Prefixes"/>, whose tuples would be empty objects. It is applied automatically.
+/// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
+public sealed class ConflictCountsJsonConverter : JsonConverter<IReadOnlyList<(Bytes Prefix, long Conflicts)>>
+{
+    /// <inheritdoc/>
+    public override IReadOnlyList<(Bytes Prefix, long Conflicts)> Read(
+        ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) => Array.ConvertAll(
+        (Count[])JsonSerializer.Deserialize(ref reader, AnswerJson.Of(typeof(Count[]), options))!,
+        static count => (count.Prefix, count.Conflicts));
+
+    /// <inheritdoc/>
+    public override void Write(
+        Utf8JsonWriter writer, IReadOnlyList<(Bytes Prefix, long Conflicts)> value, JsonSerializerOptions options) =>
+        JsonSerializer.Serialize(
+            writer,
+            value.Select(static count => new Count(count.Prefix, count.Conflicts)).ToArray(),
+            AnswerJson.Of(typeof(Count[]), options));
+
+    internal readonly record struct Count(Bytes Prefix, long Conflicts);
+}

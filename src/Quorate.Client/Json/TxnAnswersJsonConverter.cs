@@ -1,0 +1,47 @@
+using System.ComponentModel;
+using System.Text.Json;
+using System.Text.Json.Serialization;
+
+namespace Quorate.Client;
+
+/// <summary>Converts <see cref="TxnAnswer.Answers"/> without losing their types. It is applied automatically.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
+public sealed class TxnAnswersJsonConverter : JsonConverter<IReadOnlyList<Answer>>
+{
+    /// <inheritdoc/>
+    public override IReadOnlyList<Answer> Read(
+        ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options)
+    {
+        using var document = JsonDocument.ParseValue(ref reader);
+        return document.RootElement is { ValueKind: JsonValueKind.Array } answers
+            ? [.. answers.EnumerateArray().Select(one => (Answer)one.Deserialize(AnswerJson.Of(TypeOf(one), options))!)]
+            : throw new JsonException("The responses of a transaction must be an array.");
+
+        // Each type but PutAnswer has a list that no other has.
+        Type TypeOf(JsonElement answer) =>
+            answer.ValueKind != JsonValueKind.Object ? throw new JsonException("A response must be an object.")
+            : HasList(answer, nameof(GetAnswer.KeyValues), options) ? typeof(GetAnswer)
+            : HasList(answer, nameof(TxnAnswer.Answers), options) ? typeof(TxnAnswer)
+            : HasList(answer, nameof(DeleteAnswer.Previous), options) ? typeof(DeleteAnswer)
+            : typeof(PutAnswer);
+    }
+
+    /// <inheritdoc/>
+    public override void Write(Utf8JsonWriter writer, IReadOnlyList<Answer> value, JsonSerializerOptions options)
+    {
+        writer.WriteStartArray();
+        foreach (var answer in value)
+        {
+            JsonSerializer.Serialize(writer, answer, AnswerJson.Of(answer.GetType(), options));
+        }
+
+        writer.WriteEndArray();
+    }
+
+    private static bool HasList(JsonElement answer, string member, JsonSerializerOptions options)
+    {
+        var name = options.PropertyNamingPolicy?.ConvertName(member) ?? member;
+        return answer.EnumerateObject().Any(property => property.Value.ValueKind == JsonValueKind.Array
+            && property.Name.Equals(name, StringComparison.OrdinalIgnoreCase));
+    }
+}

@@ -1,0 +1,70 @@
+using System.ComponentModel;
+using System.Text.Json.Serialization;
+using Microsoft.Extensions.Configuration;
+
+namespace Quorate.Client;
+
+// The source-generated configuration binder silently skips init-only properties, and the reflection binder appends to
+// a list's default and ignores a comma-separated one. Either would send calls to the wrong cluster. Turning an init
+// accessor into a setter would break compiled programs, so binders get a settable property for each key instead.
+public sealed partial record QuorateClientOptions
+{
+    // A key that no configuration has. It makes binders skip a property.
+    internal const string NotBound = "(not bound)";
+
+    /// <summary>Lets a configuration binder replace <see cref="Endpoints"/>. Do not use it in code.</summary>
+    [ConfigurationKeyName(nameof(Endpoints)), EditorBrowsable(EditorBrowsableState.Never), JsonIgnore]
+    public IConfigurationSection? BoundEndpoints
+    {
+        get => null;
+        set => _endpoints = SettingsReader.ReadEndpoints(value) ?? _endpoints;
+    }
+
+    /// <summary>Lets a configuration binder set <see cref="Tls"/>. Do not use it in code.</summary>
+    [ConfigurationKeyName(nameof(Tls)), EditorBrowsable(EditorBrowsableState.Never), JsonIgnore]
+    public IConfigurationSection? BoundTls { get => null; set => _tls = SettingsReader.ReadTls(value, _tls); }
+
+    /// <summary>Lets a configuration binder set <see cref="Credentials"/>. Do not use it in code.</summary>
+    [ConfigurationKeyName(nameof(Credentials)), EditorBrowsable(EditorBrowsableState.Never), JsonIgnore]
+    public IConfigurationSection? BoundCredentials
+    {
+        get => null;
+        set => _credentials = SettingsReader.ReadCredentials(value, _credentials);
+    }
+
+    /// <summary>Lets a configuration binder set <see cref="ConnectTimeout"/>. Do not use it in code.</summary>
+    [ConfigurationKeyName(nameof(ConnectTimeout)), EditorBrowsable(EditorBrowsableState.Never), JsonIgnore]
+    public TimeSpan BoundConnectTimeout { get => _connectTimeout; set => _connectTimeout = value; }
+
+    /// <summary>Lets a configuration binder set <see cref="CallTimeout"/>. Do not use it in code.</summary>
+    [ConfigurationKeyName(nameof(CallTimeout)), EditorBrowsable(EditorBrowsableState.Never), JsonIgnore]
+    public TimeSpan BoundCallTimeout { get => _callTimeout; set => _callTimeout = value; }
+
+    /// <summary>Lets a configuration binder set <see cref="LeaderTimeout"/>. Do not use it in code.</summary>
+    [ConfigurationKeyName(nameof(LeaderTimeout)), EditorBrowsable(EditorBrowsableState.Never), JsonIgnore]
+    public TimeSpan BoundLeaderTimeout { get => _leaderTimeout; set => _leaderTimeout = value; }
+
+    /// <summary>Lets a configuration binder set <see cref="NeedsLeader"/>. Do not use it in code.</summary>
+    [ConfigurationKeyName(nameof(NeedsLeader)), EditorBrowsable(EditorBrowsableState.Never), JsonIgnore]
+    public bool BoundNeedsLeader { get => _needsLeader; set => _needsLeader = value; }
+
+    /// <summary>Lets a configuration binder set <see cref="SilenceMax"/>. Do not use it in code.</summary>
+    [ConfigurationKeyName(nameof(SilenceMax)), EditorBrowsable(EditorBrowsableState.Never), JsonIgnore]
+    public TimeSpan BoundSilenceMax { get => _silenceMax; set => _silenceMax = value; }
+
+    /// <summary>Lets a configuration binder set <see cref="PreferLeader"/>. Do not use it in code.</summary>
+    [ConfigurationKeyName(nameof(PreferLeader)), EditorBrowsable(EditorBrowsableState.Never), JsonIgnore]
+    public bool BoundPreferLeader { get => _preferLeader; set => _preferLeader = value; }
+
+    /// <summary>Lets a configuration binder set <see cref="WatchAnswersMax"/>. Do not use it in code.</summary>
+    [ConfigurationKeyName(nameof(WatchAnswersMax)), EditorBrowsable(EditorBrowsableState.Never), JsonIgnore]
+    public int BoundWatchAnswersMax { get => _watchAnswersMax; set => _watchAnswersMax = value; }
+
+    /// <summary>Lets a configuration binder set <see cref="KeyWatchesMax"/>. Do not use it in code.</summary>
+    [ConfigurationKeyName(nameof(KeyWatchesMax)), EditorBrowsable(EditorBrowsableState.Never), JsonIgnore]
+    public int BoundKeyWatchesMax { get => _keyWatchesMax; set => _keyWatchesMax = value; }
+
+    /// <summary>Lets a configuration binder set <see cref="KeyWatchLifetime"/>. Do not use it in code.</summary>
+    [ConfigurationKeyName(nameof(KeyWatchLifetime)), EditorBrowsable(EditorBrowsableState.Never), JsonIgnore]
+    public TimeSpan BoundKeyWatchLifetime { get => _keyWatchLifetime; set => _keyWatchLifetime = value; }
+}

@@ -1,0 +1,112 @@
+using Quorate.Client.Tests.Nodes;
+
+namespace Quorate.Client.Tests;
+
+/// <summary>A member that keeps its connections open and sends nothing, as a frozen process does.</summary>
+[Collection("real nodes")]
+public sealed class StallTests(OneNode node) : IClassFixture<OneNode>, IDisposable
+{
+    private readonly string _good = node.OverSocket.Endpoints[0];
+    private readonly FreezingProxy _frozen = new(node.OverSocket.Endpoints[0]);
+    private readonly RecordedLog _log = new();
+
+    public void Dispose() => _frozen.Dispose();
+
+    [Fact]
+    public async Task Read_and_watch_move_to_another_member()
+    {
+        await using var client = NewClient(_frozen.Endpoint, _good);
+        var changes = client.Watch.WatchAsync("moves", new WatchOptions { TellCreated = true }).GetAsyncEnumerator();
+        await changes.MoveNextAsync();
+        _frozen.Freeze();
+        await node.InProcess.Kv.PutAsync("moves", "1");
+
+        var read = await client.Kv.GetAsync("moves");
+
+        Assert.Equal(_good, read.Header.Endpoint);
+        Assert.True(await changes.MoveNextAsync().AsTask().WaitAsync(Eventually.Limit));
+        Assert.Equal("1", Assert.Single(changes.Current.Events).Value);
+        await changes.DisposeAsync();
+        await Eventually.HoldsAsync(() =>
+            _log.Lines.Contains($"Warning: {_frozen.Endpoint} stopped responding; failing over to {_good}."));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Write_is_not_resent_and_the_next_one_goes_elsewhere(bool isConnected)
+    {
+        await using var client = NewClient(_frozen.Endpoint, _good);
+        if (isConnected)
+        {
+            await client.Kv.GetAsync("once");
+        }
+
+        _frozen.Freeze();
+
+        var unknown = await Assert.ThrowsAsync<QuorateException>(() => client.Kv.PutAsync("once", "1"));
+
+        Assert.Equal(QuorateErrorReason.OutcomeUnknown, unknown.Reason);
+        Assert.Contains("it stopped responding", unknown.Message, StringComparison.Ordinal);
+        Assert.Equal(_good, (await client.Kv.PutAsync("next", "1")).Header.Endpoint);
+        Assert.Null(await client.Kv.GetStringAsync("once"));
+    }
+
+    [Fact]
+    public async Task Transaction_is_committed_once_at_another_member()
+    {
+        await using var client = NewClient(_frozen.Endpoint, _good);
+
+        var commit = await client.Transactions.RunAsync(
+            async tx =>
+            {
+                await tx.GetAsync("committed");
+                tx.Put("committed", "1");
+                _frozen.Freeze();
+            },
+            new TransactionOptions { TimeLimit = Eventually.Limit });
+
+        Assert.Equal(_good, commit.Header.Endpoint);
+        Assert.Equal(1, (await client.Kv.GetAsync("committed")).First!.Version);
+    }
+
+    [Fact]
+    public async Task Write_keeps_waiting_while_no_other_member_serves()
+    {
+        await using var breaking = new BreakingListener();
+        await using var client = NewClient(_frozen.Endpoint, breaking.Endpoint);
+        _frozen.Freeze();
+
+        var put = client.Kv.PutAsync("patient", "1");
+        await Eventually.HoldsAsync(() => breaking.Broken >= 3 || put.IsCompleted);
+        _frozen.Thaw();
+
+        Assert.Equal(_frozen.Endpoint, (await put).Header.Endpoint);
+    }
+
+    [Fact]
+    public async Task Slow_write_at_a_responsive_member_is_not_interrupted()
+    {
+        await using var client = NewClient(_good, _frozen.Endpoint);
+        await using var reserving = node.InProcess.BeginTransaction(new TransactionOptions { HasPriority = true });
+        await reserving.GetAsync("reserved");
+
+        var put = await client.Kv.PutAsync("reserved", "1");
+
+        Assert.Equal(1, (await client.Kv.GetAsync("reserved")).First!.Version);
+        Assert.Equal(_good, put.Header.Endpoint);
+    }
+
+    // Neither keepalive pings nor the connect timeout can end a call here.
+    private QuorateClient NewClient(params string[] endpoints) => new(new QuorateClientOptions
+    {
+        Endpoints = endpoints,
+        StallTimeout = TimeSpan.FromMilliseconds(600),
+        SilenceMax = TimeSpan.FromHours(1),
+        ConnectTimeout = TimeSpan.FromHours(1),
+        CallTimeout = TimeSpan.FromSeconds(60),
+        LeaderTimeout = TimeSpan.FromSeconds(60),
+        PreferLeader = false,
+        LoggerFactory = _log,
+    });
+}
