@@ -1,0 +1,53 @@
+using Quorate.Client;
+using Quorate.Extensions.Configuration;
+
+namespace Microsoft.Extensions.Configuration;
+
+/// <summary>Adds the keys under a prefix to the configuration, and reloads them when they change.</summary>
+/// <remarks>With the prefix <c>app/</c>, the key <c>app/Smtp/Host</c> becomes the setting <c>Smtp:Host</c>.</remarks>
+public static class QuorateConfigurationBuilderExtensions
+{
+    /// <summary>Adds a prefix of the cluster that <c>ConnectionStrings:Quorate</c> specifies.</summary>
+    public static IConfigurationBuilder AddQuorate(this IConfigurationBuilder builder, string prefix) =>
+        builder.AddQuorate(prefix, static _ => { });
+
+    /// <summary>Adds a prefix of a cluster, such as <c>host1:2379,host2:2379</c>.</summary>
+    public static IConfigurationBuilder AddQuorate(
+        this IConfigurationBuilder builder, string prefix, string connectionString) =>
+        builder.AddQuorate(prefix, connectionString, static _ => { });
+
+    /// <summary>Adds a prefix of a cluster, with more options.</summary>
+    public static IConfigurationBuilder AddQuorate(
+        this IConfigurationBuilder builder, string prefix, string connectionString,
+        Action<QuorateConfigurationSource> configure)
+    {
+        ArgumentNullException.ThrowIfNull(connectionString);
+        return builder.AddQuorate(prefix, (source => source.ConnectionString = connectionString) + configure);
+    }
+
+    /// <summary>Adds a prefix that is read with an existing client. The configuration does not dispose it.</summary>
+    public static IConfigurationBuilder AddQuorate(
+        this IConfigurationBuilder builder, string prefix, IQuorateClient client)
+    {
+        ArgumentNullException.ThrowIfNull(client);
+        return builder.AddQuorate(prefix, source => source.Client = client);
+    }
+
+    /// <summary>Adds a prefix, with options that specify the cluster and how failures are handled.</summary>
+    public static IConfigurationBuilder AddQuorate(
+        this IConfigurationBuilder builder, string prefix, Action<QuorateConfigurationSource> configure)
+    {
+        ArgumentNullException.ThrowIfNull(builder);
+        ArgumentNullException.ThrowIfNull(prefix);
+        ArgumentNullException.ThrowIfNull(configure);
+        var source = new QuorateConfigurationSource { Prefix = prefix };
+        configure(source);
+        if (source is { Client: null, ClientOptions: null, ConnectionString: null })
+        {
+            // A host's builder can already be read. Building any other here would load its sources twice.
+            source.ConnectionString = (builder as IConfiguration)?.GetConnectionString("Quorate");
+        }
+
+        return builder.Add(source);
+    }
+}
