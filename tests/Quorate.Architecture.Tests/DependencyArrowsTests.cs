@@ -98,7 +98,7 @@ public sealed class DependencyArrowsTests
         const string byHand = "bench/Quorate.DotNextFront/Quorate.DotNextFront.csproj";
         var solution = XDocument.Parse(Repository.Read("Quorate.slnx"));
         var listed = solution.Descendants("Project").Select(project => project.Attribute("Path")!.Value);
-        var present = ProjectFile.Under("src", "tests", "bench", "eng").Select(project => project.File);
+        var present = ProjectFile.Under("src", "tests", "bench", "eng", "samples").Select(project => project.File);
 
         Assert.Equal(present.Order(StringComparer.Ordinal), listed.Append(byHand).Order(StringComparer.Ordinal));
     }
@@ -107,7 +107,7 @@ public sealed class DependencyArrowsTests
     public void Every_project_keeps_its_lock_file()
     {
         Finding.AssertNone(
-            from project in ProjectFile.Under("src", "tests", "bench", "eng")
+            from project in ProjectFile.Under("src", "tests", "bench", "eng", "samples")
             where !Repository.Exists($"{Path.GetDirectoryName(project.File)}/packages.lock.json")
             select new Finding(project.File, 1, "has no packages.lock.json beside it"));
     }

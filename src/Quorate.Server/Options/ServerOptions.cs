@@ -5,7 +5,7 @@ namespace Quorate.Server;
 /// <summary>Configures the listeners of a node and the limits of its client APIs.</summary>
 public sealed class ServerOptions
 {
-    private static readonly ListDefault DefaultClientUrls = new("http://localhost:2379");
+    internal static readonly ListDefault DefaultClientUrls = new("http://localhost:2379");
     private static readonly ListDefault DefaultPeerUrls = new("http://localhost:2380");
 
     /// <summary>

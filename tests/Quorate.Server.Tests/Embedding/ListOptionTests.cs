@@ -25,6 +25,7 @@ public sealed class ListOptionTests
         Assert.Equal(["http://10.0.0.1:1", "http://localhost:2379"], options.ListenClientUrls);
         Assert.Equal(["http://10.0.0.1:2"], options.ListenPeerUrls);
         Assert.Equal(["kv.example"], options.Web.Hosts);
+        Assert.Equal(options.ListenClientUrls, Configuration.Get<EmbeddedNodeOptions>()!.ListenClientUrls);
     }
 
     [Fact]

@@ -31,7 +31,11 @@ public sealed class EmbeddedNodeOptions
 
     /// <summary>Gets or sets the URLs to listen on for clients. An empty list opens no client port.</summary>
     /// <value>The default is <c>http://localhost:2379</c>.</value>
-    public IReadOnlyList<string> ListenClientUrls { get; set; } = Server.ListenClientUrls;
+    public IReadOnlyList<string> ListenClientUrls
+    {
+        get => field ?? ServerOptions.DefaultClientUrls.For(this);
+        set => field = ServerOptions.DefaultClientUrls.RemoveFrom(value, this);
+    }
 
     /// <summary>Gets or sets the client URLs that the node publishes to the cluster.</summary>
     /// <value>The default is the <see cref="ListenClientUrls"/>, or else the host's URLs that map the API.</value>

@@ -55,8 +55,8 @@ public static class QuorateServerServiceCollectionExtensions
             services.AddOptions().AddHealthChecks()
                 .AddCheck<EmbeddedNodeHealthCheck>(EmbeddedNodeHealthCheck.Name, tags: ["quorate"]);
             services.TryAddSingleton<IQuorateClient>(static provider => new QuorateClient(
-                provider.GetRequiredService<EmbeddedNode>().CallInvoker,
-                provider.GetRequiredService<IOptions<EmbeddedNodeOptions>>().Value.Client));
+                provider, provider.GetRequiredService<IOptions<EmbeddedNodeOptions>>().Value.Client,
+                provider.GetRequiredService<EmbeddedNode>().CallInvoker));
         }
 
         return services.Replace(ServiceDescriptor.Singleton(provider =>

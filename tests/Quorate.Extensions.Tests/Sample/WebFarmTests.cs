@@ -1,0 +1,96 @@
+using System.Globalization;
+using System.Text.RegularExpressions;
+using Quorate.Client;
+
+namespace Quorate.Extensions.Tests.Sample;
+
+/// <summary>Runs the web farm sample as three processes.</summary>
+public sealed class WebFarmTests : IDisposable
+{
+    private readonly DirectoryInfo _data = Directory.CreateTempSubdirectory("quorate-web-farm-");
+    private readonly List<WebFarmInstance> _instances = [];
+
+    // It keeps cookies as a browser does, for all ports of a host.
+    private readonly HttpClient _browser = new(new SocketsHttpHandler { UseProxy = false });
+
+    [Fact]
+    public async Task The_user_the_session_and_the_job_survive_the_loss_of_an_instance()
+    {
+        string[] names = ["web1", "web2", "web3"];
+        var members = string.Join(',', names.Select(static name => $"{name}=http://{FreePorts.TakeAddress()}"));
+        _instances.AddRange(names.Select(name => new WebFarmInstance(name, members, _data.FullName)));
+        await WaitAsync("the job starts", () => Task.FromResult(_instances.Any(static one => !one.Ticks.IsEmpty)));
+        var victim = _instances.MaxBy(static one => one.Ticks.LastOrDefault().FencingToken)!;
+        var survivors = _instances.Except([victim]).ToArray();
+        await using var client = new QuorateClient(new QuorateClientOptions
+        {
+            Endpoints = [.. survivors.Select(static one => one.ClientUrl)],
+            CallTimeout = TimeSpan.FromMinutes(2),
+            LeaderTimeout = TimeSpan.FromMinutes(2),
+        });
+        await WaitForPageAsync(victim, "<h1>Hello, guest</h1>");
+        (await _browser.PostAsync($"{victim.Url}/signin", new FormUrlEncodedContent([new("name", "<ada>")]))).Dispose();
+        await client.Kv.PutAsync("config/Greeting", "Welcome");
+        var visits = await WaitForPageAsync(victim, "<h1>Welcome, &lt;ada&gt;</h1>");
+
+        victim.Kill();
+
+        var killedAt = DateTimeOffset.Now;
+        foreach (var survivor in survivors)
+        {
+            var later = await WaitForPageAsync(survivor, "<h1>Welcome, &lt;ada&gt;</h1>");
+            Assert.True(later > visits, $"visit {later} at {survivor.Name} does not continue from {visits}");
+            visits = later;
+        }
+
+        await WaitAsync("the job resumes", () => Task.FromResult(
+            survivors.Sum(one => one.Ticks.Count(tick => tick.Time > killedAt)) >= 2));
+
+        // Each term has one instance, and all of its ticks come before those of the next term.
+        var ticks = _instances.SelectMany(static one => one.Ticks, static (one, tick) => (one.Name, tick))
+            .OrderBy(static one => one.tick.Time).Select(static one => (one.tick.FencingToken, one.Name)).ToList();
+        Assert.Equal(ticks.OrderBy(static tick => tick.FencingToken), ticks);
+        Assert.Equal(ticks.DistinctBy(static tick => tick.FencingToken), ticks.Distinct());
+    }
+
+    public void Dispose()
+    {
+        _instances.ForEach(static instance => instance.Dispose());
+        _browser.Dispose();
+        _data.Delete(recursive: true);
+    }
+
+    // Returns the visit number on the page.
+    private async Task<int> WaitForPageAsync(WebFarmInstance instance, string text)
+    {
+        var page = "";
+        await WaitAsync($"{instance.Name} shows {text}", async () =>
+        {
+            try
+            {
+                return (page = await _browser.GetStringAsync(instance.Url)).Contains(text, StringComparison.Ordinal);
+            }
+            catch (HttpRequestException)
+            {
+                return false;
+            }
+        });
+        return int.Parse(Regex.Match(page, @"Visit (\d+)").Groups[1].Value, CultureInfo.InvariantCulture);
+    }
+
+    private async Task WaitAsync(string what, Func<Task<bool>> holds)
+    {
+        using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(100));
+        using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(2));
+        while (!await holds())
+        {
+            if (limit.IsCancellationRequested)
+            {
+                var logs = _instances.SelectMany(static one => one.Output.TakeLast(15));
+                Assert.Fail($"Timed out before {what}.\n{string.Join('\n', logs)}");
+            }
+
+            await timer.WaitForNextTickAsync();
+        }
+    }
+}
