@@ -3,13 +3,52 @@ namespace Quorate.Extensions;
 /// <summary>Implements the synchronous members of framework interfaces on top of the asynchronous client.</summary>
 /// <remarks>
 /// The call starts on the thread pool, so that no continuation is posted to the blocked caller's synchronization
-/// context or task scheduler.
+/// context or task scheduler. It also needs the pool to complete, and the pool replaces only about four blocked threads
+/// a second, so a burst of callers would time out. Each pool thread that stays blocked therefore raises the pool's
+/// minimum by one until it continues.
 /// </remarks>
 internal static class Blocking
 {
+    private const int ExtraThreadsMax = 512;
+
+    private static readonly TimeSpan UsualDuration = TimeSpan.FromMilliseconds(20);
+
+    private static int _extraThreads;
+
     /// <summary>Runs a call and waits for it.</summary>
-    public static void Run(Func<Task> call) => Task.Run(call).GetAwaiter().GetResult();
+    public static void Run(Func<Task> call) => Wait(Task.Run(call)).GetAwaiter().GetResult();
 
     /// <summary>Runs a call and waits for its result.</summary>
-    public static T Run<T>(Func<Task<T>> call) => Task.Run(call).GetAwaiter().GetResult();
+    public static T Run<T>(Func<Task<T>> call) => Wait(Task.Run(call)).GetAwaiter().GetResult();
+
+    private static TTask Wait<TTask>(TTask task)
+        where TTask : Task
+    {
+        if (Thread.CurrentThread.IsThreadPoolThread && Task.WaitAny([task], UsualDuration) < 0 && TryAddThreads(1))
+        {
+            try
+            {
+                Task.WaitAny(task);
+            }
+            finally
+            {
+                TryAddThreads(-1);
+            }
+        }
+
+        return task;
+    }
+
+    private static bool TryAddThreads(int count)
+    {
+        // This file is compiled into two assemblies, which must share the lock.
+        lock (typeof(ThreadPool))
+        {
+            ThreadPool.GetMinThreads(out var workers, out var ports);
+            var isChanged = _extraThreads + count <= ExtraThreadsMax
+                && ThreadPool.SetMinThreads(workers + count, ports);
+            _extraThreads += isChanged ? count : 0;
+            return isChanged;
+        }
+    }
 }
