@@ -16,7 +16,7 @@ await loadStyles(import.meta.resolve('./members.css'));
 export function mount({ root, signal }) {
   onCluster((cluster) => patch(root,
     pageHeader('Members', 'Add and remove nodes, or move the leadership, while the cluster serves clients.',
-      !cluster.adminDenial
+      !denialOf(cluster)
         && button('Add member', { kind: 'primary', icon: 'plus', disabled: !cluster.leader, onclick: addMember })),
     h('div', { class: 'stack' }, notices(cluster),
       cluster.members.length > 0
@@ -26,10 +26,17 @@ export function mount({ root, signal }) {
 }
 
 /** @param {Cluster} cluster */
-function notices({ adminDenial, members, self }) {
+function denialOf({ self, adminDenial }) {
+  return self.nodeState === 'removed'
+    ? 'this node has been removed from the cluster; follow the client URL of a member to its dashboard'
+    : adminDenial;
+}
+
+/** @param {Cluster} cluster */
+function notices(cluster) {
+  const [{ members, self }, denial] = [cluster, denialOf(cluster)];
   return h('div', { class: 'stack' },
-    adminDenial && notice('neutral', 'You can view the members, but not change them',
-      h('p', {}, messageOf(adminDenial))),
+    denial && notice('neutral', 'You can view the members, but not change them', h('p', {}, messageOf(denial))),
     members.length > 0 && quorumOf(members).tolerates < 0 && notice('danger', 'Membership changes need a quorum',
       h('p', {}, 'Start the unreachable members. If they are lost for good, see ',
         h('code', {}, 'quorate recover --help'), '.')),
@@ -38,18 +45,20 @@ function notices({ adminDenial, members, self }) {
 
 /** @param {Cluster} cluster */
 function list(cluster) {
-  const urls = (/** @type {string[]} */ all) =>
-    orDash(all.length > 0 ? all.map((url) => h('div', { class: 'mono member-url' }, url)) : null);
+  const urls = (/** @type {string[]} */ all, /** @type {string | null} */ link = null) => orDash(all.length > 0
+    ? all.map((url) => h('div', { class: 'mono member-url' },
+      link?.startsWith(url) ? h('a', { href: link + location.hash, title: 'Open its dashboard' }, url) : url))
+    : null);
 
   /** @type {import('../../lib/components.js').Column<Member>[]} */
   const columns = [
     { title: 'Member', cell: (member) => nameCell(member, member.id) },
     { title: 'Role', cell: (member) => [roleBadge(member), progress(member)] },
     { title: 'Peer URLs', cell: (member) => urls(member.peerUrls) },
-    { title: 'Client URLs', cell: (member) => urls(member.clientUrls) },
+    { title: 'Client URLs', cell: (member) => urls(member.clientUrls, member.isSelf ? null : member.dashboardUrl) },
     { title: 'Actions', kind: 'actions', cell: (member) => actions(member, cluster) },
   ];
-  return table('Members', cluster.adminDenial ? columns.slice(0, -1) : columns, cluster.members, ({ id }) => id);
+  return table('Members', denialOf(cluster) ? columns.slice(0, -1) : columns, cluster.members, ({ id }) => id);
 }
 
 /** @param {Member} member */
