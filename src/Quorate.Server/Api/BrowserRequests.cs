@@ -13,19 +13,19 @@ internal static class BrowserRequests
     public static bool HasDashboardHeader(IHeaderDictionary headers) => headers.ContainsKey(DashboardHeader);
 
     /// <summary>Whether the page that sent the request has the origin that the request is addressed to.</summary>
-    /// <remarks>Browsers send <c>Sec-Fetch-Site</c> only to HTTPS and loopback, and not always for WebSockets.</remarks>
+    /// <remarks>Browsers send <c>Sec-Fetch-Site</c> only to HTTPS and loopback, and not on all WebSockets.</remarks>
     public static bool IsSameOrigin(HttpRequest request) => FetchSiteOf(request) is { } site
         ? site == "same-origin"
         : request.Headers.Origin.ToString().Split("://") is [var scheme, var authority]
             && (scheme == "https" || (scheme == "http" && !request.IsHttps))
             && authority.Equals(request.Headers.Host, StringComparison.OrdinalIgnoreCase);
 
-    /// <summary>Whether the dashboard has sent the request, under a host name that DNS rebinding cannot forge.</summary>
+    /// <summary>Whether the dashboard has sent the request, under a name that DNS rebinding cannot forge.</summary>
     public static bool IsOwnPage(HttpRequest request, WebAccess access) =>
         access.HasDashboard && HasDashboardHeader(request.Headers) && IsSameOrigin(request)
         && HasTrustedHost(request, access);
 
-    /// <summary>Whether the request uses TLS, an IP address, localhost or a host that the operator has listed.</summary>
+    /// <summary>Whether the request uses TLS, an IP address, localhost or a host in the allowed list.</summary>
     /// <remarks><c>Sec-Fetch-Site</c> shows HTTPS or loopback also behind a proxy that terminates TLS.</remarks>
     public static bool HasTrustedHost(HttpRequest request, WebAccess access) =>
         request.IsHttps || FetchSiteOf(request) is not null || (HostOf(request).Trim('[', ']') is var host

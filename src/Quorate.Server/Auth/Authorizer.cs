@@ -74,10 +74,8 @@ internal sealed class Authorizer(IHostedMember member, Authenticator authenticat
                 : default;
 
     /// <summary>The error that the caller would get for an admin request with these credentials, if any.</summary>
-    public ValueTask<Failure?> PredictAdminAsync(Caller caller, Credentials credentials, CancellationToken callerGone) =>
-        Table.IsEnabled
-            ? new(Check(caller, Privilege.Root))
-            : guard.AuthorizeAsync(credentials, Access.Admin, callerGone);
+    public ValueTask<Failure?> PredictAdminAsync(Caller caller, Credentials credentials, CancellationToken gone) =>
+        Table.IsEnabled ? new(Check(caller, Privilege.Root)) : guard.AuthorizeAsync(credentials, Access.Admin, gone);
 
     /// <summary>Checks a permission. A follower catches up with the leader before it denies one.</summary>
     public ValueTask<Failure?> AuthorizeAsync(Caller caller, in Privilege needed)

@@ -45,7 +45,7 @@ internal sealed class OtherMembers
         lock (_gate)
         {
             cancellation.ThrowIfCancellationRequested();
-            peers = [.. status.Members.Where(member => member.Id != status.Raft.Self).Select(member => Poll(member.Id))];
+            peers = [.. status.Members.Select(static member => member.Id).Except([status.Raft.Self]).Select(Poll)];
         }
 
         await Task.WhenAll(peers.Select(static peer => peer.Polling)).WaitAsync(WaitTime, _time, cancellation)
