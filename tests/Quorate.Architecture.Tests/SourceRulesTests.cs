@@ -94,6 +94,10 @@ public sealed class SourceRulesTests
             from line in Repository.Lines(file)
             where line.StartsWith("namespace ", StringComparison.Ordinal)
                 && !Regex.IsMatch(line, $@"^namespace {Regex.Escape(project)}[.\w]*;$")
+
+                // By convention, extension methods are in the namespace of the framework type that they extend.
+                && !(file.EndsWith("Extensions.cs", StringComparison.Ordinal)
+                    && Regex.IsMatch(line, @"^namespace Microsoft\.(Extensions|AspNetCore)\.\w+;$"))
             select new Finding(file, 1, $"'{line}' is not of {project}"));
     }
 
