@@ -1,10 +1,12 @@
 using Quorate.Client.Tests.Nodes;
+using Quorate.Client.Tests.Security;
 
 namespace Quorate.Client.Tests;
 
 /// <summary>A member that keeps its connections open and sends nothing, as a frozen process does.</summary>
 [Collection("real nodes")]
-public sealed class StallTests(OneNode node) : IClassFixture<OneNode>, IDisposable
+public sealed class StallTests(OneNode node, SecureNode secure)
+    : IClassFixture<OneNode>, IClassFixture<SecureNode>, IDisposable
 {
     private readonly string _good = node.OverSocket.Endpoints[0];
     private readonly FreezingProxy _frozen = new(node.OverSocket.Endpoints[0]);
@@ -53,6 +55,18 @@ public sealed class StallTests(OneNode node) : IClassFixture<OneNode>, IDisposab
     }
 
     [Fact]
+    public async Task Read_moves_to_another_member_over_tls()
+    {
+        using var frozen = new FreezingProxy(secure.Secure);
+        await using var client = new QuorateClient(
+            OptionsFor(frozen.Endpoint, secure.Secure) with { Tls = secure.TlsOf("app") });
+        await client.Kv.GetAsync("first");
+        frozen.Freeze();
+
+        Assert.Equal(secure.Secure, (await client.Kv.GetAsync("first")).Header.Endpoint);
+    }
+
+    [Fact]
     public async Task Transaction_is_committed_once_at_another_member()
     {
         await using var client = NewClient(_frozen.Endpoint, _good);
@@ -97,8 +111,10 @@ public sealed class StallTests(OneNode node) : IClassFixture<OneNode>, IDisposab
         Assert.Equal(_good, put.Header.Endpoint);
     }
 
+    private QuorateClient NewClient(params string[] endpoints) => new(OptionsFor(endpoints));
+
     // Neither keepalive pings nor the connect timeout can end a call here.
-    private QuorateClient NewClient(params string[] endpoints) => new(new QuorateClientOptions
+    private QuorateClientOptions OptionsFor(params string[] endpoints) => new()
     {
         Endpoints = endpoints,
         StallTimeout = TimeSpan.FromMilliseconds(600),
@@ -108,5 +124,5 @@ public sealed class StallTests(OneNode node) : IClassFixture<OneNode>, IDisposab
         LeaderTimeout = TimeSpan.FromSeconds(60),
         PreferLeader = false,
         LoggerFactory = _log,
-    });
+    };
 }
