@@ -27,7 +27,7 @@ internal static class AdvertisedUrls
             {
                 yield return url;
             }
-            else if (Uri.TryCreate(url, UriKind.Absolute, out var uri) && uri.Host != "unix")
+            else if (Uri.TryCreate(url, UriKind.Absolute, out var uri))
             {
                 var isWildcard = new NodeUrl(uri.IdnHost, uri.Port).IsWildcard;
                 yield return (isWildcard ? $"{new UriBuilder(uri) { Host = HostName(settings) }}" : url).TrimEnd('/');

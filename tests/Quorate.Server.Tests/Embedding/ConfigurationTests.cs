@@ -94,6 +94,7 @@ public sealed class ConfigurationTests
     [InlineData(""" "?": 1 """, typeof(EmbeddedNodeOptions))]
     [InlineData(""" "PeerTls": { "?": 1 } """, typeof(TlsOptions))]
     [InlineData(""" "Limits": { "?": 1 } """, typeof(ClientLimits))]
+    [InlineData(""" "Backup": { "?": 1 } """, typeof(BackupOptions))]
     [InlineData(""" "Web": { "?": 1 } """, typeof(WebAccess))]
     [InlineData(""" "Auth": { "?": 1 } """, typeof(AuthOptions))]
     [InlineData(""" "Auth": { "Jwt": { "?": 1 } } """, typeof(JwtOptions))]

@@ -120,13 +120,12 @@ public sealed class LifetimeTests
     [InlineData("https://[::]:1/q", "https://node1:1/q")]
     [InlineData("http://kv.example:1/", "http://kv.example:1")]
     [InlineData("unix:///run/q.sock", "unix:///run/q.sock")]
-    [InlineData("http://unix:/run/kestrel.sock", null)]
-    public void A_published_URL_is_one_that_others_can_connect_to(string listener, string? expected)
+    public void A_published_URL_is_one_that_others_can_connect_to(string listener, string expected)
     {
         var settings = new EmbeddedNodeOptions { AdvertisePeerUrls = ["http://node1:2"] }
             .ToMemberOptions(AppContext.BaseDirectory);
 
-        Assert.Equal(expected, AdvertisedUrls.ForListeners([listener], settings).SingleOrDefault());
+        Assert.Equal(expected, AdvertisedUrls.ForListeners([listener], settings).Single());
     }
 
     [Fact]

@@ -63,6 +63,7 @@ internal sealed class MappedRoute(EmbeddedNode node, string path)
         where endpoint.Metadata.GetMetadata<MappedRoute>()?._name == "status"
             && endpoint.RoutePattern.Parameters.Count == 0
         from address in services.GetService<IServer>()?.Features.Get<IServerAddressesFeature>()?.Addresses ?? []
+        where BindingAddress.Parse(address) is { IsUnixPipe: false, IsNamedPipe: false }
         select $"{address.TrimEnd('/')}/{endpoint.RoutePattern.RawText!.TrimStart('/')}"[..^"/status".Length];
 
     private static int IndexAfterSegments(ReadOnlySpan<char> text, int count)
