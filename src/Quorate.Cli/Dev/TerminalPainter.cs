@@ -38,7 +38,9 @@ internal sealed class TerminalPainter : IDisposable
             var line = frame.Lines[row];
             if (row >= _shown.Length || _shown[row] != line)
             {
-                text.Append(At(row, 0)).Append(line.Painted(_context.HasColor)).Append(EraseRest);
+                // After a full line the cursor is still on the last character, which erasing would remove.
+                text.Append(At(row, 0)).Append(line.Painted(_context.HasColor))
+                    .Append(line.Text.Length < _size.Columns ? EraseRest : "");
             }
         }
 

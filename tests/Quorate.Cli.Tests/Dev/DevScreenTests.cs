@@ -58,6 +58,28 @@ public sealed class DevScreenTests
         }
     }
 
+    [Fact]
+    public void The_last_character_of_a_full_line_is_not_erased()
+    {
+        var output = new StringWriter();
+        using var painter = new TerminalPainter(new CliContext
+        {
+            Out = output,
+            Error = TextWriter.Null,
+            RawOut = Stream.Null,
+            RawIn = Stream.Null,
+            OutputIsTerminal = true,
+            IsInteractive = true,
+            Environment = _ => null,
+            WindowSize = () => (7, 16),
+        });
+
+        painter.Paint(View());
+
+        Assert.Contains("quorate\u001b[2;1H", $"{output}");
+        Assert.Contains("one\u001b[K", $"{output}");
+    }
+
     private static DevView View() => new(
         "quorate dev: n1 leads in term 2",
         [

@@ -93,7 +93,7 @@ test('a paused or isolated leader is replaced, and then follows', async ({ page,
 
     const { term } = await statusOf(dev, second);
     if (fault === 'Isolate') {
-      await expect(view.row(first)).toContainText('Pre-candidate');
+      await expect(page.getByRole('img', { name: `${first}: Pre-candidate` })).toBeVisible();
       expect((await statusOf(dev, first)).term).toBeLessThan(term);
     }
 

@@ -20,10 +20,14 @@ internal sealed class NodeProxy : IDisposable
     /// <summary>The request header that selects a node by name.</summary>
     public const string NodeHeader = "Quorate-Dev-Node";
 
-    private static readonly string[] RequestHeaders =
-        ["Accept", "Authorization", "Content-Type", "If-Match", "If-None-Match", "Last-Event-ID"];
+    private static readonly string[] HopHeaders = ["Connection", "Keep-Alive", "Transfer-Encoding", "Upgrade"];
 
-    private static readonly string[] HopHeaders = ["Connection", "Keep-Alive", "Transfer-Encoding"];
+    private static readonly string[] UnforwardedHeaders =
+    [
+        .. HopHeaders, "Content-Length", "Cookie", "Expect", "Host", "Origin", "Sec-Fetch-Site", NodeHeader,
+        BrowserRequests.DashboardHeader, Credentials.ForwardedHeader,
+    ];
+
     private readonly Lock _gate = new();
     private readonly NodeTls? _tls;
     private readonly Target[] _targets;
@@ -142,7 +146,7 @@ internal sealed class NodeProxy : IDisposable
             request.Content = new StreamContent(incoming.Body) { Headers = { ContentLength = incoming.ContentLength } };
         }
 
-        foreach (var name in RequestHeaders.Where(incoming.Headers.ContainsKey))
+        foreach (var name in incoming.Headers.Keys.Except(UnforwardedHeaders, StringComparer.OrdinalIgnoreCase))
         {
             string? value = incoming.Headers[name];
             _ = request.Headers.TryAddWithoutValidation(name, value)

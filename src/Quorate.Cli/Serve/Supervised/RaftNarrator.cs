@@ -63,7 +63,8 @@ internal sealed class RaftNarrator(string name)
     private static string WhyRejected(string because) =>
         because.StartsWith("log ", StringComparison.Ordinal)
             ? "The candidate's log is behind its own. This rule keeps committed entries from being lost."
-            : "It has already voted for another node or knows a leader in this term.";
+            : "It has already voted in this term, perhaps for itself, or knows the term's leader. If no candidate gets "
+                + "a majority, another election follows.";
 
     private bool IsNew(RaftFact fact, NodeId peer, Term term, bool granted = false) =>
         _explained.Add((fact.GetType(), peer, term, granted));

@@ -35,7 +35,7 @@ export function nodeRows(nodes) {
   const indexes = Array.from({ length: cellCount }, (_, at) => first + at);
 
   // Long numbers are wider than a cell.
-  const step = first < 980 ? 1 : 4;
+  const step = first + cellCount <= 100 ? 1 : first + cellCount <= 10_000 ? 2 : 4;
   return [
     h('div', { class: 'raft-row raft-row-head', 'aria-hidden': true }, h('span', {}, 'Log index'),
       h('div', { class: 'raft-log' }, indexes.map((index, at) => h('span', {}, at % step === step >> 1 && index)))),

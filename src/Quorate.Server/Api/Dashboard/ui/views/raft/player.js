@@ -6,6 +6,9 @@
 export const flightMs = 480;
 const lagMsMax = 4000;
 
+/** The least time between two messages on one link, so that they do not cover each other. */
+const spacingMs = 140;
+
 /** How many messages may wait before further appends are skipped. Votes are never skipped. */
 const waitingPerNodeMax = 3;
 
@@ -15,6 +18,9 @@ export class Player {
 
   /** @type {Map<string, number>} When each node's next line may be shown. */
   #clocks = new Map();
+
+  /** @type {Map<string, number>} When the next message may leave on each link. */
+  #links = new Map();
 
   /** @type {Map<string, number>} When the last heartbeat reaches each node. Only its response waits for it. */
   #heartbeats = new Map();
@@ -32,12 +38,14 @@ export class Player {
       return;
     }
 
-    const due = Math.min(Math.max(now, this.#clocks.get(node) ?? 0), now + lagMsMax);
+    const link = `${node}>${message?.to}`;
+    const due = Math.min(Math.max(now, this.#clocks.get(node) ?? 0, this.#links.get(link) ?? 0), now + lagMsMax);
     if (message?.kind === 'heartbeat') {
       this.#addHeartbeat(line, message, due - now < flightMs ? due : null);
     } else if (!message || message.kind.endsWith('vote') || !this.#isCrowded) {
       this.#waiting.push({ line, due });
       this.#clocks.set(node, due);
+      if (message) this.#links.set(link, due + spacingMs);
       if (message && !message.dropped) {
         this.#clocks.set(message.to, Math.max(this.#clocks.get(message.to) ?? 0, due + flightMs));
       }

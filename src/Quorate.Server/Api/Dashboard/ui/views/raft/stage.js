@@ -60,7 +60,7 @@ export function createStage() {
           .filter(Boolean).join(' '),
         'data-kind': message.kind,
         'data-link': link,
-        style: positionOf(between(from, to, 0.38)),
+        style: { ...positionOf(between(from, to, 0.38)), margin: message.kind === 'heartbeat' ? 0 : laneOf(from, to) },
       }, labelOf(message));
       if (moves) {
         const path = [positionOf(from), positionOf(between(from, to, message.dropped ? 0.5 : 1))];
@@ -125,6 +125,16 @@ function placeOf(at, count) {
  */
 function between(from, to, share) {
   return { x: from.x + (to.x - from.x) * share, y: from.y + (to.y - from.y) * share };
+}
+
+/**
+ * A margin that moves a message to the right of its link, so that oncoming messages do not cover it.
+ * @param {Point} from
+ * @param {Point} to
+ */
+function laneOf(from, to) {
+  const angle = Math.atan2(to.y - from.y, to.x - from.x);
+  return `${12 * Math.cos(angle)}px 0 0 ${-22 * Math.sin(angle)}px`;
 }
 
 /** @param {Point} point */

@@ -43,7 +43,8 @@ export function createWriteForm() {
 function explain(error) {
   const { code, outcome } = error instanceof ApiError ? error : { code: null, outcome: null };
 
-  // The node's own message is about recovering from lost disks, which is not the problem here.
-  const cause = code === 'no_leader' ? 'The node knows no leader.' : messageOf(error);
-  return cause + (outcome === 'unknown' ? ' A later leader may commit or discard the write.' : ' Nothing was written.');
+  // The node's own messages for these explain how to recover from lost disks, which is not the problem here.
+  const cause = code === 'no_leader' ? 'The node knows no leader.'
+    : code === 'timeout' ? 'No majority confirmed the write in time.' : messageOf(error);
+  return `${cause} ${outcome === 'unknown' ? 'A later leader may commit or discard it.' : 'Nothing was written.'}`;
 }
