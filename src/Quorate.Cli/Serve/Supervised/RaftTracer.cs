@@ -20,6 +20,7 @@ internal sealed class RaftTracer(string name, TimeProvider time, Action<TraceLin
     private ClusterConfig? _config;
     private (EntryId Last, LogIndex Commit) _traced;
     private long _tracedAt;
+    private double _committedAt;
 
     public void OnSend(Message message, bool isSent)
     {
@@ -53,6 +54,8 @@ internal sealed class RaftTracer(string name, TimeProvider time, Action<TraceLin
     {
         if (fact is RaftFact.EntriesAppended or RaftFact.CommitAdvanced)
         {
+            _committedAt = fact is RaftFact.CommitAdvanced ? TraceLine.Now : _committedAt;
+
             // These come with every write. The first few are traced at once, to keep their order with the messages.
             if (_facts.Sample(fact.GetType(), SamplesPerSecond) > 0)
             {
@@ -76,7 +79,9 @@ internal sealed class RaftTracer(string name, TimeProvider time, Action<TraceLin
 
         if (_narrator.HasCommits(core.Commit) && _facts.Sample(typeof(RaftNarrator), perSecondMax: 1) > 0)
         {
-            write(new TraceLine(name) { Event = _narrator.ExplainCommits(core.Commit, ReadConfig(core)) });
+            // The summary may be up to a second late, but must not appear to follow a fault that came after it.
+            var commits = _narrator.ExplainCommits(core.Commit, ReadConfig(core));
+            write(new TraceLine(name) { At = _committedAt, Event = commits });
         }
     }
 

@@ -9,8 +9,10 @@ namespace Quorate.Cli.Serve.Supervised;
 /// <param name="Node">The node's name.</param>
 internal sealed record TraceLine(string Node)
 {
-    /// <summary>Milliseconds since the Unix epoch. All nodes share the machine's clock, so it orders them.</summary>
-    public double At { get; init; } = (DateTime.UtcNow - DateTime.UnixEpoch).TotalMilliseconds;
+    /// <summary>Milliseconds since the Unix epoch. All nodes share the machine's clock, which orders them.</summary>
+    public static double Now => (DateTime.UtcNow - DateTime.UnixEpoch).TotalMilliseconds;
+
+    public double At { get; init; } = Now;
 
     public TracedMessage? Message { get; init; }
 
