@@ -30,8 +30,8 @@ internal sealed class WebFarmInstance : IDisposable
             RedirectStandardOutput = true,
             RedirectStandardError = true,
 
-            // With a common home directory, the instances would share Data Protection keys even without Quorate.
-            Environment = { ["HOME"] = Path.Combine(dataDirectory, $"{name}-home") },
+            // In their common default folder, the instances would share Data Protection keys even without Quorate.
+            Environment = { ["LOCALAPPDATA"] = Path.Combine(dataDirectory, $"{name}-profile") },
         })!;
         _process.OutputDataReceived += (_, line) => Record(line.Data);
         _process.ErrorDataReceived += (_, line) => Record(line.Data);

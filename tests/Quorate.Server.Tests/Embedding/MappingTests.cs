@@ -46,6 +46,7 @@ public sealed class MappingTests
     [Fact]
     public async Task Authorization_of_the_host_covers_every_route()
     {
+        using var keys = new TempDirectory();
         await using var host = await EmbeddedHost.StartAsync(
             static app =>
             {
@@ -53,9 +54,9 @@ public sealed class MappingTests
                 app.MapQuorateApi("/quorate").RequireAuthorization();
                 app.MapGroup("/quorate").MapQuorateDashboard().RequireAuthorization();
             },
-            static builder => builder.Services.AddAuthorization()
+            builder => builder.Services.AddAuthorization()
                 .AddAuthentication(BearerTokenDefaults.AuthenticationScheme).AddBearerToken().Services
-                .AddDataProtection().UseEphemeralDataProtectionProvider());
+                .AddDataProtection().PersistKeysToFileSystem(new DirectoryInfo(keys.Path)));
         await host.WaitForHealthAsync(HealthStatus.Healthy);
 
         foreach (var path in MappedRoute.SafePaths.Append("/ui/"))
