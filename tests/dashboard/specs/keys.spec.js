@@ -73,6 +73,11 @@ test('changes on the page appear in quorate watch, and other changes on the page
 
     await expect(page.getByText('This key was deleted')).toBeVisible();
     await expect.poll(() => watch.output).toMatch(/live\/page\s+created here[^]*edited here\s+DELETE\s+live\/page/);
+
+    await go(page, 'keys?prefix=live/');
+    await store.putAll(Object.fromEntries(Array.from({ length: 500 }, (_, at) => [`live/burst/${at}`, ''])));
+    await expect(feed(page)).toContainText('Too many writes');
+    await expect(feed(page).getByRole('link', { name: 'live/burst/' })).toHaveCount(50);
   } finally {
     await watch.stop();
   }
@@ -110,8 +115,9 @@ test('a conflict is shown, and nothing is overwritten until the user chooses to'
 test('an edit changes only the bytes that were edited', async ({ page, cluster, store }) => {
   const binaryKey = Buffer.from([0x6b, 0xff, 0x00]);
   const json = '\ufeff{"id":12345678901234567890,"id":1.10}';
+  const utf16 = Buffer.from('\ufeffa\r\n', 'utf16le');
   const large = Buffer.alloc(700_000, 'é');
-  await store.putAll({ crlf: 'a\r\nb\r\n', mixed: 'a\r\nb\n', json, large: large.toString() });
+  await store.putAll({ crlf: 'a\r\nb\r\n', mixed: 'a\r\nb\n', json, large: large.toString(), file: 'old' });
   await store.put(binaryKey, Buffer.from([0x80, 0x00]));
   await open(page, cluster.nodes[0], 'keys?key=crlf');
 
@@ -133,6 +139,10 @@ test('an edit changes only the bytes that were edited', async ({ page, cluster, 
   await submit(page, 'Save');
   await append('key=large', 'ééé');
   await submit(page, 'Save');
+  await append('key=file', 'old');
+  await page.locator('input[type=file]').setInputFiles({ name: 'file', mimeType: 'text/plain', buffer: utf16 });
+  await expect(editor(page)).toHaveValue(/^ff fe/);
+  await submit(page, 'Save');
   await append('key64=a_8A', '80 00', ' ff');
   await submit(page, 'Save');
 
@@ -141,6 +151,7 @@ test('an edit changes only the bytes that were edited', async ({ page, cluster, 
   expect(await store.text('json')).toBe('\ufeff{\n  "id": 12345678901234567890,\n  "id": 1.10\n}');
   expect(await store.text('mixed')).toBe('a\r\nb\nc');
   expect((await store.get('large')).bytes.equals(large)).toBe(true);
+  expect((await store.get('file')).bytes).toEqual(utf16);
   expect([...(await store.get(binaryKey)).bytes]).toEqual([0x80, 0x00, 0xff]);
 });
 

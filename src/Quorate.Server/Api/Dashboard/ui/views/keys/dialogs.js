@@ -118,10 +118,10 @@ function change({ base, write, content, ...options }) {
     const action = value === null ? 'Delete it anyway' : version ? `Overwrite revision ${revision}` : 'Create it again';
     patch(conflict, notice('warn', `Conflict: this key ${cause}`,
       h('p', {}, 'Nothing was written.',
-        version && ` This is what you would change in its current revision, ${revision}:`),
+        version && ` The key is now at revision ${revision}. Your change would make this difference:`),
       version && diffView(theirs, value ?? ''),
       (version || value !== null) && h('div', {}, button(action, { small: true, onclick: replace }))));
-    conflict.scrollIntoView({ block: 'center' });
+    conflict.scrollIntoView();
     return false;
   }
 

@@ -58,7 +58,7 @@ export function mount({ root, params, signal }) {
   /** @param {Page} page */
   function single(page) {
     const [lease] = page.leases;
-    const back = h('a', { href: hrefOf('leases') }, 'All leases');
+    const back = h('a', { class: 'button button-small', href: hrefOf('leases') }, 'All leases');
     if (!lease) {
       return card({}, emptyState('clock', 'No such lease',
         'It has expired or was revoked, or you may not read all of its keys.', back));

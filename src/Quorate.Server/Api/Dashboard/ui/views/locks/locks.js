@@ -38,7 +38,7 @@ export function mount({ root, signal }) {
       !page ? card({}, placeholder(locks.error))
         : page.count > 0 ? page.locks.map((lock) => h('div', { 'data-key': lock.name }, lockCard(lock, page)))
           : card({}, emptyState('lock', 'No locks or elections',
-            'They appear here while a client holds one and you may read its keys.',
+            'You see the ones whose keys you may read.',
             command('quorate lock jobs/nightly'))));
   }
 
