@@ -1,3 +1,4 @@
+import { readFile } from 'node:fs/promises';
 import { test as base, expect, expectAccessible, open, signIn } from '../support/fixtures.js';
 import { hexOf, storeOf } from '../support/store.js';
 
@@ -139,6 +140,8 @@ test('an edit changes only the bytes that were edited', async ({ page, cluster, 
   await submit(page, 'Save');
   await append('key=large', 'ééé');
   await submit(page, 'Save');
+  const [download] = await Promise.all([page.waitForEvent('download'), click(page, 'Download')]);
+  expect((await readFile(await download.path())).equals(large)).toBe(true);
   await append('key=file', 'old');
   await page.locator('input[type=file]').setInputFiles({ name: 'file', mimeType: 'text/plain', buffer: utf16 });
   await expect(editor(page)).toHaveValue(/^ff fe/);

@@ -5,7 +5,7 @@ namespace Quorate.Server.Services;
 /// <summary>Lists the keys and folders directly under a prefix, seeking past the keys of each folder.</summary>
 internal sealed class FolderListing : IRangeSink
 {
-    // About 50 ms of counting. Larger counts are reported as lower bounds.
+    // Bounds the time of a request. Larger counts are reported as lower bounds.
     private const long EntriesMax = 8_000_000;
 
     private readonly List<KeyFolder> _folders = [];
