@@ -16,7 +16,7 @@ try {
       page.setDefaultTimeout(120_000);
       page.on('pageerror', (error) => console.error(error));
       await serveFromDiskIfAsked(page.context());
-      await scene.default({ page, cluster, capture: (shot) => capture(page, shot) });
+      await scene.default({ page, cluster, capture: (...args) => capture(page, ...args) });
     } finally {
       await page.close();
       await cluster?.stop();

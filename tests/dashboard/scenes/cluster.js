@@ -1,18 +1,6 @@
 // The overview, the members and the login, from an empty cluster to one without a quorum.
-import { setTimeout as delay } from 'node:timers/promises';
 import { open, signIn } from '../support/fixtures.js';
-
-/** Writes and reads at a varying rate, so that the charts have something to show. */
-async function load(cluster, seconds) {
-  const end = Date.now() + 1000 * seconds;
-  await Promise.all(Array.from({ length: 8 }, async (_, client) => {
-    for (let count = 0; Date.now() < end; count++) {
-      await cluster.http('PUT', `/key/jobs/${client}/${count}`, 'x'.repeat(200));
-      await cluster.http('GET', `/key/jobs/${client}/${count}`);
-      await delay(50 + 30 * Math.sin(Date.now() / 2500));
-    }
-  }));
-}
+import { load } from '../support/load.js';
 
 export default async function ({ page, cluster, capture }) {
   const [n1, n2, n3] = cluster.nodes;
@@ -28,10 +16,8 @@ export default async function ({ page, cluster, capture }) {
   };
 
   await show('overview', 'Healthy:', 'overview-empty');
-  const loading = load(cluster, 62);
-  await delay(55_000);
+  await load(cluster, 20);
   await show('overview', 'Healthy:', 'overview');
-  await loading;
   await show('members', 'quorum of', 'members');
   await dialog('Add member', 'members-add');
   await dialog('Remove', 'members-remove');

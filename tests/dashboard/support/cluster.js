@@ -212,6 +212,7 @@ export class Cluster {
 
   #clientFlags() {
     const user = this.password ? ['--user', `root:${this.password}`] : [];
-    return ['--endpoints', this.running.map((node) => node.url).join(','), '--command-timeout', '60s', ...user];
+    const timeouts = ['--dial-timeout', '60s', '--command-timeout', '60s'];
+    return ['--endpoints', this.running.map((node) => node.url).join(','), ...timeouts, ...user];
   }
 }
