@@ -1,6 +1,7 @@
 using System.Data.Common;
 using System.Globalization;
 using Microsoft.Extensions.Configuration;
+using Quorate.Server;
 
 namespace Quorate.Client;
 
@@ -154,22 +155,10 @@ internal static class SettingsReader
         public int ToInt32() =>
             int.TryParse(Value, CultureInfo.InvariantCulture, out var value) ? value : throw Invalid("an integer");
 
-        // A number without a unit is rejected, because TimeSpan would read it as days.
-        public TimeSpan ToDuration()
-        {
-            var text = Value.Trim().ToLowerInvariant();
-            var digits = text.TrimEnd('m', 's', 'h');
-            var unitMs = text[digits.Length..] switch
-            {
-                "ms" => 1, "s" => 1000, "m" => 60_000, "h" => 3_600_000, _ => 0,
-            };
-            var culture = CultureInfo.InvariantCulture;
-            return text == "infinite" ? Timeout.InfiniteTimeSpan
-                : text.Contains(':', StringComparison.Ordinal) && TimeSpan.TryParse(text, culture, out var span) ? span
-                : unitMs > 0 && double.TryParse(digits, NumberStyles.AllowDecimalPoint, culture, out var count)
-                    && count is >= 0 and < 1e8 ? TimeSpan.FromMilliseconds(count * unitMs)
-                : throw Invalid("a duration such as 500ms, 5s or 00:00:05");
-        }
+        public TimeSpan ToDuration() =>
+            Value.Trim().Equals("infinite", StringComparison.OrdinalIgnoreCase) ? Timeout.InfiniteTimeSpan
+            : DurationText.TryParseSetting(Value, out var duration) ? duration
+            : throw Invalid("a duration such as 500ms, 5s or 00:00:05");
 
         private ArgumentException Invalid(string expected) => new($"{Name} is '{Value}', but must be {expected}");
     }

@@ -45,6 +45,15 @@ internal static class DurationText
     public static bool TryParse(string text, string defaultUnit, out TimeSpan duration) =>
         TryParse(text.AsSpan().Trim().ContainsAnyExcept("0123456789.") ? text : text + defaultUnit, out duration);
 
+    /// <summary>
+    /// Parses a duration in .NET configuration, where <c>00:00:05</c> is valid too. A bare number is not, because
+    /// <see cref="TimeSpan"/> would read it as days.
+    /// </summary>
+    public static bool TryParseSetting(string text, out TimeSpan duration) =>
+        text.Contains(':', StringComparison.Ordinal)
+            ? TimeSpan.TryParse(text, CultureInfo.InvariantCulture, out duration)
+            : TryParse(text, out duration);
+
     private static bool TryReadPart(ref ReadOnlySpan<char> text, out decimal ticks)
     {
         ticks = 0;

@@ -45,13 +45,8 @@ internal sealed class SettingsReader(IConfiguration section, List<string> faults
         key, static (string text, out long value) => long.TryParse(text, CultureInfo.InvariantCulture, out value),
         "a whole number");
 
-    // A bare number is rejected, because TimeSpan would read "500" as 500 days.
-    public TimeSpan? Duration(string key) => Parse(
-        key,
-        static (string text, out TimeSpan value) => text.Contains(':', StringComparison.Ordinal)
-            ? TimeSpan.TryParse(text, CultureInfo.InvariantCulture, out value)
-            : DurationText.TryParse(text, out value),
-        "a duration with a unit, such as 500ms, 2s or 00:00:02");
+    public TimeSpan? Duration(string key) =>
+        Parse<TimeSpan>(key, DurationText.TryParseSetting, "a duration with a unit, such as 500ms, 2s or 00:00:02");
 
     public T? Parse<T>(string key, Parser<T> parse, string expected)
         where T : struct
