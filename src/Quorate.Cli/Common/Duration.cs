@@ -4,7 +4,7 @@ using Quorate.Server;
 
 namespace Quorate.Cli.Common;
 
-/// <summary>Timeouts and TTLs of client commands: <see cref="DurationText"/>, where a bare number is seconds.</summary>
+/// <summary>Timeouts and TTLs of client commands: <c>DurationText</c>, where a bare number is seconds.</summary>
 internal static class Duration
 {
     /// <summary>What an error says after "is not".</summary>
