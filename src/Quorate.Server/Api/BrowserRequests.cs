@@ -1,5 +1,6 @@
 using System.Net;
 using Microsoft.AspNetCore.Http;
+using Quorate.Node;
 
 namespace Quorate.Server;
 
@@ -16,8 +17,9 @@ internal static class BrowserRequests
     /// <remarks>Browsers send <c>Sec-Fetch-Site</c> only to HTTPS and loopback, and not on all WebSockets.</remarks>
     public static bool IsSameOrigin(HttpRequest request) => FetchSiteOf(request) is { } site
         ? site == "same-origin"
-        : request.Headers.Origin.ToString().Split("://") is [var scheme, var authority]
-            && (scheme == "https" || (scheme == "http" && !request.IsHttps))
+        : request.Headers.Origin.ToString() is var origin
+            && (request.IsHttps ? NodeUrl.UsesTls(origin) : NodeUrl.UsesTcp(origin))
+            && origin.Split('/') is [_, "", var authority]
             && authority.Equals(request.Headers.Host, StringComparison.OrdinalIgnoreCase);
 
     /// <summary>Whether the dashboard has sent the request, under a name that DNS rebinding cannot forge.</summary>

@@ -23,7 +23,7 @@ export const test = base.extend({
   page: async ({ page, context }, use) => {
     const problems = [];
     await serveFromDiskIfAsked(context);
-    page.on('pageerror', (error) => problems.push(error.stack ?? error.message));
+    page.on('pageerror', (error) => problems.push(error.stack || error.message));
     page.on('console', (line) => /Content Security Policy/.test(line.text()) && problems.push(line.text()));
     page.on('dialog', (dialog) => problems.push(`dialog: ${dialog.message()}`) && dialog.dismiss());
     await use(page);

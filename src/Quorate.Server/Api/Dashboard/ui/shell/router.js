@@ -55,7 +55,7 @@ export function startRouter(frame, signal) {
         await module.mount({ root, params, signal: own, onParams: (handler) => (onParams = handler) });
       }
     } catch (error) {
-      root.replaceChildren(errorNotice(error, 'This page could not be loaded'));
+      root.replaceChildren(errorNotice(error, 'This view could not be loaded; reload the page'));
     }
   }
 
@@ -63,13 +63,13 @@ export function startRouter(frame, signal) {
   signal.addEventListener('abort', () => mounted.abort());
   show(false);
 
-  // Views are loaded ahead, because they could not be after the node has died.
+  // Views are loaded ahead, because they could not be after the node has died. A failure is shown when one is opened.
   const loaded = new Set();
   onCluster(() => {
     if (find() !== shown) show(false);
     for (const view of views.filter((one) => isAvailable(one) && !loaded.has(one))) {
       loaded.add(view);
-      view.load().catch(reportError);
+      view.load().catch(() => {});
     }
   }, signal);
 }
