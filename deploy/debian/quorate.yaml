@@ -44,6 +44,11 @@ data-dir: /var/lib/quorate/data
 # How long old revisions are kept.
 #auto-compaction-retention: 1h
 
+# Scheduled backups. For a directory on another disk, add ReadWritePaths=DIR with `systemctl edit quorate`.
+#backup-dir: /var/lib/quorate/backups
+#backup-interval: 1h
+#backup-keep: 24
+
 ## Monitoring
 
 # The log goes to the journal: `journalctl -u quorate`.

@@ -1,6 +1,5 @@
 using Microsoft.Extensions.Logging;
 using Quorate.Node;
-using Quorate.Storage;
 
 namespace Quorate.Server.Services;
 
@@ -53,7 +52,7 @@ internal sealed partial class BackupScheduler(
 
             return TimeUntilDue(saved);
         }
-        catch (Exception error) when (IsExpected(error))
+        catch (Exception error)
         {
             var pause = options.Interval < RetryAfter ? options.Interval : RetryAfter;
             if (!stopping.IsCancellationRequested)
@@ -98,7 +97,7 @@ internal sealed partial class BackupScheduler(
             directory.Prune(member.Raft.Self, latest, options.Keep);
             return null;
         }
-        catch (Exception error) when (IsExpected(error))
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {
             return error.Message.TrimEnd('.');
         }
@@ -110,10 +109,6 @@ internal sealed partial class BackupScheduler(
     // The directory may be on a slow network file system.
     private static Task<T> OnOwnThread<T>(Func<T> work) => Task.Factory.StartNew(
         work, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
-
-    private static bool IsExpected(Exception error) =>
-        error is IOException or UnauthorizedAccessException or InvalidDataException or StorageException
-            or OperationCanceledException or MemberRestartingException or ObjectDisposedException;
 
     [LoggerMessage(2270, LogLevel.Information, "Saved the backup {Path} (revision {Revision}, {Bytes} bytes).")]
     private static partial void LogSaved(ILogger logger, string path, long revision, long bytes);
