@@ -103,7 +103,7 @@ test('a paused or isolated leader is replaced, and then follows', async ({ page,
   }
 });
 
-test('the view loads and recovers the cluster while no node responds', async ({ page, view }) => {
+test('the view loads and recovers the cluster while no node responds', async ({ page, dev, view }) => {
   for (const name of names) await view.press(`Pause ${name}`);
   await expect(view.verdict).toContainText('0 of 3 voters');
 
@@ -113,10 +113,15 @@ test('the view loads and recovers the cluster while no node responds', async ({ 
   await expect(page.locator('.raft-write-result')).toContainText('Nothing was written');
   await expectAccessible(page);
 
-  await view.press('Resume n2');
+  // Other views need a node, and appear when one responds.
+  await page.getByRole('link', { name: 'Overview' }).click();
+  await expect(page.locator('.connection-warning')).toContainText('Lost the connection');
+  await fetch(new URL('api/dev/nodes/n2/resume', dev.url), { method: 'POST' });
+  await expect(page.locator('.verdict-sentence')).toContainText('No quorum');
+
+  await page.getByRole('link', { name: 'Raft' }).click();
   await view.press('Resume n3');
   await view.leader();
-  await page.getByRole('link', { name: 'Overview' }).click();
   await expect(page.locator('.topbar')).toContainText(/Connected to n[23]/);
 });
 

@@ -48,6 +48,9 @@ export function startRouter(frame, signal) {
 
     try {
       const module = await view?.load();
+
+      // Under `quorate dev`, the page also loads while no node responds.
+      if (view && !view.standalone) await new Promise((resolve) => onCluster(resolve, own));
       if (!module) {
         root.append(h('h1', { class: 'visually-hidden' }, 'Not found'), emptyState('search', 'Page not found',
           'This dashboard has no page at that address.', h('a', { href: '#/' }, 'Go to the overview')));
