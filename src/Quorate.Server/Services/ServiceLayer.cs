@@ -55,7 +55,9 @@ internal sealed class ServiceLayer : IDisposable
         Cluster = new ClusterCalls(member, Authorizer, attempts, outages, node.BeginStop);
         Reconfig = new ReconfigCalls(member, Cluster, Kv, options.Limits, time);
         Maintenance = new MaintenanceCalls(member, Authorizer, Kv);
-        Backups = backups is null ? null : new BackupScheduler(backups, options.Backup, member, Kv, time, logger);
+        Backups = backups is null
+            ? null
+            : new BackupScheduler(backups, options.Backup, member, Kv, Cluster, time, logger);
         Outgoing = node.Outgoing;
         Setup = new SetupCalls(member, Authorizer, settings, Outgoing, time);
         Ends = new EndCalls(member, Authorizer, settings, Outgoing, node.BeginStop);

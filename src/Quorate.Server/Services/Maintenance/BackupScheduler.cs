@@ -5,8 +5,8 @@ namespace Quorate.Server.Services;
 
 /// <summary>Writes a backup at every interval. A failure is logged and retried, and never stops the node.</summary>
 internal sealed partial class BackupScheduler(
-    BackupDirectory directory, BackupOptions options, IHostedMember member, KvCalls kv, TimeProvider time,
-    ILogger logger)
+    BackupDirectory directory, BackupOptions options, IHostedMember member, KvCalls kv, ClusterCalls cluster,
+    TimeProvider time, ILogger logger)
 {
     private static readonly TimeSpan RetryAfter = TimeSpan.FromMinutes(1);
     private volatile SavedBackup? _latest;
@@ -58,7 +58,8 @@ internal sealed partial class BackupScheduler(
             if (!stopping.IsCancellationRequested)
             {
                 Interlocked.Increment(ref _failures);
-                LogFailed(logger, error.Message.TrimEnd('.'), (long)pause.TotalSeconds);
+                var unexpected = error is IOException or UnauthorizedAccessException ? null : error;
+                LogFailed(logger, unexpected, error.Message.TrimEnd('.'), (long)pause.TotalSeconds);
             }
 
             return pause;
@@ -75,7 +76,7 @@ internal sealed partial class BackupScheduler(
         };
         if (!(await kv.ViewAsync(Privilege.Root, call)).TryGet(out var view, out var failure))
         {
-            throw new IOException(failure.Message);
+            throw new IOException(cluster.Explain(failure).Message);
         }
 
         using (view)
@@ -114,7 +115,7 @@ internal sealed partial class BackupScheduler(
     private static partial void LogSaved(ILogger logger, string path, long revision, long bytes);
 
     [LoggerMessage(2271, LogLevel.Error, "The scheduled backup failed: {Reason}. Retrying in {Seconds} s.")]
-    private static partial void LogFailed(ILogger logger, string reason, long seconds);
+    private static partial void LogFailed(ILogger logger, Exception? exception, string reason, long seconds);
 
     [LoggerMessage(2272, LogLevel.Warning, "Failed to delete old backups: {Reason}.")]
     private static partial void LogNotPruned(ILogger logger, string reason);
