@@ -26,11 +26,11 @@ internal sealed class SetupCalls(
             return new SetupOutcome(refused, [], IsBegun: false);
         }
 
-        var judged = new List<SetupResult>();
-        var (directories, fault) = await CheckOthersAsync(plan, judged, options);
+        var checks = new List<SetupResult>();
+        var (directories, fault) = await CheckOthersAsync(plan, checks, options);
         return fault is null
             ? await BeginAsync(plan, directories, options)
-            : new SetupOutcome(fault, judged, IsBegun: false);
+            : new SetupOutcome(fault, checks, IsBegun: false);
     }
 
     // Nothing is begun unless all nodes are ready. This node is checked first.
@@ -59,7 +59,7 @@ internal sealed class SetupCalls(
 
     // The directories are those of the nodes that were looked at: nobody else is taken in at their Raft addresses.
     private async ValueTask<(UInt128[] Directories, Failure? Fault)> CheckOthersAsync(
-        SetupPlan plan, List<SetupResult> judged, CallOptions options)
+        SetupPlan plan, List<SetupResult> checks, CallOptions options)
     {
         var nodes = new OtherNodes(outgoing);
         var cluster = member.Status.ClusterId.ToString("x32", CultureInfo.InvariantCulture);
@@ -69,7 +69,7 @@ internal sealed class SetupCalls(
         {
             var node = plan.Others[i];
             var wrong = Judge(node, answers[i], cluster);
-            judged.Add(new SetupResult(node, wrong?.Message));
+            checks.Add(new SetupResult(node, wrong?.Message));
             first ??= wrong;
         }
 
