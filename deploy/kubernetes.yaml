@@ -87,7 +87,6 @@ spec:
               quorate-1=http://quorate-1.$(DOMAIN):2380,\
               quorate-2=http://quorate-2.$(DOMAIN):2380"
             - --initial-cluster-token=quorate-$(POD_NAMESPACE)
-            - --quota-backend-bytes=1GiB
           ports:
             - {name: client, containerPort: 2379}
             - {name: peer, containerPort: 2380}
@@ -109,7 +108,7 @@ spec:
             periodSeconds: 2
             timeoutSeconds: 5
             failureThreshold: 3
-          # The store is held in memory. Raise the limit together with --quota-backend-bytes.
+          # Keys are held in memory, and puts stop before they outgrow the limit. The quota is half of the volume.
           resources:
             requests: {cpu: 250m, memory: 512Mi}
             limits: {memory: 4Gi}

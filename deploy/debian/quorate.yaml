@@ -38,8 +38,8 @@ data-dir: /var/lib/quorate/data
 
 ## Storage
 
-# The size limit of the store, which is held in memory.
-#quota-backend-bytes: 2GiB
+# The size limit of the store. The default is half of the data directory's file system, and at least 2 GiB.
+#quota-backend-bytes: 8GiB
 
 # How long old revisions are kept.
 #auto-compaction-retention: 1h

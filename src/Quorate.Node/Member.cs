@@ -18,6 +18,7 @@ public sealed partial class Member : IDisposable
     private readonly MemberProcess _process;
     private readonly RaftGroup _group;
     private readonly LogIndex _committedAtStart;
+    private readonly LogIndex _appliedAtStart;
     private readonly EntryId _heldAtStart;
     private readonly bool _startsFromSnapshot;
     private volatile bool _isRestored;
@@ -31,6 +32,7 @@ public sealed partial class Member : IDisposable
         _process = new MemberProcess(options, seams, start.Directory, start.Wal, notes, standing);
         _group = new RaftGroup(GroupId.First, _process, start.First, state, standing);
         _committedAtStart = _group.Status.Raft.Commit;
+        _appliedAtStart = _group.Status.Raft.Applied;
         _heldAtStart = start.First.LastHeld;
         _startsFromSnapshot = start.First.Snapshot is not null;
     }
@@ -100,6 +102,17 @@ public sealed partial class Member : IDisposable
 
     /// <inheritdoc cref="IHostedMember.CommittedAtStartup"/>
     internal LogIndex CommittedAtStartup => _committedAtStart;
+
+    /// <inheritdoc cref="IHostedMember.ReplayPercent"/>
+    internal int? ReplayPercent
+    {
+        get
+        {
+            using var view = OpenView();
+            var (applied, first, last) = (view.Applied.Index, _appliedAtStart.Value, _committedAtStart.Value);
+            return applied < last ? (int)(100 * (applied - first) / (last - first)) : null;
+        }
+    }
 
     /// <inheritdoc cref="IHostedMember.Auth"/>
     internal AuthTable Auth => _group.State.Root.Tables.Auth;
@@ -211,7 +224,7 @@ public sealed partial class Member : IDisposable
             CompactRevision = view.CompactRevision,
             IsReclaiming = _group.State.Machine.IsReclaiming,
             StateBytes = view.Stats.KeptBytes,
-            QuotaBytes = _options.QuotaBytes,
+            QuotaBytes = _process.QuotaBytes,
             Claims = view.Claims,
             IsDowngradeEnabled = view.IsDowngradeEnabled,
             History = _options.History,
@@ -221,6 +234,7 @@ public sealed partial class Member : IDisposable
             Corruption = Corruption,
             IsCorrupt = Corruption is not null || view.Alarms.StopsWrites,
             IsShortOfRoom = _group.IsShortOfRoom,
+            Memory = _group.HealthMonitor.Memory.Status,
             State = (view.Hash, view.Applied),
             Syncs = _process.Log.Syncs,
             UnappliedBytes = _group.Apply.QueuedBytes,

@@ -28,6 +28,9 @@ internal sealed class MemberProcess : IDisposable
         Options = options;
         Seams = seams;
         Notes = notes;
+        QuotaBytes = !options.HasDefaultQuota ? options.QuotaBytes
+            : options.InMemory ? DefaultQuota.InMemory(seams.MemoryLimitBytes)
+            : DefaultQuota.OnDisk(seams.MeasureDisk?.Invoke());
         Identity = IdentityOf(directory, seams.Random);
         Recovered = directory.Recovery;
         Logger = seams.Loggers.CreateLogger("Quorate.Node");
@@ -47,6 +50,9 @@ internal sealed class MemberProcess : IDisposable
 
     /// <summary>Everything outside.</summary>
     public MemberSeams Seams { get; }
+
+    /// <summary>The quota in use; null for none.</summary>
+    public long? QuotaBytes { get; }
 
     /// <summary>Who this member is.</summary>
     public MemberIdentity Identity { get; }

@@ -84,6 +84,8 @@ internal sealed class RaftGroup : IDisposable
             _context, view, entries, requests, Membership, Log, link, Apply, snapshots, background);
         HealthMonitor = new HealthMonitor(_context, view, state, _scrubber, link, start.LastHeld, process.Logger)
         {
+            QuotaBytes = process.QuotaBytes,
+            Memory = new MemoryMonitor(options, process.Seams.MemoryLimitBytes, process.Logger),
             Withdraw = () =>
             {
                 Membership.FoundCorrupt();

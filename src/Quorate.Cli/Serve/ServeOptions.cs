@@ -59,6 +59,7 @@ internal static class ServeOptions
         SlowApply = settings.Monitoring.SlowApply,
         SnapshotCount = settings.SnapshotCount,
         QuotaBytes = settings.QuotaBytes,
+        HasDefaultQuota = settings.HasDefaultQuota,
         DiskReserveBytes = settings.DiskReserveBytes,
         History = settings.History,
         Observer = supervisor?.Observer,

@@ -63,8 +63,9 @@ internal sealed class AlarmController(ILogger logger) : IProposalWaiter
                 yield return new Alarm(vitals.Member.Value, AlarmKind.Corrupt);
             }
 
-            // While a quorum has room, a full disk holds up nobody but its own member.
-            if (vitals.IsShortOfRoom && cluster.LacksRoom)
+            // A member with a full disk just falls behind, so only a quorum needs free space. One that runs out of
+            // memory is killed and cannot load its store again.
+            if (vitals.IsShortOfMemory || (vitals.IsShortOfRoom && cluster.LacksRoom))
             {
                 yield return new Alarm(vitals.Member.Value, AlarmKind.NoSpace);
             }
@@ -76,7 +77,8 @@ internal sealed class AlarmController(ILogger logger) : IProposalWaiter
         var member = new NodeId(alarm.MemberId);
         return !cluster.Has(member) || (alarm.Kind == AlarmKind.Corrupt
             ? cluster.IsSound(member)
-            : cluster.HasRoom || cluster.Of(member) is { IsShortOfRoom: false });
+            : cluster.Of(member) is not { IsShortOfMemory: true }
+                && (cluster.HasRoom || cluster.Of(member) is { IsShortOfRoom: false }));
     }
 
     // As in etcd, the quota of a member counts also for puts that came in elsewhere. Deletes make the state larger too,

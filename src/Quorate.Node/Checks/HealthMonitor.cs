@@ -35,6 +35,12 @@ internal sealed class HealthMonitor(
     /// <summary>How this member's state was found corrupt; null while it was not. Any thread.</summary>
     public string? Corruption => _corruption;
 
+    /// <summary>The quota in use; null for none.</summary>
+    public required long? QuotaBytes { get; init; }
+
+    /// <summary>Tracks the store's memory.</summary>
+    public required MemoryMonitor Memory { get; init; }
+
     /// <summary>Called once, within the turn in which the state is found corrupt.</summary>
     public required Action Withdraw { get; init; }
 
@@ -65,6 +71,7 @@ internal sealed class HealthMonitor(
         _heard.RemoveAll(known =>
             now - known.Tick > RoundsRemembered * _roundTicks || !config.Contains(known.Vitals.Member));
         using var view = state.OpenView();
+        Memory.Measure(view.Stats, isCompacted: view.CompactRevision == view.Revision);
         var own = ComputeVitals(view);
         var cluster = new ClusterVitals(config, [own, .. _heard.Select(static known => known.Vitals)]);
         if (_corruption is null && (scrubber.Change ?? cluster.FindOutvoted(own)) is { } finding)
@@ -75,6 +82,7 @@ internal sealed class HealthMonitor(
             Withdraw();
         }
 
+        Memory.Publish(cluster);
         Send(own, cluster, view.Alarms);
         Tell(view.Alarms.Alarms);
         if (_corruption is null)
@@ -96,7 +104,8 @@ internal sealed class HealthMonitor(
             Applied = new EntryId(new Term(view.Applied.Term), new LogIndex(view.Applied.Index)),
             IsCorrupt = _corruption is not null,
             IsShortOfRoom = scrubber.IsShortOfRoom,
-            QuotaBytes = context.Options.QuotaBytes ?? long.MaxValue,
+            IsShortOfMemory = Memory.IsShort,
+            QuotaBytes = QuotaBytes ?? long.MaxValue,
         };
         var audit = scrubber.Audit;
         return vitals.IsCorrupt || vitals.Applied < lastHeld ? vitals : vitals with

@@ -21,6 +21,9 @@ internal sealed record Vitals
     /// <summary>Its disk has less room than is to stay free.</summary>
     public bool IsShortOfRoom { get; init; }
 
+    /// <summary>Its store uses so much memory that puts must stop.</summary>
+    public bool IsShortOfMemory { get; init; }
+
     /// <summary>The size of the state from which on it takes no puts.</summary>
     public long QuotaBytes { get; init; } = long.MaxValue;
 

@@ -53,6 +53,9 @@ public interface IHostedMember
     /// <summary>How far the current member must replay its log to reach its state from before it started.</summary>
     internal LogIndex CommittedAtStartup => LogIndex.Zero;
 
+    /// <summary>How much of the log up to <see cref="CommittedAtStartup"/> is replayed; null once all is.</summary>
+    internal int? ReplayPercent => null;
+
     /// <summary>Whether reading these ranges would take long; see <see cref="RangeCost"/>.</summary>
     internal bool IsExpensive(ReadOnlySpan<RangeQuery> queries) => false;
 

@@ -11,4 +11,7 @@ public sealed class MemberRestartingException(string why) : Exception(why)
         : this("this node is switching to a new member identity; try again")
     {
     }
+
+    /// <summary>Whether the member is still applying the entries that it had before it started.</summary>
+    internal bool IsStarting { get; init; }
 }

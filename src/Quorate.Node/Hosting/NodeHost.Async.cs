@@ -119,6 +119,22 @@ public sealed partial class NodeHost
     LogIndex IHostedMember.CommittedAtStartup => _member.CommittedAtStartup;
 
     /// <inheritdoc/>
+    int? IHostedMember.ReplayPercent
+    {
+        get
+        {
+            try
+            {
+                return _member.ReplayPercent;
+            }
+            catch (ObjectDisposedException)
+            {
+                return null;
+            }
+        }
+    }
+
+    /// <inheritdoc/>
     AuthTable IHostedMember.Auth
     {
         get
@@ -218,7 +234,10 @@ public sealed partial class NodeHost
             "this node's state is corrupt, and it rejects requests until it is repaired; use another member")
         : member.IsRestored ? member
         : throw new MemberRestartingException(
-            "this node has just started and is still applying committed entries; try again");
+            "this node has just started and is still applying committed entries; try again")
+        {
+            IsStarting = true,
+        };
 
     // Callers that wait for the status of the old member go on with that of the new one.
     private void TellRestarted()

@@ -235,6 +235,23 @@ internal static partial class NodeLog
     [LoggerMessage(1084, LogLevel.Information, "The disk of {Path} has {FreeMiB} MiB free again.")]
     public static partial void HasReserveAgain(this ILogger logger, string path, long freeMiB);
 
+    [LoggerMessage(
+        1140, LogLevel.Warning,
+        "The store uses {UsedMiB} MiB of memory. Puts will be rejected at {AlarmMiB} MiB to stay within the memory "
+        + "limit of {LimitMiB} MiB. To prevent that, " + StoreMemory.Remedy + ".")]
+    public static partial void MemoryIsHigh(this ILogger logger, long usedMiB, long alarmMiB, long limitMiB);
+
+    [LoggerMessage(
+        1141, LogLevel.Warning,
+        "The store uses {UsedMiB} MiB of memory, too much for the memory limit of {LimitMiB} MiB. The NOSPACE alarm "
+        + "stops puts until it uses less: " + StoreMemory.Remedy + ".")]
+    public static partial void MemoryIsShort(this ILogger logger, long usedMiB, long limitMiB);
+
+    [LoggerMessage(
+        1142, LogLevel.Information,
+        "The store now uses {UsedMiB} MiB of memory. Puts are accepted up to {AlarmMiB} MiB.")]
+    public static partial void MemoryIsLower(this ILogger logger, long usedMiB, long alarmMiB);
+
     [LoggerMessage(1085, LogLevel.Warning, "Alarm raised: {Alarm}.")]
     public static partial void AlarmRaised(this ILogger logger, string alarm);
 

@@ -11,6 +11,7 @@ public sealed class MemberOptions
     public const long UsualDiskReserveBytes = 1024 * 1024 * 1024;
 
     private volatile IReadOnlyList<string> _clientUrls = [];
+    private readonly bool _hasQuota;
     private bool _derivesClientUrls;
 
     /// <summary>This member's name; with a start list, the line of the list that is this member.</summary>
@@ -138,10 +139,14 @@ public sealed class MemberOptions
     public int WatchStepBytes { get; init; } = 1024 * 1024;
 
     /// <summary>
-    /// The size of the state from which on puts are refused; null for any size. Equal on all members, or the smallest
-    /// decides for all.
+    /// The store size at which puts are rejected; null for no quota. The smallest quota in a cluster applies to all.
+    /// Unless it is set, this reads 2 GiB and the member uses half of its file system if that is more.
+    /// <see cref="MemberStatus.QuotaBytes"/> has the quota in use.
     /// </summary>
-    public long? QuotaBytes { get; init; } = 2L * 1024 * 1024 * 1024;
+    public long? QuotaBytes { get; init => (field, _hasQuota) = (value, true); } = DefaultQuota.EtcdBytes;
+
+    /// <summary>Whether <see cref="DefaultQuota"/> applies instead of <see cref="QuotaBytes"/>.</summary>
+    internal bool HasDefaultQuota { get => field || !_hasQuota; init; }
 
     /// <summary>The default of <see cref="SlowApply"/>, as in etcd.</summary>
     public static TimeSpan UsualSlowApply => TimeSpan.FromMilliseconds(100);

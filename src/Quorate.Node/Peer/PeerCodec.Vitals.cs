@@ -7,11 +7,13 @@ namespace Quorate.Node;
 /// What members tell each other about their states and disks.
 /// <code>
 /// | head | applied entry id | corrupt bool | allows repair bool | short of room bool | quota i64 |
-/// | marks of entries | compact revision i64 | marks of records |
+/// | marks of entries | compact revision i64 | marks of records | flags u8, omitted if 0 |
 /// </code>
 /// </content>
 public static partial class PeerCodec
 {
+    private const byte ShortOfMemoryFlag = 1;
+
     internal static bool TryWriteVitals(PeerBuffer target, NodeId to, Vitals vitals)
     {
         var start = PeerFrame.Begin(target, PeerFrameKind.Vitals);
@@ -24,6 +26,11 @@ public static partial class PeerCodec
         WriteMarks(target, vitals.Entries);
         target.U64((ulong)vitals.CompactRevision.Value);
         WriteMarks(target, vitals.Records);
+        if (vitals.IsShortOfMemory)
+        {
+            target.U8(ShortOfMemoryFlag);
+        }
+
         return PeerFrame.End(target, start);
     }
 
@@ -42,6 +49,7 @@ public static partial class PeerCodec
             Entries = ReadMarks(ref reader),
             CompactRevision = new Revision((long)reader.U64()),
             Records = ReadMarks(ref reader),
+            IsShortOfMemory = reader.Left > 0 && (reader.U8() & ShortOfMemoryFlag) != 0,
         };
         return !reader.Failed;
     }

@@ -18,6 +18,9 @@ public sealed class MemberSeams
     /// <summary>Asks how full the disk of the data directory is; null where there is none.</summary>
     public Func<DiskRoom?>? MeasureDisk { get; init; }
 
+    /// <summary>The memory that the process may use; null if it is unknown.</summary>
+    internal long? MemoryLimitBytes { get; init; }
+
     /// <summary>Connections to other members.</summary>
     public required IPeerTransport Transport { get; init; }
 

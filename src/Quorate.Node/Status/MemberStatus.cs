@@ -67,6 +67,9 @@ public sealed record MemberStatus
     /// <summary>Whether the disk has less room than is to stay free.</summary>
     public bool IsShortOfRoom { get; init; }
 
+    /// <summary>The store's memory; null until it has been measured, or if the limit is unknown.</summary>
+    internal StoreMemory? Memory { get; init; }
+
     /// <summary>The rolling hash of the state, and the entry at which it was taken.</summary>
     public required (ulong Hash, AppliedId At) State { get; init; }
 

@@ -31,6 +31,9 @@ internal static partial class ServerLog
         + "/shutdown), as in raftdb, hraftd and EASC. Use --restrict-admin to allow only loopback and members.")]
     public static partial void SetupIsOpen(this ILogger logger);
 
+    [LoggerMessage(2042, LogLevel.Information, "Still starting: {Progress}.")]
+    public static partial void StillStarting(this ILogger logger, string progress);
+
     // etcd's exact words: test harnesses wait for them.
     [LoggerMessage(2041, LogLevel.Information, "ready to serve client requests")]
     public static partial void Ready(this ILogger logger);

@@ -71,6 +71,7 @@ internal sealed class NodeProcess : IAsyncDisposable
             Files = options.Files ?? (settings.InMemory ? new MemoryFileSystem() : new RealFileSystem()),
             LogDisk = static listener => new LogThread(listener),
             MeasureDisk = settings.InMemory ? null : () => DiskRoom.Measure(settings.DataDirectory),
+            MemoryLimitBytes = options.MemoryLimitBytes ?? ProcessMemory.FindLimitBytes(),
             Transport = options.WrapTransport?.Invoke(transport) ?? transport,
             AnswerToHttp = StrayClients.AnswerAtPeerPort(settings),
             Random = new CryptoRandom(),

@@ -27,6 +27,7 @@ public sealed class QuorateServer : INodeControl, IAsyncDisposable
     private readonly GrpcApi _grpc;
     private readonly ClientListener? _listener;
     private readonly ClientListener? _metricsListener;
+    private readonly StartupProgress _progress;
     private readonly NodeProcess _node;
     private readonly NodeTls _tls;
     private readonly HostCertificates _hostCertificates;
@@ -41,8 +42,8 @@ public sealed class QuorateServer : INodeControl, IAsyncDisposable
     private Task? _stop;
 
     private QuorateServer(
-        ServerOptions options, MemberOptions settings, NodeProcess node, NodeTls tls, ClientPorts clientPorts,
-        ClientPorts metricsPorts, JwtKeys? jwtKeys, AuditLog? audit, BackupDirectory? backups, ILoggerFactory loggers,
+        ServerOptions options, MemberOptions settings, NodeProcess node, NodeTls tls, ServerListeners listeners,
+        StartupProgress progress, JwtKeys? jwtKeys, AuditLog? audit, BackupDirectory? backups, ILoggerFactory loggers,
         IMeterFactory? meters)
     {
         _options = options;
@@ -52,7 +53,8 @@ public sealed class QuorateServer : INodeControl, IAsyncDisposable
         _node = node;
         _tls = tls;
         _hostCertificates = new HostCertificates(tls);
-        _services = new ServiceLayer(node.Host, options, settings, TimeProvider.System, this, _logger, jwtKeys, backups)
+        _services = new ServiceLayer(
+            node.Host, options, settings, TimeProvider.System, this, _logger, jwtKeys, backups, listeners.Connections)
         {
             Audit = audit,
         };
@@ -61,17 +63,9 @@ public sealed class QuorateServer : INodeControl, IAsyncDisposable
         var api = new HttpApi(_services, options, settings, tools, MustStop);
         _grpc = new GrpcApi(_services, options, TimeProvider.System, _metrics, MustStop, loggers);
         _router = new Router(options.Web, api, _grpc);
-        var strays = new StrayMembers(settings, TimeProvider.System, _logger);
-        _listener = options.ListenClientUrls.Count > 0
-            ? new ClientListener(
-                clientPorts, ApiHandlers.For(_router.HandleAsync, _grpc.Direct.Find, strays, _logger), options,
-                loggers, _services.Connections, tls)
-            : null;
-        _metricsListener = options.ListenMetricsUrls.Count > 0
-            ? new ClientListener(
-                metricsPorts, ApiHandlers.For(_router.HandleMonitoringAsync, findDirect: null, strays, _logger),
-                options, loggers, _services.Connections, tls)
-            : null;
+        listeners.Attach(_router, _grpc);
+        (_listener, _metricsListener, _progress) = (listeners.Client, listeners.Metrics, progress);
+        progress.OnLoaded(_services.Health);
         Stopped = WatchAsync();
     }
 
@@ -212,6 +206,8 @@ public sealed class QuorateServer : INodeControl, IAsyncDisposable
         ClientPorts? clientPorts = null, metricsPorts = null;
         NodeTls? tls = null;
         AuditLog? audit = null;
+        ServerListeners? listeners = null;
+        var progress = new StartupProgress(loggers.CreateLogger("Quorate.Server"), TimeProvider.System);
         try
         {
             clientPorts = ClientPorts.Open(options.ListenClientUrls);
@@ -227,12 +223,16 @@ public sealed class QuorateServer : INodeControl, IAsyncDisposable
             var backups = options.Backup.Directory is { } directory
                 ? BackupDirectory.Open(directory, settings.DataDirectory, settings.DiskReserveBytes)
                 : null;
-            var node = await NodeProcess.StartAsync(options, settings, tls.Peer, loggers, meters);
+            listeners = new ServerListeners(options, settings, clientPorts, metricsPorts, tls, loggers);
+            var node = await listeners.WhileLoadingAsync(
+                progress, () => NodeProcess.StartAsync(options, settings, tls.Peer, loggers, meters));
             return new QuorateServer(
-                options, settings, node, tls, clientPorts, metricsPorts, jwtKeys, audit, backups, loggers, meters);
+                options, settings, node, tls, listeners, progress, jwtKeys, audit, backups, loggers, meters);
         }
         catch
         {
+            progress.Dispose();
+            listeners?.Dispose();
             clientPorts?.Dispose();
             metricsPorts?.Dispose();
             tls?.Dispose();
@@ -281,6 +281,7 @@ public sealed class QuorateServer : INodeControl, IAsyncDisposable
     private async Task StopOnceAsync(string asker, bool isGraceful)
     {
         _logger.Stopping(asker);
+        _progress.Dispose();
         await _starting.CancelAsync();
         await Task.WhenAll(_join, _ready);
         using var cut = new CancellationTokenSource();

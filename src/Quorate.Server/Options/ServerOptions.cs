@@ -52,6 +52,9 @@ public sealed class ServerOptions
     /// <summary>The files of a test node, which outlive it.</summary>
     internal Storage.IFileSystem? Files { get; init; }
 
+    /// <summary>Replaces the memory limit of the process, for tests.</summary>
+    internal long? MemoryLimitBytes { get; init; }
+
     /// <summary>Wraps the peer transport, so that a test cluster can partition its nodes.</summary>
     internal Func<Node.IPeerTransport, Node.IPeerTransport>? WrapTransport { get; init; }
 

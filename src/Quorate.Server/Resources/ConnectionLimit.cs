@@ -18,6 +18,9 @@ internal sealed class ConnectionLimit(MemoryBudget budget, int max)
     /// <summary>How many admitted connections are open.</summary>
     public int Open => Volatile.Read(ref _open);
 
+    /// <summary>The budget that connections charge.</summary>
+    public MemoryBudget Budget => budget;
+
     /// <summary>The most that may be open.</summary>
     public int Max => max;
 

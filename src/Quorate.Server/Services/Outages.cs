@@ -25,6 +25,16 @@ internal sealed class Outages(IHostedMember member, MemberOptions settings, Func
             return refusal with { Message = NoRoom(status) };
         }
 
+        if (refusal.Code == FailureCode.QuotaExceeded && status.Memory?.ShortMember is { } id)
+        {
+            return refusal with
+            {
+                Message =
+                    $"{ErrorTexts.NoSpace}; \"{LeaderInfo.NameOf(status, id)}\" is nearly out of memory: "
+                    + $"{StoreMemory.Remedy}, and puts resume automatically",
+            };
+        }
+
         if (refusal.Code == FailureCode.QuotaExceeded && status.IsShortOfRoom)
         {
             return refusal with

@@ -21,13 +21,15 @@ internal sealed class ServiceLayer : IDisposable
     /// <param name="logger">Where slow requests are logged.</param>
     /// <param name="jwtKeys">The keys of <see cref="AuthOptions.Jwt"/>; null for simple tokens.</param>
     /// <param name="backups">The directory of <see cref="BackupOptions"/>; null for no scheduled backups.</param>
+    /// <param name="connections">The limit that the listeners already use; null to create one.</param>
     public ServiceLayer(
         IHostedMember member, ServerOptions options, MemberOptions settings, TimeProvider time, INodeControl node,
-        ILogger logger, JwtKeys? jwtKeys = null, BackupDirectory? backups = null)
+        ILogger logger, JwtKeys? jwtKeys = null, BackupDirectory? backups = null, ConnectionLimit? connections = null)
     {
         UsualTimeout = options.RequestTimeout ?? TimeSpan.FromSeconds(5) + 2 * settings.ElectionTimeout;
-        Memory = MemoryBudget.Of(options.Limits.MemoryBudgetBytes);
-        Connections = new ConnectionLimit(Memory, options.ConnectionsMax);
+        Connections = connections
+            ?? new ConnectionLimit(MemoryBudget.Of(options.Limits.MemoryBudgetBytes), options.ConnectionsMax);
+        Memory = Connections.Budget;
         var guard = new AdminGuard(member, options.InsecureAdmin, options.AllowsRemoteSetup);
         var passwords = new PasswordChecker(options.Auth.BcryptCost, UsualTimeout, time);
         var jwt = jwtKeys is null ? null : new JwtTokens(jwtKeys, options.Auth.Jwt!.Ttl, time);
@@ -36,7 +38,7 @@ internal sealed class ServiceLayer : IDisposable
         Authorizer = new Authorizer(member, authenticator, guard);
         var attempts = new Attempts(member, time, _stopping.Token);
         var commands = new CommandBounds(options.Limits.RequestBytes, options.Limits.TxnOperations);
-        var bounds = new KvBounds(commands, settings.QuotaBytes);
+        var bounds = new KvBounds(commands, settings.HasDefaultQuota ? member.Status.QuotaBytes : settings.QuotaBytes);
         var outages = new Outages(member, settings, () => node.JoinAnswer);
         Monitor = new RequestMonitor(member, outages, options.SlowRequest, time, logger);
         var causes = new TimeoutCauses(member, settings);

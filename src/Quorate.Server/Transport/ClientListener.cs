@@ -43,6 +43,11 @@ internal sealed class ClientListener : IHttpApplication<HttpContext>, IDisposabl
     private readonly ListenerHandlers _handlers;
     private readonly ClientLimits _limits;
     private readonly NodeTls? _tls;
+
+    // True when the APIs can serve requests, false if they never will.
+    private readonly TaskCompletionSource<bool> _canServe = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private volatile Func<HttpContext, Task?>? _respondEarly;
+    private Task? _accepting;
     private volatile bool _isStopping;
     private int _rejected;
 
@@ -65,15 +70,24 @@ internal sealed class ClientListener : IHttpApplication<HttpContext>, IDisposabl
     /// <summary>Where clients are served, with the ports that were given for port 0.</summary>
     public IReadOnlyList<string> Urls => _ports.Urls;
 
-    /// <summary>Starts accepting connections.</summary>
+    /// <summary>Starts serving requests, including those that have waited since an early start.</summary>
     public Task StartAsync(CancellationToken cancellationToken)
     {
-        foreach (var endPoint in _ports.EndPoints)
-        {
-            _settings.Listen(endPoint, Configure);
-        }
+        _respondEarly = null;
+        _canServe.TrySetResult(true);
+        return _accepting ??= AcceptAsync(cancellationToken);
+    }
 
-        return _kestrel.StartAsync(this, cancellationToken);
+    /// <summary>
+    /// Accepts connections before <see cref="StartAsync"/>, for health probes. Other requests wait, as they would in
+    /// the backlog. HTTP/2 connections wait without a server preface, so gRPC balancers keep using other members. TLS
+    /// therefore prefers HTTP/1.1, which probes offer and gRPC clients do not.
+    /// </summary>
+    /// <param name="respond">Responds to an HTTP/1.1 request, or returns null to make it wait.</param>
+    public Task StartEarlyAsync(Func<HttpContext, Task?> respond)
+    {
+        _respondEarly = respond;
+        return _accepting = AcceptAsync(CancellationToken.None);
     }
 
     /// <summary>
@@ -86,7 +100,11 @@ internal sealed class ClientListener : IHttpApplication<HttpContext>, IDisposabl
     }
 
     /// <summary>Takes no more connections and waits for requests under way; the token cuts the wait short.</summary>
-    public Task StopAsync(CancellationToken cancellationToken) => _kestrel.StopAsync(cancellationToken);
+    public Task StopAsync(CancellationToken cancellationToken)
+    {
+        _canServe.TrySetResult(false);
+        return _kestrel.StopAsync(cancellationToken);
+    }
 
     /// <inheritdoc/>
     public HttpContext CreateContext(IFeatureCollection contextFeatures)
@@ -101,7 +119,7 @@ internal sealed class ClientListener : IHttpApplication<HttpContext>, IDisposabl
 
     /// <inheritdoc/>
     public Task ProcessRequestAsync(HttpContext context) =>
-        context.Features.GetRequiredFeature<Http1Memory>().ServeAsync(context, _handlers);
+        _respondEarly is { } respond ? respond(context) ?? WaitAndServeAsync(context) : ServeRequestAsync(context);
 
     /// <inheritdoc/>
     public void DisposeContext(HttpContext context, Exception? exception)
@@ -117,6 +135,7 @@ internal sealed class ClientListener : IHttpApplication<HttpContext>, IDisposabl
     /// <inheritdoc/>
     public void Dispose()
     {
+        _canServe.TrySetResult(false);
         _kestrel.Dispose();
         _pipes.Dispose();
         _ports.Dispose();
@@ -128,6 +147,32 @@ internal sealed class ClientListener : IHttpApplication<HttpContext>, IDisposabl
 
         // The API counts bodies itself, so that its refusal can say which limit it was.
         limits.MaxRequestBodySize = null;
+    }
+
+    private Task AcceptAsync(CancellationToken cancellationToken)
+    {
+        foreach (var endPoint in _ports.EndPoints)
+        {
+            _settings.Listen(endPoint, Configure);
+        }
+
+        return _kestrel.StartAsync(this, cancellationToken);
+    }
+
+    private Task ServeRequestAsync(HttpContext context) =>
+        context.Features.GetRequiredFeature<Http1Memory>().ServeAsync(context, _handlers);
+
+    private async Task WaitAndServeAsync(HttpContext context)
+    {
+        Task waiting = _canServe.Task.WaitAsync(context.RequestAborted);
+        await waiting.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (waiting.IsCanceled || !await _canServe.Task)
+        {
+            context.Abort();
+            return;
+        }
+
+        await ServeRequestAsync(context);
     }
 
     private void Configure(ListenOptions listen)
@@ -195,8 +240,9 @@ internal sealed class ClientListener : IHttpApplication<HttpContext>, IDisposabl
 
         try
         {
-            (client.Tls, client.Certificate) =
-                await _tls!.AcceptClientAsync(new NetworkStream(client.Socket), client.RemoteEndPoint, stopping);
+            (client.Tls, client.Certificate) = await _tls!.AcceptClientAsync(
+                new NetworkStream(client.Socket), client.RemoteEndPoint, prefersHttp1: _respondEarly is not null,
+                stopping);
             return true;
         }
         catch (Exception fault) when (fault is IOException or OperationCanceledException or ObjectDisposedException)
@@ -281,6 +327,11 @@ internal sealed class ClientListener : IHttpApplication<HttpContext>, IDisposabl
     private async Task ServeHttp2Async(
         ClientSocket client, int prefaceBytesRead, Admission admission, CancellationToken stopping)
     {
+        if (!await _canServe.Task)
+        {
+            return;
+        }
+
         await using var stream = (Stream?)client.Tls ?? new NetworkStream(client.Socket);
         var connection = new Http2Connection(
             stream, client.Caller, _handlers.Http2, _limits, admission, client.Certificate);

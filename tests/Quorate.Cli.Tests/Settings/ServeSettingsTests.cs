@@ -50,6 +50,14 @@ public sealed class ServeSettingsTests
     }
 
     [Theory]
+    [InlineData("", true)]
+    [InlineData("--quota-backend-bytes 0", true)]
+    [InlineData("--quota-backend-bytes 2GiB", false)]
+    [InlineData("--quota-backend-bytes=-1", false)]
+    public void Member_derives_its_quota_unless_one_is_given(string line, bool isDefault) =>
+        Assert.Equal(isDefault, StartLineRun.Of(line).Settings.HasDefaultQuota);
+
+    [Theory]
     [InlineData("--name n1", 1L << 30)]
     [InlineData("--disk-reserve-bytes 0", 0)]
     public void Reserve_on_the_disk_can_be_given_up(string line, long bytes) =>

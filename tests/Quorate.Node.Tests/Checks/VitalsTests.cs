@@ -26,6 +26,21 @@ public sealed class VitalsTests
             Enumerable.Range(0, body.Length), cut => PeerCodec.TryReadVitals(body.AsSpan(0, cut), out _));
     }
 
+    // The previous release ignores trailing bytes and sends none.
+    [Fact]
+    public void Memory_flag_is_a_trailing_byte()
+    {
+        var (plain, flagged) = (new PeerBuffer(), new PeerBuffer());
+
+        Assert.True(PeerCodec.TryWriteVitals(plain, new NodeId(2), Sample));
+        Assert.True(PeerCodec.TryWriteVitals(flagged, new NodeId(2), Sample with { IsShortOfMemory = true }));
+
+        var body = flagged.Written[PeerFrame.EnvelopeBytes..].ToArray();
+        Assert.Equal([.. plain.Written[PeerFrame.EnvelopeBytes..], 1], body);
+        Assert.True(PeerCodec.TryReadVitals(body, out var read));
+        Assert.True(read.IsShortOfMemory);
+    }
+
     // A letter is the hash of a voter, the first one ours; '?' has no mark there, and '-' is not heard.
     [Theory]
     [InlineData("aaa", false, false)]

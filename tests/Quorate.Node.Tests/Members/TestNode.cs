@@ -32,6 +32,9 @@ internal sealed class TestNode(TestCluster cluster, int number, StartMember[] li
     /// <summary>The quota of its next start.</summary>
     public long? QuotaBytes { get; set; }
 
+    /// <summary>The memory limit of its next start.</summary>
+    public long? MemoryLimitBytes { get; set; }
+
     /// <summary>Where it listens from its next start on.</summary>
     public string Url { get; set; } = TestCluster.UrlOf(number);
 
@@ -78,6 +81,7 @@ internal sealed class TestNode(TestCluster cluster, int number, StartMember[] li
             {
                 Files = Seen(Files),
                 MeasureDisk = () => Room,
+                MemoryLimitBytes = MemoryLimitBytes,
                 LogDisk = listener => _disk = new HeldDisk(listener),
                 Transport = cluster.Network.TransportOf(Url),
                 Random = new TestRandom((ulong)(Number + (1000 * Starts))),

@@ -26,8 +26,10 @@ public sealed class StartAloneTests
 
         node.Start();
         Assert.False(node.Member.IsRestored);
-        Assert.Throws<MemberRestartingException>(() => node.Host.OpenView().Dispose());
+        Assert.True(Assert.Throws<MemberRestartingException>(() => node.Host.OpenView().Dispose()).IsStarting);
+        Assert.Equal(0, node.Member.ReplayPercent);
         cluster.Until(() => node.Member.IsRestored, ticksMax: 5);
+        Assert.Null(node.Member.ReplayPercent);
 
         using var view = node.Host.OpenView();
         Assert.All(Enumerable.Range(0, 20), i => Assert.True(view.TryGet(Encoding.UTF8.GetBytes($"key{i}"), out _)));

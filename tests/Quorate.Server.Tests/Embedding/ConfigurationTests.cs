@@ -23,6 +23,12 @@ public sealed class ConfigurationTests
         Assert.Equal(Path.Combine(Root, "default.quorate"), member.DataDirectory);
     }
 
+    [Theory]
+    [InlineData("{}", true)]
+    [InlineData("""{ "QuotaBytes": 2147483648 }""", false)]
+    public void Node_derives_its_quota_unless_one_is_given(string json, bool isDefault) =>
+        Assert.Equal(isDefault, Bind(json).ToMemberOptions(Root).HasDefaultQuota);
+
     [Fact]
     public void Settings_are_bound_and_the_callback_overrides_them()
     {

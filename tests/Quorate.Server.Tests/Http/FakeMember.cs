@@ -59,8 +59,12 @@ internal sealed class FakeMember : IHostedMember, IDisposable
     public ReadView OpenView()
     {
         ViewOpened();
-        return IsRestarting ? throw new MemberRestartingException() : _machine.OpenView();
+        return IsRestarting ? throw new MemberRestartingException()
+            : ReplayPercent is not null ? throw new MemberRestartingException("starting") { IsStarting = true }
+            : _machine.OpenView();
     }
+
+    public int? ReplayPercent { get; set; }
 
     public LogIndex CommittedAtStartup { get; set; }
 

@@ -25,6 +25,12 @@ internal sealed class RunningNode(
 
     /// <summary>The store's quota; null for none.</summary>
     public long? QuotaBytes { get; set; } = 2L << 30;
+
+    public bool HasDefaultQuota { get; set; }
+
+    /// <summary>Replaces the memory limit of the process.</summary>
+    public long? MemoryLimitBytes { get; set; }
+
     /// <summary>Log entries between two snapshots.</summary>
     public int SnapshotCount { get; set; } = 100_000;
 
@@ -79,6 +85,7 @@ internal sealed class RunningNode(
         ListenClientUrls = [clientUrl],
         ListenPeerUrls = cluster.Single(member => member.Name == name).PeerUrls,
         Compat = Compat,
+        MemoryLimitBytes = MemoryLimitBytes,
         AuditLogFile = AuditLogFile,
         Backup = Backup,
         Limits = Limits,
@@ -95,6 +102,7 @@ internal sealed class RunningNode(
         AdvertisePeerUrls = cluster.Single(member => member.Name == name).PeerUrls,
         AdvertiseClientUrls = [clientUrl],
         QuotaBytes = QuotaBytes,
+        HasDefaultQuota = HasDefaultQuota,
         SnapshotCount = SnapshotCount,
     };
 

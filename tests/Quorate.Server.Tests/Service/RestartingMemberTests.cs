@@ -74,6 +74,18 @@ public sealed class RestartingMemberTests
         Assert.Equal(HttpStatusCode.NotFound, (await api.GetAsync("/key/a?level=stale")).Status);
     }
 
+    [Fact]
+    public async Task Member_that_replays_its_log_is_alive_and_reports_its_progress()
+    {
+        await using var api = await ApiUnderTest.StartAsync();
+        api.Member.ReplayPercent = 42;
+
+        var (ready, live) = (await api.GetAsync("/readyz"), await api.GetAsync("/livez"));
+
+        Assert.Equal((HttpStatusCode.ServiceUnavailable, HttpStatusCode.OK), (ready.Status, live.Status));
+        Assert.Contains("[-]linearizable_read failed: replaying the log (42%)\n", ready.Text, StringComparison.Ordinal);
+    }
+
     private static CallOptions Options() =>
         new(Deadline.After(TimeProvider.System, TimeSpan.FromSeconds(5)), Caller.Node);
 }

@@ -23,7 +23,9 @@ internal static class CommonFlags
         new("election-timeout", "MS", "Minimum election timeout. [default: 1000]"),
         new("election-timeout-max", "MS", "Maximum election timeout. [default: twice the minimum]"),
         new("snapshot-count", "N", "Number of log entries between snapshots. [default: 100000]"),
-        new("quota-backend-bytes", "SIZE", "Reject puts above this store size; -1 for no quota. [default: 2GiB]"),
+        new("quota-backend-bytes", "SIZE",
+            "Reject puts above this store size; -1 for no quota. [default: half of the disk, at least 2GiB; with "
+            + "--in-memory, half of the memory, at most 2GiB]"),
         new("disk-reserve-bytes", "SIZE",
             "Reject puts when less disk space is free; capped at 5% of the disk. [default: 1GiB]"),
         new("auto-compaction-mode", "periodic|revision", "Keep history by age or by count. [default: periodic]"),

@@ -74,6 +74,9 @@ internal sealed record ServeSettings
     /// <summary>The size of the store from which on puts are refused; null for any size.</summary>
     public required long? QuotaBytes { get; init; }
 
+    /// <summary>No quota was given, so the member derives one from its disk or memory.</summary>
+    public bool HasDefaultQuota { get; init; }
+
     /// <summary>What is to stay free on the disk.</summary>
     public required long DiskReserveBytes { get; init; }
 

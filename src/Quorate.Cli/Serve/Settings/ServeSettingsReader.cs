@@ -43,6 +43,7 @@ internal sealed class ServeSettingsReader(
         raw.Require(
             !insecureAdmin || !restrictsAdmin,
             $"{raw.SourceOf("insecure-admin")} and {raw.SourceOf("restrict-admin")} cannot be used together");
+        var quota = StoreBounds.ReadQuota(raw);
         return WithTimes(new ServeSettings
         {
             Name = name,
@@ -69,7 +70,8 @@ internal sealed class ServeSettingsReader(
             ElectionTimeoutMax = null,
             RequestTimeout = draft.RequestTimeout,
             SnapshotCount = raw.Number("snapshot-count", zeroIsDefault: true) ?? 100_000,
-            QuotaBytes = StoreBounds.ReadQuota(raw),
+            QuotaBytes = quota.Bytes,
+            HasDefaultQuota = quota.IsDefault,
             DiskReserveBytes = StoreBounds.ReadDiskReserve(raw),
             History = StoreBounds.ReadHistory(raw),
             Limits = ClientBounds.Read(raw),

@@ -10,15 +10,15 @@ internal static class StoreBounds
 
     private const string Quota = "quota-backend-bytes";
     private const string Mode = "auto-compaction-mode";
-    private const long UsualQuota = 2L * 1024 * 1024 * 1024;
 
-    /// <summary>The size from which on puts are refused: 0 is the usual one, a negative number none.</summary>
-    public static long? ReadQuota(RawReader raw) => raw.Bytes(Quota, allowsNegative: true) switch
-    {
-        null or 0 => UsualQuota,
-        < 0 => null,
-        var bytes => bytes,
-    };
+    /// <summary>The size at which puts are rejected: 0 selects the default, and a negative number no quota.</summary>
+    public static (long? Bytes, bool IsDefault) ReadQuota(RawReader raw) =>
+        raw.Bytes(Quota, allowsNegative: true) switch
+        {
+            null or 0 => (DefaultQuota.EtcdBytes, true),
+            < 0 => (null, false),
+            var bytes => (bytes, false),
+        };
 
     /// <summary>What is to stay free on the disk; 0 is nothing.</summary>
     public static long ReadDiskReserve(RawReader raw) =>

@@ -19,7 +19,31 @@ internal sealed class HealthEndpoints(HealthCalls health, Responder responder, S
     ];
 
     private static readonly (string Name, HealthCheck Check)[] LiveChecks =
-        [("serializable_read", HealthCheck.SerializableRead)];
+        [("serializable_read", HealthCheck.Liveness)];
+
+    /// <summary>
+    /// Responds to <c>/livez</c> and <c>/readyz</c> while the store loads: the node is alive, and every readiness check
+    /// fails with the progress. Returns null for other requests.
+    /// </summary>
+    public static Task? TryRespondWhileLoading(HttpContext http, string progress)
+    {
+        if (http.Request.Method is not ("GET" or "HEAD")
+            || !RequestTarget.TryParse(RawTarget.Of(http), out var target)
+            || target.Path.ToString().Split('/', 3) is not [_, ("livez" or "readyz") and var probe, .. var rest])
+        {
+            return null;
+        }
+
+        var (checks, only) = (probe == "livez" ? LiveChecks : ReadyChecks, rest is [var name] ? name : "");
+        return IsKnown(checks, only) ? RespondAsync(HealthQuery.Parse(target.Query)) : null;
+
+        async Task RespondAsync(HealthQuery query)
+        {
+            var (status, report) = await RunAsync(
+                checks, only, query, (_, check) => new(check == HealthCheck.Liveness ? null : progress));
+            await PlainText.SendAsync(http.Response, status, report.TrimEnd('\n'));
+        }
+    }
 
     /// <summary><c>GET /health</c>: may this member serve linearizable requests?</summary>
     public Task HealthAsync(HttpContext http, ReadOnlySpan<char> rest, ReadOnlySpan<char> query) =>
@@ -77,27 +101,43 @@ internal sealed class HealthEndpoints(HealthCalls health, Responder responder, S
     private async Task CheckAsync(
         HttpContext http, string only, HealthQuery query, (string Name, HealthCheck Check)[] checks)
     {
-        if (only.Length > 0 && !Array.Exists(checks, check => check.Name == only))
+        if (!IsKnown(checks, only))
         {
             await responder.SendErrorAsync(http, ApiError.NotFound($"unknown health check '{only}'"));
             return;
         }
 
+        var (status, report) = await RunAsync(checks, only, query, async (name, check) =>
+        {
+            var failure = await health.FindFailureAsync(check);
+            metrics.Checked((checks == LiveChecks ? "livez" : "readyz", name), isGood: failure is null);
+            return failure;
+        });
+        http.Response.StatusCode = status;
+        await responder.SendTextAsync(http.Response, report);
+    }
+
+    private static bool IsKnown((string Name, HealthCheck Check)[] checks, string only) =>
+        only.Length == 0 || Array.Exists(checks, check => check.Name == only);
+
+    private static async Task<(int Status, string Report)> RunAsync(
+        (string Name, HealthCheck Check)[] checks, string only, HealthQuery query,
+        Func<string, HealthCheck, ValueTask<string?>> findFailure)
+    {
         var report = new StringBuilder();
         var healthy = true;
         foreach (var (name, check) in checks)
         {
             if ((only.Length == 0 || only == name) && !query.Excludes(name))
             {
-                var failure = await health.FindFailureAsync(check);
-                metrics.Checked((checks == LiveChecks ? "livez" : "readyz", name), isGood: failure is null);
+                var failure = await findFailure(name, check);
                 healthy &= failure is null;
                 report.Append(failure is null ? $"[+]{name} ok\n" : $"[-]{name} failed: {failure}\n");
             }
         }
 
-        http.Response.StatusCode = healthy ? StatusCodes.Status200OK : StatusCodes.Status503ServiceUnavailable;
-        report.Append(healthy ? "ok\n" : "");
-        await responder.SendTextAsync(http.Response, healthy && !query.Verbose ? "ok\n" : report.ToString());
+        return healthy
+            ? (StatusCodes.Status200OK, query.Verbose ? $"{report}ok\n" : "ok\n")
+            : (StatusCodes.Status503ServiceUnavailable, report.ToString());
     }
 }

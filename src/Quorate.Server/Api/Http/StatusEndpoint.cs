@@ -39,7 +39,8 @@ internal sealed class StatusEndpoint(
         TransactionJson.WriteStatus(json, transactions, status.Claims);
         WriteElection(json, status.Raft, LeaderInfo.NameOf(status, status.Raft.HardState.Vote));
         WriteNode(json, status);
-        WriteSecurity(json);
+        WriteCertificates(json);
+        WriteWarnings(json, status.Memory);
         json.WriteEndObject();
     }
 
@@ -129,6 +130,8 @@ internal sealed class StatusEndpoint(
         json.WriteNumber("compactRevision"u8, status.CompactRevision.Value);
         json.WriteNumber("stateBytes"u8, status.StateBytes);
         WriteNumberOrNull(json, "quotaBytes"u8, status.QuotaBytes);
+        WriteNumberOrNull(json, "storeMemoryBytes"u8, status.Memory?.UsedBytes);
+        WriteNumberOrNull(json, "storeMemoryLimitBytes"u8, status.Memory?.AlarmBytes);
         WriteNumberOrNull(json, "historyMs"u8, (long?)status.History.Period?.TotalMilliseconds);
         WriteNumberOrNull(json, "historyRevisions"u8, status.History.Revisions is var kept and > 0 ? kept : null);
         json.WriteStartArray("alarms"u8);
@@ -214,7 +217,7 @@ internal sealed class StatusEndpoint(
         json.WriteEndArray();
     }
 
-    private void WriteSecurity(Utf8JsonWriter json)
+    private void WriteCertificates(Utf8JsonWriter json)
     {
         json.WriteStartArray("certificates"u8);
         foreach (var expiry in security?.Tls.Expiries ?? [])
@@ -227,7 +230,19 @@ internal sealed class StatusEndpoint(
         }
 
         json.WriteEndArray();
+    }
+
+    private void WriteWarnings(Utf8JsonWriter json, StoreMemory? memory)
+    {
         json.WriteStartArray("warnings"u8);
+        if (memory is { IsHigh: true })
+        {
+            json.WriteStringValue(
+                $"The store uses {memory.UsedBytes >> 20} MiB of memory, and puts are rejected at "
+                + $"{memory.AlarmBytes >> 20} MiB to stay within the memory limit of {memory.LimitBytes >> 20} MiB: "
+                + $"{StoreMemory.Remedy}.");
+        }
+
         foreach (var warning in security?.Warnings ?? [])
         {
             json.WriteStringValue(warning);

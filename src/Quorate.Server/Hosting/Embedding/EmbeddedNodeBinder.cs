@@ -62,7 +62,12 @@ internal sealed partial class EmbeddedNodeBinder : IValidateOptions<EmbeddedNode
         to.ElectionTimeout = read.Duration(nameof(to.ElectionTimeout)) ?? to.ElectionTimeout;
         to.ElectionTimeoutMax = read.Duration(nameof(to.ElectionTimeoutMax)) ?? to.ElectionTimeoutMax;
         to.SnapshotCount = read.Int64(nameof(to.SnapshotCount)) ?? to.SnapshotCount;
-        to.QuotaBytes = read.Int64(nameof(to.QuotaBytes)) ?? to.QuotaBytes;
+        if (read.Int64(nameof(to.QuotaBytes)) is { } quota)
+        {
+            // Any assignment turns the default quota off.
+            to.QuotaBytes = quota;
+        }
+
         to.DiskReserveBytes = read.Int64(nameof(to.DiskReserveBytes)) ?? to.DiskReserveBytes;
         var history = read.Section(nameof(to.History));
         var period = history.Duration(nameof(to.History.Period));

@@ -17,6 +17,7 @@ public sealed class EmbeddedNodeOptions
     private const string DefaultName = "default";
     private static readonly ServerOptions Server = new();
     private static readonly MemberOptions Member = new() { Name = "", DataDirectory = "", InitialCluster = [] };
+    private bool _hasQuota;
 
     /// <summary>Gets or sets the member name, which must be unique in the cluster.</summary>
     /// <value>The default is the name in the data directory, or else <c>default</c>.</value>
@@ -85,8 +86,9 @@ public sealed class EmbeddedNodeOptions
     /// <summary>Gets or sets the number of applied entries between snapshots. The default is 100,000.</summary>
     public long SnapshotCount { get; set; } = Member.SnapshotCount;
 
-    /// <summary>Gets or sets the storage quota, or <see langword="null"/> for none. The default is 2 GiB.</summary>
-    public long? QuotaBytes { get; set; } = Member.QuotaBytes;
+    /// <summary>Gets or sets the storage quota, or <see langword="null"/> for none.</summary>
+    /// <value>Unless it is set, this reads 2 GiB and the node uses half of its file system if that is more.</value>
+    public long? QuotaBytes { get; set => (field, _hasQuota) = (value, true); } = Member.QuotaBytes;
 
     /// <summary>Gets or sets the disk space to keep free. The default is 1 GiB, and at most 5% of the disk.</summary>
     public long DiskReserveBytes { get; set; } = Member.DiskReserveBytes;
@@ -243,6 +245,7 @@ public sealed class EmbeddedNodeOptions
         ElectionTimeoutMax = ElectionTimeoutMax,
         SnapshotCount = SnapshotCount,
         QuotaBytes = QuotaBytes,
+        HasDefaultQuota = !_hasQuota,
         DiskReserveBytes = DiskReserveBytes,
         History = History,
     };

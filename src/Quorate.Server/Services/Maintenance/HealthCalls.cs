@@ -13,6 +13,9 @@ internal sealed class HealthCalls(IHostedMember member, Outages outages, TimeSpa
     /// <remarks>The entry that every start list begins with has term 1; the first election makes term 2.</remarks>
     public bool HasElected => member.Status.Raft.HardState.Term > BootstrapTerm;
 
+    /// <summary>The progress of the log replay after startup; null once it is complete.</summary>
+    public string? Replay => member.ReplayPercent is { } percent ? $"replaying the log ({percent}%)" : null;
+
     /// <summary>Whether it may serve requests that need a majority; null if it may, else what is wrong.</summary>
     /// <param name="localOnly">Does without a read that needs a majority.</param>
     /// <param name="counts">Whether a kind of alarm counts as an illness.</param>
@@ -50,8 +53,10 @@ internal sealed class HealthCalls(IHostedMember member, Outages outages, TimeSpa
     {
         switch (check)
         {
-            case HealthCheck.SerializableRead:
-                return FindReadFailure();
+            case HealthCheck.SerializableRead or HealthCheck.LinearizableRead when Replay is { } progress:
+                return progress;
+            case HealthCheck.SerializableRead or HealthCheck.Liveness:
+                return FindReadFailure(allowsStartup: check == HealthCheck.Liveness);
             case HealthCheck.LinearizableRead:
                 return Failures.Of(await member.ReadIndexAsync(timeout)) is { } refused
                     ? outages.Explain(refused).Message
@@ -63,7 +68,7 @@ internal sealed class HealthCalls(IHostedMember member, Outages outages, TimeSpa
         }
     }
 
-    private string? FindReadFailure()
+    private string? FindReadFailure(bool allowsStartup)
     {
         try
         {
@@ -72,7 +77,7 @@ internal sealed class HealthCalls(IHostedMember member, Outages outages, TimeSpa
         }
         catch (MemberRestartingException restarting)
         {
-            return Failures.Of(restarting).Message;
+            return allowsStartup && restarting.IsStarting ? null : Failures.Of(restarting).Message;
         }
     }
 }
@@ -85,6 +90,9 @@ internal enum HealthCheck
 
     /// <summary>A local read is answered.</summary>
     SerializableRead,
+
+    /// <summary>A local read succeeds, or will after startup. A restart would only repeat the startup.</summary>
+    Liveness,
 
     /// <summary>A majority confirms a read.</summary>
     LinearizableRead,

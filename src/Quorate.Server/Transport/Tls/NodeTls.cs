@@ -19,6 +19,9 @@ internal sealed class NodeTls : IDisposable
     private static readonly List<SslApplicationProtocol> HttpVersions =
         [SslApplicationProtocol.Http2, SslApplicationProtocol.Http11];
 
+    private static readonly List<SslApplicationProtocol> Http1First =
+        [SslApplicationProtocol.Http11, SslApplicationProtocol.Http2];
+
     private readonly ILogger _logger;
     private readonly TimeProvider _time;
     private readonly ITimer _timer;
@@ -72,12 +75,18 @@ internal sealed class NodeTls : IDisposable
 
     /// <summary>Performs the handshake of the client port, and returns what the client's certificate proves.</summary>
     /// <exception cref="IOException">It failed, which has been logged. The caller disposes the stream.</exception>
+    public Task<(SslStream Stream, VerifiedCertificate? Certificate)> AcceptClientAsync(
+        Stream stream, EndPoint? remote, CancellationToken cancellationToken) =>
+        AcceptClientAsync(stream, remote, prefersHttp1: false, cancellationToken);
+
+    /// <summary>The same, but it can select HTTP/1.1 for a client that offers both versions.</summary>
     public async Task<(SslStream Stream, VerifiedCertificate? Certificate)> AcceptClientAsync(
-        Stream stream, EndPoint? remote, CancellationToken cancellationToken)
+        Stream stream, EndPoint? remote, bool prefersHttp1, CancellationToken cancellationToken)
     {
         VerifiedCertificate? verified = null;
         var tls = await Client.AcceptAsync(
-            stream, remote, HttpVersions, RequestsCertificates ? CheckAsync : null, cancellationToken);
+            stream, remote, prefersHttp1 ? Http1First : HttpVersions, RequestsCertificates ? CheckAsync : null,
+            cancellationToken);
         return (tls, verified);
 
         async ValueTask<TlsFailure?> CheckAsync(PresentedCertificate? certificate, CancellationToken token)

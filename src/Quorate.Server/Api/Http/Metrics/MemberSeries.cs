@@ -93,6 +93,9 @@ internal static class MemberSeries
         page.Gauge(
             "quorate_apply_queued_bytes", "Bytes of committed entries waiting to be applied.", status.UnappliedBytes);
         page.Gauge("quorate_storage_full", "1 if the disk has no space left for the WAL, otherwise 0.", status.NoSpace);
+        page.Gauge(
+            "quorate_store_memory_limit_bytes", "Memory use of the store at which puts are rejected.",
+            status.Memory?.AlarmBytes ?? double.PositiveInfinity);
         foreach (var alarm in status.Alarms)
         {
             page.Gauge(

@@ -35,8 +35,9 @@ function noSpaceNotice({ members, self }, memberId) {
     + (quotaBytes ? ` of its ${formatBytes(quotaBytes)} quota.` : ' and has no quota.');
   const cause = quotaBytes && stateBytes > 0.9 * quotaBytes
     ? `${usage} Delete the keys that you do not need, then discard the history and disarm the alarm:`
-    : `A put would have exceeded the quota, or the disks are nearly full. ${usage} An alarm for disk space clears `
-      + 'itself once there is space. Otherwise, discard the history and disarm the alarm:';
+    : `A put would have exceeded the quota, the disks are nearly full, or a member is nearly out of memory. ${usage} `
+      + 'An alarm for disk space or memory clears itself once there is enough. Otherwise, discard the history and '
+      + 'disarm the alarm:';
   return notice('danger', 'NOSPACE alarm: puts are rejected', h('p', {}, cause),
     command(`${quorate()} compact`), command(`${quorate()} alarm disarm`));
 }

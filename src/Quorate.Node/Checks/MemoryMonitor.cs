@@ -1,0 +1,95 @@
+using Microsoft.Extensions.Logging;
+using Quorate.Mvcc;
+
+namespace Quorate.Node;
+
+/// <summary>
+/// Compares the store's memory with the limit of the process, so that puts stop before the system kills it. Owned by
+/// the node loop; see docs/operations/maintenance.md.
+/// </summary>
+/// <param name="options">The settings of the member.</param>
+/// <param name="limitBytes">The memory that the process may use; null if it is unknown.</param>
+/// <param name="logger">Logs each crossing of a threshold.</param>
+internal sealed class MemoryMonitor(MemberOptions options, long? limitBytes, ILogger logger)
+{
+    // The runtime, the WAL's buffers and the entry cache.
+    private const long OverheadBytes = 96 << 20;
+
+    private const int WarningPercent = 80;
+
+    // A state ends only this far below its threshold, so that it does not flap.
+    private const int ReliefPercent = 90;
+
+    private long _usedBytes;
+    private bool _isHigh;
+
+    // A higher alarm threshold while the tombstones of the last delete cannot be freed; otherwise 0.
+    private long _extendedBytes;
+    private volatile StoreMemory? _status;
+
+    /// <summary>Whether the store uses so much memory that puts must stop.</summary>
+    public bool IsShort { get; private set; }
+
+    /// <summary>The result of the last round; null before the first, or without a limit. Any thread.</summary>
+    public StoreMemory? Status => _status;
+
+    /// <summary>Updates <see cref="IsShort"/>.</summary>
+    /// <param name="store">The current size of the store.</param>
+    /// <param name="isCompacted">Whether the store is compacted up to its current revision.</param>
+    public void Measure(StateMachineStats store, bool isCompacted)
+    {
+        if (limitBytes is not { } limit)
+        {
+            return;
+        }
+
+        var (usual, wasHigh, wasShort) = (ComputeUsualAlarmBytes(limit), _isHigh, IsShort);
+        _usedBytes = store.NativeBytes;
+        _extendedBytes = ComputeExtendedBytes(store, isCompacted, usual);
+        _isHigh = Exceeds(usual / 100 * WarningPercent, wasHigh);
+        IsShort = _usedBytes >= _extendedBytes && Exceeds(usual, wasShort);
+        _extendedBytes = IsShort ? 0 : _extendedBytes;
+
+        var alarm = Math.Max(usual, _extendedBytes);
+        if (IsShort && !wasShort)
+        {
+            logger.MemoryIsShort(_usedBytes >> 20, limit >> 20);
+        }
+        else if (_isHigh && !wasHigh)
+        {
+            logger.MemoryIsHigh(_usedBytes >> 20, alarm >> 20, limit >> 20);
+        }
+        else if ((wasShort && !IsShort) || (wasHigh && !_isHigh))
+        {
+            logger.MemoryIsLower(_usedBytes >> 20, alarm >> 20);
+        }
+    }
+
+    /// <summary>Updates <see cref="Status"/>.</summary>
+    public void Publish(ClusterVitals cluster)
+    {
+        if (limitBytes is { } limit)
+        {
+            _status = new StoreMemory(
+                _usedBytes, Math.Max(ComputeUsualAlarmBytes(limit), _extendedBytes), limit, _isHigh,
+                cluster.All.FirstOrDefault(static vitals => vitals.IsShortOfMemory)?.Member);
+        }
+    }
+
+    private static long Relief(long threshold) => threshold / 100 * ReliefPercent;
+
+    // The last third is for the clients' memory budget, for garbage, and for deletes, which add versions at first.
+    private long ComputeUsualAlarmBytes(long limit) =>
+        Math.Max(limit / 4, (limit - OverheadBytes - options.EntryCacheBytes) / 3 * 2);
+
+    // A compaction keeps the tombstones at its own revision, and only a later one can free their keys. Without puts
+    // there may never be a later revision, so if those tombstones alone sustain the alarm, the store may grow a little.
+    private long ComputeExtendedBytes(StateMachineStats store, bool isCompacted, long usual)
+    {
+        var extended = _usedBytes + usual - Relief(usual);
+        var liveBytes = (double)_usedBytes * store.Keys / Math.Max(1, store.IndexedKeys);
+        return isCompacted && liveBytes < Relief(usual) ? extended : Math.Min(_extendedBytes, extended);
+    }
+
+    private bool Exceeds(long threshold, bool didBefore) => _usedBytes >= (didBefore ? Relief(threshold) : threshold);
+}

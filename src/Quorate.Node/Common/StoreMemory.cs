@@ -1,0 +1,16 @@
+using Quorate.Raft;
+
+namespace Quorate.Node;
+
+/// <summary>The memory that a member's store uses, compared with the limit of its process.</summary>
+/// <param name="UsedBytes">What the store uses.</param>
+/// <param name="AlarmBytes">The use at which puts are rejected.</param>
+/// <param name="LimitBytes">The limit of the whole process.</param>
+/// <param name="IsHigh">Whether the use is close enough to <paramref name="AlarmBytes"/> for a warning.</param>
+/// <param name="ShortMember">A member, possibly this one, whose memory use stops puts; null if there is none.</param>
+internal sealed record StoreMemory(long UsedBytes, long AlarmBytes, long LimitBytes, bool IsHigh, NodeId? ShortMember)
+{
+    /// <summary>What an operator can do.</summary>
+    public const string Remedy =
+        "discard history with `quorate compact`, delete keys, or restart the member with a higher memory limit";
+}

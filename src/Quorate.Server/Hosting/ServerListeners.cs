@@ -1,0 +1,85 @@
+using Microsoft.Extensions.Logging;
+using Quorate.Node;
+using Quorate.Server.Api.Grpc;
+using Quorate.Server.Api.Http;
+
+namespace Quorate.Server;
+
+/// <summary>
+/// The client and metrics listeners of a node. They exist before its APIs, so that they can respond to health probes
+/// while the store loads.
+/// </summary>
+internal sealed class ServerListeners : IDisposable
+{
+    // A faster startup leaves all clients in the backlog. Kubernetes waits for a probe twice as long by default.
+    private static readonly TimeSpan ProbeDelay = TimeSpan.FromMilliseconds(500);
+    private Router? _router;
+    private GrpcApi? _grpc;
+
+    /// <summary>Takes ownership of the ports.</summary>
+    public ServerListeners(
+        ServerOptions options, MemberOptions settings, ClientPorts clientPorts, ClientPorts metricsPorts, NodeTls tls,
+        ILoggerFactory loggers)
+    {
+        var logger = loggers.CreateLogger("Quorate.Server");
+        var strays = new StrayMembers(settings, TimeProvider.System, logger);
+        Connections = new ConnectionLimit(MemoryBudget.Of(options.Limits.MemoryBudgetBytes), options.ConnectionsMax);
+        Client = Create(
+            clientPorts,
+            ApiHandlers.For(http => _router!.HandleAsync(http), head => _grpc!.Direct.Find(head), strays, logger));
+        Metrics = Create(
+            metricsPorts,
+            ApiHandlers.For(http => _router!.HandleMonitoringAsync(http), findDirect: null, strays, logger));
+
+        ClientListener? Create(ClientPorts ports, ListenerHandlers handlers) =>
+            ports.Urls.Count > 0 ? new ClientListener(ports, handlers, options, loggers, Connections, tls) : null;
+    }
+
+    /// <summary>The limit that both listeners share.</summary>
+    public ConnectionLimit Connections { get; }
+
+    /// <summary>Null if there are no client URLs.</summary>
+    public ClientListener? Client { get; }
+
+    /// <summary>Null if there are no metrics URLs.</summary>
+    public ClientListener? Metrics { get; }
+
+    /// <summary>Runs the loader, which blocks this thread, and starts the listeners early if it takes long.</summary>
+    public async Task<NodeProcess> WhileLoadingAsync(StartupProgress progress, Func<Task<NodeProcess>> load)
+    {
+        using var loaded = new CancellationTokenSource();
+        var starting = StartEarlyAsync(progress, loaded.Token);
+        try
+        {
+            return await load();
+        }
+        finally
+        {
+            // A listener that failed to start throws again from StartAsync.
+            await loaded.CancelAsync();
+            await starting.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    /// <summary>Supplies the APIs. Call it before <see cref="ClientListener.StartAsync"/>.</summary>
+    public void Attach(Router router, GrpcApi grpc) => (_router, _grpc) = (router, grpc);
+
+    /// <inheritdoc/>
+    public void Dispose()
+    {
+        Client?.Dispose();
+        Metrics?.Dispose();
+    }
+
+    private async Task StartEarlyAsync(StartupProgress progress, CancellationToken loaded)
+    {
+        await Task.Delay(ProbeDelay, loaded).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        foreach (var listener in new[] { Client, Metrics })
+        {
+            if (listener is not null && !loaded.IsCancellationRequested)
+            {
+                await listener.StartEarlyAsync(http => HealthEndpoints.TryRespondWhileLoading(http, progress.Loading));
+            }
+        }
+    }
+}

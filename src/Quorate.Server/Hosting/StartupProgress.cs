@@ -1,0 +1,42 @@
+using Microsoft.Extensions.Logging;
+using Quorate.Server.Services;
+
+namespace Quorate.Server;
+
+/// <summary>Tracks how far a node has loaded its store and replayed its log, and logs that if it takes long.</summary>
+internal sealed class StartupProgress : IDisposable
+{
+    private static readonly TimeSpan LogInterval = TimeSpan.FromSeconds(3);
+    private readonly PeriodicTimer _timer;
+    private volatile HealthCalls? _loaded;
+    private volatile int _percent;
+
+    /// <summary>Starts logging, until the replay is complete or this is disposed.</summary>
+    public StartupProgress(ILogger logger, TimeProvider time)
+    {
+        _timer = new PeriodicTimer(LogInterval, time);
+        _ = LogAsync(logger);
+    }
+
+    /// <summary>The progress of the first phase.</summary>
+    public string Loading => $"loading the store ({_percent}%)";
+
+    /// <summary>Records the bytes that the loader has read. Any thread.</summary>
+    public void OnLoading(long done, long total) => _percent = (int)Math.Min(100, 100 * done / Math.Max(1, total));
+
+    /// <summary>Ends the first phase. The running member reports the second.</summary>
+    public void OnLoaded(HealthCalls health) => _loaded = health;
+
+    /// <inheritdoc/>
+    public void Dispose() => _timer.Dispose();
+
+    private async Task LogAsync(ILogger logger)
+    {
+        while (await _timer.WaitForNextTickAsync() && (_loaded is { } health ? health.Replay : Loading) is { } progress)
+        {
+            logger.StillStarting(progress);
+        }
+
+        Dispose();
+    }
+}

@@ -1,0 +1,23 @@
+namespace Quorate.Server;
+
+/// <summary>The memory that this process may use.</summary>
+internal static class ProcessMemory
+{
+    private const long DefaultHighLoadPercent = 90;
+
+    /// <summary>
+    /// The limit of the container, cgroup or job object, or else physical memory; null if the runtime does not know it.
+    /// </summary>
+    /// <remarks>
+    /// The runtime exposes it only through its high-load threshold. The heap limit is smaller, and does not apply to
+    /// the store's native memory.
+    /// </remarks>
+    public static long? FindLimitBytes()
+    {
+        var percent = GC.GetConfigurationVariables().GetValueOrDefault("GCHighMemPercent") is long set and > 0
+            ? set
+            : DefaultHighLoadPercent;
+        var mebibytes = Math.Round(GC.GetGCMemoryInfo().HighMemoryLoadThresholdBytes * 100.0 / percent / (1 << 20));
+        return mebibytes > 0 ? (long)mebibytes << 20 : null;
+    }
+}

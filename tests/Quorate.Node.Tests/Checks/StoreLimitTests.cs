@@ -1,0 +1,128 @@
+using Quorate.Mvcc;
+using Quorate.Node.Tests.Members;
+using Quorate.Storage;
+
+namespace Quorate.Node.Tests.Checks;
+
+/// <summary>The limits that a member derives from its machine: the default quota and the memory alarm.</summary>
+public sealed class StoreLimitTests
+{
+    private const long MiB = 1 << 20;
+    private const long GiB = 1 << 30;
+    private const int SomeRounds = 150;
+
+    [Theory]
+    [InlineData(false, 0, 2 * GiB)]
+    [InlineData(false, 3 * GiB, 2 * GiB)]
+    [InlineData(false, (101 * GiB) + 12345, 50 * GiB)]
+    [InlineData(true, GiB, GiB / 2)]
+    [InlineData(true, 64 * GiB, 2 * GiB)]
+    public void Default_quota_is_half_of_the_disk_or_memory(bool inMemory, long size, long quota)
+    {
+        using var cluster = new TestCluster();
+        var node = cluster.Add(1);
+        (node.Room, node.MemoryLimitBytes) = (new DiskRoom(size / 3, size), size);
+        node.Options = new() { Name = "n1", DataDirectory = "/data", InitialCluster = [], InMemory = inMemory };
+
+        node.Start();
+
+        Assert.Equal(quota, node.Host.Status.QuotaBytes);
+    }
+
+    [Theory]
+    [InlineData(2 * GiB)]
+    [InlineData(null)]
+    public void Explicit_quota_ignores_the_disk(long? quota)
+    {
+        using var cluster = new TestCluster();
+        var node = cluster.Add(1);
+        (node.Room, node.QuotaBytes) = (new DiskRoom(100 * GiB, 100 * GiB), quota);
+
+        node.Start();
+
+        Assert.Equal(quota, node.Host.Status.QuotaBytes);
+    }
+
+    [Fact]
+    public void Each_threshold_is_logged_once_and_ends_a_tenth_lower()
+    {
+        var log = new LineLogger();
+        var options = new MemberOptions { Name = "n1", DataDirectory = "/data", InitialCluster = [] };
+        var monitor = new MemoryMonitor(options, GiB, log);
+        (long MiB, bool IsShort, int Lines)[] steps =
+        [
+            (350, false, 0), (490, false, 1), (450, false, 1), (607, false, 1), (608, true, 2), (550, true, 2),
+            (540, false, 3), (430, false, 4), (490, false, 5),
+        ];
+
+        foreach (var step in steps)
+        {
+            monitor.Measure(StatsOf(step.MiB * MiB), isCompacted: false);
+            Assert.Equal(step, (step.MiB, monitor.IsShort, log.All.Count));
+        }
+
+        Assert.Equal(3, log.Warnings.Count);
+        Assert.All(log.Warnings, static line => Assert.Contains("quorate compact", line, StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void One_member_that_is_short_of_memory_stops_puts_until_keys_are_deleted_and_compacted()
+    {
+        using var cluster = TestCluster.OfList(3);
+        var (leader, small) = (cluster.UntilLed(), cluster.Follower);
+        small.Stop();
+        (small.MemoryLimitBytes, small.Build) = (MiB, new StateMachineOptions { ChunkBytes = 1024 });
+        small.Start();
+        cluster.Tick(SomeRounds);
+        Assert.Equal(ApplyError.None, Result(cluster, leader.Put("k")).Error);
+
+        for (var i = 0; i < 30; i++)
+        {
+            leader.Put($"k{i}".PadRight(10_000));
+        }
+
+        cluster.Tick(SomeRounds);
+        Assert.Equal(ApplyError.NoSpace, Result(cluster, leader.Put("k")).Error);
+        Assert.Equal([new Alarm(small.Member.Self.Value, AlarmKind.NoSpace)], leader.Host.Status.Alarms);
+
+        var deleted = Run(cluster, new DeleteRangeCommand("k"u8.ToArray(), "l"u8.ToArray()));
+        Assert.Equal(31, deleted.Deleted);
+        Assert.Equal(ApplyError.None, Run(cluster, new CompactCommand(deleted.Revision.Value)).Error);
+        cluster.Until(() => leader.Host.Status.Alarms.Count == 0);
+        Assert.Equal(ApplyError.None, Result(cluster, leader.Put("k")).Error);
+    }
+
+    [Fact]
+    public void Tombstones_that_no_compaction_can_free_yet_allow_only_a_tenth_more()
+    {
+        var options = new MemberOptions { Name = "n1", DataDirectory = "/data", InitialCluster = [] };
+        var monitor = new MemoryMonitor(options, GiB, new LineLogger());
+        (long MiB, long Keys, bool IsCompacted, bool IsShort)[] steps =
+        [
+            (620, 100, true, true), (900, 50, false, true), (900, 50, true, false), (620, 50, false, false),
+            (675, 50, false, false), (685, 50, false, true), (675, 50, false, true),
+        ];
+
+        foreach (var step in steps)
+        {
+            monitor.Measure(StatsOf(step.MiB * MiB) with { Keys = step.Keys, IndexedKeys = 100 }, step.IsCompacted);
+            Assert.Equal(step, step with { IsShort = monitor.IsShort });
+        }
+    }
+
+    private static ApplyResult Run(TestCluster cluster, Command command) =>
+        Result(cluster, cluster.Leader.Propose(CommandCodec.ToBytes(command)));
+
+    private static ApplyResult Result(TestCluster cluster, ToldPut proposal)
+    {
+        cluster.Until(() => proposal.IsTold);
+        Assert.True(proposal.Outcome.IsDone);
+        return proposal.Outcome.Result;
+    }
+
+    private static StateMachineStats StatsOf(long indexBytes)
+    {
+        using var empty = new StateMachine(new StateMachineOptions());
+        return empty.Stats with { IndexBytes = indexBytes, RecordBytesAllocated = 0 };
+    }
+}

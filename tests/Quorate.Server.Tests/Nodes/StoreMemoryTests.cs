@@ -1,0 +1,44 @@
+using System.Net;
+using System.Text.Json;
+using Quorate.Server.Tests.Http;
+using Quorate.Storage;
+
+namespace Quorate.Server.Tests.Nodes;
+
+/// <summary>How a node reports the limits that it derives from its machine.</summary>
+public sealed class StoreMemoryTests
+{
+    [Fact]
+    public async Task Status_metrics_and_rejected_puts_report_the_limits()
+    {
+        using var directory = new TempDirectory();
+        await using var node = RunningNode.Cluster(directory.Path, "n1")[0];
+        (node.MemoryLimitBytes, node.HasDefaultQuota) = (4096, true);
+        await node.StartAsync();
+
+        Answer? put = null;
+        await Eventually.HoldsAsync(async () =>
+            (put = await node.PostAsync("/key", """{"k":"v"}""")).Status == HttpStatusCode.InsufficientStorage);
+
+        using var json = JsonDocument.Parse((await node.GetAsync("/status")).Text);
+        var (status, metrics) = (json.RootElement, (await node.GetAsync("/metrics")).Text);
+        Assert.Contains("is nearly out of memory", put!.Text, StringComparison.Ordinal);
+        Assert.Contains("memory limit", status.GetProperty("warnings")[0].GetString(), StringComparison.Ordinal);
+        Assert.InRange(status.GetProperty("storeMemoryBytes").GetInt64(), 1024, long.MaxValue);
+        Assert.Equal(1024, status.GetProperty("storeMemoryLimitBytes").GetInt64());
+        Assert.Contains("\nquorate_store_memory_limit_bytes 1024\n", metrics, StringComparison.Ordinal);
+        Assert.Equal(
+            Node.DefaultQuota.OnDisk(DiskRoom.Measure(directory.Path)), status.GetProperty("quotaBytes").GetInt64());
+    }
+
+    // The heap may use all physical memory, or three quarters of a container's limit.
+    [Fact]
+    public void Process_limit_agrees_with_the_heap_limit()
+    {
+        var heap = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes;
+
+        var percent = Math.Round(100.0 * heap / Assert.NotNull(ProcessMemory.FindLimitBytes()));
+
+        Assert.Contains(percent, new double[] { 75, 100 });
+    }
+}
