@@ -53,7 +53,10 @@ internal static class RejectionAdvice
         "last_voter" => "; add another member first",
         "no_such_voter" => "; run `quorate member list` to see the voters",
         _ when fault.IsAboutSecurity => ForSecurity(fault),
-        "no_space" => "; free up disk space on that node",
+
+        // The node appends the remedy to etcd's text if it knows the cause, which may be the quota or memory.
+        "no_space" when !fault.Message.Contains("space exceeded; ", StringComparison.Ordinal) =>
+            "; free up disk space on that node",
         "internal" => "; see that node's log for the cause",
         ClientErrors.BadResponse => "; check --endpoints",
         _ => "",

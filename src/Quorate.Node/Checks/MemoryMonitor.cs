@@ -78,9 +78,9 @@ internal sealed class MemoryMonitor(MemberOptions options, long? limitBytes, ILo
 
     private static long Relief(long threshold) => threshold / 100 * ReliefPercent;
 
-    // The last third is for the clients' memory budget, for garbage, and for deletes, which add versions at first.
+    // Only half, because the remedy needs the rest: deleting all keys doubles the versions until they are compacted.
     private long ComputeUsualAlarmBytes(long limit) =>
-        Math.Max(limit / 4, (limit - OverheadBytes - options.EntryCacheBytes) / 3 * 2);
+        Math.Max(limit / 4, (limit - OverheadBytes - options.EntryCacheBytes) / 2);
 
     // A compaction keeps the tombstones at its own revision, and only a later one can free their keys. Without puts
     // there may never be a later revision, so if those tombstones alone sustain the alarm, the store may grow a little.

@@ -51,8 +51,8 @@ public sealed class StoreLimitTests
         var monitor = new MemoryMonitor(options, GiB, log);
         (long MiB, bool IsShort, int Lines)[] steps =
         [
-            (350, false, 0), (490, false, 1), (450, false, 1), (607, false, 1), (608, true, 2), (550, true, 2),
-            (540, false, 3), (430, false, 4), (490, false, 5),
+            (350, false, 0), (370, false, 1), (340, false, 1), (455, false, 1), (456, true, 2), (415, true, 2),
+            (405, false, 3), (320, false, 4), (370, false, 5),
         ];
 
         foreach (var step in steps)
@@ -99,8 +99,8 @@ public sealed class StoreLimitTests
         var monitor = new MemoryMonitor(options, GiB, new LineLogger());
         (long MiB, long Keys, bool IsCompacted, bool IsShort)[] steps =
         [
-            (620, 100, true, true), (900, 50, false, true), (900, 50, true, false), (620, 50, false, false),
-            (675, 50, false, false), (685, 50, false, true), (675, 50, false, true),
+            (460, 100, true, true), (700, 50, false, true), (700, 50, true, false), (460, 50, false, false),
+            (500, 50, false, false), (510, 50, false, true), (500, 50, false, true),
         ];
 
         foreach (var step in steps)
