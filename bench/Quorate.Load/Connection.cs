@@ -147,6 +147,7 @@ internal sealed class Connection(int number, LoadOptions options, Dialer dialer,
             if (answer.Kind != AnswerKind.None)
             {
                 answers++;
+                work.OnAnswer(answer);
                 errors += Tally.Take(answer, now) ? 0 : 1;
             }
         }

@@ -15,7 +15,7 @@ internal sealed class GrpcRequests(LoadOptions options, byte[] value)
 
     // Fields 1, 2 and 3 with bytes, and with a number.
     private const byte Bytes1 = 0x0A, Bytes2 = 0x12, Bytes3 = 0x1A;
-    private const byte Number1 = 0x08, Number2 = 0x10, Number3 = 0x18, Number4 = 0x20, Number7 = 0x38;
+    private const byte Number1 = 0x08, Number2 = 0x10, Number3 = 0x18, Number6 = 0x30, Number7 = 0x38;
     private const int LeaseSeconds = 3600;
     private const int KeyBytes = 16;
 
@@ -36,15 +36,18 @@ internal sealed class GrpcRequests(LoadOptions options, byte[] value)
         _ => "/etcdserverpb.Lease/LeaseGrant"u8,
     };
 
-    /// <summary>
-    /// Whether an answer has what was asked for: the key of a range, the time that a lease has. The others say it by
-    /// being there.
-    /// </summary>
-    public static bool HasFound(OperationKind kind, ReadOnlySpan<byte> answer) => kind switch
+    /// <summary>The outcome in a response and, for a get or a transaction, the key's mod revision.</summary>
+    public static (AnswerKind Kind, int Revision) Read(OperationKind kind, ReadOnlySpan<byte> response) => kind switch
     {
-        OperationKind.Get => HasField(answer, Bytes2),
-        OperationKind.Renew => HasField(answer, Number3),
-        _ => true,
+        OperationKind.Get when Find(response, Bytes2).IsEmpty => (AnswerKind.Missing, 0),
+        OperationKind.Get => (AnswerKind.Done, ModRevisionIn(response)),
+        OperationKind.Renew when Find(response, Number3).IsEmpty => (AnswerKind.Missing, 0),
+
+        // header.revision if it succeeded, else from responses[0].response_range.
+        OperationKind.Txn when NumberIn(response, Number2) != 0 =>
+            (AnswerKind.Done, NumberIn(MessageIn(response, Bytes1), Number3)),
+        OperationKind.Txn => (AnswerKind.Conflict, ModRevisionIn(MessageIn(MessageIn(response, Bytes3), Bytes1))),
+        _ => (AnswerKind.Done, 0),
     };
 
     /// <summary>The message of an operation, until the next one is made.</summary>
@@ -75,7 +78,7 @@ internal sealed class GrpcRequests(LoadOptions options, byte[] value)
                 _output.Append(_level);
                 break;
             case OperationKind.Txn:
-                AppendTxn(key);
+                AppendTxn(key, operation.Revision);
                 break;
             case OperationKind.Renew:
                 AppendNumber(Number1, (int)key + 1);
@@ -104,14 +107,14 @@ internal sealed class GrpcRequests(LoadOptions options, byte[] value)
         AppendPut(key);
     }
 
-    // If the key's version is greater than 0: put it; else look for it.
-    private void AppendTxn(long key)
+    // If the key has this mod revision (0: it does not exist), put it; else get it.
+    private void AppendTxn(long key, int revision)
     {
-        const byte greater = 1;
-        AppendNumber(Bytes1, 6 + KeyBytes);
-        _output.Append([Number1, greater]);
+        const byte targetMod = 2;
+        AppendNumber(Bytes1, 5 + KeyBytes + NumberLength(revision));
+        _output.Append([Number2, targetMod]);
         AppendKey(Bytes3, key);
-        _output.Append([Number4, 0]);
+        AppendNumber(Number6, revision);
         AppendPutOnSuccess(key);
         AppendNumber(Bytes3, 4 + KeyBytes);
         AppendNumber(Bytes1, 2 + KeyBytes);
@@ -155,14 +158,33 @@ internal sealed class GrpcRequests(LoadOptions options, byte[] value)
         return count;
     }
 
-    private static bool HasField(ReadOnlySpan<byte> message, byte wanted)
+    private static int ModRevisionIn(ReadOnlySpan<byte> range) => NumberIn(MessageIn(range, Bytes2), Number3);
+
+    private static int NumberIn(ReadOnlySpan<byte> message, byte tag) =>
+        Find(message, tag) is { Length: > 1 } field ? ReadNumber(field[1..], out _) : 0;
+
+    // As much of a nested message as has been received.
+    private static ReadOnlySpan<byte> MessageIn(ReadOnlySpan<byte> message, byte tag)
+    {
+        if (Find(message, tag) is not { Length: > 1 } field)
+        {
+            return [];
+        }
+
+        var length = ReadNumber(field[1..], out var lengthBytes);
+        var rest = field[(1 + lengthBytes)..];
+        return rest[..Math.Min(length, rest.Length)];
+    }
+
+    // The message from the first field with this tag on; empty if there is none.
+    private static ReadOnlySpan<byte> Find(ReadOnlySpan<byte> message, byte wanted)
     {
         while (message.Length > 1 && message[0] != wanted)
         {
             message = SkipField(message);
         }
 
-        return message.Length > 0;
+        return message;
     }
 
     private static ReadOnlySpan<byte> SkipField(ReadOnlySpan<byte> message)

@@ -81,7 +81,7 @@ internal sealed class GrpcWire : IWire
     public void Write(Operation operation, long now)
     {
         _lastStream += 2;
-        _inFlight.Add(_lastStream, new Request(operation.Kind, now, AnswerKind.None));
+        _inFlight.Add(_lastStream, new Request(operation, now, AnswerKind.None));
         var headers = _headers[(int)operation.Kind];
         AppendHead(headers.Length, FrameType.Headers, EndHeaders, _lastStream);
         _output.Append(headers);
@@ -174,8 +174,8 @@ internal sealed class GrpcWire : IWire
         if (data.Length >= GrpcRequests.HeadBytes && _inFlight.TryGetValue(stream, out var request)
             && request.Answer == AnswerKind.None)
         {
-            var hasFound = GrpcRequests.HasFound(request.Kind, data[GrpcRequests.HeadBytes..]);
-            _inFlight[stream] = request with { Answer = hasFound ? AnswerKind.Done : AnswerKind.Missing };
+            var (kind, revision) = GrpcRequests.Read(request.Operation.Kind, data[GrpcRequests.HeadBytes..]);
+            _inFlight[stream] = request with { Answer = kind, Revision = revision };
         }
     }
 
@@ -199,7 +199,11 @@ internal sealed class GrpcWire : IWire
             "reset" or "grpc 14" or "grpc 4" or "grpc 13" => AnswerKind.Unknown,
             _ => AnswerKind.Refused,
         };
-        return new Answer(kind, request.Kind, request.SentAt, code);
+        return new Answer(kind, request.Operation.Kind, request.SentAt, code)
+        {
+            Key = request.Operation.Key,
+            Revision = request.Revision,
+        };
     }
 
     private void TakeSettings(ReadOnlySpan<byte> payload)
@@ -316,5 +320,5 @@ internal sealed class GrpcWire : IWire
         return "without a status";
     }
 
-    private readonly record struct Request(OperationKind Kind, long SentAt, AnswerKind Answer);
+    private readonly record struct Request(Operation Operation, long SentAt, AnswerKind Answer, int Revision = 0);
 }

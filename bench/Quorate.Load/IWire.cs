@@ -39,6 +39,9 @@ internal enum AnswerKind : byte
     /// <summary>Done, and what was asked for is not there.</summary>
     Missing,
 
+    /// <summary>Done, but the transaction's comparison failed.</summary>
+    Conflict,
+
     /// <summary>Certainly nothing was done.</summary>
     Refused,
 
@@ -51,4 +54,11 @@ internal enum AnswerKind : byte
 /// <param name="Of">What had been asked.</param>
 /// <param name="SentAt">When, as the stopwatch has it.</param>
 /// <param name="Code">The error, if it is one.</param>
-internal readonly record struct Answer(AnswerKind Kind, OperationKind Of, long SentAt, string Code = "");
+internal readonly record struct Answer(AnswerKind Kind, OperationKind Of, long SentAt, string Code = "")
+{
+    /// <summary>The key of the request.</summary>
+    public long Key { get; init; }
+
+    /// <summary>The key's mod revision after a get or a transaction; 0 if it is not known.</summary>
+    public int Revision { get; init; }
+}

@@ -103,9 +103,9 @@ internal sealed record LoadOptions
             yield return "--keys and --leases are 1 or more, --value-bytes 0 to 1500000.";
         }
 
-        if (!IsGrpc && (Mix.Has(OperationKind.Txn) || Mix.Has(OperationKind.Renew)))
+        if (!IsGrpc && (Mix.Has(OperationKind.Txn) || Mix.Has(OperationKind.Renew) || Mix.Has(OperationKind.Grant)))
         {
-            yield return "txn and renew take --grpc.";
+            yield return "txn, renew and grant need --grpc.";
         }
 
         if (!IsGrpc && WatchStreams > 0)

@@ -38,6 +38,11 @@ internal sealed class LoadResult(TimeSpan elapsed, TimeSpan cpuTime, Tally tally
             text.AppendLine($"told   {tally.Told,12:N0}  {PerSecond(tally.Told),10:N0}/s  events");
         }
 
+        if (tally.Conflicts > 0)
+        {
+            text.AppendLine($"conflicts  {tally.Conflicts:N0}");
+        }
+
         AppendErrors(text, "refused", tally.RefusedCount, tally.Refused);
         AppendErrors(text, "unknown", tally.UnknownCount, tally.Unknown);
         return text.ToString();
@@ -58,6 +63,7 @@ internal sealed class LoadResult(TimeSpan elapsed, TimeSpan cpuTime, Tally tally
             }
 
             json.WriteNumber("missing", tally.Missing);
+            json.WriteNumber("conflicts", tally.Conflicts);
             json.WriteNumber("told", tally.Told);
             WriteErrors(json, "refused", tally.Refused);
             WriteErrors(json, "unknown", tally.Unknown);

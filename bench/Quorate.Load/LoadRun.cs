@@ -6,6 +6,7 @@ namespace Quorate.Load;
 internal sealed class LoadRun(LoadOptions options, TextWriter progress)
 {
     private readonly Dialer _dialer = new(options);
+    private readonly int[] _revisions = new int[options.Mix.Has(OperationKind.Txn) ? options.Keys : 0];
 
     /// <summary>Completes a handshake with each TLS endpoint, to report a bad certificate before the run.</summary>
     public async Task CheckTlsAsync(CancellationToken cancellationToken)
@@ -19,13 +20,17 @@ internal sealed class LoadRun(LoadOptions options, TextWriter progress)
     /// <summary>Puts every key once.</summary>
     public Task<LoadResult> PrefillAsync(CancellationToken cancellationToken) => RunAsync(
         "prefill",
-        new Work(options, (options.Keys + options.KeysPerPut - 1L) / options.KeysPerPut, OperationKind.Put),
+        new Work(options, (options.Keys + options.KeysPerPut - 1L) / options.KeysPerPut, _revisions, OperationKind.Put),
         limit: null,
         cancellationToken);
 
     /// <summary>Grants the leases that are to be renewed.</summary>
     public Task<LoadResult> GrantAsync(CancellationToken cancellationToken) => RunAsync(
-        "leases", new Work(options, options.Leases, OperationKind.Grant), limit: null, cancellationToken);
+        "leases", new Work(options, options.Leases, _revisions, OperationKind.Grant), limit: null, cancellationToken);
+
+    /// <summary>Reads each key's mod revision, which the first transactions compare.</summary>
+    public Task<LoadResult> ReadRevisionsAsync(CancellationToken cancellationToken) => RunAsync(
+        "revisions", new Work(options, options.Keys, _revisions, OperationKind.Get), limit: null, cancellationToken);
 
     /// <summary>The measured part, with those who watch.</summary>
     public async Task<LoadResult> MeasureAsync(CancellationToken cancellationToken)
@@ -37,7 +42,7 @@ internal sealed class LoadRun(LoadOptions options, TextWriter progress)
         await Task.WhenAll(listeners.Select(static listener => listener.Listens)).WaitAsync(cancellationToken);
         var result = await RunAsync(
             "load",
-            new Work(options, options.Count),
+            new Work(options, options.Count, _revisions),
             options.Count > 0 ? null : TimeSpan.FromSeconds(options.Seconds),
             cancellationToken);
         await over.CancelAsync();

@@ -9,7 +9,7 @@ internal sealed class Mix
     public static readonly IReadOnlyList<(string Name, OperationKind Kind)> Kinds =
     [
         ("put", OperationKind.Put), ("get", OperationKind.Get), ("txn", OperationKind.Txn),
-        ("renew", OperationKind.Renew),
+        ("renew", OperationKind.Renew), ("grant", OperationKind.Grant),
     ];
 
     private readonly List<(OperationKind Kind, int Percent)> _shares;

@@ -5,15 +5,15 @@ internal enum OperationKind : byte
     Put,
     Get,
 
-    /// <summary>If the key is there, put it anew; else look for it. Over gRPC only.</summary>
+    /// <summary>Kubernetes' write: put the key if its mod revision is unchanged, else get it. Over gRPC only.</summary>
     Txn,
 
     /// <summary>Keep a lease alive. Over gRPC only.</summary>
     Renew,
 
-    /// <summary>Grant a lease: before the measured part.</summary>
+    /// <summary>Grant a lease. Over gRPC only.</summary>
     Grant,
 }
 
-/// <summary>One thing to ask of the cluster.</summary>
-internal readonly record struct Operation(OperationKind Kind, long Key);
+/// <summary>One request. <c>Revision</c> is the mod revision that a transaction expects.</summary>
+internal readonly record struct Operation(OperationKind Kind, long Key, int Revision = 0);

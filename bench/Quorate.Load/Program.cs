@@ -21,7 +21,7 @@ var keys = Number("--keys", 100_000, "different keys, all equally likely");
 var valueBytes = Number("--value-bytes", 256, "size of a value");
 var mix = new Option<string>("--mix")
 {
-    Description = "shares of a hundred: put=50,get=50; over gRPC also txn and renew",
+    Description = "shares of a hundred: put=50,get=50; over gRPC also txn, renew and grant",
     DefaultValueFactory = _ => "put=50,get=50",
 };
 var distinct = new Option<bool>("--distinct")
@@ -121,6 +121,11 @@ static async Task<int> RunAsync(LoadOptions options, bool asJson, CancellationTo
     if (options.Mix.Has(OperationKind.Renew))
     {
         TellFaults(await run.GrantAsync(cancellationToken));
+    }
+
+    if (options.Mix.Has(OperationKind.Txn))
+    {
+        TellFaults(await run.ReadRevisionsAsync(cancellationToken));
     }
 
     var result = await run.MeasureAsync(cancellationToken);

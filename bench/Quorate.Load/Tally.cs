@@ -16,6 +16,9 @@ internal sealed class Tally
     /// <summary>What was asked for and was not there; those are answers like any other, and are among them.</summary>
     public long Missing { get; private set; }
 
+    /// <summary>Transactions whose comparison failed. They also count as done.</summary>
+    public long Conflicts { get; private set; }
+
     /// <summary>Events that watchers were told.</summary>
     public long Told { get; set; }
 
@@ -44,6 +47,7 @@ internal sealed class Tally
             default:
                 TimesOf(answer.Of).Record((long)Stopwatch.GetElapsedTime(answer.SentAt, now).TotalNanoseconds);
                 Missing += answer.Kind == AnswerKind.Missing ? 1 : 0;
+                Conflicts += answer.Kind == AnswerKind.Conflict ? 1 : 0;
                 return true;
         }
     }
@@ -68,6 +72,7 @@ internal sealed class Tally
         }
 
         Missing += other.Missing;
+        Conflicts += other.Conflicts;
         Told += other.Told;
         RefusedCount += other.RefusedCount;
         UnknownCount += other.UnknownCount;

@@ -3,12 +3,14 @@ namespace Quorate.Load;
 /// <summary>What is still to be done, shared by all connections.</summary>
 /// <param name="options">The kinds and the keys.</param>
 /// <param name="count">How many operations; 0 for as many as there is time for.</param>
+/// <param name="revisions">The last known mod revision of each key, for transactions.</param>
 /// <param name="once">Does this to every key, one after the other, instead of what chance says.</param>
-internal sealed class Work(LoadOptions options, long count, OperationKind? once = null)
+internal sealed class Work(LoadOptions options, long count, int[] revisions, OperationKind? once = null)
 {
     // Keys have 15 digits: five for the seed, and ten for a run.
     private long _lastNewKey = (long)(1 + (options.Seed % 99_999)) * 10_000_000_000;
     private long _taken;
+    private long _transactions;
     private volatile bool _over;
 
     public bool IsOver => _over;
@@ -40,17 +42,36 @@ internal sealed class Work(LoadOptions options, long count, OperationKind? once 
         return true;
     }
 
+    /// <summary>Records the mod revision in the response to a transaction, or to the gets that precede them.</summary>
+    public void OnAnswer(in Answer answer)
+    {
+        if ((answer.Of == OperationKind.Txn || once == OperationKind.Get) && answer.Revision > 0)
+        {
+            revisions[answer.Key] = answer.Revision;
+        }
+    }
+
     private Operation InTurn(OperationKind kind, long number) =>
         new(kind, kind == OperationKind.Put ? number * options.KeysPerPut : number);
 
     private Operation Draw(ref Chance chance)
     {
         var kind = options.Mix.KindAt(chance.Below(100));
+        if (kind == OperationKind.Txn)
+        {
+            // Keys are taken in order, so that concurrent transactions do not conflict.
+            var key = Interlocked.Increment(ref _transactions) % options.Keys;
+            return new Operation(kind, key, revisions[key]);
+        }
+
         return new Operation(kind, kind switch
         {
             OperationKind.Put when options.IsDistinct => Interlocked.Add(ref _lastNewKey, options.KeysPerPut),
             OperationKind.Get => chance.Below(options.Keys - options.KeysEach + 1),
             OperationKind.Renew => chance.Below(options.Leases),
+
+            // Lease ids are key + 1, and id 0 lets the server choose.
+            OperationKind.Grant => -1,
             _ => chance.Below(options.Keys),
         });
     }

@@ -16,6 +16,9 @@ public sealed record LoadReport(
     /// <summary>Events that watchers were told meanwhile.</summary>
     public long Told { get; init; }
 
+    /// <summary>Transactions whose comparison failed.</summary>
+    public long Conflicts { get; init; }
+
     public double PerSecond => Operations / Seconds;
 
     /// <summary>Processor time of all nodes for one operation, in microseconds.</summary>
@@ -27,7 +30,7 @@ public sealed record LoadReport(
     /// <summary>Takes the times of the puts, or of what there was instead.</summary>
     public static LoadReport From(JsonElement json, TimeSpan nodesProcessor)
     {
-        string[] kinds = ["put", "get", "txn", "renew"];
+        string[] kinds = ["put", "get", "txn", "renew", "grant"];
         var times = json.GetProperty(
             kinds.FirstOrDefault(kind => json.GetProperty(kind).GetProperty("count").GetInt64() > 0, "put"));
         return new LoadReport(
@@ -41,6 +44,7 @@ public sealed record LoadReport(
             nodesProcessor)
         {
             Told = json.GetProperty("told").GetInt64(),
+            Conflicts = json.GetProperty("conflicts").GetInt64(),
         };
     }
 

@@ -40,7 +40,7 @@ public sealed class GrpcWireTests : IAsyncLifetime
     [InlineData(1, 3, 1_000_000)]
     public async Task Every_kind_of_operation_is_done(int connections, int outstanding, int valueBytes)
     {
-        var options = Options("put=25,get=25,txn=25,renew=25") with
+        var options = Options("put=20,get=20,txn=20,renew=20,grant=20") with
         {
             Connections = connections, Outstanding = outstanding, ValueBytes = valueBytes,
             Count = valueBytes > 1000 ? 40 : 2000,
@@ -83,6 +83,25 @@ public sealed class GrpcWireTests : IAsyncLifetime
         Assert.Equal(101, filled.GetProperty("operations").GetInt64());
         Assert.Equal(2000, read.GetProperty("operations").GetInt64());
         Assert.Equal(0, read.GetProperty("missing").GetInt64());
+    }
+
+    [Theory]
+    [InlineData(false, 100)]
+    [InlineData(true, 0)]
+    public async Task Transactions_conflict_only_until_the_revisions_are_known(bool readFirst, int conflicts)
+    {
+        // Three passes over the keys. The first 100 exist, and the other 50 are created.
+        var options = Options("txn=100") with { Keys = 150, Outstanding = 1, Count = 450 };
+        var run = new LoadRun(options, TextWriter.Null);
+        if (readFirst)
+        {
+            await run.ReadRevisionsAsync(CancellationToken.None);
+        }
+
+        var result = JsonDocument.Parse((await run.MeasureAsync(CancellationToken.None)).ToJson()).RootElement;
+
+        Assert.Equal(450, result.GetProperty("operations").GetInt64());
+        Assert.Equal(conflicts, result.GetProperty("conflicts").GetInt64());
     }
 
     private LoadOptions Options(string mix) => new()
