@@ -4,7 +4,6 @@
 //
 //   dotnet run eng/bench.cs -- [table] [--seconds 10] [--keep]
 //   dotnet run eng/bench.cs -- million [--puts 1000000] [--keep]
-//   dotnet run eng/bench.cs -- snapshot [--keys 1000000] [--seconds 20] [--keep]
 //   dotnet run eng/bench.cs -- restart [--keys 1000000] [--keep]
 //   dotnet run eng/bench.cs -- values [--puts 400] [--keep]
 //
@@ -27,16 +26,16 @@ try
 {
     mode = args.Length > 0 && !args[0].StartsWith('-') ? args[0] : "table";
     var arguments = new Arguments(args.Skip(args.Length > 0 && args[0] == mode ? 1 : 0));
-    seconds = arguments.Number("--seconds", mode == "snapshot" ? 20 : 10);
+    seconds = arguments.Number("--seconds", 10);
     puts = arguments.Number("--puts", mode == "values" ? 400 : 1_000_000);
-    keys = arguments.Number("--keys", mode is "snapshot" or "restart" ? 1_000_000 : 100_000);
+    keys = arguments.Number("--keys", mode == "restart" ? 1_000_000 : 100_000);
     build = arguments.Text("--build", "");
     portBase = arguments.Number("--port-base", 24_990);
     keep = arguments.Switch("--keep");
     arguments.RefuseOthers();
-    if (mode is not ("table" or "million" or "snapshot" or "restart" or "values"))
+    if (mode is not ("table" or "million" or "restart" or "values"))
     {
-        throw new ArgumentException($"'{mode}' is not table, million, snapshot, restart or values.");
+        throw new ArgumentException($"'{mode}' is not table, million, restart or values.");
     }
 }
 catch (ArgumentException e)
@@ -59,7 +58,6 @@ var report = new Report(mode, keep);
 var good = mode switch
 {
     "million" => await MillionAsync(),
-    "snapshot" => await SnapshotAsync(),
     "restart" => await RestartAsync(),
     "values" => await ValuesAsync(),
     _ => await TableAsync(),
@@ -152,35 +150,6 @@ async Task<bool> MillionAsync()
     var within = sampler.LargestResidentBytes.Max() < ResidentMax && sampler.LargestLogBytes.Max() < LogMax;
     report.Line($"Bounds: 1,024 MiB resident and 256 MiB of log for each node: {(within ? "kept" : "EXCEEDED")}.");
     return within;
-}
-
-async Task<bool> SnapshotAsync()
-{
-    Head($"Puts while snapshots of {keys:N0} keys are written");
-    cluster.Flags = ["--snapshot-count", "100000000"];
-    await cluster.StartAllAsync();
-    await load.RunAsync(Load(64, "put=100", "--prefill", "--seconds", "1"));
-
-    report.Line("| snapshots | op/s | p50 ms | p99 ms | p99.9 ms | snapshots written | share of the time |");
-    report.Line("|---|---|---|---|---|---|---|");
-    var without = await SnapshotRowAsync("none", "100000000");
-    var with = await SnapshotRowAsync("one after the other", "20000");
-    report.Line();
-    report.Line($"The p99 with snapshots is {with.P99Ms / without.P99Ms:F2} times that without (bound: 2).");
-    return with.P99Ms <= 2 * without.P99Ms;
-}
-
-async Task<LoadReport> SnapshotRowAsync(string name, string snapshotCount)
-{
-    await cluster.StopAllAsync();
-    cluster.Flags = ["--snapshot-count", snapshotCount];
-    await cluster.StartAllAsync();
-    await load.RunAsync(Load(16, "put=100", "--seconds", "5"));
-    await using var sampler = new Sampler(cluster);
-    var run = await load.RunAsync(Load(16, "put=100", "--seconds", Text(seconds)));
-    report.Line($"| {name} | {run.PerSecond:N0} | {run.P50Ms:F2} | {run.P99Ms:F2} | {run.P999Ms:F2} "
-        + $"| {sampler.SnapshotsSeen} | {sampler.ShareWithSnapshot:P0} |");
-    return run;
 }
 
 async Task<bool> RestartAsync()

@@ -4,7 +4,7 @@
 //
 //   dotnet run eng/dotnext.cs -- [--build DIR] [--seconds 1] [--rounds 3] [--keys 1000] [--keep] [--http-peers]
 //
-// DIR is as for eng/compare.cs; without it, what eng/package.cs made. --http-peers takes DotNext's HTTP transport
+// DIR is a checkout or a build; without it, what eng/package.cs made. --http-peers takes DotNext's HTTP transport
 // instead of its TCP one. Who begins changes with each round, so that what drifts favours neither.
 // Exit code: 0 measured, 1 requests failed, 2 wrong options.
 

@@ -7,34 +7,59 @@ namespace Quorate.Compare;
 internal sealed class LargeStore(Settings settings, Report report)
 {
     private const string AKey = """{"key":"YQ=="}""";
+    private const string AfterFill = "anonymous memory after the fill, MB";
+    private const string AfterGets = "anonymous memory after random gets, MB";
+    private const string Restart = "restart until a linearizable read, s";
+    private const string Disk = "disk without the WAL after compaction, times the live data";
+    private const double MegabytesMax = 200, DiskRatioMax = 2, RestartShareMax = 0.1;
+    private const int BytesPerKey = 16 + 256;
 
-    // A put that went to the old leader is not waited for: the next one may already be taken.
-    private const int PutLimitMs = 100;
+    private static readonly TimeSpan ProbeInterval = TimeSpan.FromMilliseconds(25);
 
-    private readonly List<(string What, string Who, double Value)> _figures = [];
+    private readonly List<(string What, Contender Who, double Value)> _figures = [];
+    private long _errors;
 
-    /// <summary>Measures and prints; false when requests failed.</summary>
+    /// <summary>Measures and prints. Returns false if requests failed or a limit was missed.</summary>
     public async Task<bool> MeasureAsync()
     {
-        var errors = 0L;
         for (var number = 0; number < settings.Contenders.Count; number++)
         {
             await using var side = new Side(settings, number);
             await side.StartAsync();
-            errors += (await side.FillAsync()).Errors;
-            await side.SettleAsync();
-            _figures.Add(("memory of a node, MiB", side.Name, side.ResidentMebibytes));
+            await MeasureMemoryAsync(side);
             for (var round = 0; round < settings.Rounds; round++)
             {
                 await PauseLeaderAsync(side);
                 await KillLeaderAsync(side);
             }
 
+            await MeasureDiskAsync(side);
             await AddMemberAsync(side);
         }
 
         Print();
-        return errors == 0;
+        return CheckLimits() && _errors == 0;
+    }
+
+    private async Task MeasureMemoryAsync(Side side)
+    {
+        _errors += (await side.FillAsync()).Errors;
+        await side.SettleAsync();
+        Add("resident memory after the fill, MiB", side, side.ResidentMebibytes);
+        Add(AfterFill, side, side.AnonymousMegabytes);
+        _errors += (await side.RunAsync(Workload.Gets, 5 * settings.Seconds)).Errors;
+        Add(AfterGets, side, side.AnonymousMegabytes);
+    }
+
+    private async Task MeasureDiskAsync(Side side)
+    {
+        _errors += (await side.FillAsync()).Errors;
+        _errors += await side.CompactAsync(await side.ReadRevisionAsync(), isPhysical: true) ? 0 : 1;
+        await side.SettleAsync();
+        var nodes = side.Cluster.Nodes;
+        Add(Disk, side, nodes.Max(node => node.DataBytes - node.LogBytes) / ((double)settings.Keys * BytesPerKey));
+        Add("WAL after compaction, MB", side, nodes.Max(node => node.LogBytes) / 1e6);
+        Add("anonymous memory after compaction, MB", side, side.AnonymousMegabytes);
     }
 
     private async Task PauseLeaderAsync(Side side)
@@ -53,7 +78,7 @@ internal sealed class LargeStore(Settings settings, Report report)
         await TimeFailoverAsync("writes again after kill -9 of the leader, s", side, leader);
         await leader.WaitForEndAsync();
         side.Cluster.Start(leader);
-        await TimeFirstReadAsync("restart until a linearizable read, s", side, leader);
+        await TimeFirstReadAsync(Restart, side, leader);
         await side.SettleAsync();
     }
 
@@ -69,24 +94,75 @@ internal sealed class LargeStore(Settings settings, Report report)
         await TimeFirstReadAsync("fresh member until a linearizable read, s", side, fresh);
     }
 
-    private Task TimeFailoverAsync(string what, Side side, ClusterNode leader) => TimeAsync(what, side, async () =>
-        await side.AskAsync(side.Cluster.Nodes.First(node => node != leader), "kv/put", AKey, PutLimitMs) is not null);
+    private Task TimeFailoverAsync(string what, Side side, ClusterNode leader) =>
+        TimeAsync(what, side, side.Cluster.Nodes.First(node => node != leader), "kv/put");
 
     private Task TimeFirstReadAsync(string what, Side side, ClusterNode node) =>
-        TimeAsync(what, side, async () => await side.AskAsync(node, "kv/range", AKey, limitMs: 500) is not null);
+        TimeAsync(what, side, node, "kv/range");
 
-    private async Task TimeAsync(string what, Side side, Func<Task<bool>> isDone)
+    // Probes overlap, so one that hangs in a starting node, or went to the old leader, does not delay the next.
+    private async Task TimeAsync(string what, Side side, ClusterNode node, string path)
     {
-        var clock = Stopwatch.StartNew();
-        await Cluster.WaitAsync($"answer of {side.Name}", Side.Patience, isDone);
-        _figures.Add((what, side.Name, clock.Elapsed.TotalSeconds));
+        var (clock, first, probes) = (Stopwatch.StartNew(), new TaskCompletionSource<TimeSpan>(), new List<Task>());
+        while (!first.Task.IsCompleted)
+        {
+            probes.Add(clock.Elapsed < Side.Patience
+                ? ProbeAsync()
+                : throw new TimeoutException($"{side.Name} did not respond within {Side.Patience}: {what}."));
+            await Task.Delay(ProbeInterval);
+        }
+
+        await Task.WhenAll(probes);
+        Add(what, side, (await first.Task).TotalSeconds);
+
+        async Task ProbeAsync()
+        {
+            if (await side.AskAsync(node, path, AKey, limitMs: 500) is not null)
+            {
+                first.TrySetResult(clock.Elapsed);
+            }
+        }
+    }
+
+    private void Add(string what, Side side, double value) => _figures.Add((what, side.Contender, value));
+
+    private double Median(string what, Contender who) =>
+        _figures.Where(figure => figure.What == what && figure.Who == who).Median(figure => figure.Value);
+
+    private bool CheckLimits()
+    {
+        List<(string What, double Max)> limits =
+            [(AfterFill, MegabytesMax), (AfterGets, MegabytesMax), (Disk, DiskRatioMax)];
+        if (settings.Contenders[0] is { IsEtcd: true } etcd)
+        {
+            limits.Add((Restart, Median(Restart, etcd) * RestartShareMax));
+        }
+
+        report.Line();
+        var areMet = true;
+        foreach (var who in settings.Contenders.Skip(1).Where(who => who.IsNative))
+        {
+            foreach (var (what, max) in limits)
+            {
+                var isMet = Median(what, who) <= max;
+                report.Line($"- {who.Name}, {what}: {Median(what, who):F2}, limit {max:F2}: "
+                    + (isMet ? "met" : "MISSED"));
+                areMet &= isMet;
+            }
+        }
+
+        report.Line($"- Failed requests: {_errors}");
+        return areMet;
     }
 
     private void Print()
     {
-        report.Line("The keys are put 100 at a time. Less is better.");
+        report.Line("The keys are put 100 at a time. Memory and disk use are the largest of the three nodes, and "
+            + $"anonymous memory includes swap. Random gets run for {5 * settings.Seconds} s. Disk use is measured "
+            + "after overwriting every key once and a physical compaction, without defragmentation; the fresh member "
+            + $"joins after that. Times have a resolution of {ProbeInterval.TotalMilliseconds} ms. Less is better.");
         report.Line();
-        report.Line("| | who | median | of etcd's | each time |");
+        report.Line($"| | who | median | ratio to {settings.Contenders[0].Name} | each time |");
         report.Line("|---|---|--:|--:|---|");
         foreach (var row in _figures.GroupBy(figure => figure.What))
         {
@@ -94,7 +170,7 @@ internal sealed class LargeStore(Settings settings, Report report)
             foreach (var own in all)
             {
                 var median = own.Median(value => value);
-                report.Line($"| {(own == all[0] ? row.Key : "")} | {own.Key} | {median:F2} "
+                report.Line($"| {(own == all[0] ? row.Key : "")} | {own.Key.Name} | {median:F2} "
                     + $"| {median / all[0].Median(value => value):F2} "
                     + $"| {string.Join(' ', own.Select(value => $"{value:F2}"))} |");
             }

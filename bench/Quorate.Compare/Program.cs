@@ -19,10 +19,13 @@ catch (ArgumentException e)
     return 2;
 }
 
-// Compiled ahead of time, it needs no warming up, and leaves the processor to the nodes.
-await Checkout.RunAsync(
-    "dotnet", "publish", "bench/Quorate.Load", "-c", "Release", "-r", RuntimeInformation.RuntimeIdentifier,
-    "-p:PublishAot=true", "--artifacts-path", Settings.LoadFolder + "/work", "-o", Settings.LoadFolder);
+if (settings.LoadExecutable is null)
+{
+    // Compiled ahead of time, it needs no warming up, and leaves the processor to the nodes.
+    await Checkout.RunAsync(
+        "dotnet", "publish", "bench/Quorate.Load", "-c", "Release", "-r", RuntimeInformation.RuntimeIdentifier,
+        "-p:PublishAot=true", "--artifacts-path", Settings.LoadFolder + "/work", "-o", Settings.LoadFolder);
+}
 
 var (page, title, nodes) = settings.Subject switch
 {
@@ -31,15 +34,21 @@ var (page, title, nodes) = settings.Subject switch
     Subject.TlsCost => ("tls", "Beside plaintext", "Three nodes of each"),
     _ => ("beside-etcd", "Beside etcd", "Three nodes of each"),
 };
+var baseline = settings.Contenders[0];
+var etcd = baseline.IsEtcd ? ", " + await Checkout.RunAsync(baseline.Build.Command[0], "--version") : "";
+if (!baseline.IsEtcd)
+{
+    (page, title) = (page.Replace("etcd", "before"), title.Replace("etcd", "an earlier build"));
+}
+
 var report = new Report(page, settings.Keep);
-var etcd = await Checkout.RunAsync(settings.Contenders[0].Build.Command[0], "--version");
 report.Line($"# {title}");
 report.Line();
 report.Line($"`bench/compare {string.Join(' ', args)}`");
 report.Line();
 report.Line($"{nodes} and the load on one machine and one disk, every write synced; keys of 16 bytes and "
-    + $"values of 256 over gRPC. {RuntimeInformation.OSDescription}, {Environment.ProcessorCount} processors, "
-    + $".NET {Environment.Version}, {etcd.Split('\n')[0]}.");
+    + $"values of 256 unless stated, over gRPC. {RuntimeInformation.OSDescription}, "
+    + $"{Environment.ProcessorCount} processors, .NET {Environment.Version}{etcd.Split('\n')[0]}.");
 report.Line();
 var isClean = await (settings.Subject switch
 {

@@ -3,72 +3,120 @@ using Quorate.Eng;
 namespace Quorate.Compare;
 
 /// <summary>What is compared, and for how long.</summary>
-/// <param name="Contenders">etcd first: ratios are to it.</param>
+/// <param name="Contenders">The baseline first: ratios are to it.</param>
 /// <param name="Subject">What is measured.</param>
-/// <param name="Only">Only rows whose name has this in it.</param>
+/// <param name="Rows">The selected workloads.</param>
 /// <param name="Seconds">Of one turn.</param>
+/// <param name="SustainedSeconds">The duration of the sustained row.</param>
 /// <param name="Rounds">Turns of each contender for a row.</param>
 /// <param name="Keys">In the store before anything is measured.</param>
 /// <param name="PortBase">The first port.</param>
+/// <param name="LoadExecutable">A prebuilt load generator; null to publish one.</param>
 /// <param name="Keep">Whether the page is written to bench/results.</param>
 internal sealed record Settings(
-    IReadOnlyList<Contender> Contenders, Subject Subject, string Only, int Seconds, int Rounds, int Keys, int PortBase,
-    bool Keep)
+    IReadOnlyList<Contender> Contenders, Subject Subject, IReadOnlyList<Workload> Rows, int Seconds,
+    int SustainedSeconds, int Rounds, int Keys, int PortBase, string? LoadExecutable, bool Keep)
 {
     public const string LoadFolder = "artifacts/load";
 
-    public const string Help = """
+    public static readonly string Help = $"""
         Measures the packages of Quorate (make package) beside real etcd, in turns, by one load generator. Linux only.
 
-          --etcd PATH      etcd's executable; /usr/bin/etcd, or the one that `dotnet test` has unpacked
-          --forms NAMES    folders in artifacts/package, or paths of executables: aot,server
-          --tls            only the rows that compare TLS and a token with plaintext
-          --large          memory, restart, failover and a fresh member instead of throughput
-          --growth         a lone node of Quorate with 10000 keys, ten times as many, and so on
-          --only TEXT      only the rows with this in their name
-          --keys N         keys in the store: 100000; with --large 1000000; with --growth up to 10000000 (5 GiB)
-          --seconds N      of one turn: 2
-          --rounds N       turns of each for a row: 3; with --tls 5
-          --port-base N    25500
-          --keep           writes the page to bench/results
+          --etcd PATH            etcd's executable; /usr/bin/etcd, or the one that `dotnet test` has unpacked
+          --forms NAMES          folders in artifacts/package, or paths of prebuilt executables: aot,server
+          --before PATH          compare with this build of Quorate instead of etcd; selects {PairedRows}
+          --all                  all rows but the sustained one, instead of the main ones
+          --sustained            add the row of sustained puts with periodic compaction
+          --sustained-seconds N  its duration for each contender: 600
+          --only ROWS            only these rows: ids separated by commas, or a part of a row's description
+          --tls                  compare TLS and a token with plaintext instead
+          --large                memory, disk use, restart, failover and a fresh member instead
+          --growth               a lone node of Quorate with 10000 keys, ten times as many, and so on
+          --keys N               keys in the store: 100000; with --large 1000000; with --growth up to 10000000 (5 GiB)
+          --seconds N            of one turn: 2
+          --rounds N             turns of each for a row: 3; with --tls or --before 5
+          --load PATH            a prebuilt load generator, such as {LoadFolder}/Quorate.Load from an earlier run
+          --port-base N          25500
+          --keep                 writes the page to bench/results
 
-        Exit code: 0 measured, 1 requests failed or TLS keeps less than 80 % of the plaintext rate, 2 wrong options.
+        Rows:
+          {string.Join("\n  ", Workload.All.Select(row => row.Id).Chunk(6).Select(ids => string.Join(' ', ids)))}
+
+        Exit code: 0 measured, 1 requests failed or a limit was missed, 2 wrong options. The limits are:
+          --before  every row keeps 90 % of its rate
+          --tls     TLS keeps 80 % of the plaintext rate
+          --large   aot, or an executable given by path, uses at most 200 MB of anonymous memory and twice the live data
+                    on disk, and restarts in a tenth of etcd's time
         """;
+
+    private const string PairedRows = "get-64,range-16,put-64";
 
     /// <exception cref="ArgumentException">An option is wrong, or names what is not there.</exception>
     public static Settings Read(Arguments arguments)
     {
         const string installed = "/usr/bin/etcd";
         var etcd = arguments.Text("--etcd", File.Exists(installed) ? installed : "artifacts/etcd" + installed);
+        var before = arguments.Text("--before", "");
         var forms = arguments.Text("--forms", "aot,server").Split(',');
         var (subject, keys) = arguments.Switch("--large") ? (Subject.LargeStore, 1_000_000)
             : arguments.Switch("--growth") ? (Subject.Growth, 10_000_000)
             : arguments.Switch("--tls") ? (Subject.TlsCost, 100_000)
             : (Subject.Throughput, 100_000);
+        var baseline = before.Length > 0
+            ? Prebuilt(before) with { Name = "before" }
+            : new Contender("etcd", Build.OfEtcd(etcd), IsNative: true) { IsEtcd = true };
+        var load = arguments.Text("--load", "");
         var settings = new Settings(
-            [new Contender("etcd", Build.OfEtcd(etcd)), .. forms.Select(Packaged)],
+            [baseline, .. forms.Select(Packaged)],
             subject,
-            arguments.Text("--only", ""),
+            ReadRows(arguments, isPaired: !baseline.IsEtcd && subject == Subject.Throughput),
             Math.Max(1, arguments.Number("--seconds", 2)),
-            Math.Max(1, arguments.Number("--rounds", subject == Subject.TlsCost ? 5 : 3)),
+            Math.Max(6, arguments.Number("--sustained-seconds", 600)),
+            Math.Max(1, arguments.Number("--rounds", subject == Subject.TlsCost || !baseline.IsEtcd ? 5 : 3)),
             Math.Max(1000, arguments.Number("--keys", keys)),
             arguments.Number("--port-base", 25_500),
+            load.Length == 0 ? null
+            : File.Exists(load) ? Path.GetFullPath(load)
+            : throw new ArgumentException($"there is no load generator at {load}"),
             arguments.Switch("--keep"));
         arguments.RefuseOthers();
-        return settings;
+        return subject != Subject.TlsCost || settings.Rows.Any(row => row.IsSecure)
+            ? settings
+            : throw new ArgumentException("--only selects no TLS row");
+    }
+
+    private static List<Workload> ReadRows(Arguments arguments, bool isPaired)
+    {
+        var (all, sustained) = (arguments.Switch("--all"), arguments.Switch("--sustained"));
+        var only = arguments.Text("--only", isPaired && !all ? PairedRows : "");
+        var ids = only.Split(',');
+        var areIds = ids.All(id => Workload.All.Any(row => row.Id == id));
+        List<Workload> rows = [.. Workload.All.Where(row => (row.IsSustained && sustained) || IsSelected(row))];
+        return rows.Count > 0 ? rows : throw new ArgumentException($"no row matches '{only}'");
+
+        bool IsSelected(Workload row) => areIds ? ids.Contains(row.Id)
+            : !row.IsSustained && (only.Length > 0 ? $"{row}".Contains(only) : all || row.IsMain);
     }
 
     private static Contender Packaged(string form)
     {
         if (form.Contains('/', StringComparison.Ordinal))
         {
-            return new Contender(Path.GetFileName(form), Build.At(form));
+            return Prebuilt(form);
         }
 
         var folder = Path.Combine("artifacts", "package", form);
         return Directory.Exists(folder)
-            ? new Contender(form, Build.In(folder))
+            ? new Contender(form, Build.In(folder), IsNative: form == "aot")
             : throw new ArgumentException($"there is no {folder}: run `make package` first");
+    }
+
+    // Most executables are called quorate, so those are named after their directory.
+    private static Contender Prebuilt(string path)
+    {
+        var (build, file) = (Build.At(path), new FileInfo(path.TrimEnd('/')));
+        var name = Path.GetFileNameWithoutExtension(file.Name) == "quorate" ? file.Directory!.Name : file.Name;
+        return new Contender(name, build, IsNative: build.Command[0] != "dotnet");
     }
 }
 
@@ -81,5 +129,8 @@ internal enum Subject
     TlsCost,
 }
 
-/// <summary>One of those that are compared.</summary>
-internal sealed record Contender(string Name, Build Build);
+/// <summary>One of the systems that are compared. <c>IsNative</c>: it is compiled ahead of time.</summary>
+internal sealed record Contender(string Name, Build Build, bool IsNative)
+{
+    public bool IsEtcd { get; init; }
+}

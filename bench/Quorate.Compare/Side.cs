@@ -1,6 +1,10 @@
 using System.Globalization;
 using System.Text.Json.Nodes;
+using Grpc.Core;
 using Quorate.Eng;
+using Quorate.Eng.Etcd;
+using Quorate.Protocol;
+using Cluster = Quorate.Eng.Cluster;
 
 namespace Quorate.Compare;
 
@@ -11,25 +15,34 @@ internal sealed class Side : IAsyncDisposable
 {
     public static readonly TimeSpan Patience = TimeSpan.FromMinutes(3);
 
-    private readonly HttpClient _http = new();
+    private readonly HttpClient _http;
     private readonly string _folder;
     private readonly int _keys;
+    private string? _rootToken;
+    private int _runs;
 
     public Side(Settings settings, int number, int nodes = 3, Certificates? certificates = null)
     {
-        (Name, var build) = settings.Contenders[number];
+        Contender = settings.Contenders[number];
+        _http = new(new SocketsHttpHandler { SslOptions = certificates?.ClientOptions() ?? new() })
+        {
+            Timeout = Patience,
+        };
         _keys = settings.Keys;
         IsSecure = certificates is not null;
         _folder = Checkout.NewFolder($"compare-{number}{(IsSecure ? "-tls" : "")}");
         var portBase = settings.PortBase + (100 * number) + (IsSecure ? 50 : 0);
-        Cluster = new Cluster(_folder, portBase, nodes, build, certificates)
+        Cluster = new Cluster(_folder, portBase, nodes, Contender.Build, certificates)
         {
             Flags = ["--quota-backend-bytes", $"{8L << 30}"],
         };
-        Load = LoadTool.Published(Path.Combine(Checkout.Root, Settings.LoadFolder, "Quorate.Load"), Cluster);
+        Load = LoadTool.Published(
+            settings.LoadExecutable ?? Path.Combine(Checkout.Root, Settings.LoadFolder, "Quorate.Load"), Cluster);
     }
 
-    public string Name { get; }
+    public Contender Contender { get; }
+
+    public string Name => Contender.Name;
 
     /// <summary>Whether clients and peers use mutual TLS.</summary>
     public bool IsSecure { get; }
@@ -40,6 +53,9 @@ internal sealed class Side : IAsyncDisposable
 
     /// <summary>Of the node that has most.</summary>
     public double ResidentMebibytes => Cluster.Nodes.Max(node => node.ResidentBytes) / (double)(1 << 20);
+
+    /// <summary>The most anonymous memory that a node has, in MB.</summary>
+    public double AnonymousMegabytes => Cluster.Nodes.Max(node => node.AnonymousBytes) / 1e6;
 
     private long WrittenBytes => Cluster.Nodes.Sum(node => node.WrittenBytes);
 
@@ -59,25 +75,54 @@ internal sealed class Side : IAsyncDisposable
         "--grpc", "--prefill", "--keys", $"{_keys}", "--puts-each", "100", "--outstanding", "16", "--mix", "get=100",
         "--seconds", "1");
 
-    /// <summary>Begins new processes. After a burst of puts etcd 3.4 reads at a third of its speed.</summary>
-    public async Task RestartAsync()
+    /// <summary>Starts and fills the cluster, restarts it, and enables authentication if it uses TLS.</summary>
+    public async Task PrepareAsync()
     {
+        await StartAsync();
+        await FillAsync();
+
+        // After a burst of puts, etcd 3.4 reads at a third of its speed until it is restarted.
         Cluster.KillAll();
         await Task.WhenAll(Cluster.Nodes.Select(node => node.WaitForEndAsync()));
         await StartAsync();
+        if (IsSecure)
+        {
+            using var channel = Cluster.OpenChannel(Cluster.Nodes[0]);
+            await Accounts.EnableAsync(channel);
+            _rootToken = await Accounts.LoginAsync(channel, Accounts.Root);
+        }
+
+        await SettleAsync();
     }
 
-    /// <summary>Waits a while for what a turn has left to do, which would else be paid by the next contender.</summary>
-    public async Task SettleAsync()
+    /// <summary>Runs a workload once, with a user's token if authentication is enabled.</summary>
+    public async Task<LoadReport> RunAsync(Workload workload, int seconds)
+    {
+        var leader = await FindLeaderAsync();
+        using var channel = Cluster.OpenChannel(leader);
+        string[] token = IsSecure ? ["--token", await Accounts.LoginAsync(channel, Accounts.User)] : [];
+
+        // The connections do not divide evenly among the nodes. The leader is first, so its share is always the same.
+        var nodes = Cluster.Nodes.OrderBy(node => node != leader).Take(workload.IsAtLeader ? 1 : Cluster.Nodes.Count);
+        return await Load.RunAtAsync(
+            string.Join(',', nodes.Select(node => node.Url)),
+            [.. workload.Arguments(_keys, seconds, ++_runs), .. token]);
+    }
+
+    /// <summary>Waits for background work to end, so that it does not slow down the next contender.</summary>
+    public async Task SettleAsync(bool afterWrites = true)
     {
         var look = TimeSpan.FromMilliseconds(200);
-        for (var looks = 0; looks < 150; looks++)
+
+        // Quorate takes a checkpoint after a second without writes.
+        var looksMin = afterWrites && !Contender.IsEtcd ? 7 : 1;
+        for (var looks = 1; looks <= 150; looks++)
         {
             var (before, written) = (Cluster.ProcessorTime, WrittenBytes);
             await Task.Delay(look);
 
             // A snapshot takes little of the processor, and much of the disk.
-            if (Cluster.ProcessorTime - before <= look / 10 && WrittenBytes - written < 1 << 20)
+            if (looks >= looksMin && Cluster.ProcessorTime - before <= look / 10 && WrittenBytes - written < 1 << 20)
             {
                 return;
             }
@@ -86,11 +131,21 @@ internal sealed class Side : IAsyncDisposable
 
     public async Task<ClusterNode> FindLeaderAsync()
     {
-        var at = 0;
+        var (at, nodes) = (0, Cluster.Nodes);
         await Cluster.WaitAsync("leader", Patience, async () =>
-            await AskAsync(Cluster.Nodes[++at % 3], "maintenance/status", "{}") is { } status
-            && (string?)status["leader"] == (string?)status["header"]!["member_id"]);
-        return Cluster.Nodes[at % 3];
+            await StatusAsync(nodes[++at % nodes.Count]) is { } status && status.Leader == status.Header.MemberId);
+        return nodes[at % nodes.Count];
+    }
+
+    public async Task<long> ReadRevisionAsync() =>
+        (await StatusAsync(await FindLeaderAsync()))?.Header.Revision ?? await ReadRevisionAsync();
+
+    /// <summary>Compacts the history below a revision. Returns false if that failed.</summary>
+    public async Task<bool> CompactAsync(long revision, bool isPhysical)
+    {
+        var request = new JsonObject { ["revision"] = revision, ["physical"] = isPhysical }.ToJsonString();
+        var limitMs = (int)Patience.TotalMilliseconds;
+        return await AskAsync(await FindLeaderAsync(), "kv/compaction", request, limitMs) is not null;
     }
 
     /// <summary>Syncs of a node's log so far.</summary>
@@ -122,5 +177,20 @@ internal sealed class Side : IAsyncDisposable
         _http.Dispose();
         await Cluster.DisposeAsync();
         Directory.Delete(_folder, recursive: true);
+    }
+
+    private async Task<StatusResponse?> StatusAsync(ClusterNode node)
+    {
+        try
+        {
+            using var channel = Cluster.OpenChannel(node);
+            var headers = _rootToken is null ? [] : Accounts.Headers(_rootToken);
+            return await new Maintenance.MaintenanceClient(channel)
+                .StatusAsync(new StatusRequest(), headers, DateTime.UtcNow.AddSeconds(5));
+        }
+        catch (RpcException)
+        {
+            return null;
+        }
     }
 }

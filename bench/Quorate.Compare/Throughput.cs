@@ -5,110 +5,173 @@ namespace Quorate.Compare;
 /// <summary>Every workload at every contender, in turns whose order changes with each round.</summary>
 internal sealed class Throughput(Settings settings, Report report)
 {
-    private const int BytesOfAPut = 16 + 256;
-    private const int WarmUpSeconds = 8;
-    private int _runs;
+    private const int KeyBytes = 16;
+    private const int JitWarmUpSeconds = 8;
+    private const double PairedRatioMin = 0.9;
+
+    // More failed comparisons than this would make the transaction row measure reads.
+    private const double ConflictShareMax = 0.01;
+
+    private readonly Dictionary<(Workload Row, Contender Who), List<Turn>> _turns = [];
     private long _errors;
 
-    /// <summary>Measures and prints; false when requests failed.</summary>
+    /// <summary>Measures and prints. Returns false if requests failed or a limit was missed.</summary>
     public async Task<bool> MeasureAsync()
     {
         report.Line($"Medians of {settings.Rounds} turns of {settings.Seconds} s. A load is named with its outstanding "
             + "requests/connections, and the nodes that are asked. CPU is that of the three nodes together, syncs are "
             + "the leader's, bytes written and memory are those of one node.");
         report.Line();
-        report.Line("| load | who | a second | ratio | p50 ms | p99 ms | CPU s/10,000 | client's share | syncs/s "
+        report.Line("| id | load | who | a second | ratio | p50 ms | p99 ms | CPU s/10,000 | client's share | syncs/s "
             + "| written/put | MiB | each turn |");
-        report.Line("|---|---|--:|--:|--:|--:|--:|--:|--:|--:|--:|---|");
+        report.Line("|---|---|---|--:|--:|--:|--:|--:|--:|--:|--:|--:|---|");
         foreach (var series in Workload.Series)
         {
-            if (Array.FindAll(series, IsWanted) is { Length: > 0 } wanted)
+            if (Array.FindAll(series, settings.Rows.Contains) is { Length: > 0 } rows)
             {
-                await MeasureAsync(wanted);
+                await (rows[0].IsSustained ? MeasureSustainedAsync(rows[0]) : MeasureAsync(rows));
             }
         }
 
         report.Line();
-        report.Line($"Requests that failed: {_errors}.");
-        report.Line();
-        return await new TlsCost(settings, report).MeasureAsync() && _errors == 0;
+        report.Line($"- Failed requests: {_errors}.");
+        var (fewConflicts, keepsRate) = (CheckTransactions(), CheckPairedRatios());
+        return _errors == 0 && fewConflicts && keepsRate;
     }
-
-    private bool IsWanted(Workload workload) => $"{workload}".Contains(settings.Only, StringComparison.Ordinal);
 
     private async Task MeasureAsync(Workload[] series)
     {
-        Side[] sides = [.. settings.Contenders.Select((_, number) => new Side(settings, number))];
+        var folder = Checkout.NewFolder("compare-certificates");
+        var certificates = series[0].IsSecure
+            ? await new Certificates(settings.Contenders[1].Build, folder).IssueAsync()
+            : null;
+        Side[] sides = [.. settings.Contenders.Select((_, number) => new Side(settings, number, 3, certificates))];
         try
         {
             foreach (var side in sides)
             {
-                await side.StartAsync();
-                await side.FillAsync();
-                await side.RestartAsync();
+                await side.PrepareAsync();
             }
 
             foreach (var kind in series.GroupBy(workload => workload.KeysPut > 0))
             {
-                // Code that is compiled while it runs is hot before it is measured: once for reads, once for writes.
-                foreach (var side in sides)
-                {
-                    await TurnAsync(side, kind.First() with { Outstanding = 16, IsAtLeader = false }, WarmUpSeconds);
-                }
-
-                foreach (var workload in kind)
-                {
-                    await MeasureAsync(workload, sides);
-                }
+                await MeasureAsync([.. kind], sides);
             }
         }
         finally
         {
             await Task.WhenAll(sides.Select(side => side.DisposeAsync().AsTask()));
+            Directory.Delete(folder, recursive: true);
         }
     }
 
-    private async Task MeasureAsync(Workload workload, Side[] sides)
+    // Each round runs every row, so that the machine's drift affects neighboring rows equally.
+    private async Task MeasureAsync(Workload[] rows, Side[] sides)
     {
-        var turns = sides.ToDictionary(side => side, _ => new List<Turn>());
+        foreach (var side in sides)
+        {
+            var warmUp = rows[0] with { Outstanding = 16, IsAtLeader = false };
+            await TurnAsync(side, warmUp, side.Contender.IsNative ? 1 : JitWarmUpSeconds);
+        }
+
         for (var round = 0; round < settings.Rounds; round++)
         {
-            foreach (var side in round % 2 == 0 ? sides : sides.Reverse())
+            foreach (var row in rows)
             {
-                turns[side].Add(await TurnAsync(side, workload, settings.Seconds));
+                foreach (var side in round % 2 == 0 ? sides : sides.Reverse())
+                {
+                    _turns.TryAdd((row, side.Contender), []);
+                    _turns[(row, side.Contender)].Add(await TurnAsync(side, row, settings.Seconds));
+                }
             }
         }
 
-        var etcd = turns[sides[0]].Median(turn => turn.PerSecond);
-        foreach (var side in sides)
+        Array.ForEach(rows, Print);
+    }
+
+    private async Task MeasureSustainedAsync(Workload row)
+    {
+        for (var number = 0; number < settings.Contenders.Count; number++)
         {
-            var own = turns[side];
-            var written = own.Sum(turn => turn.WrittenBytes)
-                / own.Sum(turn => turn.Load.Operations * workload.KeysPut * BytesOfAPut);
-            report.Line($"| {(side == sides[0] ? workload : "")} | {side.Name} "
-                + $"| {own.Median(turn => turn.PerSecond):N0} | {own.Median(turn => turn.PerSecond) / etcd:F2} "
-                + $"| {own.Median(turn => turn.Load.P50Ms):F2} | {own.Median(turn => turn.Load.P99Ms):F2} "
-                + $"| {own.Median(turn => turn.Load.NodesProcessor.TotalSeconds * 10_000 / turn.Count):F3} "
-                + $"| {own.Median(turn => turn.ClientShare):P0} "
-                + $"| {own.Median(turn => turn.Syncs / turn.Load.Seconds):N0} "
-                + $"| {(workload.KeysPut > 0 ? $"{written:F1}" : "-")} | {side.ResidentMebibytes:F0} "
-                + $"| {string.Join(' ', own.Select(turn => $"{turn.PerSecond:F0}"))} |");
+            await using var side = new Side(settings, number);
+            await side.PrepareAsync();
+            var sustained = new SustainedRun(side, settings.SustainedSeconds);
+            var turn = TurnAsync(side, row, settings.SustainedSeconds);
+            var failedCompactions = await sustained.CompactAndSampleAsync();
+            _turns[(row, side.Contender)] = [await turn with { Trend = sustained.Trend }];
+            _errors += failedCompactions;
         }
+
+        Print(row);
     }
 
     private async Task<Turn> TurnAsync(Side side, Workload workload, int seconds)
     {
         var leader = await side.FindLeaderAsync();
         var (syncs, written) = (await side.CountSyncsAsync(leader), leader.WrittenBytes);
-        var load = await side.Load.RunAtAsync(
-            workload.IsAtLeader ? leader.Url : side.Cluster.Urls, workload.Arguments(settings.Keys, seconds, ++_runs));
+        var load = await side.RunAsync(workload, seconds);
         _errors += load.Errors;
-        await side.SettleAsync();
-        return new Turn(load, await side.CountSyncsAsync(leader) - syncs, leader.WrittenBytes - written);
+        await side.SettleAsync(workload.IsWrite);
+        return new Turn(
+            load, await side.CountSyncsAsync(leader) - syncs, leader.WrittenBytes - written, side.ResidentMebibytes);
     }
 
-    private sealed record Turn(LoadReport Load, double Syncs, long WrittenBytes)
+    private double Rate(Workload row, Contender who) => _turns[(row, who)].Median(turn => turn.PerSecond);
+
+    private double Ratio(Workload row, Contender who) => Rate(row, who) / Rate(row, settings.Contenders[0]);
+
+    private void Print(Workload row)
     {
+        foreach (var (number, who) in settings.Contenders.Index())
+        {
+            var own = _turns[(row, who)];
+            var written = own.Sum(turn => turn.WrittenBytes)
+                / own.Sum(turn => turn.Load.Operations * row.KeysPut * (KeyBytes + row.ValueBytes));
+            report.Line($"| {(number == 0 ? $"{row.Id} | {row}" : "|")} | {who.Name} "
+                + $"| {Rate(row, who):N0} | {Ratio(row, who):F2} "
+                + $"| {own.Median(turn => turn.Load.P50Ms):F2} | {own.Median(turn => turn.Load.P99Ms):F2} "
+                + $"| {own.Median(turn => turn.Load.NodesProcessor.TotalSeconds * 10_000 / turn.Count):F3} "
+                + $"| {own.Median(turn => turn.ClientShare):P0} "
+                + $"| {own.Median(turn => turn.Syncs / turn.Load.Seconds):N0} "
+                + $"| {(row.KeysPut > 0 ? $"{written:F1}" : "-")} | {own.Max(turn => turn.ResidentMebibytes):F0} "
+                + $"| {string.Join(' ', own.Select(turn => turn.Trend ?? $"{turn.PerSecond:F0}"))} |");
+        }
+    }
+
+    private bool CheckTransactions()
+    {
+        var (txns, puts, areFew) = (Workload.KubernetesTxns, Workload.KubernetesPuts, true);
+        foreach (var who in settings.Rows.Contains(txns) ? settings.Contenders : [])
+        {
+            var own = _turns[(txns, who)];
+            var conflicts = own.Sum(turn => turn.Load.Conflicts) / own.Sum(turn => turn.Load.Operations);
+            areFew &= conflicts <= ConflictShareMax;
+            report.Line($"- {who.Name}, {txns.Id}: {conflicts:P2} of the comparisons failed "
+                + $"(limit {ConflictShareMax:P0})"
+                + (settings.Rows.Contains(puts) ? $"; {Rate(txns, who) / Rate(puts, who):P0} of {puts.Id}." : "."));
+        }
+
+        return areFew;
+    }
+
+    private bool CheckPairedRatios()
+    {
+        if (settings.Contenders[0].IsEtcd)
+        {
+            return true;
+        }
+
+        var lowest = _turns.Keys.Where(key => key.Who != settings.Contenders[0]).Min(key => Ratio(key.Row, key.Who));
+        report.Line($"- Lowest ratio: {lowest:F2}, limit {PairedRatioMin:F2}: "
+            + (lowest >= PairedRatioMin ? "met." : "MISSED."));
+        return lowest >= PairedRatioMin;
+    }
+
+    private sealed record Turn(LoadReport Load, double Syncs, long WrittenBytes, double ResidentMebibytes)
+    {
+        /// <summary>Memory and disk use over a sustained turn.</summary>
+        public string? Trend { get; init; }
+
         /// <summary>Events where somebody watches, else operations.</summary>
         public double Count => Load.Told > 0 ? Load.Told : Load.Operations;
 

@@ -1,6 +1,4 @@
 using Quorate.Eng;
-using Quorate.Eng.Etcd;
-using Quorate.Protocol;
 
 namespace Quorate.Compare;
 
@@ -9,19 +7,12 @@ internal sealed class TlsCost(Settings settings, Report report)
 {
     private const double RatioMin = 0.8;
     private const int WarmUpSeconds = 3;
-    private int _runs;
     private long _errors;
 
     /// <summary>Measures and prints. Returns false if requests failed or one of Quorate's ratios is too low.</summary>
     public async Task<bool> MeasureAsync()
     {
-        Workload[] workloads =
-            [.. Workload.WithTls.Where(row => $"{row}, TLS".Contains(settings.Only, StringComparison.Ordinal))];
-        if (workloads.Length == 0)
-        {
-            return true;
-        }
-
+        Workload[] workloads = [.. settings.Rows.Where(row => row.IsSecure)];
         report.Line("## TLS and authentication");
         report.Line();
         report.Line($"Medians of {settings.Rounds} rounds of {settings.Seconds} s, alternating between a plaintext "
@@ -54,14 +45,7 @@ internal sealed class TlsCost(Settings settings, Report report)
         Side[] sides = [plain, secure];
         foreach (var side in sides)
         {
-            await side.StartAsync();
-            await side.FillAsync();
-            await side.RestartAsync();
-        }
-
-        using (var channel = secure.Cluster.OpenChannel(secure.Cluster.Nodes[0]))
-        {
-            await Accounts.EnableAsync(channel);
+            await side.PrepareAsync();
         }
 
         var lowest = double.MaxValue;
@@ -81,7 +65,7 @@ internal sealed class TlsCost(Settings settings, Report report)
                 }
             }
 
-            lowest = Math.Min(lowest, PrintRow($"{workload}, TLS | {plain.Name}", rounds[plain], rounds[secure]));
+            lowest = Math.Min(lowest, PrintRow($"{workload} | {plain.Name}", rounds[plain], rounds[secure]));
         }
 
         return lowest;
@@ -103,20 +87,9 @@ internal sealed class TlsCost(Settings settings, Report report)
 
     private async Task<LoadReport> RunAsync(Side side, Workload workload, int seconds)
     {
-        var cluster = side.Cluster;
-        using var channel = cluster.OpenChannel(cluster.Nodes[0]);
-        var root = side.IsSecure ? Accounts.Headers(await Accounts.LoginAsync(channel, Accounts.Root)) : [];
-        string[] token = side.IsSecure ? ["--token", await Accounts.LoginAsync(channel, Accounts.User)] : [];
-
-        // The connections do not divide evenly among the nodes. The leader is first, so it has the same share on both
-        // sides.
-        var leader = (await new Maintenance.MaintenanceClient(channel).StatusAsync(new StatusRequest(), root)).Leader;
-        var members = await new Protocol.Cluster.ClusterClient(channel).MemberListAsync(new MemberListRequest(), root);
-        var urls = members.Members.OrderBy(member => member.ID != leader).Select(member => member.ClientURLs[0]);
-        var load = await side.Load.RunAtAsync(
-            string.Join(',', urls), [.. workload.Arguments(settings.Keys, seconds, ++_runs), .. token]);
+        var load = await side.RunAsync(workload, seconds);
         _errors += load.Errors;
-        await side.SettleAsync();
+        await side.SettleAsync(workload.IsWrite);
         return load;
     }
 }

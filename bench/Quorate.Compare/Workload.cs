@@ -1,12 +1,25 @@
 namespace Quorate.Compare;
 
 /// <summary>One row of the comparison.</summary>
+/// <param name="Stem">The first part of its id.</param>
 /// <param name="Name">What is done.</param>
 /// <param name="Options">The load generator's options for it.</param>
 /// <param name="KeysPut">By one operation.</param>
-internal sealed record Workload(string Name, string Options, int KeysPut = 0)
+internal sealed record Workload(string Stem, string Name, string Options, int KeysPut = 0)
 {
-    private const string Put = "--mix put=100 --distinct", Get = "--mix get=100";
+    private const string Put = "--mix put=100 --distinct", Overwrite = "--mix put=100", Get = "--mix get=100";
+
+    public static Workload Gets { get; } = new("get", "linearizable gets", Get);
+
+    public static Workload Puts { get; } = new("put", "puts", Put, KeysPut: 1);
+
+    /// <summary>Plain puts of the keys and values that <see cref="KubernetesTxns"/> writes.</summary>
+    public static Workload KubernetesPuts { get; } =
+        new("put-2k", "puts of 2 KiB", Overwrite, KeysPut: 1) { ValueBytes = 2048, Keys = 2000 };
+
+    /// <summary>Compare the mod revision, put, else get.</summary>
+    public static Workload KubernetesTxns { get; } =
+        KubernetesPuts with { Stem = "k8s-txn", Name = "Kubernetes transactions of 2 KiB", Options = "--mix txn=100" };
 
     /// <summary>
     /// All rows. Each series has fresh nodes, and reads come before puts, after a burst of which etcd's are slower.
@@ -14,26 +27,53 @@ internal sealed record Workload(string Name, string Options, int KeysPut = 0)
     public static IReadOnlyList<Workload[]> Series { get; } =
     [
         [
-            .. new Workload("linearizable gets", Get).AtEveryLoad(),
-            .. new Workload("serializable gets", $"{Get} --level stale").At(1, 64, 1000),
-            new("ranges of 1,000 keys", $"{Get} --keys-each 1000") { Outstanding = 16 },
-            .. new Workload("puts", Put, KeysPut: 1).AtEveryLoad(),
+            .. Gets.AtEveryLoad(),
+            .. new Workload("stale-get", "serializable gets", $"{Get} --level stale").At(1, 64, 1000).Select(Extra),
+            new("range", "ranges of 1,000 keys", $"{Get} --keys-each 1000") { Outstanding = 16 },
+            .. Puts.AtEveryLoad(),
         ],
         [
-            new("lease renewals", "--mix renew=100"),
-            new("watch events, 10 x 10", $"{Put} --watch-streams 10 --watchers-each 10", KeysPut: 1),
-            .. from puts in (int[])[1, 10, 100]
-                select new Workload($"transactions of {puts}", $"{Put} --puts-each {puts}", puts),
+            KubernetesPuts,
+            KubernetesTxns,
+            new("keep-alive", "lease keep-alives", "--mix renew=100"),
+            new("grant", "lease grants", "--mix grant=100"),
         ],
+        [Puts with { Stem = "put-64k", Name = "puts of 64 KiB", ValueBytes = 64 << 10, Outstanding = 16 }],
+        [
+            Extra(new("watch", "watch events, 10 x 10", $"{Put} --watch-streams 10 --watchers-each 10", KeysPut: 1)),
+            .. from puts in (int[])[1, 10, 100]
+                select Extra(new($"txn-of-{puts}", $"transactions of {puts}", $"{Put} --puts-each {puts}", puts)),
+        ],
+        [Gets with { IsSecure = true }, Puts with { IsSecure = true }],
+        [new("sustained", "sustained puts with compaction", Overwrite, KeysPut: 1) { IsSustained = true }],
     ];
 
-    /// <summary>The rows that are also measured with TLS and a token.</summary>
-    public static IReadOnlyList<Workload> WithTls { get; } = [new("linearizable gets", Get), new("puts", Put, 1)];
+    public static IEnumerable<Workload> All => Series.SelectMany(series => series);
+
+    /// <summary>What <c>--only</c> selects it by.</summary>
+    public string Id => IsSustained ? Stem
+        : $"{Stem}-{Outstanding}{(IsAtLeader && Outstanding > 1 ? "-leader" : "")}{(IsSecure ? "-tls" : "")}";
 
     public int Outstanding { get; init; } = 64;
 
+    public int ValueBytes { get; init; } = 256;
+
+    /// <summary>How many keys it uses; null for all in the store.</summary>
+    public int? Keys { get; init; }
+
     /// <summary>Whether only the leader is asked; else the connections are spread over all nodes.</summary>
     public bool IsAtLeader { get; init; }
+
+    /// <summary>Whether it is measured without <c>--all</c>.</summary>
+    public bool IsMain { get; init; } = true;
+
+    /// <summary>Whether it runs with mutual TLS and a user's token.</summary>
+    public bool IsSecure { get; init; }
+
+    /// <summary>Whether it is one long turn with periodic compaction.</summary>
+    public bool IsSustained { get; init; }
+
+    public bool IsWrite => !Options.StartsWith(Get, StringComparison.Ordinal);
 
     public int Connections => Outstanding switch { 1 => 1, <= 16 => 4, <= 64 => 8, <= 256 => 32, _ => 100 };
 
@@ -41,13 +81,16 @@ internal sealed record Workload(string Name, string Options, int KeysPut = 0)
     public string[] Arguments(int keys, int seconds, int seed) =>
     [
         "--grpc", .. Options.Split(' '), "--outstanding", $"{Outstanding}", "--connections", $"{Connections}",
-        "--seconds", $"{seconds}", "--keys", $"{keys}", "--seed", $"{seed}",
+        "--seconds", $"{seconds}", "--keys", $"{Keys ?? keys}", "--value-bytes", $"{ValueBytes}", "--seed", $"{seed}",
     ];
 
-    public override string ToString() => $"{Name}: {Outstanding}/{Connections}, {(IsAtLeader ? "leader" : "all")}";
+    public override string ToString() =>
+        $"{Name}: {Outstanding}/{Connections}, {(IsAtLeader ? "leader" : "all")}{(IsSecure ? ", TLS and auth" : "")}";
+
+    private static Workload Extra(Workload row) => row with { IsMain = false };
 
     private IEnumerable<Workload> AtEveryLoad() =>
-        [.. (this with { IsAtLeader = true }).At(1, 64, 1000), .. At(16, 64, 256, 1000)];
+        [.. At(1, 64, 1000), .. At(16, 256).Concat((this with { IsAtLeader = true }).At(64, 1000)).Select(Extra)];
 
     private IEnumerable<Workload> At(params int[] loads) =>
         loads.Select(load => this with { Outstanding = load, IsAtLeader = IsAtLeader || load == 1 });

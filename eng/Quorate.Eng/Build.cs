@@ -42,5 +42,8 @@ public sealed record Build(IReadOnlyList<string> Command)
         : path.EndsWith(".dll", StringComparison.Ordinal) ? Serving("dotnet", Path.GetFullPath(path))
         : Serving(Path.GetFullPath(path));
 
+    /// <summary>The command line of another <c>quorate</c> command than <c>serve</c>.</summary>
+    public string[] CommandLine(params string[] arguments) => [.. Command.SkipLast(1), .. arguments];
+
     private static Build Serving(params string[] command) => new([.. command, "serve"]);
 }

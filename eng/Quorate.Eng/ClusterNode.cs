@@ -104,13 +104,14 @@ public sealed class ClusterNode(
             .First(words => words[0] == "write_bytes:")[1],
         CultureInfo.InvariantCulture);
 
-    /// <summary>Bytes that the log takes on disk.</summary>
-    public long LogBytes => new DirectoryInfo(Path.Combine(Data, "wal")) is { Exists: true } wal
-        ? wal.EnumerateFiles("*", SearchOption.AllDirectories).Sum(file => file.Length)
-        : 0;
+    /// <summary>Anonymous memory in bytes, resident or swapped out; 0 if it is not running.</summary>
+    public long AnonymousBytes => _process is null ? 0 : MemoryLimit.AnonymousBytes(_process);
+
+    /// <summary>The size of the WAL, Quorate's or etcd's.</summary>
+    public long LogBytes => SizeOf(Path.Combine(Data, "wal")) + SizeOf(Path.Combine(Data, "member", "wal"));
 
     /// <summary>Bytes that the whole data directory takes on disk.</summary>
-    public long DataBytes => FindFiles("*").Sum(file => file.Length);
+    public long DataBytes => SizeOf(Data);
 
     /// <summary>Files of the data directory, as in <c>wal*/*.wal</c>; <c>*</c> for all, also in folders.</summary>
     public IReadOnlyList<FileInfo> FindFiles(string pattern)
@@ -125,9 +126,8 @@ public sealed class ClusterNode(
     /// <summary>The lines that it has logged so far, over all its starts.</summary>
     public IReadOnlyList<string> ReadLog() => File.ReadAllLines(_log);
 
-    /// <summary>The names in the directory of snapshots now.</summary>
-    public IReadOnlyList<string> SnapshotFiles =>
-        new DirectoryInfo(Path.Combine(Data, "snapshots")) is { Exists: true } snapshots
-            ? [.. snapshots.EnumerateFiles().Select(file => file.Name)]
-            : [];
+    // A running node may delete a file after it was listed.
+    private static long SizeOf(string path) => new DirectoryInfo(path) is { Exists: true } directory
+        ? directory.EnumerateFiles("*", SearchOption.AllDirectories).Sum(file => file.Exists ? file.Length : 0)
+        : 0;
 }
