@@ -3,17 +3,23 @@ namespace Quorate.Mvcc;
 /// <summary>
 /// Reads changes in revision order, from the revision log or through the key index. Its view must stay open.
 /// </summary>
-internal sealed unsafe class ChangeReader
+internal sealed unsafe class ChangeReader : IDisposable
 {
     private readonly ReadView _view;
     private readonly long _oldest;
     private readonly List<nint>? _found;
+    private readonly ValueReader _values;
+    private readonly ValueReader _previousValues;
     private RecordScan _scan;
     private int _nextFound;
     private Record* _record;
 
-    private ChangeReader(ReadView view, long oldest, List<nint>? found) =>
+    private ChangeReader(ReadView view, long oldest, List<nint>? found)
+    {
         (_view, _oldest, _found) = (view, oldest, found);
+        _values = new ValueReader(view.Root.Segments);
+        _previousValues = new ValueReader(view.Root.Segments);
+    }
 
     /// <summary>The revision of the current change.</summary>
     public long Revision => _record->ModRevision;
@@ -24,8 +30,8 @@ internal sealed unsafe class ChangeReader
     /// <summary>Whether it is a delete.</summary>
     public bool IsDelete => _record->IsTombstone;
 
-    /// <summary>The whole change. This also looks up the previous version, so check the key first.</summary>
-    public StoredChange Current => _view.Change(_record, _oldest);
+    /// <summary>The whole change. This reads its value and the previous one, so check the key first.</summary>
+    public StoredChange Current => Read(withBefore: true);
 
     /// <summary>Identifies the current change, for <see cref="At"/>.</summary>
     public Mark Position => new((nint)_record);
@@ -82,12 +88,52 @@ internal sealed unsafe class ChangeReader
     /// <summary>Moves to the next change; false after the last one.</summary>
     public bool MoveNext()
     {
-        _record = _found is null ? _scan.Next() : _nextFound < _found.Count ? (Record*)_found[_nextFound++] : null;
+        // A version that its own revision has superseded is not kept by a compaction at that revision.
+        do
+        {
+            _record = _found is null ? _scan.Next() : _nextFound < _found.Count ? (Record*)_found[_nextFound++] : null;
+        }
+        while (_record is not null && !Record.IsKept(_record, _oldest));
+
         return _record is not null;
     }
 
+    /// <summary>The current change, valid until the next one is read.</summary>
+    /// <param name="withBefore">Whether to read the previous version too.</param>
+    public StoredChange Read(bool withBefore) => Change(_record, withBefore);
+
     /// <summary>A change that this reader has passed.</summary>
-    public StoredChange At(Mark position) => _view.Change((Record*)position.Address, _oldest);
+    public StoredChange At(Mark position) => Change((Record*)position.Address, withBefore: true);
+
+    /// <inheritdoc/>
+    public void Dispose()
+    {
+        _values.Dispose();
+        _previousValues.Dispose();
+    }
+
+    // What stood before the compact revision may be gone, and is no answer any more.
+    private StoredChange Change(Record* record, bool withBefore)
+    {
+        var before = withBefore ? record : null;
+        while (before is not null && before->ModRevision == record->ModRevision)
+        {
+            // One revision may write a key twice, and what counts is what stood before all of it.
+            var previous = record->ModRevision > _oldest ? Volatile.Read(ref before->Previous) : 0;
+            before = previous == 0 ? null : _view.Chunks.At(previous);
+        }
+
+        // A put that begins a life of its key has nothing before it, even where the same revision has ended another.
+        var begins = !record->IsTombstone && record->CreateRevision == record->ModRevision;
+        var hasBefore = before is not null && !before->IsTombstone && !begins;
+        return new StoredChange
+        {
+            Kv = _values.Show(record),
+            IsDelete = record->IsTombstone,
+            HasBefore = hasBefore,
+            Before = hasBefore ? _previousValues.Show(before) : default,
+        };
+    }
 
     private static (long, uint) OrderOf(nint record) =>
         (((Record*)record)->ModRevision, ((Record*)record)->SubRevision);

@@ -6,11 +6,12 @@ namespace Quorate.Mvcc;
 internal sealed unsafe class KeyHistory(ReadView view, ReadOnlySpan<byte> key)
 {
     private readonly long _compact = view.CompactRevision.Value;
+    private readonly ValueReader _values = new(view.Root.Segments);
     private Record* _next = view.Reader.FindLatest(key);
     private Record* _record;
 
     /// <summary>The current version. A delete has only its key and revision.</summary>
-    public StoredKeyValue Current => Record.Show(_record);
+    public StoredKeyValue Current => _values.Show(_record);
 
     /// <summary>Whether the key was deleted in that revision.</summary>
     public bool IsDelete => _record->IsTombstone;

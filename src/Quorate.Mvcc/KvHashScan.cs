@@ -18,6 +18,7 @@ public sealed class KvHashScan
     private readonly long _compact;
     private readonly long _revision;
     private readonly bool _dropsHistory;
+    private readonly ValueReader _values;
     private uint _checksum = StateFormat.Checksum(0, "key"u8);
     private RecordScan _records;
     private long _marker;
@@ -28,6 +29,7 @@ public sealed class KvHashScan
     {
         _compact = view.CompactRevision.Value;
         _revision = revision;
+        _values = ValueReader.ForScan(view.Root.Segments);
         _records = new RecordScan(view.Root.Records);
         _marker = view.Root.BumpMarker <= revision ? view.Root.BumpMarker : 0;
 
@@ -60,7 +62,7 @@ public sealed class KvHashScan
                 return false;
             }
 
-            read += record->Bytes;
+            read += record->Cost;
             if (IsHashed(record))
             {
                 Hash(record);
@@ -100,7 +102,7 @@ public sealed class KvHashScan
             Number(tag: 0x10, (ulong)record->CreateRevision);
             Number(tag: 0x18, (ulong)record->ModRevision);
             Number(tag: 0x20, (ulong)record->Version);
-            Bytes(tag: 0x2A, Record.Value(record));
+            Bytes(tag: 0x2A, _values.Read(record));
             Number(tag: 0x30, (ulong)record->Lease);
         }
     }

@@ -33,6 +33,9 @@ internal sealed class PendingRead(RangeQuery query, ReadPosition at, Func<RangeR
         }
     }
 
+    /// <summary>Lets a probe find out whether the read would wait for the disk.</summary>
+    public void Probe(in KvReader reader, ColdProbe probe) => probe.Probe(reader.At(at), query, at.Visible, at.Compact);
+
     /// <summary>Copies the key-values into the operation's result.</summary>
     public OperationResult Read(in KvReader reader) =>
         toResult(RangeReader.Read(reader.At(at), query, at.Visible, at.Compact));

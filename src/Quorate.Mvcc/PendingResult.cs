@@ -23,6 +23,14 @@ internal sealed class PendingResult(OperationResult plan) : IDisposable
         return counter.Bytes;
     }
 
+    /// <summary>Whether measuring or completing it may wait for the disk; see <see cref="ColdProbe"/>.</summary>
+    public bool IsCold()
+    {
+        var probe = new ColdProbe();
+        Probe(plan, probe);
+        return probe.IsCold;
+    }
+
     /// <summary>The complete result, read from the attached view.</summary>
     public ApplyResult Complete(in ApplyResult result) => Complete(result, Reader);
 
@@ -43,6 +51,15 @@ internal sealed class PendingResult(OperationResult plan) : IDisposable
         TxnResult txn => new TxnResult(txn.Succeeded, [.. txn.Responses.Select(response => Read(response, reader))]),
         _ => part,
     };
+
+    private void Probe(OperationResult part, ColdProbe probe)
+    {
+        (part as PendingRead)?.Probe(Reader, probe);
+        foreach (var response in (part as TxnResult)?.Responses ?? [])
+        {
+            Probe(response, probe);
+        }
+    }
 
     private void Measure(OperationResult part, ByteCounter counter)
     {
@@ -68,9 +85,11 @@ internal sealed class PendingResult(OperationResult plan) : IDisposable
 
         public bool IsWithinMax => Bytes <= maxBytes;
 
+        ValueUse IRangeSink.Values => ValueUse.Length;
+
         public bool TryTake(in StoredKeyValue kv)
         {
-            Bytes += OverheadBytes + kv.Key.Length + kv.Value.Length;
+            Bytes += OverheadBytes + kv.Key.Length + kv.UnreadLength;
             return IsWithinMax;
         }
     }

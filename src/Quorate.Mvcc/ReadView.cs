@@ -69,14 +69,39 @@ public sealed class ReadView : IDisposable
 
     internal IRecordChunks Chunks => _board.Log.Chunks;
 
-    internal KvReader Reader => new(_board.Index, Root.IndexRoot);
+    internal KvReader Reader => new(_board.Index, Root.IndexRoot, Root.Segments);
 
     /// <summary>Reads one key at the view's revision.</summary>
     public unsafe bool TryGet(ReadOnlySpan<byte> key, out KeyValue kv)
     {
         var record = Reader.Find(key, KvReader.Newest);
-        kv = record is null ? default : Record.ToKeyValue(record);
+        using var values = new ValueReader(Root.Segments);
+        kv = record is null ? default : values.Show(record).ToKeyValue();
         return record is not null;
+    }
+
+    /// <summary>Whether running these queries may wait for the disk; see <see cref="ColdProbe"/>.</summary>
+    internal unsafe bool IsCold(params ReadOnlySpan<RangeQuery> queries)
+    {
+        var root = Root;
+        if (root.Segments is not { Files.Length: > 0 })
+        {
+            return false;
+        }
+
+        if (queries is [{ RangeEnd.IsEmpty: true, Revision: <= 0, KeysOnly: false, CountOnly: false } get])
+        {
+            var record = Reader.Find(get.Key.Span, KvReader.Newest);
+            return record is not null && !ValueReader.TryPrefetch(root.Segments, record);
+        }
+
+        var probe = new ColdProbe();
+        foreach (var query in queries)
+        {
+            probe.Probe(Reader, query, root.Revision, root.CompactRevision);
+        }
+
+        return probe.IsCold;
     }
 
     /// <summary>Reads a key or a range of keys. What cannot be read is told in the result.</summary>
@@ -154,7 +179,7 @@ public sealed class ReadView : IDisposable
     /// <param name="sink">Takes the changes.</param>
     /// <param name="next">The revision to go on from.</param>
     /// <returns>Whether the revision can be read; a later one than the view's has no changes yet.</returns>
-    public unsafe ReadError ReadChanges(long from, IChangeSink sink, out long next)
+    public ReadError ReadChanges(long from, IChangeSink sink, out long next)
     {
         ArgumentNullException.ThrowIfNull(sink);
         var root = Root;
@@ -164,12 +189,12 @@ public sealed class ReadView : IDisposable
             return ReadError.Compacted;
         }
 
-        var scan = RecordScan.From(root.Records, from);
-        while (scan.Next() is var record && record is not null)
+        using var changes = ChangeReader.OfLog(this, from, root.CompactRevision.Value);
+        while (changes.MoveNext())
         {
-            if (!sink.TryTake(Change(record, root.CompactRevision.Value)))
+            if (!sink.TryTake(changes.Current))
             {
-                next = record->ModRevision;
+                next = changes.Revision;
                 return ReadError.None;
             }
         }
@@ -195,47 +220,25 @@ public sealed class ReadView : IDisposable
     public IEnumerable<KeyVersion> ReadVersions()
     {
         var scan = new RecordScan(Root.Records);
-        while (NextKept(ref scan) is { } version)
+        using var values = ValueReader.ForScan(Root.Segments);
+        while (NextKept(ref scan, values) is { } version)
         {
             yield return version;
         }
     }
 
-    private unsafe KeyVersion? NextKept(ref RecordScan scan)
+    private unsafe KeyVersion? NextKept(ref RecordScan scan, ValueReader values)
     {
         var compact = CompactRevision.Value;
         while (scan.Next() is var record && record is not null)
         {
             if (Record.IsKept(record, compact))
             {
-                return new KeyVersion(Record.ToKeyValue(record), record->SubRevision, record->IsTombstone);
+                return new KeyVersion(values.Show(record).ToKeyValue(), record->SubRevision, record->IsTombstone);
             }
         }
 
         return null;
-    }
-
-    // What stood before the compact revision may be gone, and is no answer any more.
-    internal unsafe StoredChange Change(Record* record, long compact)
-    {
-        var before = record;
-        while (before is not null && before->ModRevision == record->ModRevision)
-        {
-            // One revision may write a key twice, and what counts is what stood before all of it.
-            var previous = record->ModRevision > compact ? Volatile.Read(ref before->Previous) : 0;
-            before = previous == 0 ? null : Chunks.At(previous);
-        }
-
-        // A put that begins a life of its key has nothing before it, even where the same revision has ended another.
-        var begins = !record->IsTombstone && record->CreateRevision == record->ModRevision;
-        var hasBefore = before is not null && !before->IsTombstone && !begins;
-        return new StoredChange
-        {
-            Kv = Record.Show(record),
-            IsDelete = record->IsTombstone,
-            HasBefore = hasBefore,
-            Before = hasBefore ? Record.Show(before) : default,
-        };
     }
 
     /// <summary>Lets go of the view's memory.</summary>

@@ -1,7 +1,7 @@
 namespace Quorate.Mvcc;
 
 /// <summary>
-/// One run over the records as they lie in memory now, which the rolling hash has seen only when they were written. Its
+/// One run over the records as they are stored now, which the rolling hash has seen only when they were written. Its
 /// hash up to a revision is equal on all replicas, and in all runs, that have the same compact revision.
 /// </summary>
 /// <remarks>It holds no view between its steps, so a slow run keeps no memory from being freed.</remarks>
@@ -45,16 +45,17 @@ public sealed class RecordAudit
     public bool FoundChange { get; private set; }
 
     /// <summary>Reads about so many bytes, in whole revisions, from this view or a later one.</summary>
-    /// <returns>False when the run is over: complete, or overtaken by a compaction.</returns>
+    /// <returns>False when the run is over: complete, or overtaken by a compaction or a snapshot.</returns>
     public unsafe bool Step(ReadView view, int bytesMax)
     {
         ArgumentNullException.ThrowIfNull(view);
-        if (view.CompactRevision != CompactRevision)
+        if (view.CompactRevision != CompactRevision || view.Root.IsUnloaded)
         {
             return false;
         }
 
         var scan = RecordScan.From(view.Root.Records, _next);
+        using var values = ValueReader.ForScan(view.Root.Segments);
         var read = 0L;
         while (scan.Next() is var record && record is not null && (ulong)record->ModRevision <= _last)
         {
@@ -68,10 +69,10 @@ public sealed class RecordAudit
                 }
             }
 
-            read += record->Bytes;
+            read += record->Cost;
             if (Record.IsKept(record, CompactRevision.Value))
             {
-                _hash.Add(record);
+                _hash.Add(record, values.Read(record));
             }
         }
 

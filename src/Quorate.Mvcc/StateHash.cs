@@ -38,14 +38,15 @@ internal struct StateHash(ulong value)
         Add(rest);
     }
 
-    public unsafe void Add(Record* record)
+    public unsafe void Add(Record* record, ReadOnlySpan<byte> value)
     {
         Add(record->ModRevision);
         Add(((ulong)record->SubRevision << 1) | (record->IsTombstone ? 1UL : 0));
-        Add(record->CreateRevision);
-        Add(record->Version);
-        Add(record->Lease);
+        var lifetime = record->Lifetime;
+        Add(lifetime.CreateRevision);
+        Add(lifetime.Version);
+        Add(lifetime.Lease);
         Add(Record.Key(record));
-        Add(Record.Value(record));
+        Add(value);
     }
 }

@@ -20,6 +20,7 @@ public sealed class StateMachine : IDisposable
     private HashMarks _marks = HashMarks.None;
     private long _lastBatch;
     private long _restoredCompactRevision = Revision.NeverCompacted.Value;
+    private long _checkpointedCompactedBytes;
     private bool _isBroken;
 
     /// <summary>An empty state machine.</summary>
@@ -75,6 +76,15 @@ public sealed class StateMachine : IDisposable
     /// <summary>What it has done since it was made or loaded.</summary>
     public AppliedWork Work => _batch.Work;
 
+    /// <summary>Whether compactions have freed enough for a checkpoint to look for sparse segments. Any thread.</summary>
+    internal bool HasCompactedSinceCheckpoint =>
+        _table.Segments is not null
+        && _table.CompactedBytes - Volatile.Read(ref _checkpointedCompactedBytes)
+            >= Math.Max(Options.SegmentBytes / 4, _table.KeptBytes / 16);
+
+    /// <summary>Whether the last checkpoint left segments that should be rewritten. Any thread.</summary>
+    internal bool HasSegmentsToRewrite => _table.Segments is { HasRewriteLeft: true };
+
     internal StateMachineOptions Options { get; }
 
     internal LeaseChanges LeaseChanges => _batch.LeaseChanges;
@@ -82,6 +92,8 @@ public sealed class StateMachine : IDisposable
     internal KvTable Table => _table;
 
     internal RootBoard Board => _board;
+
+    private bool IsUnloaded { get; init; }
 
     private long NextBatch => _lastBatch + 1;
 
@@ -206,6 +218,47 @@ public sealed class StateMachine : IDisposable
         return new StateSnapshot(OpenView());
     }
 
+    /// <summary>
+    /// Begins a checkpoint of the last published root, in constant time. Another thread can then write it. It must be
+    /// adopted or disposed before the next one begins. Belongs to the writer.
+    /// </summary>
+    /// <param name="rewrites">Whether it may also copy the live values out of sparse segments.</param>
+    internal StateCheckpoint BeginCheckpoint(bool rewrites)
+    {
+        DemandWhole();
+        StoreInvariant.Holds(_table.Segments is not null, "only a state with a record store has checkpoints");
+        return new StateCheckpoint(this, _table.Segments.TailEnd, rewrites);
+    }
+
+    /// <summary>Switches to the segments of a checkpoint that is durable. Belongs to the writer.</summary>
+    internal void Adopt(StateCheckpoint checkpoint)
+    {
+        DemandWhole();
+        _table.BeginBatch(NextBatch);
+        _table.Segments!.Adopt(checkpoint, Options.SegmentBytes);
+        Publish();
+        Sweep();
+        Volatile.Write(ref _checkpointedCompactedBytes, checkpoint.CompactedBytes);
+    }
+
+    /// <summary>Frees what closed views were holding, without waiting for the next batch. Belongs to the writer.</summary>
+    internal void Sweep()
+    {
+        DemandWhole();
+        _table.Sweep(_board.Pins);
+        _table.BeginBatch(NextBatch);
+        Publish();
+    }
+
+    /// <summary>A stand-in with the same fields and tables, but no keys; see <see cref="StoreRoot.IsUnloaded"/>.</summary>
+    internal StateMachine WithoutKeys()
+    {
+        var (root, standIn) = (_board.Current, new StateMachine(Options) { IsUnloaded = true });
+        standIn.BeginRestore();
+        standIn.EndRestore(MetaRow.Of(root), root.Tables);
+        return standIn;
+    }
+
     /// <summary>Ends the state machine. Its memory goes when the last open view or snapshot is disposed.</summary>
     public void Dispose() => _board.Close();
 
@@ -252,11 +305,14 @@ public sealed class StateMachine : IDisposable
             Batch = _lastBatch,
             IndexRoot = _table.Index.Root,
             Records = _table.Log.Sequence,
+            Segments = _table.Segments?.Current,
             Leased = _table.Leased.Freeze(),
             Applied = _batch.Applied,
             Revision = _batch.Revision,
             CompactRevision = _batch.CompactRevision,
-            HistoryStart = Math.Max(_restoredCompactRevision, _compactor.ReclaimedUpTo),
+            HistoryStart = Math.Max(
+                _table.Segments?.Current.Compact ?? long.MinValue,
+                Math.Max(_restoredCompactRevision, _compactor.ReclaimedUpTo)),
             Hash = _batch.Hash,
             Marks = _marks,
             FeatureLevel = _batch.FeatureLevel,
@@ -264,6 +320,7 @@ public sealed class StateMachine : IDisposable
             BumpMarker = _batch.BumpMarker,
             Tables = _batch.Tables,
             Stats = _table.Stats,
+            IsUnloaded = IsUnloaded,
         });
         if (_table.IsSweepDue)
         {

@@ -25,6 +25,15 @@ public sealed class StateMachineOptions
     /// </summary>
     public uint FeatureLevel { get; init; } = FeatureLevels.Latest;
 
+    /// <summary>The size at which a segment file ends, and at which new values are due for a checkpoint.</summary>
+    internal int SegmentBytes { get; init; } = 16 << 20;
+
+    /// <summary>Where checkpoints put values. Without a store they stay in memory.</summary>
+    internal IRecordStore? Store { get; private set; }
+
+    /// <summary>The size of the cache for values that were read from <see cref="Store"/>.</summary>
+    internal long ValueCacheBytes { get; private set; }
+
     /// <summary>For tests: the tables that a build of a later feature level has more.</summary>
     internal IReadOnlyList<ReplicatedTable> LaterTables { get; init; } = [];
 
@@ -50,5 +59,13 @@ public sealed class StateMachineOptions
         {
             throw new ArgumentException(string.Join("; ", faults) + ".");
         }
+    }
+
+    /// <summary>A copy for a state machine that keeps its values in a record store.</summary>
+    internal StateMachineOptions WithStore(IRecordStore store, long valueCacheBytes)
+    {
+        var copy = (StateMachineOptions)MemberwiseClone();
+        (copy.Store, copy.ValueCacheBytes) = (store, valueCacheBytes);
+        return copy;
     }
 }

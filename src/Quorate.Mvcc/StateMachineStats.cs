@@ -21,7 +21,7 @@ public sealed record StateMachineStats
     /// <summary>Bytes of all records in memory, history and what compaction has not rewritten yet included.</summary>
     public required long RecordBytes { get; init; }
 
-    /// <summary>Native memory held for records.</summary>
+    /// <summary>Native memory held for records, and for values that are not in a segment file yet.</summary>
     public required long RecordBytesAllocated { get; init; }
 
     /// <summary>Native memory held for the index, retired nodes included.</summary>
@@ -33,6 +33,15 @@ public sealed record StateMachineStats
     /// <summary>Record chunks that were rewritten and wait for readers.</summary>
     public required long RetiredChunks { get; init; }
 
-    /// <summary>All native memory held.</summary>
+    /// <summary>The number of segment files that hold its values.</summary>
+    public int Segments { get; init; }
+
+    /// <summary>The size of those files.</summary>
+    public long SegmentBytes { get; init; }
+
+    /// <summary>The size of the versions that the next checkpoint will write to segment files.</summary>
+    public long UnflushedBytes { get; init; }
+
+    /// <summary>All native memory held, apart from the value cache.</summary>
     public long NativeBytes => RecordBytesAllocated + IndexBytes;
 }

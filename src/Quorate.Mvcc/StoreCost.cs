@@ -15,10 +15,10 @@ public static class StoreCost
     /// <summary>The same, including the stored values that puts with <c>ignore_value</c> write again.</summary>
     internal static long Of(Command command, ReadView? view) => command switch
     {
-        PutCommand put => Record.BytesOf(put.Key.Length, put.IgnoreValue ? StoredLength(put, view) : put.Value.Length),
+        PutCommand put => Record.CostOf(put.Key.Length, put.IgnoreValue ? StoredLength(put, view) : put.Value.Length),
         TxnCommand txn => Math.Max(Of(txn.Success, view), Of(txn.Failure, view)),
         CommitCommand commit => commit.Puts.Sum(Of)
-            + commit.Adjusts.Sum(static adjust => (long)Record.BytesOf(adjust.Key.Length, sizeof(long))),
+            + commit.Adjusts.Sum(static adjust => (long)Record.CostOf(adjust.Key.Length, sizeof(long))),
         LeaseGrantCommand => LeaseBytes,
         _ => 0,
     };

@@ -21,6 +21,9 @@ public readonly ref struct StoredKeyValue
     /// <summary>The lease the key hangs on; 0 is none.</summary>
     public long Lease { get; init; }
 
+    /// <summary>The length of a value that was left out; see <see cref="ValueUse"/>.</summary>
+    internal int UnreadLength { get; init; }
+
     /// <summary>Shows a copy as if it lay in the store.</summary>
     public static StoredKeyValue Of(in KeyValue copy) => new()
     {

@@ -39,12 +39,13 @@ internal readonly unsafe struct TxnJudge(KvReader reader, Revision current, Revi
         return revision < compact.Value ? ApplyError.Compacted : ApplyError.None;
     }
 
-    private static bool Holds(TxnCompare compare, Record* record)
+    private bool Holds(TxnCompare compare, Record* record)
     {
         if (compare.Target == CompareTarget.Value)
         {
+            using var values = new ValueReader(reader.Segments);
             return record is not null
-                && Holds(compare.Relation, Record.Value(record).SequenceCompareTo(compare.Value.Span));
+                && Holds(compare.Relation, values.Read(record).SequenceCompareTo(compare.Value.Span));
         }
 
         var number = record is null ? 0 : compare.Target switch

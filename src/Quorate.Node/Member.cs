@@ -222,7 +222,7 @@ public sealed partial class Member : IDisposable
             Published = _group.State.Members,
             Revision = view.Revision,
             CompactRevision = view.CompactRevision,
-            IsReclaiming = _group.State.Machine.IsReclaiming,
+            IsReclaiming = _group.State.Machine.IsReclaiming || _group.Apply.IsReclaimingDisk,
             StateBytes = view.Stats.KeptBytes,
             QuotaBytes = _process.QuotaBytes,
             Claims = view.Claims,

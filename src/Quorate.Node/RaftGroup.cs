@@ -51,7 +51,7 @@ internal sealed class RaftGroup : IDisposable
         Log = process.Log.Open(id, sender, _context.Inbox, options.Ticks(IdleTime));
         var ranges = new LogRanges(Log.Log.Store);
         var snapshots = new SnapshotCoordinator(
-            _context, start.Snapshots, process.Seams.State, sender, process.Facts, process.Background.Wake);
+            _context, start.Checkpoints, state, sender, process.Facts, process.Background.Wake);
         _snapshots = snapshots;
         _scrubber = new Scrubber(
             process.Options, process.Seams.MeasureDisk, process.Logger, _context.Clock, state, start, snapshots.Want);
@@ -97,7 +97,7 @@ internal sealed class RaftGroup : IDisposable
         _loop = new NodeLoop(
             _context, core, entries, requests, Membership, own, _ready, new DeferredAppends(_context, Apply), Log, link,
             background, HealthMonitor);
-        process.Facts.Tell(start.Snapshots.TakeFacts());
+        process.Facts.Tell(start.Checkpoints.Snapshots.TakeFacts());
     }
 
     /// <summary>What reaches the node loop.</summary>

@@ -48,7 +48,10 @@ public sealed partial class RaftCore
     /// </summary>
     /// <param name="upTo">Up to where they may go otherwise.</param>
     /// <param name="bytesMax">Whoever needs more than this is sent a snapshot all the same.</param>
-    public LogIndex SpareCatchingUp(LogIndex upTo, long bytesMax)
+    public LogIndex SpareCatchingUp(LogIndex upTo, long bytesMax) => SpareCatchingUp(upTo, bytesMax, absentBytesMax: 0);
+
+    /// <summary>The same, but members that are not heard are spared too while they need fewer bytes than a limit.</summary>
+    internal LogIndex SpareCatchingUp(LogIndex upTo, long bytesMax, long absentBytesMax)
     {
         if (_role is not RoleState.Leader leader)
         {
@@ -58,8 +61,9 @@ public sealed partial class RaftCore
         foreach (var peer in leader.Peers.Peers)
         {
             var has = peer.State == ProgressState.Snapshot ? peer.PendingSnapshot.Index : peer.Match;
-            var isServed = has.Next >= _log.First && _log.BytesBetween(has, _log.LastIndex) <= bytesMax;
-            upTo = isServed && IsConnected(peer) ? LogIndex.Min(upTo, has) : upTo;
+            var bytes = has.Next >= _log.First ? _log.BytesBetween(has, _log.LastIndex) : long.MaxValue;
+            var isSpared = IsConnected(peer) ? has.Next >= _log.First && bytes <= bytesMax : bytes < absentBytesMax;
+            upTo = isSpared ? LogIndex.Min(upTo, has) : upTo;
         }
 
         return upTo;

@@ -79,3 +79,10 @@ internal interface IUncachedFile
     /// <summary>Fills <paramref name="target"/> from the device. Returns false if that is not possible.</summary>
     bool TryReadUncached(long offset, Span<byte> target);
 }
+
+/// <summary>A file that can be read without waiting for the disk, as far as it is in the page cache.</summary>
+internal interface IResidentFile
+{
+    /// <summary>Fills <paramref name="target"/> from memory. Returns false if that is not possible.</summary>
+    bool TryReadResident(long offset, Span<byte> target);
+}

@@ -13,10 +13,11 @@ internal sealed record IdentityFile(DirectoryIdentity Identity, DirectoryLife Li
     public const string Name = "identity";
 
     /// <summary>The directory format that this program writes. A new one needs a fixture in tests/fixtures.</summary>
-    public const uint Version = 3;
+    public const uint Version = 4;
 
     // Formats 1 and 2 hold one copy of the identity. Format 1 also has an older log and older snapshots.
     private const uint Format1 = 1;
+    private const uint FirstWithTwoCopies = 3;
     private const int PageBytes = 4096;
     private const int LifeOffset = 56;
     private const int StringsOffset = 60;
@@ -31,7 +32,7 @@ internal sealed record IdentityFile(DirectoryIdentity Identity, DirectoryLife Li
 
     private static ReadOnlySpan<byte> Magic => "QUORATID"u8;
 
-    /// <summary>Whether the file did not hold two whole copies: one is damaged, or an early build wrote it.</summary>
+    /// <summary>Whether the file must be rewritten, because a copy is damaged or has an older format.</summary>
     public bool IsToBeWritten { get; private init; }
 
     /// <summary>What is wrong with one of the copies; null when nothing is.</summary>
@@ -93,7 +94,7 @@ internal sealed record IdentityFile(DirectoryIdentity Identity, DirectoryLife Li
         {
             var serving = first is null ? bytes : half;
             var version = VersionOf(serving);
-            var fault = version == Version ? first ?? second : null;
+            var fault = version >= FirstWithTwoCopies ? first ?? second : null;
             return Decode(path, serving) with
             {
                 Fault = fault,

@@ -110,6 +110,13 @@ public abstract record StorageFact
         public override string ToString() => $"a damaged file is kept as {Path}: {Because}";
     }
 
+    /// <summary>A segment file is damaged, in a value or else in its index.</summary>
+    internal sealed record SegmentDamaged(string Path, string Because, bool IsValue) : StorageFact
+    {
+        /// <inheritdoc/>
+        public override string ToString() => $"segment {Path} is damaged: {Because}";
+    }
+
     /// <summary>A file was damaged in one of its copies, and was written anew from the other.</summary>
     public sealed record DamageMended(string Path, string Because) : StorageFact
     {

@@ -7,7 +7,7 @@ public sealed class NodeLayersTests
     private static readonly string[][] Layers =
     [
         ["Common", "Threading"],
-        ["Cluster", "Metrics", "Watch"],
+        ["Cluster", "Metrics", "Store", "Watch"],
         ["Options", "Outcomes"],
         ["Text"],
         ["Peer"],

@@ -22,7 +22,8 @@ internal static unsafe class PutApplier
         var record = put.IgnoreValue || put.IgnoreLease ? batch.Find(put.Key) : null;
 
         // An earlier operation of the same transaction may have deleted the key since it was judged.
-        var value = put.IgnoreValue && record is not null ? Record.Value(record) : put.Value;
+        using var stored = put.IgnoreValue && record is not null ? new ValueReader(batch.Reader.Segments) : null;
+        var value = stored is null ? put.Value : stored.Read(record);
         var lease = put.IgnoreLease && record is not null ? record->Lease : put.Lease;
         batch.Put(put.Key, value, lease);
         return previous;

@@ -1,19 +1,26 @@
+using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 
 namespace Quorate.Mvcc;
 
 /// <summary>
-/// One version of one key as it lies in a chunk: this head, the key's bytes, the value's bytes, zeros up to the next
-/// multiple of 8. Everything is written before its batch is published and never changes, but three fields: a newer
-/// version sets <see cref="Successor"/> and <see cref="SupersededAt"/>, and local rewriting moves
-/// <see cref="Previous"/> and <see cref="Successor"/>; each is one aligned 8-byte store.
+/// The in-memory entry for one version of a key: this header, the key, the value unless a segment holds it, padding to
+/// a multiple of 8, and the <see cref="Lifetime"/> unless it is implied. The version itself never changes once its
+/// batch is published. Only its links to other versions do: a newer version sets <see cref="Successor"/> and
+/// <see cref="SupersededAt"/>, and the compactor updates <see cref="Previous"/> and <see cref="Successor"/>, each with
+/// one aligned 8-byte store. Links are never written to a file.
 /// </summary>
 [StructLayout(LayoutKind.Sequential)]
 internal unsafe struct Record
 {
-    public const int HeadBytes = 80;
+    public const int HeadBytes = 64;
+    public const int LifetimeBytes = 3 * sizeof(long);
     public const int Alignment = 8;
-    private const uint TombstoneFlag = 1;
+
+    // Part of the size that quotas compare, so it must be the same in every release.
+    private const int CostPerVersion = 80;
+    private const uint TombstoneFlag = 1u << 31;
+    private const uint LifetimeFlag = 1u << 30;
 
     /// <summary>Position of the key's version before this one; 0 is none, or none that can be asked for.</summary>
     public ulong Previous;
@@ -27,52 +34,85 @@ internal unsafe struct Record
     /// <summary>The revision that wrote this version.</summary>
     public long ModRevision;
 
-    /// <summary>The revision that began this life of the key; 0 in a tombstone.</summary>
-    public long CreateRevision;
-
-    /// <summary>The number of puts in this life of the key; 0 in a tombstone.</summary>
-    public long Version;
-
-    /// <summary>The lease; 0 is none.</summary>
-    public long Lease;
-
     /// <summary>
     /// Bytes of all versions that a compaction at this revision gives up, earlier ones included, as far as this record
     /// can know.
     /// </summary>
     public long OutdatedBytes;
 
+    /// <summary>
+    /// The number under which the <see cref="SegmentSet"/> finds the value, or 0 if the value follows the key. Numbers
+    /// ascend with revisions, and are local to one state machine.
+    /// </summary>
+    public long Row;
+
     /// <summary>The place among the changes of its revision, from 0.</summary>
     public uint SubRevision;
-
-    /// <summary>Bytes of the key.</summary>
-    public int KeyLength;
 
     /// <summary>Bytes of the value.</summary>
     public int ValueLength;
 
-    private uint _flags;
+    /// <summary>The CRC-32C of the value, if it has a <see cref="Row"/>.</summary>
+    public uint Checksum;
+
+    private uint _keyLengthAndFlags;
+
+    /// <summary>A header with nothing but its lengths.</summary>
+    public Record(int keyLength, int valueLength)
+    {
+        StoreInvariant.Holds((uint)keyLength < LifetimeFlag, "a key is shorter than 1 GiB");
+        (_keyLengthAndFlags, ValueLength) = ((uint)keyLength, valueLength);
+    }
+
+    /// <summary>Bytes of the key.</summary>
+    public readonly int KeyLength => (int)(_keyLengthAndFlags & (LifetimeFlag - 1));
 
     /// <summary>Whether the key was deleted here.</summary>
     public bool IsTombstone
     {
-        readonly get => (_flags & TombstoneFlag) != 0;
-        set => _flags = value ? TombstoneFlag : 0;
+        readonly get => (_keyLengthAndFlags & TombstoneFlag) != 0;
+        set => _keyLengthAndFlags = value ? _keyLengthAndFlags | TombstoneFlag : _keyLengthAndFlags & ~TombstoneFlag;
     }
 
-    /// <summary>Bytes from this record to the next.</summary>
-    public readonly int Bytes => BytesOf(KeyLength, ValueLength);
+    /// <summary>The revision that created the key; 0 in a tombstone.</summary>
+    public readonly long CreateRevision => Lifetime.CreateRevision;
 
-    /// <summary>Bytes that a record of such a key and value takes.</summary>
-    public static int BytesOf(int keyLength, int valueLength) =>
-        checked(HeadBytes + keyLength + valueLength + Alignment - 1) & -Alignment;
+    /// <summary>The number of puts since the key was created; 0 in a tombstone.</summary>
+    public readonly long Version => Lifetime.Version;
+
+    /// <summary>The lease; 0 is none.</summary>
+    public readonly long Lease => Lifetime.Lease;
+
+    /// <summary>The fields that a tombstone and the first version of a key without a lease need not store.</summary>
+    public readonly KeyLifetime Lifetime =>
+        HasLifetime ? *StoredLifetime : IsTombstone ? default : new KeyLifetime(ModRevision, Version: 1, Lease: 0);
+
+    /// <summary>Bytes from this record to the next.</summary>
+    public readonly int Bytes => BodyBytes + (HasLifetime ? LifetimeBytes : 0);
+
+    /// <summary>What the version adds to the size of the state, wherever its value is.</summary>
+    public readonly int Cost => CostOf(KeyLength, ValueLength);
+
+    private readonly bool HasLifetime => (_keyLengthAndFlags & LifetimeFlag) != 0;
+
+    private readonly int BodyBytes => BytesOf(KeyLength, Row == 0 ? ValueLength : 0);
+
+    private readonly KeyLifetime* StoredLifetime =>
+        (KeyLifetime*)((byte*)Unsafe.AsPointer(ref Unsafe.AsRef(in this)) + BodyBytes);
+
+    /// <summary>Bytes of a record without a stored lifetime.</summary>
+    public static int BytesOf(int keyLength, int inlineValueLength) =>
+        checked(HeadBytes + keyLength + inlineValueLength + Alignment - 1) & -Alignment;
+
+    /// <summary>What a version with such a key and value adds to the size of the state.</summary>
+    public static int CostOf(int keyLength, int valueLength) =>
+        checked(BytesOf(keyLength, valueLength) - HeadBytes + CostPerVersion);
 
     /// <summary>The key's bytes.</summary>
-    public static ReadOnlySpan<byte> Key(Record* record) =>
-        new((byte*)record + HeadBytes, record->KeyLength);
+    public static ReadOnlySpan<byte> Key(Record* record) => new((byte*)record + HeadBytes, record->KeyLength);
 
-    /// <summary>The value's bytes.</summary>
-    public static ReadOnlySpan<byte> Value(Record* record) =>
+    /// <summary>The value of a record without a <see cref="Row"/>. Use a <see cref="ValueReader"/> instead.</summary>
+    public static ReadOnlySpan<byte> InlineValue(Record* record) =>
         new((byte*)record + HeadBytes + record->KeyLength, record->ValueLength);
 
     /// <summary>
@@ -91,17 +131,29 @@ internal unsafe struct Record
             && !(record->IsTombstone && record->ModRevision < compact);
     }
 
-    /// <summary>The version as a reader sees it, where it lies.</summary>
-    public static StoredKeyValue Show(Record* record, bool keysOnly = false) => new()
+    /// <summary>The version as a reader sees it, with the given value or none.</summary>
+    public static StoredKeyValue Show(Record* record, ReadOnlySpan<byte> value)
     {
-        Key = Key(record),
-        Value = keysOnly ? [] : Value(record),
-        CreateRevision = new Revision(record->CreateRevision),
-        ModRevision = new Revision(record->ModRevision),
-        Version = record->Version,
-        Lease = record->Lease,
-    };
+        var lifetime = record->Lifetime;
+        return new StoredKeyValue
+        {
+            Key = Key(record),
+            Value = value,
+            CreateRevision = new Revision(lifetime.CreateRevision),
+            ModRevision = new Revision(record->ModRevision),
+            Version = lifetime.Version,
+            Lease = lifetime.Lease,
+        };
+    }
 
-    /// <summary>A copy of the version that outlives the record.</summary>
-    public static KeyValue ToKeyValue(Record* record) => Show(record).ToKeyValue();
+    /// <summary>Stores a lifetime in the <see cref="LifetimeBytes"/> after the record.</summary>
+    public void Extend(in KeyLifetime lifetime)
+    {
+        *StoredLifetime = lifetime;
+        _keyLengthAndFlags |= LifetimeFlag;
+    }
 }
+
+/// <summary>When a key was created, how often it has been written since, and the lease that it ends with.</summary>
+[StructLayout(LayoutKind.Sequential)]
+internal readonly record struct KeyLifetime(long CreateRevision, long Version, long Lease);

@@ -53,4 +53,7 @@ internal sealed class RecordChunk(int number, nint address, int capacity, long b
         Used += bytes;
         return offset;
     }
+
+    /// <summary>Makes the last record longer.</summary>
+    public void Extend(int bytes) => Used += bytes;
 }

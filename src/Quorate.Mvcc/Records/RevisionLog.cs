@@ -35,9 +35,9 @@ internal sealed unsafe class RevisionLog(IRecordChunks chunks, int chunkBytes) :
     {
         var bytes = Record.BytesOf(key.Length, value.Length);
         var tail = Count == 0 ? null : _parts[Count - 1].Chunk;
-        if (tail is null || tail.Capacity - tail.Used < bytes)
+        if (tail is null || tail.Capacity - tail.Used < bytes + Record.LifetimeBytes)
         {
-            tail = chunks.Open(Math.Max(chunkBytes, bytes), _batch);
+            tail = chunks.Open(Math.Max(chunkBytes, bytes + Record.LifetimeBytes), _batch);
             Add(tail);
         }
 
@@ -47,12 +47,21 @@ internal sealed unsafe class RevisionLog(IRecordChunks chunks, int chunkBytes) :
         RecordBytes += bytes;
 
         record = (Record*)address;
-        *record = default;
-        record->KeyLength = key.Length;
-        record->ValueLength = value.Length;
+        *record = new Record(key.Length, value.Length);
         key.CopyTo(new Span<byte>(address + Record.HeadBytes, key.Length));
         value.CopyTo(new Span<byte>(address + Record.HeadBytes + key.Length, value.Length));
         return position;
+    }
+
+    /// <summary>Sets the lifetime of the record that was just appended, after its other fields.</summary>
+    public void SetLifetime(Record* last, in KeyLifetime lifetime)
+    {
+        if (last->Lifetime != lifetime)
+        {
+            last->Extend(lifetime);
+            _parts[Count - 1].Chunk.Extend(Record.LifetimeBytes);
+            RecordBytes += Record.LifetimeBytes;
+        }
     }
 
     /// <summary>Counts a record as possibly free to go.</summary>

@@ -64,7 +64,7 @@ public sealed record StateImport(
                 throw StateFormatException.Broken(StateFormat.Kv, $"has no row above {StateFormat.RowBytesMax} bytes");
             }
 
-            writer.WriteVersion(buffer, StoredKeyValue.Of(kv), subRevision, isDelete);
+            writer.WriteVersion(buffer, KvRow.Of(StoredKeyValue.Of(kv), subRevision, isDelete));
             loader.Feed(buffer.WrittenSpan);
             buffer.ResetWrittenCount();
         }

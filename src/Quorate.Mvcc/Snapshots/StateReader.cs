@@ -1,4 +1,3 @@
-using System.Buffers.Binary;
 using System.Diagnostics.CodeAnalysis;
 
 namespace Quorate.Mvcc;
@@ -11,7 +10,7 @@ namespace Quorate.Mvcc;
 internal sealed class StateReader : FrameReader.IRows
 {
     private readonly uint _levelKnown;
-    private readonly KvTable? _versions;
+    private readonly IVersionSink? _versions;
     private readonly FrameReader _frame;
     private readonly StateTableOrder _order;
     private MetaRow _meta;
@@ -22,7 +21,7 @@ internal sealed class StateReader : FrameReader.IRows
     /// <summary>A reader that has seen nothing yet.</summary>
     /// <param name="options">Those of the state machine that the snapshot is for.</param>
     /// <param name="versions">Takes in the versions of keys; with null they are only judged.</param>
-    public StateReader(StateMachineOptions options, KvTable? versions)
+    public StateReader(StateMachineOptions options, IVersionSink? versions)
     {
         _levelKnown = options.FeatureLevel;
         _versions = versions;
@@ -101,23 +100,11 @@ internal sealed class StateReader : FrameReader.IRows
     private void TakeVersion(ReadOnlySpan<byte> row)
     {
         Require(row.Length >= StateFormat.KvFixedBytes, "has rows with all fields");
-        var keyLength = BinaryPrimitives.ReadUInt32LittleEndian(row[37..]);
-        var bytes = row[StateFormat.KvFixedBytes..];
-        Require(keyLength <= (uint)bytes.Length, "has keys that end within their rows");
+        Require(KvRow.KeyLengthOf(row) <= row.Length - StateFormat.KvFixedBytes, "has keys that end within their rows");
         Require(row[12] <= StateFormat.TombstoneFlag, "has no flags but the one for a delete");
-        var version = new KvRow
-        {
-            ModRevision = BinaryPrimitives.ReadInt64LittleEndian(row),
-            SubRevision = BinaryPrimitives.ReadUInt32LittleEndian(row[8..]),
-            IsTombstone = row[12] == StateFormat.TombstoneFlag,
-            CreateRevision = BinaryPrimitives.ReadInt64LittleEndian(row[13..]),
-            Version = BinaryPrimitives.ReadInt64LittleEndian(row[21..]),
-            Lease = BinaryPrimitives.ReadInt64LittleEndian(row[29..]),
-            Key = bytes[..(int)keyLength],
-            Value = bytes[(int)keyLength..],
-        };
+        var version = KvRow.Read(row);
         Judge(version);
-        _versions?.Restore(version);
+        _versions?.Add(version);
     }
 
     private void Judge(in KvRow version)

@@ -10,24 +10,16 @@ namespace Quorate.Mvcc;
 public sealed class StateSnapshot : IDisposable
 {
     private readonly ReadView _view;
-    private readonly StateWriter _writer = new();
-    private Stage _stage;
+    private readonly StateEncoder _encoder;
+    private readonly ValueReader _values;
     private RecordScan _records;
-    private int _table;
-    private int _row;
 
     internal StateSnapshot(ReadView view)
     {
         _view = view;
+        _encoder = new StateEncoder(MetaRow.Of(view.Root), view.Root.Tables, WriteRecords);
+        _values = ValueReader.ForScan(view.Root.Segments);
         _records = new RecordScan(view.Root.Records);
-    }
-
-    private enum Stage
-    {
-        Head,
-        Records,
-        Tables,
-        Done,
     }
 
     /// <summary>The last entry in the snapshot.</summary>
@@ -51,38 +43,18 @@ public sealed class StateSnapshot : IDisposable
     {
         ArgumentNullException.ThrowIfNull(target);
         ArgumentOutOfRangeException.ThrowIfLessThan(bytesMax, 1);
-        switch (_stage)
-        {
-            case Stage.Head:
-                _writer.BeginState(target, MetaRow.Of(_view.Root));
-                _stage = Stage.Records;
-                return true;
-            case Stage.Records:
-                if (!WriteRecords(target, bytesMax))
-                {
-                    _writer.EndTable(target);
-                    _stage = Stage.Tables;
-                }
-
-                return true;
-            case Stage.Tables:
-                if (!WriteTables(target, bytesMax))
-                {
-                    _writer.End(target);
-                    _stage = Stage.Done;
-                }
-
-                return true;
-            default:
-                return false;
-        }
+        return _encoder.WriteNext(target, bytesMax);
     }
 
     /// <summary>Lets go of the snapshot's memory.</summary>
-    public void Dispose() => _view.Dispose();
+    public void Dispose()
+    {
+        _values.Dispose();
+        _view.Dispose();
+    }
 
     // Bounded by what is read, not only by what is written. Returns whether there are more.
-    private unsafe bool WriteRecords(IBufferWriter<byte> target, int bytesMax)
+    private unsafe bool WriteRecords(StateWriter writer, IBufferWriter<byte> target, int bytesMax)
     {
         var compact = _view.Root.CompactRevision.Value;
         var read = 0L;
@@ -94,52 +66,13 @@ public sealed class StateSnapshot : IDisposable
                 return false;
             }
 
-            read += record->Bytes;
+            read += record->Cost;
             if (Record.IsKept(record, compact))
             {
-                _writer.WriteVersion(target, Record.Show(record), record->SubRevision, record->IsTombstone);
+                writer.WriteVersion(target, KvRow.Of(record, _values.Read(record)));
             }
         }
 
         return true;
-    }
-
-    // A table of a later level than the one in force is not there yet, on any node. Returns whether there are more.
-    private bool WriteTables(IBufferWriter<byte> target, int bytesMax)
-    {
-        var root = _view.Root;
-        var written = 0;
-        for (; _table < root.Tables.Count; _table++, _row = 0)
-        {
-            var table = root.Tables[_table];
-            if (table.Level > root.FeatureLevel)
-            {
-                continue;
-            }
-
-            if (written >= bytesMax)
-            {
-                return true;
-            }
-
-            if (_row == 0)
-            {
-                _writer.BeginTable(target, table.Name, table.Version);
-            }
-
-            for (; _row < table.Rows; _row++)
-            {
-                if (_row > 0 && written >= bytesMax)
-                {
-                    return true;
-                }
-
-                written += _writer.WriteRow(target, table, _row);
-            }
-
-            _writer.EndTable(target);
-        }
-
-        return false;
     }
 }

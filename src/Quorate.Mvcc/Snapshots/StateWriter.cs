@@ -34,17 +34,10 @@ internal sealed class StateWriter
         BeginTable(target, StateFormat.Kv, StateFormat.KvVersion);
     }
 
-    public void WriteVersion(IBufferWriter<byte> target, in StoredKeyValue kv, uint subRevision, bool isTombstone)
+    public void WriteVersion(IBufferWriter<byte> target, in KvRow kv)
     {
         var row = Row(target, StateFormat.KvFixedBytes + kv.Key.Length + kv.Value.Length, out var body);
-        BinaryPrimitives.WriteInt64LittleEndian(body, kv.ModRevision.Value);
-        BinaryPrimitives.WriteUInt32LittleEndian(body[8..], subRevision);
-        body[12] = isTombstone ? StateFormat.TombstoneFlag : (byte)0;
-        BinaryPrimitives.WriteInt64LittleEndian(body[13..], kv.CreateRevision.Value);
-        BinaryPrimitives.WriteInt64LittleEndian(body[21..], kv.Version);
-        BinaryPrimitives.WriteInt64LittleEndian(body[29..], kv.Lease);
-        BinaryPrimitives.WriteInt32LittleEndian(body[37..], kv.Key.Length);
-        kv.Key.CopyTo(body[StateFormat.KvFixedBytes..]);
+        kv.WriteWithoutValue(body);
         kv.Value.CopyTo(body[(StateFormat.KvFixedBytes + kv.Key.Length)..]);
         Commit(target, row);
     }

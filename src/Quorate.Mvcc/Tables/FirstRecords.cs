@@ -3,7 +3,8 @@ namespace Quorate.Mvcc;
 /// <summary>
 /// The first few of many records, in some order. Holds at most twice as many as are wanted, however many are added.
 /// </summary>
-internal sealed unsafe class FirstRecords(SortTarget target, bool descends, int wanted)
+internal sealed unsafe class FirstRecords(
+    SortTarget target, bool descends, int wanted, ValueReader leftValue, ValueReader rightValue)
 {
     /// <summary>The most that can be wanted.</summary>
     public const int WantedMax = 1 << 30;
@@ -45,7 +46,7 @@ internal sealed unsafe class FirstRecords(SortTarget target, bool descends, int 
             SortTarget.Version => left->Version.CompareTo(right->Version),
             SortTarget.CreateRevision => left->CreateRevision.CompareTo(right->CreateRevision),
             SortTarget.ModRevision => left->ModRevision.CompareTo(right->ModRevision),
-            _ => Record.Value(left).SequenceCompareTo(Record.Value(right)),
+            _ => leftValue.Read(left).SequenceCompareTo(rightValue.Read(right)),
         };
         if (order == 0)
         {

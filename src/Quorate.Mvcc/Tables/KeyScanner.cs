@@ -21,13 +21,14 @@ internal sealed class KeyScanner(ReadView view, SpanSet scope, long entriesMax)
     public unsafe byte[]? Scan(KeySpan range, IRangeSink sink)
     {
         ulong previous = 0;
+        using var values = new ValueReader(_reader.Segments);
         foreach (var part in scope.Intersect(range))
         {
             var (place, end) = _reader.Seek(part.Key.Span, part.RangeEnd.Span);
             for (; !place.IsAt(end); place.MoveNext())
             {
                 var record = _reader.VersionAt(place.Value, KvReader.Newest);
-                if (_scanned++ >= entriesMax || (record is not null && !sink.TryTake(Record.Show(record))))
+                if (_scanned++ >= entriesMax || (record is not null && !sink.TryTake(Show(record, sink, values))))
                 {
                     var key = Record.Key(_reader.LatestAt(place.Value));
                     var below = previous == 0 ? range.Key.Span : Record.Key(_reader.LatestAt(previous));
@@ -62,6 +63,11 @@ internal sealed class KeyScanner(ReadView view, SpanSet scope, long entriesMax)
 
         return new KeyCount(keys, IsExact: true);
     }
+
+    private static unsafe StoredKeyValue Show(Record* record, IRangeSink sink, ValueReader values) =>
+        sink.Values == ValueUse.Bytes
+            ? values.Show(record)
+            : Record.Show(record, []) with { UnreadLength = record->ValueLength };
 }
 
 /// <summary>A number of keys; a lower bound unless it is exact.</summary>

@@ -6,16 +6,20 @@ namespace Quorate.Mvcc;
 /// </summary>
 /// <param name="index">The key index.</param>
 /// <param name="root">The root.</param>
+/// <param name="segments">Where the root's values are.</param>
 /// <param name="endRevision">The revision of the first change that is hidden.</param>
 /// <param name="endSubRevision">The sub-revision of that change.</param>
 internal readonly unsafe struct KvReader(
-    KeyIndex index, nint root, long endRevision = KvReader.Newest, uint endSubRevision = 0)
+    KeyIndex index, nint root, SegmentSet? segments, long endRevision = KvReader.Newest, uint endSubRevision = 0)
 {
     /// <summary>Reads whatever the root has, unpublished changes of the writer included.</summary>
     public const long Newest = long.MaxValue;
 
+    /// <summary>Where the root's values are; null if they are in the records.</summary>
+    public SegmentSet? Segments => segments;
+
     /// <summary>The same root with every change after a position hidden.</summary>
-    public KvReader At(ReadPosition position) => new(index, root, position.Base.Value + 1, position.Changes);
+    public KvReader At(ReadPosition position) => new(index, root, segments, position.Base.Value + 1, position.Changes);
 
     /// <summary>The version of a key at a revision, or null when it does not exist there.</summary>
     public Record* Find(ReadOnlySpan<byte> key, long revision)

@@ -1,3 +1,5 @@
+using System.Buffers.Binary;
+
 namespace Quorate.Mvcc;
 
 /// <summary>One version of one key as a snapshot has it; see docs/format/state.md.</summary>
@@ -19,15 +21,60 @@ internal readonly ref struct KvRow
 
     public ReadOnlySpan<byte> Value { get; init; }
 
-    public static unsafe KvRow Of(Record* record) => new()
+    public KeyLifetime Lifetime => new(CreateRevision, Version, Lease);
+
+    public static unsafe KvRow Of(Record* record, ReadOnlySpan<byte> value) =>
+        Of(Record.Show(record, value), record->SubRevision, record->IsTombstone);
+
+    public static KvRow Of(StoredKeyValue kv, uint subRevision, bool isTombstone) => new()
     {
-        ModRevision = record->ModRevision,
-        SubRevision = record->SubRevision,
-        IsTombstone = record->IsTombstone,
-        CreateRevision = record->CreateRevision,
-        Version = record->Version,
-        Lease = record->Lease,
-        Key = Record.Key(record),
-        Value = Record.Value(record),
+        ModRevision = kv.ModRevision.Value,
+        SubRevision = subRevision,
+        IsTombstone = isTombstone,
+        CreateRevision = kv.CreateRevision.Value,
+        Version = kv.Version,
+        Lease = kv.Lease,
+        Key = kv.Key,
+        Value = kv.Value,
     };
+
+    /// <summary>The length of the key, from the fixed fields of an encoded row.</summary>
+    public static uint KeyLengthOf(ReadOnlySpan<byte> row) => BinaryPrimitives.ReadUInt32LittleEndian(row[37..]);
+
+    /// <summary>Decodes a row. All bytes after the key are its value.</summary>
+    public static KvRow Read(ReadOnlySpan<byte> row)
+    {
+        var keyLength = (int)KeyLengthOf(row);
+        return new KvRow
+        {
+            ModRevision = BinaryPrimitives.ReadInt64LittleEndian(row),
+            SubRevision = BinaryPrimitives.ReadUInt32LittleEndian(row[8..]),
+            IsTombstone = row[12] == StateFormat.TombstoneFlag,
+            CreateRevision = BinaryPrimitives.ReadInt64LittleEndian(row[13..]),
+            Version = BinaryPrimitives.ReadInt64LittleEndian(row[21..]),
+            Lease = BinaryPrimitives.ReadInt64LittleEndian(row[29..]),
+            Key = row.Slice(StateFormat.KvFixedBytes, keyLength),
+            Value = row[(StateFormat.KvFixedBytes + keyLength)..],
+        };
+    }
+
+    /// <summary>Encodes everything but the value.</summary>
+    public void WriteWithoutValue(Span<byte> target)
+    {
+        BinaryPrimitives.WriteInt64LittleEndian(target, ModRevision);
+        BinaryPrimitives.WriteUInt32LittleEndian(target[8..], SubRevision);
+        target[12] = IsTombstone ? StateFormat.TombstoneFlag : (byte)0;
+        BinaryPrimitives.WriteInt64LittleEndian(target[13..], CreateRevision);
+        BinaryPrimitives.WriteInt64LittleEndian(target[21..], Version);
+        BinaryPrimitives.WriteInt64LittleEndian(target[29..], Lease);
+        BinaryPrimitives.WriteInt32LittleEndian(target[37..], Key.Length);
+        Key.CopyTo(target[StateFormat.KvFixedBytes..]);
+    }
+}
+
+/// <summary>Receives the versions of a snapshot, in revision order.</summary>
+internal interface IVersionSink
+{
+    /// <summary>Accepts one version. Its bytes are valid only during the call.</summary>
+    void Add(in KvRow row);
 }

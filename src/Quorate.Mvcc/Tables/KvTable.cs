@@ -4,7 +4,7 @@ namespace Quorate.Mvcc;
 /// The table of keys: the log of all versions and the index to the newest of each. The writer's side; readers see it
 /// through a <see cref="StoreRoot"/>.
 /// </summary>
-internal sealed unsafe class KvTable : IDisposable
+internal sealed unsafe class KvTable : IVersionSink, IDisposable
 {
     private readonly IndexMemory _memory;
     private readonly List<long> _pins = [];
@@ -21,11 +21,15 @@ internal sealed unsafe class KvTable : IDisposable
         Log = new RevisionLog(chunks, options.ChunkBytes);
         _memory = new IndexMemory(options.RetiredNodesMax, poison);
         Index = new KeyIndex(chunks, _memory);
+        Segments = options.Store is null ? null : new SegmentTable(Log, options.ValueCacheBytes);
     }
 
     public RevisionLog Log { get; }
 
     public KeyIndex Index { get; }
+
+    /// <summary>Where the values are; null if they are in the records, because there is no record store.</summary>
+    public SegmentTable? Segments { get; }
 
     /// <summary>Which keys hang on which lease.</summary>
     public LeaseKeys Leased { get; } = new();
@@ -34,19 +38,31 @@ internal sealed unsafe class KvTable : IDisposable
 
     public long LiveBytes { get; private set; }
 
-    public bool IsSweepDue => _memory.IsSweepDue || Log.RetiredCount > 0;
+    /// <inheritdoc cref="StateMachineStats.KeptBytes"/>
+    public long KeptBytes => _writtenBytes - _givenUpBytes;
+
+    /// <summary>The size of all versions that compactions have given up since this table was created.</summary>
+    public long CompactedBytes => _givenUpBytes;
+
+    /// <summary>Whether chunks or segment files are waiting for their last reader.</summary>
+    public bool HasRetired => Log.RetiredCount > 0 || Segments is { HasRetired: true };
+
+    public bool IsSweepDue => _memory.IsSweepDue || HasRetired;
 
     public StateMachineStats Stats => new()
     {
         Keys = Keys,
         IndexedKeys = Index.Count,
         LiveBytes = LiveBytes,
-        KeptBytes = _writtenBytes - _givenUpBytes,
+        KeptBytes = KeptBytes,
         RecordBytes = Log.RecordBytes,
         RecordBytesAllocated = Log.Chunks.BytesAllocated,
         IndexBytes = _memory.BytesAllocated,
         RetiredNodes = _memory.RetiredCount,
         RetiredChunks = Log.RetiredCount,
+        Segments = Segments?.Current.Files.Length ?? 0,
+        SegmentBytes = Segments?.FileBytes ?? 0,
+        UnflushedBytes = Segments?.UnflushedBytes ?? 0,
     };
 
     /// <summary>Begins a batch: what earlier roots reach stays as it is from now on.</summary>
@@ -54,6 +70,7 @@ internal sealed unsafe class KvTable : IDisposable
     {
         Index.BeginBatch(batch);
         Log.BeginBatch(batch);
+        Segments?.BeginBatch(batch);
     }
 
     /// <summary>The newest record of a key as the writer sees it, a tombstone too; null when there is none.</summary>
@@ -66,15 +83,14 @@ internal sealed unsafe class KvTable : IDisposable
     /// <summary>Writes the next version of a key.</summary>
     public Record* Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long lease, long revision, uint sub)
     {
-        var position = Log.Append(key, value, out var record);
+        var position = Append(key, value, out var record);
         record->ModRevision = revision;
         record->SubRevision = sub;
-        record->Lease = lease;
         var before = Supersede(record, position);
         var lives = before is not null && !before->IsTombstone;
-        record->CreateRevision = lives ? before->CreateRevision : revision;
-        record->Version = lives ? before->Version + 1 : 1;
-        Leased.Move(key, lives ? before->Lease : 0, lease);
+        var last = lives ? before->Lifetime : new KeyLifetime(revision, Version: 0, Lease: 0);
+        Log.SetLifetime(record, last with { Version = last.Version + 1, Lease = lease });
+        Leased.Move(key, last.Lease, lease);
         Count(record, position);
         return record;
     }
@@ -82,7 +98,7 @@ internal sealed unsafe class KvTable : IDisposable
     /// <summary>Writes the end of a key that exists.</summary>
     public Record* Delete(ReadOnlySpan<byte> key, long revision, uint sub)
     {
-        var position = Log.Append(key, [], out var record);
+        var position = Append(key, [], out var record);
         record->ModRevision = revision;
         record->SubRevision = sub;
         record->IsTombstone = true;
@@ -96,16 +112,18 @@ internal sealed unsafe class KvTable : IDisposable
     /// Takes in one version as a snapshot has it; versions come in revision order. Nothing finds them before
     /// <see cref="EndRestore"/>.
     /// </summary>
-    public void Restore(in KvRow row)
+    public void Add(in KvRow row)
     {
-        Log.Append(row.Key, row.Value, out var record);
-        record->IsTombstone = row.IsTombstone;
-        record->ModRevision = row.ModRevision;
-        record->SubRevision = row.SubRevision;
-        record->CreateRevision = row.CreateRevision;
-        record->Version = row.Version;
-        record->Lease = row.Lease;
-        _restored++;
+        Append(row.Key, row.Value, out var record);
+        Restore(record, row);
+    }
+
+    /// <summary>Like <see cref="Add(in KvRow)"/>, for a version whose value stays in a segment file.</summary>
+    public void Add(in SegmentRow row, long number)
+    {
+        Log.Append(row.Version.Key, [], out var record);
+        (record->Row, record->ValueLength, record->Checksum) = (number, row.ValueLength, row.Checksum);
+        Restore(record, row.Version);
     }
 
     /// <summary>
@@ -133,7 +151,7 @@ internal sealed unsafe class KvTable : IDisposable
     /// <summary>Gathers which keys hang on leases, once all versions are restored.</summary>
     public void GatherLeased()
     {
-        var reader = new KvReader(Index, Index.Root);
+        var reader = new KvReader(Index, Index.Root, Segments?.Current);
         var (cursor, end) = reader.SeekAll();
         for (; !cursor.IsAt(end); cursor.MoveNext())
         {
@@ -158,12 +176,35 @@ internal sealed unsafe class KvTable : IDisposable
         _memory.Sweep(pins);
         pins.Collect(_pins);
         Log.Sweep(_pins);
+        Segments?.Sweep(_pins);
     }
 
     public void Dispose()
     {
         Index.Dispose();
         Log.Dispose();
+        Segments?.Dispose();
+    }
+
+    private ulong Append(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, out Record* record)
+    {
+        var position = Log.Append(key, Segments is null ? value : [], out record);
+        if (Segments is not null)
+        {
+            record->Row = Segments.Append(key.Length, value);
+            (record->ValueLength, record->Checksum) = (value.Length, StateFormat.Checksum(0, value));
+        }
+
+        return position;
+    }
+
+    private void Restore(Record* record, in KvRow row)
+    {
+        record->IsTombstone = row.IsTombstone;
+        record->ModRevision = row.ModRevision;
+        record->SubRevision = row.SubRevision;
+        Log.SetLifetime(record, row.Lifetime);
+        _restored++;
     }
 
     // Links the versions of each key, and leaves the index's values of the newest ones in front. Returns how many.
@@ -209,7 +250,7 @@ internal sealed unsafe class KvTable : IDisposable
         if (before is not null && !before->IsTombstone)
         {
             Keys--;
-            LiveBytes -= before->Bytes;
+            LiveBytes -= before->Cost;
             Log.Doubt(record->Previous, before);
         }
 
@@ -220,7 +261,7 @@ internal sealed unsafe class KvTable : IDisposable
         else
         {
             Keys++;
-            LiveBytes += record->Bytes;
+            LiveBytes += record->Cost;
         }
     }
 
@@ -236,12 +277,12 @@ internal sealed unsafe class KvTable : IDisposable
 
         if (before is not null && (!before->IsTombstone || before->ModRevision == record->ModRevision))
         {
-            _outdatedBytes += before->Bytes;
-            _tombstones.Bytes -= before->IsTombstone ? before->Bytes : 0;
+            _outdatedBytes += before->Cost;
+            _tombstones.Bytes -= before->IsTombstone ? before->Cost : 0;
         }
 
-        _tombstones.Bytes += record->IsTombstone ? record->Bytes : 0;
-        _writtenBytes += record->Bytes;
+        _tombstones.Bytes += record->IsTombstone ? record->Cost : 0;
+        _writtenBytes += record->Cost;
         record->OutdatedBytes = _outdatedBytes;
     }
 }

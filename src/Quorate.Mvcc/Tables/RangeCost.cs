@@ -20,7 +20,7 @@ internal static class RangeCost
                 var record = reader.VersionAt(place.Value, KvReader.Newest);
                 if (record is not null && limit-- > 0 && !query.CountOnly)
                 {
-                    bytes += query.KeysOnly ? Record.Key(record).Length : record->Bytes;
+                    bytes += query.KeysOnly ? Record.Key(record).Length : record->Cost;
                 }
 
                 if (++keys > KeysMax || bytes > BytesMax)

@@ -7,18 +7,25 @@ namespace Quorate.Mvcc;
 internal unsafe ref struct RangeWalk(KvReader reader, RangeQuery query, long revision, IRangeSink sink)
 {
     private readonly long _limit = query.Limit > 0 ? query.Limit : long.MaxValue;
+    private readonly ValueUse _use = query.KeysOnly ? ValueUse.None : sink.Values;
+    private ValueReader? _values;
     private Record* _single;
     private Record* _seen;
     private long _taken;
     private bool _isCut;
     private byte[] _cursor = [];
 
+    // Only a sort by value, and a value that is not in memory, need a buffer.
+    private ValueReader Values => _values ??= new ValueReader(reader.Segments);
+
     /// <param name="current">The revision that the answer tells.</param>
     public RangeResult Run(Revision current)
     {
         _single = KeyRange.IsSingle(query.RangeEnd.Span) ? reader.Find(query.Key.Span, revision) : null;
         var count = query is { NoCount: true, CountOnly: false } ? 0 : Count();
-        if (!query.CountOnly && !TryRead())
+        var isRead = query.CountOnly || TryRead();
+        _values?.Dispose();
+        if (!isRead)
         {
             return new RangeResult { Error = ReadError.UnknownCursor, Revision = current };
         }
@@ -125,7 +132,7 @@ internal unsafe ref struct RangeWalk(KvReader reader, RangeQuery query, long rev
 
     private bool TryTake(Record* record)
     {
-        if (_taken == _limit || !sink.TryTake(Record.Show(record, query.KeysOnly)))
+        if (_taken == _limit || !sink.TryTake(Show(record)))
         {
             return false;
         }
@@ -133,6 +140,17 @@ internal unsafe ref struct RangeWalk(KvReader reader, RangeQuery query, long rev
         _taken++;
         return true;
     }
+
+    private StoredKeyValue Show(Record* record) => _use switch
+    {
+        ValueUse.Bytes when ValueReader.TryReadFromMemory(reader.Segments, record, out var value) =>
+            Record.Show(record, value),
+        ValueUse.Bytes => Values.Show(record),
+        ValueUse.Length => Record.Show(record, []) with { UnreadLength = record->ValueLength },
+        ValueUse.Prefetch when !ValueReader.TryPrefetch(reader.Segments, record) =>
+            Record.Show(record, []) with { UnreadLength = record->ValueLength },
+        _ => Record.Show(record, []),
+    };
 
     // The shortest key between what was seen and what comes next, so that it stays short whatever the keys are. The way
     // up goes on at it, the way down below it.
@@ -181,7 +199,8 @@ internal unsafe ref struct RangeWalk(KvReader reader, RangeQuery query, long rev
     private List<nint> Gather(Record* first)
     {
         var wanted = (int)Math.Min(_limit, FirstRecords.WantedMax - 1) + 1;
-        var found = new FirstRecords(query.OrderBy, query.Order == SortOrder.Descend, wanted);
+        using var other = new ValueReader(reader.Segments);
+        var found = new FirstRecords(query.OrderBy, query.Order == SortOrder.Descend, wanted, Values, other);
         var (place, end) = reader.Seek(query.Key.Span, query.RangeEnd.Span);
         for (; !place.IsAt(end); place.MoveNext())
         {

@@ -12,6 +12,9 @@ internal sealed record StoreRoot
     /// <summary>All records in revision order.</summary>
     public required RecordSequence Records { get; init; }
 
+    /// <summary>Where the values of those records are; null if they are in the records.</summary>
+    public required SegmentSet? Segments { get; init; }
+
     /// <summary>The keys of each lease.</summary>
     public required LeaseKeys.Version Leased { get; init; }
 
@@ -26,7 +29,7 @@ internal sealed record StoreRoot
 
     /// <summary>
     /// The revision from which <see cref="Records"/> is complete. It is below <see cref="CompactRevision"/> until the
-    /// compactor begins to reclaim that compaction's space.
+    /// compactor or a checkpoint begins to reclaim that compaction's space.
     /// </summary>
     public long HistoryStart { get; init; }
 
@@ -50,6 +53,11 @@ internal sealed record StoreRoot
 
     /// <summary>The replicated members.</summary>
     public MemberTable Members => Tables.Members;
+
+    /// <summary>
+    /// Whether the keys have been dropped, to free their memory while a snapshot is installed. They must not be read.
+    /// </summary>
+    public bool IsUnloaded { get; init; }
 
     /// <summary>Sizes.</summary>
     public required StateMachineStats Stats { get; init; }

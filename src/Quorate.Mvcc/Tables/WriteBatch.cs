@@ -49,7 +49,7 @@ internal sealed unsafe class WriteBatch(KvTable table, StateMachineOptions optio
     /// <inheritdoc cref="ReadPosition.Visible"/>
     public Revision VisibleRevision => Position.Visible;
 
-    public KvReader Reader => new(table.Index, table.Index.Root);
+    public KvReader Reader => new(table.Index, table.Index.Root, table.Segments?.Current);
 
     /// <summary>The keys of each lease.</summary>
     public LeaseKeys.Version Leased => table.Leased.Freeze();
@@ -122,7 +122,7 @@ internal sealed unsafe class WriteBatch(KvTable table, StateMachineOptions optio
     public void Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long lease)
     {
         Work.Puts++;
-        _hash.Add(table.Put(key, value, lease, Revision.Value + 1, _changes++));
+        _hash.Add(table.Put(key, value, lease, Revision.Value + 1, _changes++), value);
     }
 
     /// <summary>Deletes every key of a range and returns how many.</summary>
@@ -184,5 +184,5 @@ internal sealed unsafe class WriteBatch(KvTable table, StateMachineOptions optio
         }
     }
 
-    private void Delete(Record* record) => _hash.Add(table.Delete(Record.Key(record), Revision.Value + 1, _changes++));
+    private void Delete(Record* record) => _hash.Add(table.Delete(Record.Key(record), Revision.Value + 1, _changes++), value: []);
 }

@@ -64,6 +64,7 @@ internal sealed unsafe class CommitApplier(WriteBatch batch, CommitCommand commi
         var sum = new byte[sizeof(long)];
         ReadOnlySpan<byte> before = sum;
         var lease = 0L;
+        using var values = new ValueReader(batch.Reader.Segments);
         if (_puts.TryGetValue(adjust.Key, out var put))
         {
             before = put.Value.Span;
@@ -71,7 +72,7 @@ internal sealed unsafe class CommitApplier(WriteBatch batch, CommitCommand commi
         }
         else if (!_removes.Contains(adjust.Key.Span) && batch.Find(adjust.Key.Span) is var stored && stored is not null)
         {
-            before = Record.Value(stored);
+            before = values.Read(stored);
             lease = stored->Lease;
         }
 

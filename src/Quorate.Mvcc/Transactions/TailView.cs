@@ -41,6 +41,11 @@ public sealed unsafe class TailView : IDisposable
         {
             // It is for apply to stop the node, if that entry is ever committed.
         }
+        catch
+        {
+            opened?.Dispose();
+            throw;
+        }
 
         opened?.Dispose();
         return null;
@@ -135,7 +140,7 @@ public sealed unsafe class TailView : IDisposable
             {
                 var record = reader.LatestAt(cursor.Value);
                 found.Add((record->ModRevision, record->SubRevision, (nint)record));
-                bytes += record->Bytes;
+                bytes += record->Cost;
                 if (bytes > CopiedBytesMax)
                 {
                     return false;
@@ -145,9 +150,10 @@ public sealed unsafe class TailView : IDisposable
 
         found.Sort();
         _copy.BeginRestore();
+        using var values = new ValueReader(reader.Segments);
         foreach (var (_, _, record) in found)
         {
-            _copy.Table.Restore(KvRow.Of((Record*)record));
+            _copy.Table.Add(KvRow.Of((Record*)record, values.Read((Record*)record)));
         }
 
         _copy.EndRestore(MetaRow.Of(_view.Root), _view.Root.Tables);

@@ -65,6 +65,9 @@ internal sealed class ClusterVitals(ClusterConfig config, IReadOnlyList<Vitals> 
     public bool IsSound(NodeId member) =>
         Of(member) is { IsCorrupt: false, Entries.Newest: > 0 } vitals && !DifferencesOf(vitals).Any();
 
+    /// <summary>Whether the cluster can continue without a member.</summary>
+    public bool IsSoundWithout(NodeId member) => IsQuorum(id => id != member && IsSound(id));
+
     /// <summary>Whether a quorum of others allows us to give up a log that ends here, and needs none of it.</summary>
     public bool AllowsRepair(EntryId last) =>
         IsQuorum(id => Of(id) is { AllowsRepair: true } voter && voter.Applied >= last);

@@ -27,6 +27,7 @@ internal sealed class HealthMonitor(
     private readonly int _roundTicks = Math.Max(1, context.Options.ElectionTicks / 2);
     private readonly List<(Vitals Vitals, long Tick)> _heard = [];
     private readonly AlarmController _alarms = new(logger);
+    private readonly DamagePolicy _damage = new(context, core, state, scrubber);
     private IReadOnlyList<Alarm> _toldAlarms = [];
     private long _nextTick;
     private bool _isRepairAsked;
@@ -74,7 +75,7 @@ internal sealed class HealthMonitor(
         Memory.Measure(view.Stats, isCompacted: view.CompactRevision == view.Revision);
         var own = ComputeVitals(view);
         var cluster = new ClusterVitals(config, [own, .. _heard.Select(static known => known.Vitals)]);
-        if (_corruption is null && (scrubber.Change ?? cluster.FindOutvoted(own)) is { } finding)
+        if (_corruption is null && (scrubber.Change ?? cluster.FindOutvoted(own) ?? _damage.Check(cluster)) is { } finding)
         {
             _corruption = finding;
             own = ComputeVitals(view);

@@ -6,8 +6,8 @@ using Quorate.Storage;
 namespace Quorate.Node;
 
 /// <summary>
-/// Looks, slowly and for ever, at what nobody else may look at for months: the records in memory, the newest snapshot,
-/// the log, and the room on the disk. Stepped by the background loop; what it has found may be read on any thread.
+/// Looks, slowly and for ever, at what nobody else may look at for months: the records and their values, the newest
+/// snapshot and its segments, the log, and the room on the disk. Stepped by the background loop; what it has found may be read on any thread.
 /// </summary>
 /// <remarks>Each of its walks does a bounded step, and yields the ticks to rest before the next.</remarks>
 internal sealed class Scrubber : IDisposable
@@ -29,6 +29,7 @@ internal sealed class Scrubber : IDisposable
     private readonly LoopClock _clock;
     private readonly StateInUse _state;
     private readonly SnapshotDirectory _snapshots;
+    private readonly SegmentStore _segments;
     private readonly LogStore _log;
     private readonly Action _wantSnapshot;
     private readonly (IEnumerator<long> Steps, long Due)[] _walks;
@@ -50,7 +51,8 @@ internal sealed class Scrubber : IDisposable
         _options = options;
         _clock = clock;
         _state = state;
-        _snapshots = files.Snapshots;
+        _snapshots = files.Checkpoints.Snapshots;
+        _segments = files.Checkpoints.Segments;
         _log = files.Log.Store;
         _wantSnapshot = wantSnapshot;
 
@@ -68,6 +70,9 @@ internal sealed class Scrubber : IDisposable
 
     /// <summary>Says that records are not what an earlier run saw; null while they are.</summary>
     public string? Change => _hasFoundChange ? "records in memory have changed since they were last verified" : null;
+
+    /// <inheritdoc cref="SegmentStore.ValueDamage"/>
+    public string? ValueDamage => _segments.ValueDamage;
 
     /// <summary>Whether the disk has less room than is to stay free.</summary>
     public bool IsShortOfRoom => _isShortOfRoom;
@@ -97,7 +102,7 @@ internal sealed class Scrubber : IDisposable
         while (!_hasFoundChange)
         {
             var run = Look(view => new RecordAudit(view, _audit));
-            while (Look(view => run.Step(view, RecordStepBytes)))
+            while (TryRead(() => Look(view => run.Step(view, RecordStepBytes))))
             {
                 yield return _options.HeartbeatTicks;
             }
@@ -123,12 +128,40 @@ internal sealed class Scrubber : IDisposable
                 }
             }
 
+            foreach (var info in _state.Root.Segments?.Files.Select(static segment => segment.Info) ?? [])
+            {
+                using var file = _segments.TryShare(info.Id);
+                using var steps = file is null ? null : SegmentIndex.Verify(file, info, FileStepBytes).GetEnumerator();
+                while (steps is not null && TryRead(steps.MoveNext))
+                {
+                    yield return 1;
+                }
+
+                if (file?.Damage == SegmentDamage.Index)
+                {
+                    _wantSnapshot();
+                }
+            }
+
             for (var done = LogIndex.Zero; done < applied; done = ReadLogBehind(done, applied))
             {
                 yield return 1;
             }
 
             yield return FileRestFactor * Math.Max(RestTicks, _clock.Now - begun);
+        }
+    }
+
+    // A segment reports its own damage. An I/O error may pass, and the next walk tries again.
+    private static bool TryRead(Func<bool> step)
+    {
+        try
+        {
+            return step();
+        }
+        catch (StorageException)
+        {
+            return false;
         }
     }
 

@@ -10,6 +10,14 @@ internal sealed class StateInUse(StateMachine machine) : IDisposable
 {
     private static readonly Revision FirstRevision = new(1);
     private StateMachine _machine = machine;
+    private volatile bool _isStuck;
+
+    /// <summary>Whether apply has stopped for good, because an entry needs a value that is damaged.</summary>
+    public bool IsStuck
+    {
+        get => _isStuck;
+        set => _isStuck = value;
+    }
 
     /// <summary>The replicated state. Views of it may be opened on any thread.</summary>
     public StateMachine Machine => Volatile.Read(ref _machine);

@@ -82,6 +82,9 @@ internal abstract record NodeInput
     /// <summary>Leadership is to be handed over; told null when that was done.</summary>
     public sealed record TransferAsked(NodeId Target, Action<TransferRefusal?> Told) : NodeInput;
 
+    /// <summary>This member should not lead. No caller waits for the transfer.</summary>
+    public sealed record TransferWanted(NodeId Target) : NodeInput;
+
     /// <summary>An election is to be begun; told null when that was done.</summary>
     public sealed record ElectionAsked(Action<TransferRefusal?> Told) : NodeInput;
 

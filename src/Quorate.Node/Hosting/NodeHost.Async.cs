@@ -107,7 +107,14 @@ public sealed partial class NodeHost
         var member = _member;
         try
         {
-            return Restored(member).OpenView();
+            var view = Restored(member).OpenView();
+            if (view.Root.IsUnloaded)
+            {
+                view.Dispose();
+                throw new MemberRestartingException();
+            }
+
+            return view;
         }
         catch (ObjectDisposedException) when (IsReplaced(member))
         {

@@ -122,6 +122,31 @@ internal static partial class NodeLog
     [LoggerMessage(1012, LogLevel.Warning, "Failed to save a snapshot; will retry later. {Message}")]
     public static partial void SnapshotHadNoRoom(this ILogger logger, string message);
 
+    [LoggerMessage(
+        1130, LogLevel.Warning, "Failed to save a snapshot; will retry later. {Path}: {Because}. Check the disk.")]
+    public static partial void SnapshotNotStored(this ILogger logger, string path, string because);
+
+    [LoggerMessage(
+        1131, LogLevel.Warning,
+        "Segment {Path} is damaged: {Because}. A running member rewrites it from memory. Check the disk.")]
+    public static partial void SegmentIndexDamaged(this ILogger logger, string path, string because);
+
+    [LoggerMessage(
+        1132, LogLevel.Error,
+        "Segment {Path} is damaged: {Because}. Reads of that value fail. This member will copy the data from its peers "
+        + "once they have a healthy quorum. If it has no peers, restore a backup, or overwrite the key and compact. "
+        + "Check the disk.")]
+    public static partial void SegmentValueDamaged(this ILogger logger, string path, string because);
+
+    [LoggerMessage(1133, LogLevel.Information, "Converting the snapshot at log index {Last} to segment files.")]
+    public static partial void ConvertingSnapshot(this ILogger logger, LogIndex last);
+
+    [LoggerMessage(
+        1134, LogLevel.Warning,
+        "Could not convert the snapshot to segment files, so its values stay in memory until the next checkpoint. "
+        + "{Because}")]
+    public static partial void SnapshotNotConverted(this ILogger logger, string because);
+
     [LoggerMessage(1013, LogLevel.Critical, "Fatal error; stopping this node: {Because}")]
     public static partial void Stops(this ILogger logger, string because, Exception cause);
 

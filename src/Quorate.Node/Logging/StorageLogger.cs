@@ -50,6 +50,14 @@ internal sealed class StorageLogger(ILogger logger, NodeMetrics metrics)
                 Count(mended.Path);
                 logger.DamageMended(mended.Path, mended.Because);
                 break;
+            case StorageFact.SegmentDamaged { IsValue: true } damage:
+                Count(damage.Path);
+                logger.SegmentValueDamaged(damage.Path, damage.Because);
+                break;
+            case StorageFact.SegmentDamaged damage:
+                Count(damage.Path);
+                logger.SegmentIndexDamaged(damage.Path, damage.Because);
+                break;
             case StorageFact.SnapshotSkipped skipped:
                 logger.SnapshotSkipped(skipped.Path, skipped.Because);
                 break;

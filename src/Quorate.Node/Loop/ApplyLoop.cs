@@ -26,20 +26,17 @@ internal sealed class ApplyLoop : IApplySink, IDisposable
     private readonly SnapshotCoordinator _snapshots;
     private readonly LogRanges _log;
     private readonly WatchHub _watches;
-    private readonly SnapshotSchedule _schedule;
+    private readonly CheckpointDriver _checkpoints;
     private readonly Completions _completions;
     private readonly List<EntryHeader> _headers = [];
     private readonly List<ReadOnlyMemory<byte>> _read = [];
     private CommittedEntry[] _entries = new CommittedEntry[64];
     private ApplyResult[] _results = new ApplyResult[64];
-    private ClusterConfig _config;
-    private LogIndex _configIndex;
     private SnapshotInstaller? _installer;
     private LogIndex _passedOver;
     private long _queuedBytes;
     private long _uncompactedBytes;
     private bool _compacting;
-    private volatile bool _isSnapshotWanted;
 
     /// <param name="context">What the owners of the group share.</param>
     /// <param name="waiters">Whom it answers.</param>
@@ -59,9 +56,11 @@ internal sealed class ApplyLoop : IApplySink, IDisposable
         _log = log;
         _watches = watches;
         _completions = new Completions(context.Dispatcher);
-        _config = snapshot?.Config ?? ClusterConfig.Empty;
-        _configIndex = snapshot?.ConfigIndex ?? LogIndex.Zero;
-        _schedule = new SnapshotSchedule(context.Options, new LogIndex(state.Machine.Applied.Index));
+        _checkpoints = new CheckpointDriver(context.Options, state, snapshots)
+        {
+            Config = new ConfigEntry(snapshot?.ConfigIndex ?? LogIndex.Zero, snapshot?.Config ?? ClusterConfig.Empty),
+        };
+        snapshots.CheckpointEnded = () => Signal?.Invoke();
     }
 
     /// <summary>Called when work has come to an idle loop.</summary>
@@ -88,6 +87,9 @@ internal sealed class ApplyLoop : IApplySink, IDisposable
     /// <summary>Whether so much waits that appends are to be answered late.</summary>
     public bool IsBehind => QueuedBytes > _context.Options.UnappliedBytesMax;
 
+    /// <inheritdoc cref="CheckpointDriver.IsReclaiming"/>
+    public bool IsReclaimingDisk => _checkpoints.IsReclaiming;
+
     /// <summary>Whether a pump would find anything to do.</summary>
     public bool HasWork
     {
@@ -95,7 +97,8 @@ internal sealed class ApplyLoop : IApplySink, IDisposable
         {
             lock (_gate)
             {
-                return _queue.Count > 0 || _installer is not null || _compacting || _isSnapshotWanted;
+                return !_state.IsStuck && (_installer is not null || _compacting || _checkpoints.HasWork
+                    || (_queue.Count > 0 && !_checkpoints.IsThrottling));
             }
         }
     }
@@ -127,15 +130,25 @@ internal sealed class ApplyLoop : IApplySink, IDisposable
     /// <summary>A snapshot is to be begun before the next batch, if one may be begun.</summary>
     public void WantSnapshot()
     {
-        _isSnapshotWanted = true;
+        _checkpoints.Want();
         Signal?.Invoke();
+    }
+
+    /// <summary>A tick has passed. Called by the node loop.</summary>
+    public void Tick()
+    {
+        if (_context.Clock.Now % _context.Options.ElectionTicks == 0)
+        {
+            _checkpoints.Check();
+            Signal?.Invoke();
+        }
     }
 
     /// <summary>Does up to <paramref name="max"/> units of work and returns how many it did.</summary>
     public int Pump(int max)
     {
         var done = 0;
-        while (done < max && PumpOne())
+        while (done < max && !_state.IsStuck && PumpOne())
         {
             done++;
         }
@@ -149,7 +162,8 @@ internal sealed class ApplyLoop : IApplySink, IDisposable
         ApplyWork work;
         lock (_gate)
         {
-            if (_installer is not null || _compacting || !_queue.TryPeek(out work) || !work.IsBrief)
+            if (_installer is not null || _compacting || _state.IsStuck || _checkpoints.IsThrottling
+                || !_queue.TryPeek(out work) || !work.IsBrief)
             {
                 return false;
             }
@@ -190,14 +204,13 @@ internal sealed class ApplyLoop : IApplySink, IDisposable
             return StepCompaction();
         }
 
-        if (_isSnapshotWanted)
+        if (_checkpoints.Step())
         {
-            _isSnapshotWanted = false;
-            TakeSnapshot();
+            _compacting = _state.Machine.CanCompact();
             return true;
         }
 
-        if (!TryDequeue(out var work))
+        if (_checkpoints.IsThrottling || !TryDequeue(out var work))
         {
             return StepCompaction();
         }
@@ -207,6 +220,10 @@ internal sealed class ApplyLoop : IApplySink, IDisposable
             Invariant.Holds(snapshot.Last.Index >= _passedOver, "what was passed over is in the snapshot that comes");
             _passedOver = LogIndex.Zero;
             _installer = _snapshots.BeginInstall(snapshot);
+            if (_state.Machine.Stats.NativeBytes >= _context.Options.UnloadBeforeInstallBytes)
+            {
+                _state.Replace(_state.Machine.WithoutKeys());
+            }
         }
         else
         {
@@ -248,7 +265,17 @@ internal sealed class ApplyLoop : IApplySink, IDisposable
         Resize(records.Count);
         Decode(batch.Range, records);
         var compactedBefore = _state.Machine.CompactRevision;
-        _state.Machine.Apply(_entries.AsSpan(0, records.Count), this, defersReads: true);
+        try
+        {
+            _state.Machine.Apply(_entries.AsSpan(0, records.Count), this, defersReads: true);
+        }
+        catch (DamageException damage) when (!damage.MayPass)
+        {
+            // An entry depends on a damaged value. A restart would only replay it, so the health monitor takes over.
+            _state.IsStuck = true;
+            return;
+        }
+
         if (_state.Machine.CompactRevision != compactedBefore)
         {
             _watches.Compacted();
@@ -276,7 +303,7 @@ internal sealed class ApplyLoop : IApplySink, IDisposable
 
         // Told first: a small snapshot may be complete before this thread runs on.
         _context.Inbox.PostApplied(applied, number);
-        MaybeSnapshot(applied);
+        _checkpoints.BeginIfDue();
     }
 
     // Null when they are gone, or stand behind such: a snapshot that holds what they do is on its way to this loop.
@@ -316,37 +343,14 @@ internal sealed class ApplyLoop : IApplySink, IDisposable
             var payload = records[i][EntryRecord.PayloadOffset..^(EntryRecord.Overhead - EntryRecord.PayloadOffset)];
             if (header.Kind == EntryKind.ConfigChange)
             {
-                _config = CommittedEntries.ReadConfig(payload.Span);
-                _configIndex = header.Id.Index;
+                _checkpoints.Config = new ConfigEntry(header.Id.Index, CommittedEntries.ReadConfig(payload.Span));
             }
 
             _headers.Add(header);
-            _schedule.Applied(header.Length);
+            _checkpoints.Count(header.Length);
             _entries[i] = CommittedEntries.Of(
                 header.Id, header.Kind, payload, wantsResult: _waiters.Proposals.IsOurs(header.Proposal));
         }
-    }
-
-    private void MaybeSnapshot(LogIndex applied)
-    {
-        if (_schedule.IsDue(applied, _snapshots.NewestBytes))
-        {
-            TakeSnapshot();
-        }
-    }
-
-    private void TakeSnapshot()
-    {
-        var applied = new LogIndex(_state.Machine.Applied.Index);
-        if (applied == LogIndex.Zero || !_snapshots.MayTake)
-        {
-            return;
-        }
-
-        _schedule.Begun(applied);
-        var state = _state.Machine.BeginSnapshot();
-        var last = new EntryId(new Term(state.Applied.Term), new LogIndex(state.Applied.Index));
-        _snapshots.Take(state, new SnapshotMetadata(last, _configIndex, _config));
     }
 
     private void StepInstall(SnapshotInstaller installer)
@@ -359,13 +363,11 @@ internal sealed class ApplyLoop : IApplySink, IDisposable
         var metadata = installer.Metadata;
         _state.Replace(installer.Complete());
         _installer = null;
-        _config = metadata.Config;
-        _configIndex = metadata.ConfigIndex;
-        _schedule.Begun(metadata.Last.Index);
         _waiters.Reads.Applied(metadata.Last.Index, _completions);
         _completions.Tell();
         _watches.SnapshotInstalled();
         _context.Inbox.PostApplied(metadata.Last.Index, 0);
+        _checkpoints.Installed(metadata);
     }
 
     private void Enqueue(in ApplyWork work)

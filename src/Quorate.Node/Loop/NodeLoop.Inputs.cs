@@ -5,6 +5,10 @@ namespace Quorate.Node;
 /// <content>The rare inputs: each goes to the core, or to the owner that it concerns.</content>
 internal sealed partial class NodeLoop
 {
+    // A large state costs much to send, so the log for a member that is away may grow to a share of it.
+    private const int AbsentShare = 8;
+    private const long AbsentBytesMax = 256 * 1024 * 1024;
+
     private void TakeInputs()
     {
         while (_turn.Inputs.TryDequeue(out var input))
@@ -86,6 +90,9 @@ internal sealed partial class NodeLoop
             case NodeInput.TransferAsked asked:
                 _membership.TransferAsked(asked.Told, _core.TransferLeadership(asked.Target));
                 break;
+            case NodeInput.TransferWanted wanted:
+                _ = _core.TransferLeadership(wanted.Target);
+                break;
             case NodeInput.ElectionAsked asked:
                 _context.Completions.Add(asked.Told, _core.ForceElection());
                 break;
@@ -106,7 +113,11 @@ internal sealed partial class NodeLoop
         var last = taken.Metadata.Last.Index;
         var isAlone = _core.Config.Config.Voters.Length == 1 && _context.Options.SnapshotsRetained > 1;
         var usual = _core.SpareCatchingUp(
-            KeepSomeUpTo(isAlone ? taken.Before : last), Math.Max(_context.Options.SnapshotLogBytes, taken.Bytes));
+            KeepSomeUpTo(isAlone ? taken.Before : last),
+            Math.Max(_context.Options.SnapshotLogBytes, taken.Bytes),
+            absentBytesMax: taken.Bytes > _context.Options.SnapshotLogBytes
+                ? Math.Min(taken.Bytes / AbsentShare, AbsentBytesMax)
+                : 0);
         var upTo = LogIndex.Max(usual, LogIndex.Min(_log.Log.Store.DamagedUpTo, last));
         _core.TrimPrefix(upTo, taken.Metadata);
         _log.TrimPrefix(upTo);

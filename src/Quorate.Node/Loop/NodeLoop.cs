@@ -140,6 +140,7 @@ internal sealed partial class NodeLoop
             _context.Clock.Advance();
             _log.Tick(_core.Commit);
             _background.Tick();
+            _ready.Tick();
             if (_membership.TakesPart)
             {
                 _core.Tick();

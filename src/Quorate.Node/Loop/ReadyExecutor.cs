@@ -99,6 +99,9 @@ internal sealed class ReadyExecutor
     /// <summary>A snapshot of our state is to be begun now.</summary>
     public void TakeSnapshot() => _apply.WantSnapshot();
 
+    /// <summary>A tick has passed.</summary>
+    public void Tick() => _apply.Tick();
+
     /// <summary>Every write up to this one is durable.</summary>
     public void Persisted(WriteId upTo)
     {

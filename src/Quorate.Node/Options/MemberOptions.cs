@@ -126,6 +126,18 @@ public sealed class MemberOptions
     /// <summary>Bytes a second at which a snapshot of our own is written, beside the writes of clients.</summary>
     public long SnapshotBytesPerSecond { get; init; } = 32 * 1024 * 1024;
 
+    /// <summary>The limit in bytes per second for sending snapshots, to all peers together.</summary>
+    public long SnapshotSendBytesPerSecond { get; init; } = 128 * 1024 * 1024;
+
+    /// <summary>The size of the cache for values that were read from disk, in addition to the page cache.</summary>
+    public long ValueCacheBytes { get; init; } = 16 * 1024 * 1024;
+
+    /// <summary>
+    /// A state that takes this much memory is dropped before a leader's snapshot is loaded, so that two never have to
+    /// fit. Reads fail meanwhile. A smaller state keeps serving them.
+    /// </summary>
+    internal long UnloadBeforeInstallBytes { get; init; } = 32 * 1024 * 1024;
+
     /// <summary>Bytes of one snapshot chunk on its way to a peer; too few for an array to be a large object.</summary>
     public int SnapshotChunkBytes { get; init; } = 64 * 1024;
 
@@ -201,7 +213,10 @@ public sealed class MemberOptions
 
     /// <summary>Bytes of a snapshot that may be written in a tick.</summary>
     public long SnapshotBytesPerTick =>
-        Math.Max(1, (long)(SnapshotBytesPerSecond * TickInterval.TotalSeconds));
+        BytesPerTick(SnapshotBytesPerSecond);
+
+    /// <summary>A rate in bytes per tick, at least 1.</summary>
+    internal long BytesPerTick(long bytesPerSecond) => Math.Max(1, (long)(bytesPerSecond * TickInterval.TotalSeconds));
 
     /// <summary>The number of ticks in a span, at least 1.</summary>
     public int Ticks(TimeSpan span) =>
@@ -232,6 +247,8 @@ public sealed class MemberOptions
         Require(SnapshotLogBytes >= 1, "log size between snapshots must be at least 1 byte");
         Require(KeepEntries >= 0, "number of retained log entries must not be negative");
         Require(SnapshotBytesPerSecond >= 1, "snapshot write rate must be at least 1 byte per second");
+        Require(SnapshotSendBytesPerSecond >= 1, "snapshot send rate must be at least 1 byte per second");
+        Require(ValueCacheBytes is >= 0 and <= 1L << 40, "value cache size must be from 0 to 1 TiB");
         Require(SnapshotsKept >= 1, "at least one snapshot must be kept");
         Require(
             SegmentBytes >= WalOptions.SegmentBytesMin,

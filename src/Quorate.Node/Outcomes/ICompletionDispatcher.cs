@@ -1,3 +1,6 @@
+using Quorate.Mvcc;
+using Quorate.Storage;
+
 namespace Quorate.Node;
 
 /// <summary>Somebody who waits, and what is to be told.</summary>
@@ -14,7 +17,7 @@ public interface ICompletion
 public readonly record struct ProposalCompletion(IProposalWaiter Waiter, ProposeOutcome Outcome) : ICompletion
 {
     /// <inheritdoc/>
-    public bool IsBrief => Waiter.IsBrief;
+    public bool IsBrief => Waiter.IsBrief && (Outcome.Result.Pending is null || Waiter.OwnsPendingResult);
 
     /// <inheritdoc/>
     public void Tell()
@@ -25,9 +28,23 @@ public readonly record struct ProposalCompletion(IProposalWaiter Waiter, Propose
             return;
         }
 
-        var result = pending.Complete(Outcome.Result);
-        pending.Dispose();
-        Waiter.Completed(ProposeOutcome.Done(result, Outcome.At));
+        Waiter.Completed(Complete(pending));
+    }
+
+    // The write is done. But no outcome says so without a result, and "unknown" is never wrong.
+    private ProposeOutcome Complete(PendingResult pending)
+    {
+        using (pending)
+        {
+            try
+            {
+                return ProposeOutcome.Done(pending.Complete(Outcome.Result), Outcome.At);
+            }
+            catch (StorageException)
+            {
+                return ProposeOutcome.Unknown();
+            }
+        }
     }
 }
 

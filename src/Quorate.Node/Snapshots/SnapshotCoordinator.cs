@@ -12,8 +12,7 @@ internal sealed class SnapshotCoordinator : IDisposable
 {
     private const int ControlMax = 256;
     private readonly Lock _gate = new();
-    private readonly SnapshotDirectory _directory;
-    private readonly StateMachineOptions _stateOptions;
+    private readonly CheckpointStore _store;
     private readonly MemberOptions _options;
     private readonly StorageLogger _facts;
     private readonly Action _wake;
@@ -25,35 +24,41 @@ internal sealed class SnapshotCoordinator : IDisposable
     // So that a long snapshot of our own does not hold up one that a peer waits for.
     private readonly RoundRobin _kinds;
     private int _ticks;
-    private (StateSnapshot State, SnapshotMetadata Metadata)? _asked;
+    private (StateCheckpoint State, SnapshotMetadata Metadata)? _asked;
+    private StateCheckpoint? _finished;
     private bool _busy;
-    private bool _mayTake = true;
+    private volatile bool _mayTake = true;
+    private volatile bool _mayRewrite = true;
+    private volatile bool _isTaking;
+    private volatile bool _hasFailed;
     private volatile bool _isHalted;
 
     /// <param name="context">What the owners of the group share.</param>
-    /// <param name="directory">Where snapshots are kept.</param>
-    /// <param name="stateOptions">Memory settings of the states that are loaded.</param>
+    /// <param name="store">Where snapshots are kept.</param>
+    /// <param name="state">The state in use.</param>
     /// <param name="link">How pieces leave.</param>
     /// <param name="facts">Where log lines are made of what happens to files.</param>
     /// <param name="wake">Called when there is something to step.</param>
     public SnapshotCoordinator(
-        GroupContext context, SnapshotDirectory directory, StateMachineOptions stateOptions, ISnapshotLink link,
+        GroupContext context, CheckpointStore store, StateInUse state, ISnapshotLink link,
         StorageLogger facts, Action wake)
     {
-        _directory = directory;
-        _stateOptions = stateOptions;
+        _store = store;
         _options = context.Options;
         _facts = facts;
         _wake = wake;
-        _taker = new SnapshotTaker(directory, context.Options, context.Inbox, context.Facts);
-        _sender = new SnapshotSender(directory, context.Options, link, context.Inbox, _taker.Want);
-        _receiver = new SnapshotReceiver(
-            directory, stateOptions, context.Options, link, context.Inbox, context.Facts);
+        _taker = new SnapshotTaker(store, state, context.Options, context.Inbox, context.Facts);
+        _sender = new SnapshotSender(store, context.Options, link, context.Inbox, _taker.Want);
+        _receiver = new SnapshotReceiver(store, context.Options, link, context.Inbox, context.Facts);
         _kinds = new RoundRobin(
-            () => StepIf(_taker.HasWork, _taker.Step),
+            () => StepIf(_taker.HasWork, StepTaker),
             () => StepIf(_sender.HasWork, _sender.Step),
-            () => StepIf(_receiver.HasWork, _receiver.Step));
+            () => StepIf(_receiver.HasWork, _receiver.Step),
+            store.DeleteGarbage);
     }
+
+    /// <summary>Called when a checkpoint has been written or has failed.</summary>
+    public Action? CheckpointEnded { get; set; }
 
     /// <summary>Whether <see cref="Step"/> would find anything to do.</summary>
     public bool HasWork
@@ -70,30 +75,52 @@ internal sealed class SnapshotCoordinator : IDisposable
     /// <summary>
     /// Whether a snapshot may be begun: none is being written, and the last one that failed is long enough ago.
     /// </summary>
-    public bool MayTake
-    {
-        get
-        {
-            lock (_gate)
-            {
-                return _mayTake;
-            }
-        }
-    }
+    public bool MayTake => _mayTake;
 
-    /// <summary>What the newest snapshot takes.</summary>
-    public long NewestBytes => _directory.NewestBytes;
+    /// <inheritdoc cref="SnapshotTaker.MayRewrite"/>
+    public bool MayRewrite => _mayRewrite;
+
+    /// <summary>Whether a checkpoint is being written, and the one before it has not failed.</summary>
+    public bool IsFlushing => _isTaking && !_hasFailed;
+
+    /// <summary>Whether no checkpoint can be expected soon.</summary>
+    public bool IsFailing => _hasFailed || _isHalted;
+
+    /// <summary>Whether <see cref="TakeFinished"/> would return a checkpoint.</summary>
+    public bool HasFinished => Volatile.Read(ref _finished) is not null;
+
+    /// <inheritdoc cref="CheckpointStore.MayHaveGarbage"/>
+    public bool MayHaveGarbage => _store.MayHaveGarbage;
+
+    /// <summary>The size of the newest snapshot file, without its segments.</summary>
+    public long NewestBytes => _store.Snapshots.NewestBytes;
 
     /// <summary>Writes this state out, in steps.</summary>
-    public void Take(StateSnapshot state, SnapshotMetadata metadata)
+    public void Take(StateCheckpoint state, SnapshotMetadata metadata)
     {
         lock (_gate)
         {
             _asked = (state, metadata);
-            _mayTake = false;
+            (_mayTake, _isTaking) = (false, true);
         }
 
         _wake();
+    }
+
+    /// <summary>The checkpoint that has become durable, if any. Adopt or dispose it before taking the next.</summary>
+    public StateCheckpoint? TakeFinished()
+    {
+        if (!HasFinished)
+        {
+            return null;
+        }
+
+        lock (_gate)
+        {
+            var finished = _finished;
+            (_finished, _mayTake) = (null, true);
+            return finished;
+        }
     }
 
     /// <summary>The log has lost entries: a snapshot of the state as it is takes their place.</summary>
@@ -142,15 +169,24 @@ internal sealed class SnapshotCoordinator : IDisposable
         }
 
         var worked = TakeControl() | BeginAsked() | _kinds.Step();
+        bool hasEnded;
         lock (_gate)
         {
-            _busy = _taker.HasWork || _sender.HasWork || _receiver.HasWork;
-            _mayTake = _asked is null && _taker.MayBegin;
+            var isTaking = _asked is not null || _taker.IsUnderWay;
+            hasEnded = _isTaking && !isTaking;
+            _busy = _taker.HasWork || _sender.HasWork || _receiver.HasWork || _store.MayHaveGarbage;
+            _mayTake = _asked is null && _finished is null && _taker.MayBegin;
+            (_isTaking, _hasFailed, _mayRewrite) = (isTaking, _taker.HasFailed, _taker.MayRewrite);
+        }
+
+        if (hasEnded)
+        {
+            CheckpointEnded?.Invoke();
         }
 
         if (worked)
         {
-            _facts.Tell(_directory.TakeFacts());
+            _facts.Tell(_store.Snapshots.TakeFacts());
         }
 
         return worked;
@@ -159,10 +195,12 @@ internal sealed class SnapshotCoordinator : IDisposable
     /// <summary>Starts to load a durable snapshot; stepped by the apply loop.</summary>
     public SnapshotInstaller BeginInstall(SnapshotMetadata snapshot)
     {
-        var reader = _directory.Open(snapshot.Last);
-        Invariant.Holds(reader is not null, "a snapshot whose marker is durable is on the disk");
-        _directory.Retain(_options.SnapshotsRetained, snapshot.Last.Index);
-        return new SnapshotInstaller(reader, new StateLoader(_stateOptions), _options.SnapshotStepBytes);
+        var stored = _store.Open(snapshot.Last);
+        Invariant.Holds(stored is not null, "a snapshot whose marker is durable is on the disk");
+
+        // The log does not reach back to older ones any more.
+        _store.Retain(count: 1, snapshot.Last.Index);
+        return new SnapshotInstaller(stored, _store.StateOptions, _options.SnapshotStepBytes);
     }
 
     /// <summary>
@@ -171,6 +209,7 @@ internal sealed class SnapshotCoordinator : IDisposable
     public void Dispose()
     {
         _asked?.State.Dispose();
+        _finished?.Dispose();
         _taker.Dispose();
         _sender.Dispose();
         _receiver.Dispose();
@@ -184,6 +223,19 @@ internal sealed class SnapshotCoordinator : IDisposable
         }
 
         return hasWork;
+    }
+
+    private void StepTaker()
+    {
+        if (_taker.Step() is { } finished)
+        {
+            lock (_gate)
+            {
+                (_finished, _mayRewrite) = (finished, _taker.MayRewrite);
+            }
+
+            CheckpointEnded?.Invoke();
+        }
     }
 
     private bool BeginAsked()

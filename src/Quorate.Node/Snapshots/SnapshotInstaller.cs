@@ -1,48 +1,50 @@
 using Quorate.Mvcc;
 using Quorate.Raft;
-using Quorate.Storage;
 
 namespace Quorate.Node;
 
-/// <summary>Loads a snapshot into a fresh state machine, a bounded step at a time, beside the one in use.</summary>
-internal sealed class SnapshotInstaller(SnapshotReader reader, StateLoader loader, int stepBytes) : IDisposable
+/// <summary>Loads a snapshot into a new state machine, one bounded step at a time.</summary>
+internal sealed class SnapshotInstaller : IDisposable
 {
-    private readonly byte[] _buffer = new byte[stepBytes];
+    private readonly StoredState _stored;
+    private readonly CheckpointLoader? _checkpoint;
+    private readonly StateLoader? _whole;
+    private readonly IEnumerator<long>? _pieces;
+
+    /// <param name="stored">The snapshot, which this owns from now on.</param>
+    /// <param name="options">The settings of the state machine.</param>
+    /// <param name="stepBytes">How much of a whole state to load in a step. A checkpoint loads a segment.</param>
+    public SnapshotInstaller(StoredState stored, StateMachineOptions options, int stepBytes)
+    {
+        _stored = stored;
+        if (stored.Checkpoint is { } checkpoint)
+        {
+            _checkpoint = new CheckpointLoader(checkpoint, options);
+        }
+        else
+        {
+            _whole = new StateLoader(options);
+            _pieces = stored.ReadWhole(_whole.Feed, stepBytes).GetEnumerator();
+        }
+    }
 
     /// <summary>What is being loaded.</summary>
-    public SnapshotMetadata Metadata => reader.Metadata;
+    public SnapshotMetadata Metadata => _stored.Metadata;
 
-    /// <summary>Feeds the next bytes; true when there are no more.</summary>
-    public bool Step()
-    {
-        var read = reader.ReadNext(_buffer);
-        loader.Feed(_buffer.AsSpan(0, read));
-        return read == 0;
-    }
+    /// <summary>How many bytes it has read, and how many there are.</summary>
+    public (long Done, long Total) Progress => _checkpoint is null
+        ? (_pieces!.Current, _stored.Whole!.ContentLength)
+        : (_checkpoint.LoadedBytes, _checkpoint.TotalBytes);
 
-    /// <summary>Feeds all bytes of a file that nobody has checked yet.</summary>
-    /// <exception cref="DamageException">The file is damaged.</exception>
-    /// <exception cref="StateFormatException">It is whole, and holds what is not known here.</exception>
-    public void ReadAll()
-    {
-        try
-        {
-            while (!Step())
-            {
-            }
-        }
-        catch (StateFormatException)
-        {
-            // A block of another snapshot is whole by itself: only the footer tells it from an unknown format.
-            reader.VerifyNext(long.MaxValue);
-            throw;
-        }
-    }
+    /// <summary>Loads the next part; true when there is none left.</summary>
+    /// <exception cref="Storage.DamageException">A file is damaged.</exception>
+    /// <exception cref="StateFormatException">It is intact, but from a later version.</exception>
+    public bool Step() => !(_checkpoint?.Step() ?? _pieces!.MoveNext());
 
     /// <summary>Hands the state machine over; ends the loading.</summary>
     public StateMachine Complete()
     {
-        var machine = loader.Complete();
+        var machine = _checkpoint?.Complete() ?? _whole!.Complete();
         Invariant.Holds(
             machine.Applied.Index == Metadata.Last.Index.Value, "a snapshot's state stands where its name says");
         Dispose();
@@ -52,7 +54,9 @@ internal sealed class SnapshotInstaller(SnapshotReader reader, StateLoader loade
     /// <inheritdoc/>
     public void Dispose()
     {
-        loader.Dispose();
-        reader.Dispose();
+        _checkpoint?.Dispose();
+        _pieces?.Dispose();
+        _whole?.Dispose();
+        _stored.Dispose();
     }
 }

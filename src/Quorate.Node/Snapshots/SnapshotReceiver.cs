@@ -9,13 +9,12 @@ internal sealed record ReceivedChunk(
     NodeId From, TransferId Transfer, long Offset, long Total, SnapshotMetadata? Metadata, byte[] Data);
 
 /// <summary>
-/// Takes a snapshot in, piece by piece, beside the state in use. Pieces come in order or again; a gap is answered
+/// Writes a leader's snapshot to a checkpoint as it arrives. Pieces come in order or again; a gap is answered
 /// with what is there, and the sender goes on from that. One transfer at a time; a newer one replaces it.
 /// </summary>
 /// <remarks>Rule: the log gives way to a snapshot only when all of that was read back.</remarks>
 internal sealed class SnapshotReceiver(
-    SnapshotDirectory directory,
-    StateMachineOptions stateOptions,
+    CheckpointStore store,
     MemberOptions options,
     ISnapshotLink link,
     Inbox inbox,
@@ -25,10 +24,7 @@ internal sealed class SnapshotReceiver(
     private const int GiveUpElections = 10;
     private readonly Queue<ReceivedChunk> _waiting = new();
     private SnapshotMetadata? _metadata;
-    private SnapshotWriter? _writer;
-    private SnapshotReader? _written;
-    private ReceivedChunk? _last;
-    private StateInspector? _inspector;
+    private CheckpointImport? _import;
     private TransferId _current;
     private TransferId _completed;
     private NodeId _from;
@@ -36,7 +32,7 @@ internal sealed class SnapshotReceiver(
     private bool _giveUp;
 
     /// <summary>Whether a step would do something.</summary>
-    public bool HasWork => _waiting.Count > 0 || _giveUp || _last is not null;
+    public bool HasWork => _waiting.Count > 0 || _giveUp;
 
     public void Arrived(ReceivedChunk chunk)
     {
@@ -50,7 +46,8 @@ internal sealed class SnapshotReceiver(
     public void Tick()
     {
         _quietTicks++;
-        _giveUp = _writer is not null && _quietTicks >= GiveUpElections * options.ElectionTicks;
+        _giveUp = _import is not null
+            && _quietTicks >= TransferPatience.Ticks(options, GiveUpElections, _import.Length);
     }
 
     public void Step()
@@ -61,22 +58,14 @@ internal sealed class SnapshotReceiver(
             Drop();
         }
 
-        var chunk = _last;
-        if (chunk is null && !_waiting.TryDequeue(out chunk))
+        if (!_waiting.TryDequeue(out var chunk))
         {
             return;
         }
 
         try
         {
-            if (_last is null)
-            {
-                Take(chunk);
-            }
-            else
-            {
-                Check(_last);
-            }
+            Take(chunk);
         }
         catch (DiskFullException full)
         {
@@ -92,7 +81,7 @@ internal sealed class SnapshotReceiver(
         catch (DamageException damage)
         {
             // The disk has not kept what it was given. The leader sends it again.
-            directory.SetAside(_metadata!.Last, damage);
+            facts.SnapshotNotStored(damage);
             Reject(chunk);
         }
     }
@@ -108,7 +97,7 @@ internal sealed class SnapshotReceiver(
             return;
         }
 
-        if (_writer is null || chunk.Transfer != _current)
+        if (_import is null || chunk.Transfer != _current)
         {
             if (!TryBegin(chunk))
             {
@@ -117,18 +106,17 @@ internal sealed class SnapshotReceiver(
             }
         }
 
-        if (chunk.Offset == _writer!.BytesWritten && chunk.From == _from)
+        if (chunk.Offset == _import!.Length && chunk.From == _from)
         {
-            _inspector!.Feed(chunk.Data);
-            _writer.Append(chunk.Data);
-            if (_writer.BytesWritten == chunk.Total)
+            _import.Feed(chunk.Data);
+            if (_import.Length == chunk.Total)
             {
                 Complete(chunk);
                 return;
             }
         }
 
-        var received = (ulong)_writer.BytesWritten;
+        var received = (ulong)_import.Length;
         link.Send(chunk.From, new SnapshotAck(chunk.Transfer, received, SnapshotAckStatus.Continue));
     }
 
@@ -136,14 +124,13 @@ internal sealed class SnapshotReceiver(
     private bool TryBegin(ReceivedChunk chunk)
     {
         if (chunk.Metadata is not { } metadata || chunk.Offset != 0
-            || (_writer is not null && chunk.Transfer.LeaderTerm < _current.LeaderTerm))
+            || (_import is not null && chunk.Transfer.LeaderTerm < _current.LeaderTerm))
         {
             return false;
         }
 
         Drop();
-        _writer = directory.Create(metadata);
-        _inspector = new StateInspector(stateOptions);
+        _import = new CheckpointImport(store.StateOptions);
         _metadata = metadata;
         _current = chunk.Transfer;
         _from = chunk.From;
@@ -152,22 +139,9 @@ internal sealed class SnapshotReceiver(
 
     private void Complete(ReceivedChunk last)
     {
-        _inspector!.Complete();
-        _writer!.Complete();
-        _last = last;
-    }
-
-    private void Check(ReceivedChunk last)
-    {
-        _written ??= directory.Open(_metadata!.Last);
-        Invariant.Holds(_written is not null, "a snapshot that has just got its name is there");
-        if (_written.VerifyNext(options.SnapshotStepBytes))
-        {
-            return;
-        }
-
         var metadata = _metadata!;
-        facts.SnapshotReceived(metadata, _written.ContentLength);
+        store.Save(metadata, _import!.Complete());
+        facts.SnapshotReceived(metadata, _import.Length);
         _completed = last.Transfer;
         Drop();
         inbox.Post(new NodeInput.SnapshotReceived(metadata));
@@ -182,12 +156,8 @@ internal sealed class SnapshotReceiver(
 
     private void Drop()
     {
-        _writer?.Dispose();
-        _writer = null;
-        _written?.Dispose();
-        _written = null;
-        _last = null;
-        _inspector = null;
+        _import?.Dispose();
+        _import = null;
         _metadata = null;
     }
 }

@@ -4,9 +4,9 @@ namespace Quorate.Node;
 
 /// <summary>When the next snapshot of our own is due. Owned by the apply loop.</summary>
 /// <remarks>
-/// The log must not grow without bound, nor a large state be written out again and again for little log. So it is due
-/// after so many bytes of entries, or as many as a snapshot takes; and after so many entries, but a large snapshot
-/// never writes more than eight bytes for one of the log.
+/// This bounds the log. Every checkpoint writes the small tables in full, so if those are large it waits for more log:
+/// it is due after so many bytes of entries, or as many as its root takes; and after so many entries, but a root never
+/// writes more than eight bytes for one of the log. See <see cref="CheckpointDriver"/> for the other reasons.
 /// </remarks>
 internal sealed class SnapshotSchedule(MemberOptions options, LogIndex last)
 {
@@ -19,7 +19,7 @@ internal sealed class SnapshotSchedule(MemberOptions options, LogIndex last)
 
     /// <summary>Whether one is due.</summary>
     /// <param name="applied">The last entry applied.</param>
-    /// <param name="snapshotBytes">What the newest snapshot takes.</param>
+    /// <param name="snapshotBytes">The size of the newest root.</param>
     public bool IsDue(LogIndex applied, long snapshotBytes)
     {
         var isWorthIt = snapshotBytes <= options.SnapshotLogBytes || _logBytes * BytesPerLogByteMax >= snapshotBytes;

@@ -5,18 +5,20 @@ namespace Quorate.Node;
 
 /// <summary>
 /// Streams snapshots to peers: a window of pieces ahead of the acknowledgements, again from the last one
-/// acknowledged where a link broke, given up when nothing moves for five election timeouts.
+/// acknowledged where a link broke, and no faster than the configured rate.
+/// It gives up when nothing moves for too long.
 /// </summary>
 internal sealed class SnapshotSender(
-    SnapshotDirectory directory, MemberOptions options, ISnapshotLink link, Inbox inbox, Action damaged)
+    CheckpointStore store, MemberOptions options, ISnapshotLink link, Inbox inbox, Action damaged)
     : IDisposable
 {
     private const int GiveUpElections = 5;
     private readonly List<Transfer> _transfers = [];
     private readonly byte[] _chunk = new byte[Math.Min(options.SnapshotChunkBytes, SnapshotChunk.DataBytesMax)];
+    private long _allowance = options.BytesPerTick(options.SnapshotSendBytesPerSecond);
 
     /// <summary>Whether a step would do something.</summary>
-    public bool HasWork => NextToServe() is not null;
+    public bool HasWork => _allowance > 0 && NextToServe() is not null;
 
     public void Begin(SnapshotToSend request)
     {
@@ -29,6 +31,10 @@ internal sealed class SnapshotSender(
         var transfer = _transfers.Find(known => known.To == from && known.Id == ack.Transfer);
         switch (ack.Status)
         {
+            case SnapshotAckStatus.Continue when (long)ack.Offset < transfer?.Acknowledged:
+                // The peer has restarted, or given up. It is offered the newest snapshot.
+                End(transfer, succeeded: false);
+                break;
             case SnapshotAckStatus.Continue when transfer is not null:
                 transfer.Acknowledge((long)ack.Offset);
                 break;
@@ -43,12 +49,13 @@ internal sealed class SnapshotSender(
 
     public void Tick()
     {
+        _allowance = Math.Min(_allowance, 0) + options.BytesPerTick(options.SnapshotSendBytesPerSecond);
         for (var i = _transfers.Count - 1; i >= 0; i--)
         {
             var transfer = _transfers[i];
             transfer.Blocked = false;
             transfer.QuietTicks++;
-            if (transfer.QuietTicks >= GiveUpElections * options.ElectionTicks)
+            if (transfer.QuietTicks >= TransferPatience.Ticks(options, GiveUpElections, transfer.Acknowledged))
             {
                 End(transfer, succeeded: false);
             }
@@ -73,33 +80,45 @@ internal sealed class SnapshotSender(
         }
         catch (StorageException fault)
         {
-            // The leader offers it again until there is another one. Our own state is whole: that is written out anew.
-            directory.SetAside(transfer.Id.Last, fault);
+            // The leader offers it again until a new checkpoint replaces it. A segment has reported its own damage.
+            if (fault.Path.EndsWith(SnapshotFormat.Extension, StringComparison.Ordinal))
+            {
+                store.Snapshots.SetAside(transfer.Id.Last, fault);
+            }
+
             End(transfer, succeeded: false);
             damaged();
         }
     }
 
     /// <summary>Closes what is being sent.</summary>
-    public void Dispose() => _transfers.ForEach(static transfer => transfer.Reader?.Dispose());
+    public void Dispose() => _transfers.ForEach(static transfer => transfer.Source?.Dispose());
 
     private void SendNext(Transfer transfer)
     {
-        transfer.Reader ??= directory.Open(transfer.Id.Last);
-        if (transfer.Reader is not { } reader)
+        transfer.Source ??= store.Open(transfer.Id.Last) is { } stored ? new(stored, options.SnapshotStepBytes) : null;
+        if (transfer.Source is not { } source)
         {
             // A newer snapshot has replaced this one meanwhile. The leader offers that one.
             End(transfer, succeeded: false);
             return;
         }
 
-        var read = reader.ReadAt(transfer.Sent, _chunk);
-        var metadata = transfer.Sent == 0 ? reader.Metadata : null;
+        var read = source.Read(transfer.Sent, transfer.Acknowledged, _chunk);
+        if (read == 0)
+        {
+            // The wait is ours, and not the peer's.
+            transfer.QuietTicks = transfer.Sent == transfer.Acknowledged ? 0 : transfer.QuietTicks;
+            return;
+        }
+
+        var metadata = transfer.Sent == 0 ? source.Metadata : null;
         var chunk = new SnapshotChunk(
-            transfer.Id, (ulong)transfer.Sent, (ulong)reader.ContentLength, metadata, _chunk.AsSpan(0, read));
+            transfer.Id, (ulong)transfer.Sent, (ulong)source.Length, metadata, _chunk.AsSpan(0, read));
         if (link.TrySend(transfer.To, chunk))
         {
             transfer.Sent += read;
+            _allowance -= read;
         }
         else
         {
@@ -128,7 +147,7 @@ internal sealed class SnapshotSender(
         }
 
         _transfers.Remove(transfer);
-        transfer.Reader?.Dispose();
+        transfer.Source?.Dispose();
         if (tell)
         {
             inbox.Post(new NodeInput.SnapshotSent(transfer.To, transfer.Id.Last, succeeded));
@@ -141,7 +160,7 @@ internal sealed class SnapshotSender(
 
         public TransferId Id { get; } = new(request.Term, request.Last);
 
-        public SnapshotReader? Reader { get; set; }
+        public SnapshotSource? Source { get; set; }
 
         public long Sent { get; set; }
 
@@ -152,7 +171,7 @@ internal sealed class SnapshotSender(
         public bool Blocked { get; set; }
 
         public bool MaySend(long window) =>
-            Reader is null || (Sent < Reader.ContentLength && Sent - Acknowledged < window);
+            Source is null || (Sent < Source.Length && Sent - Acknowledged < window);
 
         public void Acknowledge(long offset)
         {

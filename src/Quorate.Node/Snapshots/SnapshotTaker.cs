@@ -1,4 +1,3 @@
-using System.Buffers;
 using Quorate.Mvcc;
 using Quorate.Raft;
 using Quorate.Storage;
@@ -6,47 +5,57 @@ using Quorate.Storage;
 namespace Quorate.Node;
 
 /// <summary>
-/// Writes our own state out beside the writes, a bounded step at a time, and reads it back. One at a time, and slowly:
-/// nobody waits for a snapshot, and clients would wait if it took more than its share of disk and processor.
+/// Writes checkpoints of this member's state, one at a time and in bounded steps. It is paced, so that clients keep
+/// their share of the disk, unless new values pile up in memory.
 /// </summary>
-/// <remarks>Rule: the log is trimmed only for a snapshot of which every byte was read back.</remarks>
+/// <remarks>The log is trimmed only after the checkpoint is durable and every byte of it has been read back.</remarks>
 internal sealed class SnapshotTaker(
-    SnapshotDirectory directory, MemberOptions options, Inbox inbox, GroupLogger facts) : IDisposable
+    CheckpointStore store, StateInUse state, MemberOptions options, Inbox inbox, GroupLogger facts) : IDisposable
 {
-    private readonly ArrayBufferWriter<byte> _buffer = new();
-    private StateSnapshot? _state;
-    private SnapshotMetadata? _metadata;
-    private SnapshotWriter? _writer;
-    private SnapshotReader? _written;
+    // With this many segments' worth of values in memory it is not paced, and takes larger steps.
+    private const int HurrySegments = 2;
+    private const int HurryStepFactor = 4;
+
+    // Rewriting needs more free space than the rest, so after a failure it is tried again later than the rest.
+    private const int RewriteBackOffElections = 10;
+
     private readonly BackOff _backOff = new(options.ElectionTicks);
+    private readonly BackOff _rewriteBackOff = new(RewriteBackOffElections * options.ElectionTicks);
+    private StateCheckpoint? _checkpoint;
+    private SnapshotMetadata? _metadata;
     private long _allowance;
     private bool _isWanted;
 
     /// <summary>Whether a step would do something.</summary>
-    public bool HasWork => IsUnderWay && _allowance > 0;
+    public bool HasWork => IsUnderWay && (_allowance > 0 || IsInHurry);
 
     /// <summary>Whether a new one may begin.</summary>
     public bool MayBegin => !IsUnderWay && _backOff.IsOver;
 
-    private bool IsUnderWay => _metadata is not null;
+    /// <summary>Whether the next one may rewrite sparse segments.</summary>
+    public bool MayRewrite => _rewriteBackOff.IsOver;
 
-    /// <summary>
-    /// One is to be taken, however few entries came since the last: that one failed, or is damaged. One that is being
-    /// written will do.
-    /// </summary>
-    public void Want() => _isWanted |= !IsUnderWay;
+    /// <summary>Whether the last one has failed.</summary>
+    public bool HasFailed => _backOff.Failures > 0;
 
-    public void Begin(StateSnapshot state, SnapshotMetadata metadata)
+    /// <summary>Whether one is being written.</summary>
+    public bool IsUnderWay => _checkpoint is not null;
+
+    private bool IsInHurry => state.Root.Stats.UnflushedBytes >= (long)HurrySegments * store.StateOptions.SegmentBytes;
+
+    /// <summary>Asks for one, however few entries came since the last, because something on disk is damaged.</summary>
+    public void Want() => _isWanted = true;
+
+    public void Begin(StateCheckpoint checkpoint, SnapshotMetadata metadata)
     {
         Invariant.Holds(!IsUnderWay, "one snapshot is taken at a time");
-        _isWanted = false;
-        _metadata = metadata;
-        _state = state;
+        (_checkpoint, _metadata, _isWanted) = (checkpoint, metadata, false);
     }
 
     public void Tick()
     {
         _backOff.Tick();
+        _rewriteBackOff.Tick();
         if (_isWanted && MayBegin)
         {
             // Said with each tick until one begins: only the apply loop can begin one.
@@ -57,23 +66,27 @@ internal sealed class SnapshotTaker(
         _allowance = Math.Min(_allowance, 0) + options.SnapshotBytesPerTick;
     }
 
-    public void Step()
+    /// <summary>Does one step. After the last it returns the checkpoint, for the apply loop to adopt.</summary>
+    public StateCheckpoint? Step()
     {
+        var checkpoint = _checkpoint!;
         try
         {
-            if (_written is { } written)
+            if (checkpoint.Root is { } root)
             {
-                Check(written);
+                Commit(checkpoint, root, _metadata!);
+                _checkpoint = null;
+                return checkpoint;
             }
-            else
-            {
-                Write(_state!);
-            }
+
+            var (isInHurry, before) = (IsInHurry, checkpoint.WrittenBytes);
+            checkpoint.Step(options.SnapshotStepBytes * (isInHurry ? HurryStepFactor : 1));
+            _allowance -= isInHurry ? 0 : checkpoint.WrittenBytes - before;
         }
         catch (DiskFullException full)
         {
-            // The unfinished file is removed, and the log is not trimmed. Told once, however often it is tried again.
-            if (_backOff.Failures == 0)
+            // The new files are removed, and the log is not trimmed. Logged once, however often it is tried again.
+            if (_rewriteBackOff.Failures == 0)
             {
                 facts.SnapshotHadNoRoom(full);
             }
@@ -82,75 +95,46 @@ internal sealed class SnapshotTaker(
         }
         catch (DamageException damage)
         {
-            directory.SetAside(_metadata!.Last, damage);
+            facts.SnapshotNotStored(damage);
             Fail();
         }
+
+        return null;
     }
 
     /// <summary>Gives up what is under way.</summary>
-    public void Dispose() => End();
-
-    private void Write(StateSnapshot state)
+    public void Dispose()
     {
-        _writer ??= directory.Create(_metadata!);
-        if (state.WriteNext(_buffer, options.SnapshotStepBytes))
-        {
-            _writer.Append(_buffer.WrittenSpan);
-            _allowance -= _buffer.WrittenCount;
-            _buffer.ResetWrittenCount();
-            return;
-        }
-
-        _writer.Complete();
-        EndWriting();
-        _written = directory.Open(_metadata!.Last);
-        if (_written is null)
-        {
-            // One that was received meanwhile has taken its place.
-            End();
-        }
+        _checkpoint?.Dispose();
+        _checkpoint = null;
     }
 
-    private void Check(SnapshotReader written)
+    private void Commit(StateCheckpoint checkpoint, CheckpointRoot root, SnapshotMetadata metadata)
     {
-        _allowance -= options.SnapshotStepBytes;
-        if (written.VerifyNext(options.SnapshotStepBytes))
+        var bytes = store.Save(metadata, root);
+        _backOff.Succeeded();
+        if (checkpoint.Rewrites)
         {
-            return;
+            _rewriteBackOff.Succeeded();
         }
 
-        var (metadata, bytes) = (_metadata!, written.ContentLength);
-        End();
-        _backOff.Succeeded();
-        directory.Retain(options.SnapshotsRetained, metadata.Last.Index);
+        // Older checkpoints would keep the segments that this one has replaced.
+        var freesMuch = checkpoint.ReplacedBytes >= store.StateOptions.SegmentBytes / 4;
+        var before = freesMuch ? metadata.Last.Index : SecondNewest(metadata);
+        store.Retain(freesMuch ? 1 : options.SnapshotsRetained, metadata.Last.Index);
         facts.SnapshotTaken(metadata, bytes);
-        inbox.Post(new NodeInput.SnapshotTaken(metadata, bytes, SecondNewest(metadata)));
+        inbox.Post(new NodeInput.SnapshotTaken(metadata, bytes, before));
     }
 
     private LogIndex SecondNewest(SnapshotMetadata newest) =>
-        directory.List().FirstOrDefault(older => older.Last.Index < newest.Last.Index)?.Last.Index ?? LogIndex.Zero;
+        store.Snapshots.List().FirstOrDefault(older => older.Last.Index < newest.Last.Index)?.Last.Index
+        ?? LogIndex.Zero;
 
     private void Fail()
     {
-        End();
+        Dispose();
         _backOff.Failed();
+        _rewriteBackOff.Failed();
         Want();
-    }
-
-    private void End()
-    {
-        EndWriting();
-        _written?.Dispose();
-        _written = null;
-        _metadata = null;
-    }
-
-    private void EndWriting()
-    {
-        _writer?.Dispose();
-        _writer = null;
-        _buffer.ResetWrittenCount();
-        _state?.Dispose();
-        _state = null;
     }
 }

@@ -53,6 +53,9 @@ public sealed class MemberSeams
     /// </summary>
     internal TimeProvider? Clock { get; init; }
 
+    /// <summary>Called while startup loads the state, with the bytes that it has read and their total.</summary>
+    internal Action<long, long>? LoadProgress { get; init; }
+
     /// <summary>Memory settings of the state machine.</summary>
     public StateMachineOptions State { get; init; } = new();
 }

@@ -243,7 +243,7 @@ internal static class NodeStarter
     private static Recovered Read(MemberOptions options, MemberSeams seams, DataDirectory directory)
     {
         Wal? wal = null;
-        SnapshotDirectory? snapshots = null;
+        CheckpointStore? store = null;
         StateMachine? machine = null;
         SnapshotMetadata? metadata = null;
         try
@@ -252,13 +252,16 @@ internal static class NodeStarter
                 () => wal = directory.OpenLog(options.Log),
                 () =>
                 {
-                    snapshots = directory.OpenSnapshots();
-                    (machine, metadata) = LoadNewest(snapshots, seams.State, options.SnapshotStepBytes);
+                    var cacheBytes = options.InMemory ? 0 : options.ValueCacheBytes;
+                    store = new CheckpointStore(directory.OpenSnapshots(), seams.State, cacheBytes);
+                    var recovery = new StateRecovery(store, options.SnapshotStepBytes, seams.LoadProgress);
+                    recovery.Migrate(seams.Loggers.CreateLogger("Quorate.Node"));
+                    (machine, metadata) = recovery.Load();
                 });
             var log = wal!.OpenGroup(GroupId.First);
-            RequireFit(directory, log, snapshots!, metadata);
-            snapshots!.SetDamagedAside();
-            return new Recovered(directory, wal, new RecoveredGroup(log, snapshots, machine!, metadata)
+            RequireFit(directory, log, store!.Snapshots, metadata);
+            store.Snapshots.SetDamagedAside();
+            return new Recovered(directory, wal, new RecoveredGroup(log, store, machine!, metadata)
             {
                 LastHeld = directory.LastHeld,
             });
@@ -294,7 +297,8 @@ internal static class NodeStarter
         DataDirectory directory, GroupLog log, SnapshotDirectory snapshots, StateMachineOptions stateOptions,
         int stepBytes)
     {
-        var (machine, metadata) = LoadNewest(snapshots, stateOptions, stepBytes);
+        var (machine, metadata) =
+            new StateRecovery(new CheckpointStore(snapshots, stateOptions, valueCacheBytes: 0), stepBytes).Load();
         try
         {
             RequireFit(directory, log, snapshots, metadata);
@@ -318,26 +322,6 @@ internal static class NodeStarter
         {
             // One that could not be read may be there the next time.
             throw unreadable;
-        }
-    }
-
-    private static (StateMachine Machine, SnapshotMetadata? Metadata) LoadNewest(
-        SnapshotDirectory snapshots, StateMachineOptions stateOptions, int stepBytes)
-    {
-        SnapshotInstaller? installer = null;
-        try
-        {
-            var whole = snapshots.OpenNewest(candidate =>
-            {
-                installer?.Dispose();
-                installer = new SnapshotInstaller(candidate, new StateLoader(stateOptions), stepBytes);
-                installer.ReadAll();
-            });
-            return whole is null ? (new StateMachine(stateOptions), null) : (installer!.Complete(), whole.Metadata);
-        }
-        finally
-        {
-            installer?.Dispose();
         }
     }
 

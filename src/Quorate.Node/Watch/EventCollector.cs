@@ -1,4 +1,5 @@
 using Quorate.Mvcc;
+using Quorate.Storage;
 
 namespace Quorate.Node;
 
@@ -46,17 +47,24 @@ internal sealed class EventCollector(int bytesMax)
                 continue;
             }
 
-            var change = new WatchEvent(changes.Current, _matches.Exists(static one => one.Query.WithBefore));
-            bytes += change.Size;
+            var change = TryRead(changes, _matches.Exists(static one => one.Query.WithBefore), out var fault);
+            bytes += change?.Size ?? 0;
             deliveries += _matches.Count;
             foreach (var watcher in _matches)
             {
-                if (watcher.Found is null)
+                if (watcher is { Found: null, Failure: null })
                 {
                     recipients.Add(watcher);
                 }
 
-                watcher.Collect(change);
+                if (change is null)
+                {
+                    watcher.Failure ??= (new Revision(revision), fault!);
+                }
+                else
+                {
+                    watcher.Collect(change);
+                }
             }
         }
 
@@ -88,7 +96,12 @@ internal sealed class EventCollector(int bytesMax)
             budget--;
             if (query.Accepts(changes.IsDelete) && KeyRange.Contains(query.Key.Span, query.RangeEnd.Span, changes.Key))
             {
-                var change = new WatchEvent(changes.Current, query.WithBefore);
+                if (TryRead(changes, query.WithBefore, out var fault) is not { } change)
+                {
+                    watcher.Failure = (new Revision(revision), fault!);
+                    return revision;
+                }
+
                 watcher.Collect(change);
                 budget -= (int)(change.Size / BytesPerUnit);
                 allowance += RecordsPerEventMax;
@@ -103,5 +116,19 @@ internal sealed class EventCollector(int bytesMax)
         }
 
         return last + 1;
+    }
+
+    private static WatchEvent? TryRead(ChangeReader changes, bool withBefore, out StorageException? fault)
+    {
+        try
+        {
+            fault = null;
+            return new WatchEvent(changes.Read(withBefore), withBefore);
+        }
+        catch (StorageException unreadable)
+        {
+            fault = unreadable;
+            return null;
+        }
     }
 }

@@ -144,9 +144,8 @@ internal sealed class WatchDispatcher(int batchBytesMax, Action<Watcher> remove)
         }
 
         List<Watcher> recipients = [];
-        group.Next = _collector.Collect(
-            ChangeReader.OfLog(view, group.Next, oldest), Math.Min(last, view.Revision.Value), group.Watchers,
-            recipients);
+        using var changes = ChangeReader.OfLog(view, group.Next, oldest);
+        group.Next = _collector.Collect(changes, Math.Min(last, view.Revision.Value), group.Watchers, recipients);
         foreach (var watcher in recipients)
         {
             if (!TryDeliver(watcher, group.Next))
@@ -176,7 +175,7 @@ internal sealed class WatchDispatcher(int batchBytesMax, Action<Watcher> remove)
             return;
         }
 
-        var changes = watcher.IsSparse
+        using var changes = watcher.IsSparse
             ? ReadThroughIndex(watcher, view, ref budget)
             : ChangeReader.OfLog(view, watcher.Next, Math.Max(oldest, watcher.OldestAllowed));
         if (changes is null)
@@ -230,6 +229,11 @@ internal sealed class WatchDispatcher(int batchBytesMax, Action<Watcher> remove)
     private bool TryDeliver(Watcher watcher, long next)
     {
         var events = watcher.TakeFound();
+        if (watcher.Failure is not null)
+        {
+            return false;
+        }
+
         for (var start = 0; start < events?.Count;)
         {
             var end = watcher.HasOverflowed ? events.Count : FindBatchEnd(watcher, events, start);
@@ -311,7 +315,11 @@ internal sealed class WatchDispatcher(int batchBytesMax, Action<Watcher> remove)
 
     private void Requeue(Watcher watcher)
     {
-        if (watcher.HasOverflowed)
+        if (watcher.Failure is var (at, cause))
+        {
+            Cancel(watcher, () => watcher.Owner.Failed(watcher, at, cause));
+        }
+        else if (watcher.HasOverflowed)
         {
             Drop(watcher);
         }
@@ -321,13 +329,16 @@ internal sealed class WatchDispatcher(int batchBytesMax, Action<Watcher> remove)
         }
     }
 
-    private void CancelCompacted(Watcher watcher, Revision oldest)
+    private void CancelCompacted(Watcher watcher, Revision oldest) =>
+        Cancel(watcher, () => watcher.Owner.Compacted(watcher, oldest));
+
+    private void Cancel(Watcher watcher, Action notify)
     {
         lock (watcher.Gate)
         {
             if (watcher.IsActive)
             {
-                watcher.Owner.Compacted(watcher, oldest);
+                notify();
             }
         }
 

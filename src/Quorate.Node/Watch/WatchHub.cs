@@ -270,6 +270,13 @@ public sealed class WatchHub
             }
 
             view = _openView();
+            if (view.Root.IsUnloaded)
+            {
+                // The hub is signaled again when the snapshot has been installed.
+                view.Dispose();
+                return false;
+            }
+
             if (view.CompactRevision.Value > _compactionSeen)
             {
                 // Apply has published a compaction and is about to report it.

@@ -82,6 +82,9 @@ public sealed class Watcher(WatchQuery query, IWatchOwner owner)
     /// <summary>Whether that has happened. What it is offered is then incomplete: its owner must cancel it.</summary>
     internal bool HasOverflowed { get; private set; }
 
+    /// <summary>Why a change that it wants could not be read, and its revision. Nothing more is offered then.</summary>
+    internal (Revision At, Exception Cause)? Failure { get; set; }
+
     /// <summary>Adds an event to <see cref="Found"/>.</summary>
     internal void Collect(WatchEvent change)
     {
@@ -121,4 +124,10 @@ public interface IWatchOwner
 
     /// <summary>The revisions that a watcher needs next have been compacted. It receives nothing more.</summary>
     void Compacted(Watcher watcher, Revision oldest);
+
+    /// <summary>
+    /// A change that a watcher needs could not be read from disk. It receives nothing more, but can resume on another
+    /// member. By default this is reported as if the history up to that revision had been compacted.
+    /// </summary>
+    void Failed(Watcher watcher, Revision at, Exception cause) => Compacted(watcher, at.Next);
 }

@@ -4,7 +4,7 @@ namespace Quorate.Storage;
 /// The bytes of one file in memory, in chunks so that it grows without being copied. A chunk of zeros takes no memory:
 /// the log zeroes its segments ahead. Its handles are the file itself, which outlives its name as on a real disk.
 /// </summary>
-internal sealed class MemoryFile(string path) : IFile
+internal sealed class MemoryFile(string path) : IFile, IResidentFile
 {
     private const int ChunkBytes = 64 * 1024;
 
@@ -65,6 +65,8 @@ internal sealed class MemoryFile(string path) : IFile
             return count;
         }
     }
+
+    public bool TryReadResident(long offset, Span<byte> target) => Read(offset, target) == target.Length;
 
     public void Write(long offset, ReadOnlySpan<byte> bytes)
     {

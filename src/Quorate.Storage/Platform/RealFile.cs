@@ -3,7 +3,7 @@ using Microsoft.Win32.SafeHandles;
 namespace Quorate.Storage;
 
 /// <summary>An open file of the machine.</summary>
-internal sealed class RealFile : IFile, IUncachedFile
+internal sealed class RealFile : IFile, IUncachedFile, IResidentFile
 {
     private readonly SafeFileHandle _handle;
     private readonly DirectWriter? _direct;
@@ -42,6 +42,8 @@ internal sealed class RealFile : IFile, IUncachedFile
 
         return filled;
     }
+
+    public bool TryReadResident(long offset, Span<byte> target) => PageCache.TryRead(_handle, offset, target);
 
     public bool TryReadUncached(long offset, Span<byte> target) => _direct?.TryRead(offset, target) == true;
 

@@ -67,6 +67,12 @@ public sealed class SnapshotDirectory
     /// <summary>Bytes of content of the snapshot that was last written, or loaded at the start; 0 for none.</summary>
     public long NewestBytes => Interlocked.Read(ref _newestBytes);
 
+    /// <summary>The file system that it is on.</summary>
+    internal IFileSystem Files => _files;
+
+    /// <summary>Where it is.</summary>
+    internal string Location => _directory;
+
     /// <summary>The snapshots whose header and footer are good, newest first.</summary>
     public IReadOnlyList<SnapshotMetadata> List()
     {
@@ -177,6 +183,17 @@ public sealed class SnapshotDirectory
     /// <summary>What has happened since the last call.</summary>
     public IReadOnlyList<StorageFact> TakeFacts() => _facts.Take();
 
+    /// <summary>Adds to what <see cref="TakeFacts"/> returns.</summary>
+    internal void Report(StorageFact fact) => _facts.Add(fact);
+
+    /// <summary>Reads a complete file back before it gets its name.</summary>
+    /// <exception cref="DamageException">The disk has not stored what was written.</exception>
+    internal void Verify(string temp)
+    {
+        using var reader = OpenFile(Path.GetFileName(temp));
+        reader.VerifyNext(long.MaxValue);
+    }
+
     /// <summary>Gives a complete, synced file its name.</summary>
     internal void Publish(string temp, SnapshotMetadata metadata, long bytes)
     {
@@ -233,7 +250,7 @@ public sealed class SnapshotDirectory
         }
         else if (SnapshotFormat.LastOf(name) is not { } last)
         {
-            if (!DamagedFiles.IsOne(name))
+            if (!DamagedFiles.IsOne(name) && SnapshotFormat.SegmentIdOf(name) is null)
             {
                 _facts.Add(new StorageFact.UnknownFile(path));
             }

@@ -36,6 +36,15 @@ internal static class SnapshotFormat
         return NameOf(last) == name ? last : null;
     }
 
+    /// <summary>The name of a segment file, which holds values for snapshots; see docs/format/segment.md.</summary>
+    public static string SegmentNameOf(ulong id) => $"{id:x16}.seg";
+
+    /// <summary>The id in a file name, or null if it is not a segment's.</summary>
+    public static ulong? SegmentIdOf(string name) =>
+        name.Length > 16
+        && ulong.TryParse(name.AsSpan(0, 16), NumberStyles.AllowHexSpecifier, null, out var id)
+        && SegmentNameOf(id) == name ? id : null;
+
     public static byte[] MakeHeader(SnapshotMetadata metadata, LogIdentity identity)
     {
         var bytes = new byte[ConfigOffset + metadata.Config.EncodedLength + sizeof(uint)];

@@ -2,7 +2,7 @@ using Quorate.Raft;
 
 namespace Quorate.Storage;
 
-/// <summary>Writes one snapshot file. Disposed without <see cref="Complete"/> it leaves nothing.</summary>
+/// <summary>Writes one snapshot file. Disposed without <see cref="Complete()"/> it leaves nothing.</summary>
 public sealed class SnapshotWriter : IDisposable
 {
     // Synced as it grows: one sync of everything at the end would hold up the log's syncs on the same disk.
@@ -61,7 +61,11 @@ public sealed class SnapshotWriter : IDisposable
     }
 
     /// <summary>Syncs, renames and syncs the directory: from here on the snapshot is there, crash or not.</summary>
-    public void Complete()
+    public void Complete() => Complete(verifies: false);
+
+    /// <summary>The same, but it can read the file back first, so that a bad one never replaces a good one.</summary>
+    /// <exception cref="DamageException">The disk has not stored what was written.</exception>
+    internal void Complete(bool verifies)
     {
         if (_filled > 0)
         {
@@ -74,6 +78,11 @@ public sealed class SnapshotWriter : IDisposable
         file.Sync();
         file.Dispose();
         _file = null;
+        if (verifies)
+        {
+            _directory.Verify(_temp);
+        }
+
         _directory.Publish(_temp, Metadata, BytesWritten);
         _completed = true;
     }

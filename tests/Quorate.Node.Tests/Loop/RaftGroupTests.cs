@@ -130,7 +130,7 @@ public sealed class RaftGroupTests : IDisposable
         var machine = new StateMachine(new StateMachineOptions());
         var state = new StateInUse(machine);
         var found = new RecoveredGroup(
-            start.Wal.OpenGroup(Second), start.Directory.OpenSnapshots(), machine, Snapshot: null);
+            start.Wal.OpenGroup(Second), start.First.Checkpoints, machine, Snapshot: null);
         return new RaftGroup(Second, _process, found, state, new MembershipState(notes, state));
     }
 

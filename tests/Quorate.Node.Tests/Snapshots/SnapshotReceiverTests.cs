@@ -45,8 +45,7 @@ public sealed class SnapshotReceiverTests
         files, "data", new DirectoryIdentity(1, new NodeId(1), 7, "n1"), new DirectoryStart { Log = new WalOptions() });
 
     private SnapshotReceiver NewReceiver(DataDirectory directory) => new(
-        directory.OpenSnapshots(),
-        new StateMachineOptions(),
+        new CheckpointStore(directory.OpenSnapshots(), new StateMachineOptions(), valueCacheBytes: 0),
         new MemberOptions { Name = "n1", DataDirectory = "data", InitialCluster = [] },
         _acks,
         _inbox,

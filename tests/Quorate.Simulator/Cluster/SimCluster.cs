@@ -210,6 +210,7 @@ internal sealed class SimCluster : IDisposable
         KeepEntries = Plan.KeepEntries,
         SegmentBytes = Plan.SegmentBytes,
         SnapshotChunkBytes = Plan.SnapshotChunkBytes,
+        ValueCacheBytes = Plan.ValueCacheBytes,
         SnapshotStepBytes = Plan.SnapshotStepBytes,
         EntryCacheBytes = Plan.EntryCacheBytes,
         CompactStepBytes = 4096,

@@ -19,6 +19,7 @@ internal sealed partial class SimNode
     {
         ChunkBytes = 1024 << (Number % 3),
         RetiredNodesMax = 16,
+        SegmentBytes = _cluster.Plan.StoreSegmentBytes << (Number % 2),
         PoisonFreedMemory = _cluster.Plan.IsPoisoned,
         FeatureLevel = IsNextBuild ? NextLevelTable.NextLevel : FeatureLevels.Latest,
         LaterTables = IsNextBuild ? [NextLevelTable.Empty] : [],

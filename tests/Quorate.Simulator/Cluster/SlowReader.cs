@@ -41,7 +41,7 @@ internal sealed class SlowReader
     /// <summary>Reads what the pinned root shows, and lets it go.</summary>
     public (long Revision, RangeResult Result) Read(in RangeQuery query)
     {
-        var reader = new KvReader(_board.Index, _root.IndexRoot);
+        var reader = new KvReader(_board.Index, _root.IndexRoot, _root.Segments);
         var result = RangeReader.Read(reader, query, _root.Revision, _root.CompactRevision);
         _board.Unpin(_slot);
         return (_root.Revision.Value, result);

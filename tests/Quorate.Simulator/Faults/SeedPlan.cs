@@ -37,6 +37,8 @@ internal sealed class SeedPlan
         Spares = random.Fork("spares").Below(3) + 1;
         WatchClients = workload.WatchClients ?? random.Fork("watch clients").Below(4);
         WatchStepBytes = random.Fork("watch step").Pick([1, 500, 1 << 20]);
+        StoreSegmentBytes = random.Fork("store segments").Pick([4, 16, 64, 256]) << 10;
+        ValueCacheBytes = random.Fork("value cache").Pick([0, 4096, 64 * 1024]);
         ScrubSeconds = random.Fork("scrub").Pick([2, 10, 10]);
         HistorySeconds = Has(FaultKind.OwnCompaction) ? random.Fork("history").Between(1, 20) : 0;
         Spares = workload.Spares ?? (Has(FaultKind.MemberAdded) && Has(FaultKind.MemberRemoved) ? Spares : 0);
@@ -71,6 +73,11 @@ internal sealed class SeedPlan
     public int KeepEntries { get; }
 
     public int SegmentBytes { get; }
+
+    /// <summary>The size of the store's segment files. <see cref="SegmentBytes"/> is that of the log's.</summary>
+    public int StoreSegmentBytes { get; }
+
+    public int ValueCacheBytes { get; }
 
     public int SnapshotChunkBytes { get; }
 

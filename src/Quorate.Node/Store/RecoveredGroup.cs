@@ -6,11 +6,11 @@ namespace Quorate.Node;
 
 /// <summary>What one Raft group starts with, as its part of a data directory was found.</summary>
 /// <param name="Log">Its log.</param>
-/// <param name="Snapshots">Its snapshots.</param>
+/// <param name="Checkpoints">Its snapshots and their segments.</param>
 /// <param name="Machine">Its state, as of the newest snapshot; what is committed behind it goes through apply.</param>
 /// <param name="Snapshot">That snapshot, or null.</param>
 internal sealed record RecoveredGroup(
-    GroupLog Log, SnapshotDirectory Snapshots, StateMachine Machine, SnapshotMetadata? Snapshot)
+    GroupLog Log, CheckpointStore Checkpoints, StateMachine Machine, SnapshotMetadata? Snapshot)
 {
     /// <summary>The last entry that it may have held before its log was lost, if it was.</summary>
     public EntryId LastHeld { get; init; }

@@ -1,0 +1,41 @@
+namespace Quorate.Mvcc;
+
+/// <summary>A stored checkpoint with all its segment files open, so that none of them can be deleted.</summary>
+internal sealed class Checkpoint : IDisposable
+{
+    private readonly List<ISegmentFile> _files = [];
+
+    /// <summary>Opens the segments of a root. Throws if one is missing.</summary>
+    public Checkpoint(CheckpointRoot root, IRecordStore store)
+    {
+        Root = root;
+        try
+        {
+            foreach (var segment in root.Segments)
+            {
+                _files.Add(store.Open(segment.Id));
+            }
+        }
+        catch
+        {
+            Dispose();
+            throw;
+        }
+    }
+
+    /// <summary>Its root.</summary>
+    public CheckpointRoot Root { get; }
+
+    /// <summary>The files, in the order of <see cref="CheckpointRoot.Segments"/>.</summary>
+    public IReadOnlyList<ISegmentFile> Files => _files;
+
+    /// <summary>Hands the files over to the caller.</summary>
+    public void ReleaseOwnership() => _files.Clear();
+
+    /// <inheritdoc/>
+    public void Dispose()
+    {
+        _files.ForEach(static file => file.Dispose());
+        _files.Clear();
+    }
+}

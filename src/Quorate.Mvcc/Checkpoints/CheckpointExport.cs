@@ -1,0 +1,66 @@
+using System.Buffers;
+
+namespace Quorate.Mvcc;
+
+/// <summary>
+/// Reads a checkpoint as a snapshot, in the format that members exchange (docs/format/state.md). The bytes are those of
+/// a <see cref="StateSnapshot"/> at the same index. It holds the index of one segment at a time, and verifies each value.
+/// </summary>
+internal sealed class CheckpointExport : IDisposable
+{
+    private readonly Checkpoint _checkpoint;
+    private readonly StateEncoder _encoder;
+    private readonly SegmentIndex _index = new();
+    private SegmentReader _values = new(SegmentReader.ScanBytes);
+    private int _segment = -1;
+
+    /// <param name="checkpoint">The checkpoint, which this owns from now on.</param>
+    public CheckpointExport(Checkpoint checkpoint)
+    {
+        _checkpoint = checkpoint;
+        _encoder = new StateEncoder(checkpoint.Root.Meta, checkpoint.Root.Tables, WriteVersions);
+        Length = checkpoint.Root.MeasureSnapshot();
+    }
+
+    /// <summary>The length of the snapshot.</summary>
+    public long Length { get; }
+
+    /// <inheritdoc cref="StateSnapshot.WriteNext"/>
+    public bool WriteNext(IBufferWriter<byte> target, int bytesMax) => _encoder.WriteNext(target, bytesMax);
+
+    /// <inheritdoc/>
+    public void Dispose()
+    {
+        _values.Dispose();
+        _index.Dispose();
+        _checkpoint.Dispose();
+    }
+
+    private bool WriteVersions(StateWriter writer, IBufferWriter<byte> target, int bytesMax)
+    {
+        var segments = _checkpoint.Root.Segments;
+        if (!_index.HasNext)
+        {
+            if (++_segment == segments.Count)
+            {
+                return false;
+            }
+
+            _index.Load(_checkpoint.Files[_segment], segments[_segment]);
+        }
+
+        for (var read = 0L; read < bytesMax && _index.HasNext;)
+        {
+            var (isDead, offset) = (segments[_segment].IsDead(_index.Ordinal), _index.ValueOffset);
+            var row = _index.Next();
+            read += row.Length + (isDead ? 0 : row.ValueLength);
+            if (!isDead)
+            {
+                var value = _values.Read(_checkpoint.Files[_segment], offset, row);
+                writer.WriteVersion(target, row.Version with { Value = value });
+            }
+        }
+
+        return true;
+    }
+}

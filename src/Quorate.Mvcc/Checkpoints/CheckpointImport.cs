@@ -1,0 +1,48 @@
+namespace Quorate.Mvcc;
+
+/// <summary>
+/// Validates a snapshot and writes its versions to segment files as its bytes arrive. It builds no state machine, so it
+/// needs memory only for the small tables and the index of one segment. After an exception it can only be disposed.
+/// </summary>
+internal sealed class CheckpointImport : IVersionSink, IDisposable
+{
+    private readonly List<SegmentInfo> _segments = [];
+    private readonly SegmentWriter _writer;
+    private readonly StateReader _reader;
+    private long _rows;
+
+    /// <param name="options">The settings of the state machine that will load it, with the record store.</param>
+    public CheckpointImport(StateMachineOptions options)
+    {
+        _writer = new SegmentWriter(options, segment => _segments.Add(segment.Info));
+        _reader = new StateReader(options, this);
+    }
+
+    /// <summary>How many bytes it has been fed.</summary>
+    public long Length { get; private set; }
+
+    /// <summary>Accepts the next bytes.</summary>
+    /// <exception cref="StateFormatException">They are damaged, or from a later version.</exception>
+    public void Feed(ReadOnlySpan<byte> bytes)
+    {
+        _reader.Feed(bytes);
+        Length += bytes.Length;
+    }
+
+    /// <summary>Completes the last segment. Store the root before disposing this, or the segments are deleted.</summary>
+    /// <exception cref="StateFormatException">The snapshot is truncated.</exception>
+    public CheckpointRoot Complete()
+    {
+        _reader.Complete();
+        _writer.Seal();
+        return new CheckpointRoot(_segments, _reader.Meta, _reader.Tables);
+    }
+
+    /// <inheritdoc/>
+    public void Dispose() => _writer.Dispose();
+
+    void IVersionSink.Add(in KvRow row) => _writer.Add(
+        new SegmentRow { Version = row, ValueLength = row.Value.Length, Checksum = StateFormat.Checksum(0, row.Value) },
+        row.Value,
+        ++_rows);
+}

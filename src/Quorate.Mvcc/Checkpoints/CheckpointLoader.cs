@@ -1,0 +1,77 @@
+namespace Quorate.Mvcc;
+
+/// <summary>
+/// Builds a state machine from a checkpoint, one segment at a time. It reads only their indexes; the values stay in the
+/// files. After an exception it can only be disposed.
+/// </summary>
+internal sealed class CheckpointLoader : IDisposable
+{
+    private readonly Checkpoint _checkpoint;
+    private readonly SegmentIndex _index = new();
+    private readonly List<Segment> _loaded = [];
+    private StateMachine? _state;
+
+    /// <param name="checkpoint">The checkpoint, which this owns from now on.</param>
+    /// <param name="options">The settings of the state machine, with the checkpoint's record store.</param>
+    public CheckpointLoader(Checkpoint checkpoint, StateMachineOptions options)
+    {
+        _checkpoint = checkpoint;
+        _state = new StateMachine(options);
+        _state.BeginRestore();
+        TotalBytes = checkpoint.Root.Segments.Sum(static segment => (long)segment.IndexBytes);
+    }
+
+    /// <summary>The size of all indexes.</summary>
+    public long TotalBytes { get; }
+
+    /// <summary>The size of those that it has read.</summary>
+    public long LoadedBytes { get; private set; }
+
+    /// <summary>Loads the next segment. Returns false if there is none left.</summary>
+    public bool Step()
+    {
+        if (_loaded.Count == _checkpoint.Files.Count)
+        {
+            return false;
+        }
+
+        var (file, info) = (_checkpoint.Files[_loaded.Count], _checkpoint.Root.Segments[_loaded.Count]);
+        var (table, offsets) = (_state!.Table, GC.AllocateUninitializedArray<int>(info.Rows));
+        var (firstRow, firstRevision) = (_loaded is [.., var last] ? last.LastRow + 1 : 1, 0L);
+        _index.Load(file, info);
+        for (var ordinal = 0; ordinal < offsets.Length; ordinal++)
+        {
+            offsets[ordinal] = _index.ValueOffset;
+            var row = _index.Next();
+            firstRevision = ordinal == 0 ? row.Version.ModRevision : firstRevision;
+            if (!info.IsDead(ordinal))
+            {
+                table.Add(row, firstRow + ordinal);
+            }
+        }
+
+        _loaded.Add(new Segment(file, info, firstRevision, firstRow, Rows: null, offsets));
+        LoadedBytes += info.IndexBytes;
+        return true;
+    }
+
+    /// <summary>Builds the key index and hands over the state machine, after the last step.</summary>
+    public StateMachine Complete()
+    {
+        var (state, root) = (_state!, _checkpoint.Root);
+        StoreInvariant.Holds(_loaded.Count == root.Segments.Count, "all segments are loaded before the state is used");
+        state.Table.Segments!.Restore([.. _loaded], root.Meta, state.Options.SegmentBytes);
+        _checkpoint.ReleaseOwnership();
+        state.EndRestore(root.Meta, root.Tables);
+        _state = null;
+        return state;
+    }
+
+    /// <inheritdoc/>
+    public void Dispose()
+    {
+        _state?.Dispose();
+        _index.Dispose();
+        _checkpoint.Dispose();
+    }
+}

@@ -1,0 +1,206 @@
+namespace Quorate.Mvcc;
+
+/// <summary>
+/// A checkpoint being written, on another thread than the writer's, from a pinned view. It marks the versions that
+/// compactions have removed since the last one, replaces some sparse segments, and writes the tail to new segments. The
+/// caller then stores its <see cref="Root"/>, and the writer adopts it. After an exception it can only be disposed.
+/// </summary>
+internal sealed unsafe class StateCheckpoint : IDisposable
+{
+    // Rewriting must keep up with the writes that make segments sparse; see RewritePlan.
+    private const int RewrittenPerFlushed = 2;
+
+    private readonly ReadView _view;
+    private readonly SegmentSet _set;
+    private readonly Segment[] _marked;
+    private readonly List<Segment> _result = [];
+    private readonly SegmentWriter _writer;
+    private readonly ValueReader _values;
+    private readonly long _rewriteBytes;
+    private bool[]? _isReplaced;
+
+    // The next segment to mark, and later the next one to keep or replace. The tail comes after the last.
+    private int _at;
+    private RecordScan _records;
+    private long _lastRow;
+    private bool _isCopying;
+
+    /// <param name="owner">The state machine.</param>
+    /// <param name="tailEnd">The end of its tail; see <see cref="SegmentTable.TailEnd"/>.</param>
+    /// <param name="rewrites">Whether it may copy the live values out of sparse segments.</param>
+    public StateCheckpoint(StateMachine owner, (long Row, long Bytes) tailEnd, bool rewrites)
+    {
+        _view = owner.OpenView();
+        _set = _view.Root.Segments!;
+        _marked = [.. _set.Files];
+        _writer = new SegmentWriter(owner.Options, _result.Add);
+        _values = ValueReader.ForScan(_set);
+        _rewriteBytes =
+            rewrites ? Math.Max(owner.Options.SegmentBytes, RewrittenPerFlushed * _view.Stats.UnflushedBytes) : 0;
+        (Owner, TailEnd, Rewrites) = (owner, tailEnd, rewrites);
+        (Applied, Compact, CompactedBytes) = (_view.Applied, _view.CompactRevision.Value, owner.Table.CompactedBytes);
+    }
+
+    /// <summary>The state machine that it is of.</summary>
+    public StateMachine Owner { get; }
+
+    /// <summary>The last entry in it.</summary>
+    public AppliedId Applied { get; }
+
+    /// <summary>Its compact revision.</summary>
+    public long Compact { get; }
+
+    /// <inheritdoc cref="KvTable.CompactedBytes"/>
+    public long CompactedBytes { get; }
+
+    /// <summary>Where the tail ended when it began.</summary>
+    public (long Row, long Bytes) TailEnd { get; }
+
+    /// <summary>Whether it may copy the live values out of sparse segments.</summary>
+    public bool Rewrites { get; }
+
+    /// <summary>The segments of the checkpoint before it.</summary>
+    public Segment[] Base => _set.Files;
+
+    /// <summary>The size of those that it has replaced.</summary>
+    public long ReplacedBytes { get; private set; }
+
+    /// <summary>How many bytes it has written to new segments so far.</summary>
+    public long WrittenBytes { get; private set; }
+
+    /// <summary>Its root; null until all segments are durable.</summary>
+    public CheckpointRoot? Root { get; private set; }
+
+    /// <summary>Marks one segment, or writes about so many bytes. The last step sets <see cref="Root"/>.</summary>
+    public void Step(int bytesMax)
+    {
+        _writer.PieceBytes = bytesMax;
+        if (_isReplaced is null)
+        {
+            MarkNext();
+        }
+        else if (_isCopying)
+        {
+            Copy(bytesMax);
+        }
+        else if (_at <= _marked.Length)
+        {
+            BeginNextCopy(_isReplaced);
+        }
+        else
+        {
+            _writer.Seal();
+            var segments = _result.ConvertAll(static segment => segment.Info);
+            Root = new CheckpointRoot(segments, MetaRow.Of(_view.Root), _view.Root.Tables);
+            _view.Dispose();
+        }
+    }
+
+    /// <summary>All its segments. The caller owns the new files from now on.</summary>
+    public Segment[] TakeSegments()
+    {
+        StoreInvariant.Holds(Root is not null, "only a complete checkpoint is adopted");
+        _writer.ReleaseOwnership();
+        return [.. _result];
+    }
+
+    /// <inheritdoc/>
+    public void Dispose()
+    {
+        _writer.Dispose();
+        _values.Dispose();
+        _view.Dispose();
+    }
+
+    private void MarkNext()
+    {
+        if (Compact == _set.Compact || _at == _marked.Length || _marked[_at].FirstRevision > Compact)
+        {
+            _isReplaced = RewritePlan.Choose(_marked, Owner.Options.SegmentBytes, _rewriteBytes);
+            _at = 0;
+            return;
+        }
+
+        // Records that the compactor has already dropped from memory are dead too, so it begins with all of them dead.
+        var segment = _marked[_at];
+        var dead = new byte[(segment.Info.Rows + 7) / 8];
+        dead.AsSpan().Fill(byte.MaxValue);
+        dead[^1] >>= -segment.Info.Rows & 7;
+        var (liveRows, liveBytes) = (0, 0L);
+        Seek(segment.FirstRevision, segment.FirstRow, segment.LastRow);
+        while (Next() is var record && record is not null)
+        {
+            if (Record.IsKept(record, Compact))
+            {
+                var ordinal = segment.OrdinalOf(record->Row);
+                dead[ordinal >> 3] &= (byte)~(1 << (ordinal & 7));
+                liveBytes += SegmentRow.BytesOf(record->KeyLength, record->ValueLength);
+                liveRows++;
+            }
+        }
+
+        var info = segment.Info with { LiveBytes = liveBytes, Dead = liveRows == segment.Info.Rows ? [] : dead };
+        _marked[_at++] = segment with { Info = info };
+    }
+
+    // Neighbors that are replaced, and the tail after them, share new segments.
+    private void BeginNextCopy(bool[] isReplaced)
+    {
+        for (; _at < _marked.Length && !isReplaced[_at]; _at++)
+        {
+            _writer.Seal();
+            _result.Add(_marked[_at]);
+        }
+
+        if (_at < _marked.Length)
+        {
+            var segment = _marked[_at];
+            ReplacedBytes += segment.Info.FileBytes;
+            Seek(segment.FirstRevision, segment.FirstRow, segment.LastRow);
+        }
+        else
+        {
+            Seek(_set.TailRevision, _set.TailStart, TailEnd.Row - 1);
+        }
+
+        (_at, _isCopying) = (_at + 1, true);
+    }
+
+    private void Copy(int bytesMax)
+    {
+        for (var read = 0L; read < bytesMax;)
+        {
+            var record = Next();
+            if (record is null)
+            {
+                _isCopying = false;
+                return;
+            }
+
+            var bytes = SegmentRow.BytesOf(record->KeyLength, record->ValueLength);
+            if (Record.IsKept(record, Compact))
+            {
+                _writer.Add(SegmentRow.Of(record), _values.Read(record), record->Row);
+                WrittenBytes += bytes;
+                read += bytes;
+            }
+            else
+            {
+                read += Record.HeadBytes;
+            }
+        }
+    }
+
+    private void Seek(long revision, long firstRow, long lastRow)
+    {
+        // One revision may span several segments.
+        (_records, _lastRow) = (RecordScan.From(_view.Root.Records, revision), lastRow);
+        var ahead = _records;
+        while (ahead.Next() is var record && record is not null && record->Row < firstRow)
+        {
+            _records = ahead;
+        }
+    }
+
+    private Record* Next() => _records.Next() is var record && record is not null && record->Row <= _lastRow ? record : null;
+}

@@ -1,0 +1,50 @@
+namespace Quorate.Mvcc;
+
+/// <summary>Chooses the segments that a checkpoint replaces by new ones with only their live versions.</summary>
+internal static class RewritePlan
+{
+    // Frequent checkpoints leave small segments. So many in a row are merged.
+    private const int SmallRunMin = 8;
+
+    /// <summary>Marks the segments to replace, oldest first.</summary>
+    /// <param name="segments">All segments.</param>
+    /// <param name="segmentBytes">The size of a full segment.</param>
+    /// <param name="bytesMax">About how many bytes may be copied. Segments without a live version cost nothing.</param>
+    public static bool[] Choose(Segment[] segments, int segmentBytes, long bytesMax)
+    {
+        var chosen = Array.ConvertAll(segments, static segment => segment.Info.LiveBytes == 0);
+        for (var first = 0; first < segments.Length && bytesMax > 0;)
+        {
+            var end = first;
+            while (end < segments.Length && IsCandidate(segments[end], segmentBytes))
+            {
+                end++;
+            }
+
+            // Small neighbors are merged with a sparse segment only if there are many of them.
+            var mergesAll = end - first >= SmallRunMin;
+            for (var at = first; at < end && bytesMax > 0; at++)
+            {
+                if (mergesAll || NeedsRewrite(segments[at]))
+                {
+                    chosen[at] = true;
+                    bytesMax -= segments[at].Info.LiveBytes;
+                }
+            }
+
+            first = end + 1;
+        }
+
+        return chosen;
+    }
+
+    // A damaged value cannot be copied.
+    private static bool IsCandidate(Segment segment, int segmentBytes) =>
+        segment.File.Damage != SegmentDamage.Value
+        && (NeedsRewrite(segment) || segment.Info.FileBytes < segmentBytes / 4);
+
+    // Rewriting at one third dead keeps the files within 1.5 times their live bytes, and copies at most two bytes for
+    // each one that it frees.
+    private static bool NeedsRewrite(Segment segment) =>
+        segment.Info.LiveBytes * 3 <= segment.Info.FileBytes * 2 || segment.File.Damage == SegmentDamage.Index;
+}

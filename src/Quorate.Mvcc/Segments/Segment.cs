@@ -1,0 +1,26 @@
+namespace Quorate.Mvcc;
+
+/// <summary>An open segment file, and where in it the value of each <see cref="Record.Row"/> is. Immutable.</summary>
+/// <param name="File">The file.</param>
+/// <param name="Info">Its entry in the newest checkpoint.</param>
+/// <param name="FirstRevision">The revision of its first version.</param>
+/// <param name="FirstRow">The row number of that version.</param>
+/// <param name="Rows">The row numbers of all its versions; null if they are consecutive.</param>
+/// <param name="Offsets">The offsets of their values.</param>
+internal sealed record Segment(
+    ISegmentFile File, SegmentInfo Info, long FirstRevision, long FirstRow, long[]? Rows, int[] Offsets)
+{
+    /// <summary>The batch of the first root that uses the file; 0 until the writer has adopted it.</summary>
+    public long BornIn { get; init; }
+
+    /// <summary>The row number of its last version.</summary>
+    public long LastRow => Rows is null ? FirstRow + Offsets.Length - 1 : Rows[^1];
+
+    /// <summary>The place of a version in the file.</summary>
+    public int OrdinalOf(long row)
+    {
+        var ordinal = Rows is null ? row - FirstRow : Array.BinarySearch(Rows, row);
+        StoreInvariant.Holds((ulong)ordinal < (ulong)Offsets.Length, "every version that can be read has a value");
+        return (int)ordinal;
+    }
+}

@@ -1,0 +1,66 @@
+namespace Quorate.Mvcc;
+
+/// <summary>Reads the index of one segment file at a time, and walks through its entries.</summary>
+internal sealed class SegmentIndex : IDisposable
+{
+    private readonly NativeBuffer _bytes = new();
+    private int _at;
+
+    /// <summary>The place of the entry that <see cref="Next"/> returns.</summary>
+    public int Ordinal { get; private set; }
+
+    /// <summary>The offset of that entry's value.</summary>
+    public int ValueOffset { get; private set; }
+
+    /// <summary>Whether there is another entry.</summary>
+    public bool HasNext => _at < _bytes.Length;
+
+    /// <summary>Verifies an index piece by piece, without keeping it. Enumerating throws if it is damaged.</summary>
+    /// <returns>How many bytes each step has read.</returns>
+    public static IEnumerable<int> Verify(ISegmentFile file, SegmentInfo info, int stepBytes)
+    {
+        var (piece, checksum) = (new byte[Math.Min(stepBytes, info.IndexBytes)], 0u);
+        for (long at = info.IndexOffset; at < info.FileBytes; at += piece.Length)
+        {
+            var read = file.Read(at, piece);
+            checksum = StateFormat.Checksum(checksum, piece.AsSpan(0, read));
+            yield return read;
+        }
+
+        Require(file, info, checksum);
+    }
+
+    /// <summary>Reads an index, and moves to its first entry. Throws if it is damaged.</summary>
+    public void Load(ISegmentFile file, SegmentInfo info)
+    {
+        _bytes.Clear();
+        var read = file.Read(info.IndexOffset, _bytes.Append(info.IndexBytes));
+        _at = _bytes.Length;
+        Require(file, info, StateFormat.Checksum(0, _bytes.Span[..read]));
+        (_at, Ordinal, ValueOffset) = (0, 0, SegmentInfo.Magic.Length);
+    }
+
+    /// <summary>The next entry, valid until another index is loaded.</summary>
+    public SegmentRow Next()
+    {
+        var row = SegmentRow.Read(_bytes.Span[_at..]);
+        (_at, Ordinal, ValueOffset) = (_at + row.Length, Ordinal + 1, ValueOffset + row.ValueLength);
+        return row;
+    }
+
+    /// <inheritdoc/>
+    public void Dispose() => _bytes.Dispose();
+
+    private static void Require(ISegmentFile file, SegmentInfo info, uint checksum)
+    {
+        if (file.Length is var length && length != info.FileBytes)
+        {
+            throw file.Damaged(SegmentDamage.Index, 0, $"the file has {length} bytes instead of {info.FileBytes}");
+        }
+
+        if (checksum != info.IndexChecksum)
+        {
+            throw file.Damaged(SegmentDamage.Index, info.IndexOffset, "checksum mismatch in the segment's index");
+        }
+    }
+}

@@ -1,0 +1,84 @@
+using System.Buffers;
+using System.Text;
+
+namespace Quorate.Mvcc;
+
+/// <summary>Reads and verifies values of segment files in a pooled buffer. For one thread at a time.</summary>
+/// <param name="readAheadBytes">How much to read at once, if the following values will be wanted too.</param>
+internal struct SegmentReader(int readAheadBytes) : IDisposable
+{
+    /// <summary>The read-ahead for a scan in revision order.</summary>
+    public const int ScanBytes = 64 << 10;
+
+    private const int KeyBytesShown = 200;
+
+    private byte[]? _buffer;
+    private (ISegmentFile? File, int Start, int Length) _loaded;
+
+    /// <summary>The buffer, for the caller's own use until the next read.</summary>
+    public Span<byte> Borrow(int length)
+    {
+        _loaded = default;
+        if (_buffer is null || _buffer.Length < length)
+        {
+            Dispose();
+            _buffer = ArrayPool<byte>.Shared.Rent(length);
+        }
+
+        return _buffer.AsSpan(0, length);
+    }
+
+    /// <summary>Reads one value, which is valid until the next call. Throws if it is damaged.</summary>
+    /// <param name="file">The file.</param>
+    /// <param name="offset">Where the value begins.</param>
+    /// <param name="row">Its entry in the index.</param>
+    public ReadOnlySpan<byte> Read(ISegmentFile file, int offset, scoped in SegmentRow row)
+    {
+        var length = row.ValueLength;
+        if (length == 0)
+        {
+            return [];
+        }
+
+        if (_loaded.File != file || offset < _loaded.Start || offset + length > _loaded.Start + _loaded.Length)
+        {
+            var read = file.Read(offset, Borrow(Math.Max(length, readAheadBytes)));
+            _loaded = (file, offset, read);
+        }
+
+        var value = _buffer.AsSpan(offset - _loaded.Start, Math.Min(length, _loaded.Length));
+        if (value.Length != length || StateFormat.Checksum(0, value) != row.Checksum)
+        {
+            throw file.Damaged(
+                SegmentDamage.Value,
+                offset,
+                $"checksum mismatch in the value of key \"{Escape(row.Version.Key)}\" at revision "
+                + $"{row.Version.ModRevision}");
+        }
+
+        return value;
+    }
+
+    /// <summary>Returns the buffer to its pool. The reader can be used again.</summary>
+    public void Dispose()
+    {
+        if (_buffer is not null)
+        {
+            ArrayPool<byte>.Shared.Return(_buffer);
+        }
+
+        (_buffer, _loaded) = (null, default);
+    }
+
+    private static string Escape(ReadOnlySpan<byte> key)
+    {
+        var text = new StringBuilder();
+        foreach (var one in key[..Math.Min(key.Length, KeyBytesShown)])
+        {
+            var isPlain = one is >= (byte)' ' and <= (byte)'~' and not ((byte)'"' or (byte)'\\');
+            text.Append(isPlain ? $"{(char)one}" : $"\\x{one:x2}");
+        }
+
+        return key.Length > KeyBytesShown ? $"{text}..." : $"{text}";
+    }
+}

@@ -1,0 +1,52 @@
+using System.Buffers.Binary;
+
+namespace Quorate.Mvcc;
+
+/// <summary>
+/// One entry in the index of a segment file.
+/// <code>| value length u32 | value checksum u32 | a row of the table kv, without its value |  little endian</code>
+/// </summary>
+internal readonly ref struct SegmentRow
+{
+    private const int OwnBytes = 2 * sizeof(uint);
+
+    /// <summary>The version. Its value is empty.</summary>
+    public KvRow Version { get; init; }
+
+    /// <summary>The length of the value.</summary>
+    public int ValueLength { get; init; }
+
+    /// <summary>The CRC-32C of the value.</summary>
+    public uint Checksum { get; init; }
+
+    /// <summary>The length of this entry.</summary>
+    public int Length => BytesOf(Version.Key.Length, valueLength: 0);
+
+    /// <summary>What a version takes in a segment file: its entry and its value.</summary>
+    public static int BytesOf(int keyLength, int valueLength) =>
+        OwnBytes + StateFormat.KvFixedBytes + keyLength + valueLength;
+
+    /// <summary>What versions take in a snapshot, where a length stands in place of each entry's own fields.</summary>
+    public static long ToSnapshotBytes(long bytes, int rows) => bytes - ((long)rows * (OwnBytes - sizeof(uint)));
+
+    /// <summary>The entry for a record.</summary>
+    public static unsafe SegmentRow Of(Record* record) =>
+        new() { Version = KvRow.Of(record, []), ValueLength = record->ValueLength, Checksum = record->Checksum };
+
+    /// <summary>Decodes the first entry of a verified index.</summary>
+    public static SegmentRow Read(ReadOnlySpan<byte> index) => new()
+    {
+        ValueLength = BinaryPrimitives.ReadInt32LittleEndian(index),
+        Checksum = BinaryPrimitives.ReadUInt32LittleEndian(index[sizeof(int)..]),
+        Version = KvRow.Read(
+            index.Slice(OwnBytes, StateFormat.KvFixedBytes + (int)KvRow.KeyLengthOf(index[OwnBytes..]))),
+    };
+
+    /// <summary>Encodes the entry.</summary>
+    public void Write(Span<byte> target)
+    {
+        BinaryPrimitives.WriteInt32LittleEndian(target, ValueLength);
+        BinaryPrimitives.WriteUInt32LittleEndian(target[sizeof(int)..], Checksum);
+        Version.WriteWithoutValue(target[OwnBytes..]);
+    }
+}

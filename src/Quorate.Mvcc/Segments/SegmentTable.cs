@@ -1,0 +1,107 @@
+namespace Quorate.Mvcc;
+
+/// <summary>
+/// The writer's side of the values: it appends them to the tail, and replaces the tail by segment files when a
+/// checkpoint is durable. Blocks and files that it no longer uses are released when no pinned root can reach them.
+/// </summary>
+internal sealed class SegmentTable(RevisionLog log, long cacheBytes) : IDisposable
+{
+    private readonly List<(Segment Segment, long RetiredIn)> _retired = [];
+    private long _batch;
+    private long _flushedBytes;
+    private volatile bool _hasRewriteLeft;
+
+    /// <summary>Where the values are now.</summary>
+    public SegmentSet Current { get; private set; } =
+        new([], [], TailStart: 1, TailRevision: 0, Revision.NeverCompacted.Value, new ValueCache(cacheBytes));
+
+    /// <summary>The next row number, and the size in segment files of all rows that were ever appended.</summary>
+    public (long Row, long Bytes) TailEnd { get; private set; } = (1, 0);
+
+    /// <inheritdoc cref="StateMachineStats.UnflushedBytes"/>
+    public long UnflushedBytes => TailEnd.Bytes - _flushedBytes;
+
+    /// <inheritdoc cref="StateMachineStats.SegmentBytes"/>
+    public long FileBytes { get; private set; }
+
+    /// <summary>Whether some segments should be rewritten. Any thread.</summary>
+    public bool HasRewriteLeft => _hasRewriteLeft;
+
+    /// <summary>Whether files are waiting for their last reader.</summary>
+    public bool HasRetired => _retired.Count > 0;
+
+    /// <summary>Begins a batch; what is appended or adopted from now on belongs to its root.</summary>
+    public void BeginBatch(long batch) => _batch = batch;
+
+    /// <summary>Appends the value of a new version, and returns its row number.</summary>
+    public long Append(int keyLength, ReadOnlySpan<byte> value)
+    {
+        var row = TailEnd.Row;
+        while (Current.Tail is not [.., var last] || !last.TryAppend(row, value))
+        {
+            var chunk = log.Chunks.Open(Math.Max(log.ChunkBytes, TailBlock.CapacityFor(value.Length)), _batch);
+            Current = Current with { Tail = [.. Current.Tail, new TailBlock(chunk, row)] };
+        }
+
+        TailEnd = (row + 1, TailEnd.Bytes + SegmentRow.BytesOf(keyLength, value.Length));
+        return row;
+    }
+
+    /// <summary>Takes ownership of the segments that an empty state was loaded from.</summary>
+    public void Restore(Segment[] files, in MetaRow meta, int segmentBytes)
+    {
+        TailEnd = (files is [.., var last] ? last.LastRow + 1 : 1, 0);
+        Use(files, [], TailEnd.Row, meta, segmentBytes);
+    }
+
+    /// <summary>Takes ownership of the segments of a durable checkpoint, in place of what they replace.</summary>
+    public void Adopt(StateCheckpoint checkpoint, int segmentBytes)
+    {
+        StoreInvariant.Holds(checkpoint.Base == Current.Files, "one checkpoint is under way at a time");
+        var files = checkpoint.TakeSegments();
+        var kept = files.Select(static segment => segment.Info.Id).Order().ToArray();
+        _retired.AddRange(Current.Files
+            .Where(segment => Array.BinarySearch(kept, segment.Info.Id) < 0)
+            .Select(segment => (segment, _batch)));
+
+        var (tail, end, flushed) = (Current.Tail, checkpoint.TailEnd.Row, 0);
+        while (flushed < tail.Length && (flushed + 1 < tail.Length ? tail[flushed + 1].FirstRow : TailEnd.Row) <= end)
+        {
+            log.Retire(tail[flushed++].Chunk);
+        }
+
+        _flushedBytes = checkpoint.TailEnd.Bytes;
+        Use(files, tail[flushed..], end, checkpoint.Root!.Meta, segmentBytes);
+    }
+
+    /// <summary>Closes the retired files that no pinned root can reach.</summary>
+    public void Sweep(List<long> pins)
+    {
+        for (var at = _retired.Count - 1; at >= 0; at--)
+        {
+            var (segment, retiredIn) = _retired[at];
+            if (!PinTable.HoldAny(pins, segment.BornIn, retiredIn))
+            {
+                segment.File.Dispose();
+                _retired.RemoveAt(at);
+            }
+        }
+    }
+
+    /// <summary>Closes all files. The blocks are freed with the log.</summary>
+    public void Dispose()
+    {
+        Sweep(pins: []);
+        Array.ForEach(Current.Files, static segment => segment.File.Dispose());
+        Current.Cache.Dispose();
+    }
+
+    private void Use(Segment[] files, TailBlock[] tail, long tailStart, in MetaRow meta, int segmentBytes)
+    {
+        files = [.. files.Select(segment => segment.BornIn == 0 ? segment with { BornIn = _batch } : segment)];
+        Current = new SegmentSet(
+            files, tail, tailStart, meta.Revision.Value + 1, meta.CompactRevision.Value, Current.Cache);
+        FileBytes = files.Sum(static segment => segment.Info.FileBytes);
+        _hasRewriteLeft = RewritePlan.Choose(files, segmentBytes, bytesMax: segmentBytes).Contains(true);
+    }
+}

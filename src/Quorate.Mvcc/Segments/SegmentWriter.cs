@@ -1,0 +1,110 @@
+using System.Runtime.InteropServices;
+
+namespace Quorate.Mvcc;
+
+/// <summary>
+/// Writes versions to new segment files, in revision order. It keeps the files open, and so keeps them from being
+/// deleted, until it is disposed or they are taken. After an exception it can only be disposed.
+/// </summary>
+/// <param name="options">The record store, and the size of a segment.</param>
+/// <param name="onSealed">Called with each segment that is complete and durable.</param>
+internal sealed class SegmentWriter(StateMachineOptions options, Action<Segment> onSealed) : IDisposable
+{
+    private readonly List<ISegmentFile> _created = [];
+    private readonly NativeBuffer _values = new();
+    private readonly NativeBuffer _index = new();
+    private readonly NativeBuffer _offsets = new();
+    private readonly NativeBuffer _rows = new();
+    private ISegmentFile? _file;
+    private int _valuesEnd;
+    private long _firstRevision;
+
+    /// <summary>How many bytes are written and synced at a time. A large sync delays those of the log.</summary>
+    public int PieceBytes { get; set; } = 1 << 20;
+
+    /// <summary>Adds a version.</summary>
+    /// <param name="row">Its entry in the index.</param>
+    /// <param name="value">Its value.</param>
+    /// <param name="number">Its <see cref="Record.Row"/>.</param>
+    public void Add(in SegmentRow row, ReadOnlySpan<byte> value, long number)
+    {
+        if (_file is null)
+        {
+            _created.Add(_file = options.Store!.Create());
+            SegmentInfo.Magic.CopyTo(_values.Append(SegmentInfo.Magic.Length));
+            (_valuesEnd, _firstRevision) = (SegmentInfo.Magic.Length, row.Version.ModRevision);
+        }
+
+        MemoryMarshal.Write(_offsets.Append(sizeof(int)), _valuesEnd);
+        MemoryMarshal.Write(_rows.Append(sizeof(long)), number);
+        row.Write(_index.Append(row.Length));
+        value.CopyTo(_values.Append(value.Length));
+        _valuesEnd += value.Length;
+        if (_valuesEnd + _index.Length >= options.SegmentBytes)
+        {
+            Seal();
+        }
+        else if (_values.Length >= PieceBytes)
+        {
+            Write(_file, _values);
+        }
+    }
+
+    /// <summary>Completes the current segment, if there is one. The next version begins another.</summary>
+    public void Seal()
+    {
+        if (_file is not { } file)
+        {
+            return;
+        }
+
+        var rows = MemoryMarshal.Cast<byte, long>(_rows.Span);
+        var info = new SegmentInfo(
+            file.Id,
+            rows.Length,
+            _valuesEnd,
+            _index.Length,
+            StateFormat.Checksum(0, _index.Span),
+            LiveBytes: _valuesEnd - SegmentInfo.Magic.Length + _index.Length);
+        var segment = new Segment(
+            file,
+            info,
+            _firstRevision,
+            rows[0],
+            rows[^1] - rows[0] == rows.Length - 1 ? null : rows.ToArray(),
+            MemoryMarshal.Cast<byte, int>(_offsets.Span).ToArray());
+        Write(file, _values);
+        Write(file, _index);
+        _offsets.Clear();
+        _rows.Clear();
+        _file = null;
+        onSealed(segment);
+    }
+
+    /// <summary>Hands the files of all sealed segments over to the caller.</summary>
+    public void ReleaseOwnership() => _created.Clear();
+
+    /// <inheritdoc/>
+    public void Dispose()
+    {
+        _created.ForEach(static file => file.Dispose());
+        _created.Clear();
+        _values.Dispose();
+        _index.Dispose();
+        _offsets.Dispose();
+        _rows.Dispose();
+    }
+
+    // A remainder goes with the last piece, which saves a sync.
+    private void Write(ISegmentFile file, NativeBuffer buffer)
+    {
+        for (var rest = buffer.Span; !rest.IsEmpty;)
+        {
+            var length = rest.Length < 2L * PieceBytes ? rest.Length : PieceBytes;
+            file.Append(rest[..length]);
+            rest = rest[length..];
+        }
+
+        buffer.Clear();
+    }
+}

@@ -1,0 +1,91 @@
+using System.Numerics;
+using System.Runtime.InteropServices;
+
+namespace Quorate.Mvcc;
+
+/// <summary>
+/// Values that were recently read from segment files, by row number. It saves a system call for each of them. A ring
+/// of native memory that any thread reads and writes without a lock; new entries overwrite the oldest.
+/// </summary>
+/// <remarks>
+/// A row's value never changes, so nothing is ever invalidated. A reader copies an entry, checks that the ring has not
+/// wrapped over it meanwhile, and verifies the checksum. That also catches a writer that was suspended for a whole lap.
+/// </remarks>
+internal sealed unsafe class ValueCache : IDisposable
+{
+    private const int BytesPerSlot = 128;
+    private const int LargestValueBytes = 128 << 10;
+
+    // No entry takes more than this share of the ring.
+    private const int Shares = 16;
+
+    private readonly long _size;
+    private readonly long _mask;
+    private readonly long* _positions;
+    private readonly byte* _ring;
+
+    // Starts a lap ahead, so that an empty slot looks like an entry that has been overwritten.
+    private long _head;
+
+    public ValueCache(long bytes)
+    {
+        _size = Math.Max(sizeof(long), bytes & -sizeof(long));
+        _mask = (long)BitOperations.RoundUpToPowerOf2((ulong)(_size / BytesPerSlot) | 1) - 1;
+        _positions = (long*)NativeMemory.AllocZeroed((nuint)(_mask + 1), sizeof(long));
+        _ring = (byte*)NativeMemory.Alloc((nuint)_size);
+        _head = 2 * _size;
+    }
+
+    /// <summary>Whether a value is here, and not about to be overwritten.</summary>
+    public bool Contains(long row) => Find(row, _size - (_size / Shares), out _) is not null;
+
+    /// <summary>Copies a value. On false, <paramref name="target"/> is undefined.</summary>
+    public bool TryRead(long row, uint checksum, Span<byte> target)
+    {
+        var value = Find(row, _size, out var position);
+        if (value is null || value + target.Length > _ring + _size)
+        {
+            return false;
+        }
+
+        new ReadOnlySpan<byte>(value, target.Length).CopyTo(target);
+        Volatile.ReadBarrier();
+        return Volatile.Read(ref _head) - position <= _size && StateFormat.Checksum(0, target) == checksum;
+    }
+
+    /// <summary>Adds a verified value, unless it is too large.</summary>
+    public void Add(long row, ReadOnlySpan<byte> value)
+    {
+        var bytes = (value.Length + (2L * sizeof(long)) - 1) & -sizeof(long);
+        if (value.Length > LargestValueBytes || bytes > _size / Shares)
+        {
+            return;
+        }
+
+        long position;
+        do
+        {
+            position = Interlocked.Add(ref _head, bytes) - bytes;
+        }
+        while ((position % _size) + bytes > _size);
+
+        var entry = _ring + (position % _size);
+        *(long*)entry = row;
+        value.CopyTo(new Span<byte>(entry + sizeof(long), value.Length));
+        Volatile.Write(ref _positions[row & _mask], position);
+    }
+
+    /// <inheritdoc/>
+    public void Dispose()
+    {
+        NativeMemory.Free(_positions);
+        NativeMemory.Free(_ring);
+    }
+
+    private byte* Find(long row, long ageMax, out long position)
+    {
+        position = Volatile.Read(ref _positions[row & _mask]);
+        var entry = _ring + (position % _size);
+        return Volatile.Read(ref _head) - position <= ageMax && *(long*)entry == row ? entry + sizeof(long) : null;
+    }
+}

@@ -1,0 +1,95 @@
+using System.Buffers;
+
+namespace Quorate.Mvcc;
+
+/// <summary>
+/// Reads the values of one pinned root, wherever they are. A value is valid until the reader's next call. Reading may
+/// wait for the disk, and throws if the record store fails or the value is damaged. For one thread at a time.
+/// </summary>
+internal sealed unsafe class ValueReader : IDisposable
+{
+    // Copying more would hold up an I/O thread even if it is in the page cache.
+    private const int PrefetchBytesMax = 128 << 10;
+
+    private readonly SegmentSet? _segments;
+    private readonly bool _isScan;
+    private SegmentReader _files;
+
+    /// <summary>A reader for lookups, which uses the value cache.</summary>
+    /// <param name="segments">The root's segments.</param>
+    public ValueReader(SegmentSet? segments)
+        : this(segments, isScan: false)
+    {
+    }
+
+    private ValueReader(SegmentSet? segments, bool isScan) =>
+        (_segments, _isScan, _files) = (segments, isScan, new SegmentReader(isScan ? SegmentReader.ScanBytes : 0));
+
+    /// <summary>A reader for all records in revision order. It reads ahead, and bypasses the value cache.</summary>
+    public static ValueReader ForScan(SegmentSet? segments) => new(segments, isScan: true);
+
+    /// <summary>Gets a value that needs no buffer, because it is in no file.</summary>
+    public static bool TryReadFromMemory(SegmentSet? segments, Record* record, out ReadOnlySpan<byte> value)
+    {
+        value = segments is null ? Record.InlineValue(record)
+            : record->Row >= segments.TailStart ? segments.ReadTail(record->Row, record->ValueLength)
+            : [];
+        return value.Length == record->ValueLength;
+    }
+
+    /// <summary>Whether a value can be read without waiting for the disk. This call never waits for it.</summary>
+    public static bool TryPrefetch(SegmentSet? segments, Record* record)
+    {
+        var length = record->ValueLength;
+        if (segments is null || length == 0 || record->Row >= segments.TailStart || segments.Cache.Contains(record->Row))
+        {
+            return true;
+        }
+
+        if (length > PrefetchBytesMax)
+        {
+            return false;
+        }
+
+        var (segment, offset) = segments.Locate(record->Row);
+        var buffer = ArrayPool<byte>.Shared.Rent(length);
+        var value = buffer.AsSpan(0, length);
+        var isResident =
+            segment.File.TryReadResident(offset, value) && StateFormat.Checksum(0, value) == record->Checksum;
+        if (isResident)
+        {
+            segments.Cache.Add(record->Row, value);
+        }
+
+        ArrayPool<byte>.Shared.Return(buffer);
+        return isResident;
+    }
+
+    /// <summary>The value of a record.</summary>
+    public ReadOnlySpan<byte> Read(Record* record)
+    {
+        if (TryReadFromMemory(_segments, record, out var value))
+        {
+            return value;
+        }
+
+        var cache = _isScan ? null : _segments!.Cache;
+        if (cache is not null
+            && _files.Borrow(record->ValueLength) is var copy
+            && cache.TryRead(record->Row, record->Checksum, copy))
+        {
+            return copy;
+        }
+
+        var (segment, offset) = _segments!.Locate(record->Row);
+        value = _files.Read(segment.File, offset, SegmentRow.Of(record));
+        cache?.Add(record->Row, value);
+        return value;
+    }
+
+    /// <summary>A version with its value.</summary>
+    public StoredKeyValue Show(Record* record) => Record.Show(record, Read(record));
+
+    /// <inheritdoc cref="SegmentReader.Dispose"/>
+    public void Dispose() => _files.Dispose();
+}

@@ -1,0 +1,94 @@
+using System.Buffers;
+
+namespace Quorate.Mvcc;
+
+/// <summary>Encodes a whole state in bounded steps; see docs/format/state.md.</summary>
+/// <param name="meta">Its fields.</param>
+/// <param name="tables">Its tables, apart from the keys.</param>
+/// <param name="versions">
+/// Writes about so many bytes of versions, and returns whether there may be more. Null leaves the key table empty.
+/// </param>
+internal sealed class StateEncoder(
+    MetaRow meta, ReplicatedTables tables, Func<StateWriter, IBufferWriter<byte>, int, bool>? versions)
+{
+    private readonly StateWriter _writer = new();
+    private Stage _stage;
+    private int _table;
+    private int _row;
+
+    private enum Stage
+    {
+        Head,
+        Records,
+        Tables,
+        Done,
+    }
+
+    /// <inheritdoc cref="StateSnapshot.WriteNext"/>
+    public bool WriteNext(IBufferWriter<byte> target, int bytesMax)
+    {
+        switch (_stage)
+        {
+            case Stage.Head:
+                _writer.BeginState(target, meta);
+                _stage = Stage.Records;
+                return true;
+            case Stage.Records:
+                if (versions?.Invoke(_writer, target, bytesMax) != true)
+                {
+                    _writer.EndTable(target);
+                    _stage = Stage.Tables;
+                }
+
+                return true;
+            case Stage.Tables:
+                if (!WriteTables(target, bytesMax))
+                {
+                    _writer.End(target);
+                    _stage = Stage.Done;
+                }
+
+                return true;
+            default:
+                return false;
+        }
+    }
+
+    // A table of a later level than the one in force is not there yet, on any node. Returns whether there are more.
+    private bool WriteTables(IBufferWriter<byte> target, int bytesMax)
+    {
+        var written = 0;
+        for (; _table < tables.Count; _table++, _row = 0)
+        {
+            var table = tables[_table];
+            if (table.Level > meta.FeatureLevel)
+            {
+                continue;
+            }
+
+            if (written >= bytesMax)
+            {
+                return true;
+            }
+
+            if (_row == 0)
+            {
+                _writer.BeginTable(target, table.Name, table.Version);
+            }
+
+            for (; _row < table.Rows; _row++)
+            {
+                if (_row > 0 && written >= bytesMax)
+                {
+                    return true;
+                }
+
+                written += _writer.WriteRow(target, table, _row);
+            }
+
+            _writer.EndTable(target);
+        }
+
+        return false;
+    }
+}

@@ -1,0 +1,39 @@
+namespace Quorate.Mvcc;
+
+/// <summary>
+/// Finds out, without waiting for the disk, whether a read would have to. Values that it finds in the page cache are
+/// copied to the value cache, so the read that follows makes no system call.
+/// </summary>
+internal sealed class ColdProbe : IRangeSink
+{
+    // More could push its own first values out of the cache.
+    private const int KeysMax = 1024;
+
+    private int _keys;
+
+    /// <summary>Whether a query that was probed may wait for the disk.</summary>
+    public bool IsCold { get; private set; }
+
+    ValueUse IRangeSink.Values => ValueUse.Prefetch;
+
+    /// <summary>Probes one query. It walks the index as the query does, so rule out expensive ones first.</summary>
+    public void Probe(in KvReader reader, in RangeQuery query, Revision current, Revision compact)
+    {
+        if (IsCold || query.CountOnly || reader.Segments is not { Files.Length: > 0 })
+        {
+            return;
+        }
+
+        IsCold = query.OrderBy == SortTarget.Value && !query.RangeEnd.IsEmpty;
+        if (!IsCold && !query.KeysOnly)
+        {
+            RangeReader.Read(reader, query with { NoCount = true }, current, compact, this);
+        }
+    }
+
+    bool IRangeSink.TryTake(in StoredKeyValue kv)
+    {
+        IsCold = kv.UnreadLength > 0 || ++_keys > KeysMax;
+        return !IsCold;
+    }
+}

@@ -1,0 +1,46 @@
+using Quorate.Raft;
+
+namespace Quorate.Node;
+
+/// <summary>
+/// Decides when a member with a damaged value withdraws, to be repaired like a corrupt one. Its state is not wrong, only
+/// partly unreadable, so it keeps voting and serving other keys for as long as the cluster needs it. Owned by the node
+/// loop; see docs/raft/corruption.md.
+/// </summary>
+internal sealed class DamagePolicy(GroupContext context, CoreView core, StateInUse state, Scrubber scrubber)
+{
+    // Members wait in the order of their ids, so that two damaged ones do not withdraw at the same time.
+    private const int RoundsPerRank = 4;
+    private const int TransferElections = 60;
+
+    private int _dispensableRounds;
+    private long _nextTransferTick;
+
+    /// <summary>Does one round of the health check. Returns the damage if the member must withdraw now.</summary>
+    public string? Check(ClusterVitals cluster)
+    {
+        var damage = scrubber.ValueDamage;
+        _dispensableRounds = damage is not null && cluster.IsSoundWithout(context.Self) ? _dispensableRounds + 1 : 0;
+        if (damage is null)
+        {
+            return null;
+        }
+
+        var voters = core.Config.Config.Voters.ToArray();
+        if (state.IsStuck || _dispensableRounds > RoundsPerRank * Math.Max(0, Array.IndexOf(voters, context.Self)))
+        {
+            return damage;
+        }
+
+        // This member cannot send a snapshot, so it lets another one lead while a peer may need that.
+        if (_dispensableRounds == 0 && core.Leader == context.Self && context.Clock.Now >= _nextTransferTick
+            && cluster.All.Any(vitals => !cluster.IsSound(vitals.Member))
+            && Array.FindIndex(voters, voter => voter != context.Self && cluster.IsSound(voter)) is >= 0 and var at)
+        {
+            _nextTransferTick = context.Clock.Now + (TransferElections * context.Options.ElectionTicks);
+            context.Inbox.Post(new NodeInput.TransferWanted(voters[at]));
+        }
+
+        return null;
+    }
+}

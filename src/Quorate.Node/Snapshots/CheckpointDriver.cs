@@ -1,0 +1,114 @@
+using Quorate.Mvcc;
+using Quorate.Raft;
+
+namespace Quorate.Node;
+
+/// <summary>
+/// The apply loop's part in checkpoints: it decides when one is due, begins it, adopts the result, and holds apply back
+/// when values arrive faster than the disk takes them. Unless noted, only the apply loop calls it.
+/// </summary>
+internal sealed class CheckpointDriver(MemberOptions options, StateInUse state, SnapshotCoordinator snapshots)
+{
+    // With this many segments' worth of values in memory, apply waits for the checkpoint that is under way.
+    private const int ThrottleSegments = 4;
+
+    // An idle member saves this share of a segment, so that a restart has little to replay.
+    private const int IdleShare = 16;
+
+    private readonly SnapshotSchedule _schedule = new(options, new LogIndex(state.Machine.Applied.Index));
+    private Revision _revisionAtLastCheck;
+    private volatile bool _isOverLimit;
+    private volatile bool _isWanted;
+    private volatile bool _isCheckDue;
+
+    /// <summary>The configuration as of the last applied entry.</summary>
+    public required ConfigEntry Config { get; set; }
+
+    /// <summary>Whether <see cref="Step"/> would do something. Any thread.</summary>
+    public bool HasWork => _isWanted || _isCheckDue || snapshots.HasFinished;
+
+    /// <summary>Whether apply must wait. Any thread. If checkpoints fail, the size of the log is the limit.</summary>
+    public bool IsThrottling => _isOverLimit && (snapshots.IsFlushing || snapshots.HasFinished);
+
+    /// <summary>Whether disk space is still being reclaimed after a compaction. Any thread.</summary>
+    public bool IsReclaiming => !snapshots.IsFailing && (IsReclaimDue(state.Machine) || snapshots.MayHaveGarbage);
+
+    /// <summary>Asks for a checkpoint before the next batch, if one may begin. Any thread.</summary>
+    public void Want() => _isWanted = true;
+
+    /// <summary>Asks for the periodic check of an idle member. Any thread.</summary>
+    public void Check() => _isCheckDue = true;
+
+    /// <inheritdoc cref="SnapshotSchedule.Applied"/>
+    public void Count(long entryBytes) => _schedule.Applied(entryBytes);
+
+    /// <summary>The state has been replaced by a snapshot.</summary>
+    public void Installed(SnapshotMetadata snapshot)
+    {
+        Config = new ConfigEntry(snapshot.ConfigIndex, snapshot.Config);
+        _schedule.Begun(snapshot.Last.Index);
+        BeginIfDue();
+    }
+
+    /// <summary>Does what was asked for, and adopts a finished checkpoint. Returns whether there was anything.</summary>
+    public bool Step()
+    {
+        if (!HasWork)
+        {
+            return false;
+        }
+
+        var machine = state.Machine;
+        using (var finished = snapshots.TakeFinished())
+        {
+            // A snapshot from the leader may have replaced its state.
+            if (finished?.Owner == machine)
+            {
+                machine.Adopt(finished);
+            }
+        }
+
+        var isWanted = _isWanted;
+        _isWanted = false;
+        BeginIfDue(IsIdleWithUnsavedValues(machine) || isWanted);
+        return true;
+    }
+
+    /// <summary>Begins a checkpoint if one is due and may begin.</summary>
+    public void BeginIfDue(bool isWanted = false)
+    {
+        var machine = state.Machine;
+        var (applied, unflushed) = (new LogIndex(machine.Applied.Index), machine.Stats.UnflushedBytes);
+        _isOverLimit = unflushed >= (long)ThrottleSegments * machine.Options.SegmentBytes;
+        var isDue = isWanted || unflushed >= machine.Options.SegmentBytes || IsReclaimDue(machine)
+            || _schedule.IsDue(applied, snapshots.NewestBytes);
+        if (isDue && applied != LogIndex.Zero && snapshots.MayTake)
+        {
+            _schedule.Begun(applied);
+            var last = new EntryId(new Term(machine.Applied.Term), applied);
+            snapshots.Take(
+                machine.BeginCheckpoint(snapshots.MayRewrite), new SnapshotMetadata(last, Config.Index, Config.Config));
+        }
+    }
+
+    private bool IsReclaimDue(StateMachine machine) =>
+        machine.HasCompactedSinceCheckpoint || (machine.HasSegmentsToRewrite && snapshots.MayRewrite);
+
+    private bool IsIdleWithUnsavedValues(StateMachine machine)
+    {
+        if (!_isCheckDue)
+        {
+            return false;
+        }
+
+        _isCheckDue = false;
+        if (machine.Table.HasRetired)
+        {
+            machine.Sweep();
+        }
+
+        var isIdle = _revisionAtLastCheck == machine.CurrentRevision;
+        _revisionAtLastCheck = machine.CurrentRevision;
+        return isIdle && machine.Stats.UnflushedBytes >= machine.Options.SegmentBytes / IdleShare;
+    }
+}

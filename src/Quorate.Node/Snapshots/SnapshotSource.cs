@@ -1,0 +1,82 @@
+using System.Buffers;
+using Quorate.Mvcc;
+using Quorate.Raft;
+
+namespace Quorate.Node;
+
+/// <summary>
+/// The bytes of a snapshot for one peer. A checkpoint is converted as it is sent, so this keeps what the peer has not
+/// acknowledged, to send it again after a broken connection.
+/// </summary>
+/// <param name="stored">The snapshot, which this owns from now on.</param>
+/// <param name="stepBytes">About how many bytes one call converts.</param>
+internal sealed class SnapshotSource(StoredState stored, int stepBytes) : IBufferWriter<byte>, IDisposable
+{
+    private readonly CheckpointExport? _export = stored.Checkpoint is null ? null : new(stored.Checkpoint);
+    private byte[] _window = [];
+    private long _start;
+    private int _count;
+    private long _acknowledged;
+
+    /// <summary>What it stands for.</summary>
+    public SnapshotMetadata Metadata => stored.Metadata;
+
+    /// <summary>Its length in bytes.</summary>
+    public long Length => _export?.Length ?? stored.Whole!.ContentLength;
+
+    /// <summary>Fills <paramref name="target"/> unless the snapshot ends. Returns 0 if that takes another call.</summary>
+    /// <param name="offset">Where to read; at least <paramref name="acknowledged"/>.</param>
+    /// <param name="acknowledged">The bytes before this offset will not be read again.</param>
+    /// <param name="target">Receives the bytes.</param>
+    public int Read(long offset, long acknowledged, Span<byte> target)
+    {
+        if (_export is null)
+        {
+            return stored.Whole!.ReadAt(offset, target);
+        }
+
+        _acknowledged = acknowledged;
+        var end = Math.Min(offset + target.Length, Length);
+        if (_start + _count < end)
+        {
+            var hasWritten = _export.WriteNext(this, stepBytes);
+            Invariant.Holds(hasWritten && _start + _count <= Length, "a checkpoint knows the length of its snapshot");
+        }
+
+        if (_start + _count < end)
+        {
+            return 0;
+        }
+
+        _window.AsSpan((int)(offset - _start), (int)(end - offset)).CopyTo(target);
+        return (int)(end - offset);
+    }
+
+    /// <inheritdoc/>
+    public void Dispose()
+    {
+        _export?.Dispose();
+        stored.Dispose();
+    }
+
+    void IBufferWriter<byte>.Advance(int count) => _count += count;
+
+    Memory<byte> IBufferWriter<byte>.GetMemory(int sizeHint) => Reserve(sizeHint);
+
+    Span<byte> IBufferWriter<byte>.GetSpan(int sizeHint) => Reserve(sizeHint).Span;
+
+    private Memory<byte> Reserve(int bytes)
+    {
+        if (_window.Length - _count <= bytes)
+        {
+            var dropped = (int)Math.Min(_acknowledged - _start, _count);
+            var kept = _window.AsSpan(dropped, _count - dropped);
+            var needed = kept.Length + bytes + 1;
+            _window = _window.Length >= needed + kept.Length ? _window : new byte[2 * needed];
+            kept.CopyTo(_window);
+            (_start, _count) = (_start + dropped, kept.Length);
+        }
+
+        return _window.AsMemory(_count);
+    }
+}

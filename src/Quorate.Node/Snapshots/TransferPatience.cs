@@ -1,0 +1,15 @@
+namespace Quorate.Node;
+
+/// <summary>How long a snapshot transfer waits for a broken connection. The more it would lose, the longer.</summary>
+internal static class TransferPatience
+{
+    private const long BytesPerElection = 4 * 1024 * 1024;
+    private const int ExtraElectionsMax = 300;
+
+    /// <summary>The limit in ticks.</summary>
+    /// <param name="options">The settings of the member.</param>
+    /// <param name="elections">The limit in election timeouts for a transfer that has just begun.</param>
+    /// <param name="bytes">How much has been transferred.</param>
+    public static long Ticks(MemberOptions options, int elections, long bytes) =>
+        (elections + Math.Min(bytes / BytesPerElection, ExtraElectionsMax)) * options.ElectionTicks;
+}

@@ -1,0 +1,142 @@
+using Quorate.Mvcc;
+using Quorate.Raft;
+using Quorate.Storage;
+
+namespace Quorate.Node;
+
+/// <summary>
+/// The checkpoints of one group. Each is a small snapshot file, its root, and the segment files that the root lists;
+/// see docs/format/segment.md. One thread saves checkpoints and deletes garbage. Any thread may open one.
+/// </summary>
+/// <remarks>
+/// A root gets its name only after it and its segments are durable and have been read back. A segment is deleted only
+/// when no root lists it and nothing has it open.
+/// </remarks>
+internal sealed class CheckpointStore
+{
+    // Keeps a segment from being taken for garbage between reading a root and opening its files.
+    private readonly Lock _gate = new();
+    private readonly Queue<ulong> _garbage = new();
+    private long _changes = 1;
+    private long _cleanedAt;
+
+    /// <param name="snapshots">The directory of the roots and segments.</param>
+    /// <param name="options">The settings of the state machines.</param>
+    /// <param name="valueCacheBytes">The size of each one's value cache.</param>
+    public CheckpointStore(SnapshotDirectory snapshots, StateMachineOptions options, long valueCacheBytes)
+    {
+        Snapshots = snapshots;
+        Segments = new SegmentStore(snapshots);
+        StateOptions = options.WithStore(Segments, valueCacheBytes);
+    }
+
+    /// <summary>The roots.</summary>
+    public SnapshotDirectory Snapshots { get; }
+
+    /// <summary>The segments.</summary>
+    public SegmentStore Segments { get; }
+
+    /// <summary>The settings for a state machine that keeps its values here.</summary>
+    public StateMachineOptions StateOptions { get; }
+
+    /// <summary>Whether <see cref="DeleteGarbage"/> may have something to do. Any thread.</summary>
+    public bool MayHaveGarbage => Interlocked.Read(ref _cleanedAt) != Changes;
+
+    private long Changes => Interlocked.Read(ref _changes) + Segments.Closed;
+
+    /// <summary>Opens the snapshot that ends with an entry; null if there is none.</summary>
+    /// <exception cref="DamageException">Its root is damaged, or a segment is missing.</exception>
+    public StoredState? Open(EntryId last)
+    {
+        lock (_gate)
+        {
+            return Snapshots.Open(last) is { } reader ? StoredState.Open(reader, StateOptions) : null;
+        }
+    }
+
+    /// <summary>Stores a root whose segments are durable, and returns the size of the whole checkpoint.</summary>
+    /// <exception cref="DiskFullException">There is no space for it.</exception>
+    /// <exception cref="DamageException">The disk has not stored what was written.</exception>
+    public long Save(SnapshotMetadata metadata, CheckpointRoot root)
+    {
+        Snapshots.Files.SyncDirectory(Snapshots.Location);
+        using var writer = Snapshots.Create(metadata);
+        foreach (var piece in root.Encode())
+        {
+            writer.Append(piece.Span);
+        }
+
+        writer.Complete(verifies: true);
+        Interlocked.Increment(ref _changes);
+        return writer.BytesWritten + root.SegmentBytes;
+    }
+
+    /// <inheritdoc cref="SnapshotDirectory.Retain"/>
+    public void Retain(int count, LogIndex upTo)
+    {
+        Snapshots.Retain(count, upTo);
+        Interlocked.Increment(ref _changes);
+    }
+
+    /// <summary>Deletes one segment that is no longer needed. Returns false if there was nothing to do.</summary>
+    public bool DeleteGarbage()
+    {
+        var changes = Changes;
+        if (_garbage.Count == 0 && changes == _cleanedAt)
+        {
+            return false;
+        }
+
+        try
+        {
+            if (_garbage.TryDequeue(out var id))
+            {
+                Segments.Delete(id);
+                return true;
+            }
+
+            FindGarbage();
+        }
+        catch (StorageException fault)
+        {
+            // It is tried again after the next checkpoint.
+            Snapshots.Report(new StorageFact.LeftoverStays(fault.Path, fault.Message));
+            _garbage.Clear();
+        }
+
+        if (_garbage.Count == 0)
+        {
+            Interlocked.Exchange(ref _cleanedAt, changes);
+        }
+
+        return true;
+    }
+
+    private void FindGarbage()
+    {
+        lock (_gate)
+        {
+            var closed = Segments.ListClosed();
+            if (closed.Count > 0)
+            {
+                closed.Except(Snapshots.List().SelectMany(ListSegments)).ToList().ForEach(_garbage.Enqueue);
+            }
+        }
+    }
+
+    private IEnumerable<ulong> ListSegments(SnapshotMetadata snapshot)
+    {
+        try
+        {
+            using var reader = Snapshots.Open(snapshot.Last);
+            return reader is null || CheckpointRoot.ReadSegments(reader.ReadNext) is not { } segments
+                ? []
+                : segments.Select(static segment => segment.Id);
+        }
+        catch (Exception fault) when (fault is StateFormatException or DamageException { MayPass: false })
+        {
+            // That root can never be loaded. If it is the newest, the running state has its segments open.
+            return [];
+        }
+    }
+}

@@ -1,0 +1,84 @@
+using System.Buffers;
+using Quorate.Mvcc;
+using Quorate.Storage;
+
+namespace Quorate.Node;
+
+/// <summary>An open segment file, shared by all its users. The <see cref="SegmentStore"/> counts them.</summary>
+internal sealed class SegmentFile(SegmentStore store, ulong id, IFile file) : ISegmentFile
+{
+    private const int VerifyBytes = 64 * 1024;
+
+    private long _written;
+    private volatile SegmentDamage _damage;
+
+    /// <inheritdoc/>
+    public ulong Id => id;
+
+    /// <inheritdoc/>
+    public long Length => file.Length;
+
+    /// <inheritdoc/>
+    public SegmentDamage Damage => _damage;
+
+    /// <summary>How often it is open. Guarded by the store's lock.</summary>
+    public int Users { get; set; } = 1;
+
+    /// <inheritdoc/>
+    public void Append(ReadOnlySpan<byte> bytes)
+    {
+        file.Write(_written, bytes);
+        file.Sync();
+        var buffer = ArrayPool<byte>.Shared.Rent(VerifyBytes);
+        for (int length; (length = Math.Min(bytes.Length, VerifyBytes)) > 0; bytes = bytes[length..])
+        {
+            DamageCheck.Read(file, _written, buffer.AsSpan(0, length));
+            if (!bytes.StartsWith(buffer.AsSpan(0, length)))
+            {
+                throw new DamageException(file.Path, _written, "the disk has not stored what was written");
+            }
+
+            _written += length;
+        }
+
+        ArrayPool<byte>.Shared.Return(buffer);
+    }
+
+    /// <inheritdoc/>
+    public int Read(long offset, Span<byte> target)
+    {
+        try
+        {
+            return file.Read(offset, target);
+        }
+        catch (StorageException fault) when (fault is not DamageException)
+        {
+            throw new DamageException(file.Path, offset, $"it cannot be read ({fault.Message})", fault);
+        }
+    }
+
+    /// <inheritdoc/>
+    public bool TryReadResident(long offset, Span<byte> target) =>
+        file is IResidentFile resident && resident.TryReadResident(offset, target);
+
+    /// <inheritdoc/>
+    public Exception Damaged(SegmentDamage damage, long offset, string what)
+    {
+        if (damage > _damage)
+        {
+            _damage = damage;
+            store.Report(this, new StorageFact.SegmentDamaged(file.Path, what, damage == SegmentDamage.Value));
+        }
+
+        return new DamageException(file.Path, offset, what);
+    }
+
+    /// <summary>Ends one use. The last one closes the file.</summary>
+    public void Dispose()
+    {
+        if (store.Release(this))
+        {
+            file.Dispose();
+        }
+    }
+}

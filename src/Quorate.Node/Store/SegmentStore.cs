@@ -1,0 +1,139 @@
+using Quorate.Mvcc;
+using Quorate.Raft;
+using Quorate.Storage;
+
+namespace Quorate.Node;
+
+/// <summary>
+/// The segment files in a snapshot directory: which are open, and which are damaged. Any thread may call. Its lock is
+/// never held during I/O, because an I/O thread may close the last view of a file.
+/// </summary>
+internal sealed class SegmentStore : IRecordStore
+{
+    private readonly SnapshotDirectory _directory;
+    private readonly Lock _gate = new();
+    private readonly SortedDictionary<ulong, SegmentFile> _open = [];
+    private (SegmentFile File, string Finding)? _valueDamage;
+    private ulong _lastId;
+    private long _closed;
+
+    public SegmentStore(SnapshotDirectory directory)
+    {
+        _directory = directory;
+        _lastId = ListFiles().LastOrDefault();
+    }
+
+    /// <summary>How many files have been closed so far. Each may have become garbage.</summary>
+    public long Closed => Interlocked.Read(ref _closed);
+
+    /// <summary>Describes a damaged value in a file that is still in use; null if none has been found.</summary>
+    public string? ValueDamage
+    {
+        get
+        {
+            lock (_gate)
+            {
+                return _valueDamage is { File.Users: > 0 } damage ? damage.Finding : null;
+            }
+        }
+    }
+
+    /// <inheritdoc/>
+    public ISegmentFile Create()
+    {
+        var id = Interlocked.Increment(ref _lastId);
+        return Register(id, _directory.Files.Create(PathOf(id)));
+    }
+
+    /// <inheritdoc/>
+    public ISegmentFile Open(ulong id)
+    {
+        if (TryShare(id) is { } shared)
+        {
+            return shared;
+        }
+
+        var path = PathOf(id);
+        try
+        {
+            return Register(id, _directory.Files.Open(path, writable: false));
+        }
+        catch (StorageException fault)
+        {
+            throw ListFiles().Contains(id)
+                ? new DamageException(path, 0, $"it cannot be opened ({fault.Message})", fault)
+                : new DamageException(path, 0, $"segment {Path.GetFileName(path)} is missing");
+        }
+    }
+
+    /// <summary>Uses a file again if it is open; otherwise returns null.</summary>
+    public ISegmentFile? TryShare(ulong id)
+    {
+        lock (_gate)
+        {
+            if (_open.TryGetValue(id, out var file))
+            {
+                file.Users++;
+            }
+
+            return file;
+        }
+    }
+
+    /// <summary>The ids of the files that nothing has open.</summary>
+    public List<ulong> ListClosed()
+    {
+        var ids = ListFiles();
+        lock (_gate)
+        {
+            return ids.FindAll(id => !_open.ContainsKey(id));
+        }
+    }
+
+    /// <summary>Deletes a file that nothing has open and no checkpoint lists.</summary>
+    public void Delete(ulong id) => _directory.Files.Delete(PathOf(id));
+
+    /// <summary>Ends one use of a file, and returns whether it was the last.</summary>
+    public bool Release(SegmentFile file)
+    {
+        lock (_gate)
+        {
+            Invariant.Holds(file.Users > 0, "a segment file is closed as often as it is opened");
+            if (--file.Users > 0)
+            {
+                return false;
+            }
+
+            _open.Remove(file.Id);
+            Interlocked.Increment(ref _closed);
+            return true;
+        }
+    }
+
+    /// <summary>Records that a file is damaged.</summary>
+    public void Report(SegmentFile file, StorageFact.SegmentDamaged damage)
+    {
+        _directory.Report(damage);
+        lock (_gate)
+        {
+            _valueDamage = damage.IsValue ? (file, $"{damage}") : _valueDamage;
+        }
+    }
+
+    private SegmentFile Register(ulong id, IFile opened)
+    {
+        var file = new SegmentFile(this, id, opened);
+        lock (_gate)
+        {
+            // Files are opened by one thread at a time; see CheckpointStore.
+            _open.Add(id, file);
+        }
+
+        return file;
+    }
+
+    private List<ulong> ListFiles() =>
+        [.. _directory.Files.List(_directory.Location).Select(SnapshotFormat.SegmentIdOf).OfType<ulong>()];
+
+    private string PathOf(ulong id) => Path.Join(_directory.Location, SnapshotFormat.SegmentNameOf(id));
+}

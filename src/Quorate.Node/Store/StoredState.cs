@@ -1,0 +1,85 @@
+using Quorate.Mvcc;
+using Quorate.Raft;
+using Quorate.Storage;
+
+namespace Quorate.Node;
+
+/// <summary>
+/// An open snapshot. It is a checkpoint, or else one file with the whole state, as directory formats before 4 stored it.
+/// </summary>
+/// <param name="Metadata">What it stands for.</param>
+/// <param name="Checkpoint">The checkpoint; null for a whole state.</param>
+/// <param name="Whole">The file with the whole state; null for a checkpoint.</param>
+internal sealed record StoredState(SnapshotMetadata Metadata, Checkpoint? Checkpoint, SnapshotReader? Whole)
+    : IDisposable
+{
+    /// <summary>Opens the snapshot in a file, and takes ownership of the file.</summary>
+    /// <exception cref="DamageException">The root is damaged, or a segment is missing.</exception>
+    /// <exception cref="StateFormatException">It is intact, but from a later version.</exception>
+    public static StoredState Open(SnapshotReader reader, StateMachineOptions options)
+    {
+        var isWhole = false;
+        try
+        {
+            var root = ReadRoot(reader, options);
+            isWhole = root is null;
+            return root is null
+                ? new StoredState(reader.Metadata, Checkpoint: null, reader)
+                : new StoredState(reader.Metadata, new Checkpoint(root, options.Store!), Whole: null);
+        }
+        finally
+        {
+            if (!isWhole)
+            {
+                reader.Dispose();
+            }
+        }
+    }
+
+    /// <summary>Passes the content of a whole state on, in order, and verifies the file at the end.</summary>
+    /// <returns>How many bytes have been passed on, after each piece.</returns>
+    public IEnumerable<long> ReadWhole(Action<ReadOnlySpan<byte>> feed, int stepBytes)
+    {
+        var (buffer, offset) = (new byte[stepBytes], 0L);
+        while (Whole!.ReadAt(offset, buffer) is > 0 and var read)
+        {
+            Verified(Whole, () => feed(buffer.AsSpan(0, read)));
+            yield return offset += read;
+        }
+
+        Whole.VerifyNext(long.MaxValue);
+    }
+
+    /// <inheritdoc/>
+    public void Dispose()
+    {
+        Checkpoint?.Dispose();
+        Whole?.Dispose();
+    }
+
+    private static CheckpointRoot? ReadRoot(SnapshotReader reader, StateMachineOptions options)
+    {
+        CheckpointRoot? root = null;
+        Verified(reader, () => root = CheckpointRoot.Read(reader.ReadNext, options));
+        if (root is not null)
+        {
+            reader.VerifyNext(long.MaxValue);
+        }
+
+        return root;
+    }
+
+    // A block of another snapshot has a valid checksum. Only the footer tells it from an unknown format.
+    private static void Verified(SnapshotReader reader, Action parse)
+    {
+        try
+        {
+            parse();
+        }
+        catch (StateFormatException)
+        {
+            reader.VerifyNext(long.MaxValue);
+            throw;
+        }
+    }
+}
