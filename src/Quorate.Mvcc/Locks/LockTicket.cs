@@ -43,12 +43,13 @@ internal sealed record LockTicket(ReadOnlyMemory<byte> Name, ReadOnlyMemory<byte
         new([CreatedIn(key, created)], [Delete(key)], []);
 
     /// <summary>Whether the key has been deleted, for example because its lease expired.</summary>
-    public bool IsLostIn(ReadView view) => !view.TryGet(Key.Span, out var own) || own.CreateRevision.Value != Created;
+    public bool IsLostIn(ReadView view) =>
+        view.Range(new RangeQuery(Key) { KeysOnly = true }).Kvs is not [var own] || own.CreateRevision.Value != Created;
 
-    /// <summary>The key directly ahead in the queue; null if this one is first.</summary>
+    /// <summary>The key directly ahead in the queue, without its value; null if this one is first.</summary>
     public KeyValue? FindPredecessor(ReadView view) =>
-        view.Range(QueueOf(Name) with { Order = SortOrder.Descend, MaxCreateRevision = Created - 1 }).Kvs
-            is [var older, ..] ? older : null;
+        view.Range(QueueOf(Name) with { Order = SortOrder.Descend, MaxCreateRevision = Created - 1, KeysOnly = true })
+            .Kvs is [var older, ..] ? older : null;
 
     /// <summary>Leaves the queue, unless another call depends on the key. It is safe to repeat.</summary>
     public TxnCommand Abandon()

@@ -1,8 +1,8 @@
 namespace Quorate.Node;
 
 /// <summary>
-/// There is no member to ask for a moment: it becomes another one, has just started, or waits for its repair. Nothing
-/// was done, and the request may be sent again.
+/// The store is unavailable for a moment: the member is being replaced, has just started, is installing a snapshot or
+/// is waiting for its repair. Nothing was done, and the request may be sent again.
 /// </summary>
 public sealed class MemberRestartingException(string why) : Exception(why)
 {
@@ -12,6 +12,6 @@ public sealed class MemberRestartingException(string why) : Exception(why)
     {
     }
 
-    /// <summary>Whether the member is still applying the entries that it had before it started.</summary>
+    /// <summary>Whether the member is loading its log or a snapshot. A restart only delays that.</summary>
     internal bool IsStarting { get; init; }
 }

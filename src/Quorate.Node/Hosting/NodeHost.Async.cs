@@ -111,7 +111,11 @@ public sealed partial class NodeHost
             if (view.Root.IsUnloaded)
             {
                 view.Dispose();
-                throw new MemberRestartingException();
+                throw new MemberRestartingException(
+                    "this member is installing a snapshot from the leader; try again, or use another member")
+                {
+                    IsStarting = true,
+                };
             }
 
             return view;

@@ -72,6 +72,12 @@ internal static partial class ServerLog
         + "minute.")]
     public static partial void MemberAtClientPort(this ILogger logger, string name, string remote, string peerUrls);
 
+    [LoggerMessage(
+        2090, LogLevel.Error,
+        "A request failed because a stored value could not be read; check the disk. Logged at most every 10 seconds. "
+        + "{Cause}")]
+    public static partial void ValueNotRead(this ILogger logger, string cause);
+
     [LoggerMessage(2006, LogLevel.Critical, "Fatal error; the node must stop.")]
     public static partial void MustStop(this ILogger logger, Exception exception);
 

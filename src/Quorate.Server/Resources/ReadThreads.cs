@@ -34,7 +34,7 @@ internal static class ReadThreads
     /// </summary>
     public static void Yield()
     {
-        if (_isCurrent && !Renewals.PauseIfBusy())
+        if ((_isCurrent || DiskThreads.IsScanning) && !Renewals.PauseIfBusy())
         {
             Thread.Yield();
         }

@@ -89,6 +89,9 @@ internal enum FailureCode
     /// <summary>An alarm says that the states of members differ.</summary>
     Corrupt,
 
+    /// <summary>This member cannot read a stored value from its disk. Another member may be able to.</summary>
+    Unreadable,
+
     /// <summary>The node is stopping.</summary>
     ShuttingDown,
 
@@ -148,7 +151,8 @@ internal sealed record Failure(FailureCode Code, string Message)
 
     /// <summary>Whether the same request may be sent again.</summary>
     public bool Retryable => HarmlessToRepeat || Code is FailureCode.TooManyRequests or FailureCode.Unconfigured
-        or FailureCode.NoLeader or FailureCode.NotLeader or FailureCode.NoSpace or FailureCode.ShuttingDown;
+        or FailureCode.NoLeader or FailureCode.NotLeader or FailureCode.NoSpace or FailureCode.ShuttingDown
+        or FailureCode.Unreadable;
 
     /// <summary>The request is wrong in the way that <paramref name="message"/> says.</summary>
     public static Failure Invalid(string message) => new(FailureCode.InvalidArgument, message);

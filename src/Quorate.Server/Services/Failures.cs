@@ -46,6 +46,21 @@ internal static class Failures
         FailureCode.QuotaExceeded,
         $"{ErrorTexts.NoSpace}; free space with `quorate compact` or `quorate del`, then run `quorate alarm disarm`");
 
+    /// <summary>A stored value does not match its checksum.</summary>
+    public static Failure DamagedValue { get; } = new(
+        FailureCode.Unreadable, "a stored value is damaged on this member; use another member, and see this one's log");
+
+    /// <summary>The operating system failed to read a stored value.</summary>
+    public static Failure DiskError { get; } = new(
+        FailureCode.Unreadable,
+        "this member failed to read a stored value from its disk; retry or use another member, and see this one's log");
+
+    /// <summary>A write was applied, but its response needs an unreadable value. No client retries this code.</summary>
+    public static Failure ResultUnreadable { get; } = new(
+        FailureCode.Internal,
+        "the write was applied, but this member cannot read the stored values for its response; do not repeat it, and "
+        + "read the keys from another member");
+
     /// <summary>What is wrong with a command or a read, in etcd's words.</summary>
     public static Failure Of(CommandFault fault) => fault.Code == CommandFaultCode.TooLarge
         ? new Failure(FailureCode.TooLarge, fault.Message)

@@ -44,12 +44,13 @@ internal sealed class ServiceLayer : IDisposable
         var causes = new TimeoutCauses(member, settings);
         var backlog = new Backlog(member, options.Limits.Unapplied);
         var proposer = new Proposer(member, Authorizer, attempts, causes, backlog, Monitor);
-        Kv = new KvCalls(member, Authorizer, attempts, causes, bounds, Monitor, proposer);
+        var values = new ValueReads(time, logger);
+        Kv = new KvCalls(member, Authorizer, attempts, causes, bounds, Monitor, proposer, values);
         Alarms = new AlarmCalls(Kv);
         Users = new AuthCalls(member, Kv, passwords, jwt, time);
         Leases = new LeaseCalls(member, Kv, proposer, (long)Math.Ceiling(1.5 * settings.ElectionTimeout.TotalSeconds));
         Browse = new BrowseCalls(member, Kv);
-        Watches = new WatchCalls(member, Authorizer, time, _stopping.Token);
+        Watches = new WatchCalls(member, Authorizer, values, time, _stopping.Token);
         Transactions = new TransactionCalls(member, Authorizer, Kv, attempts, commands, time);
         var locks = new LockQueue(Kv, UsualTimeout, time, _stopping.Token);
         Holders = new HolderCalls(Authorizer, Kv, locks, Leases, Watches, time);

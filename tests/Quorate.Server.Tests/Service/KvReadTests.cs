@@ -34,7 +34,7 @@ public sealed class KvReadTests
         var page = new Page();
         while (!reading.IsOver)
         {
-            Assert.Null(reading.ReadNext(page));
+            Assert.Null(await reading.ReadNextAsync(page, CancellationToken.None));
         }
 
         Assert.Equal(keys, string.Join(' ', page.Keys));

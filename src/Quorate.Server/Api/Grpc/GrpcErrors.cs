@@ -42,6 +42,7 @@ internal static class GrpcErrors
             FailureCode.QuotaExceeded or FailureCode.NoSpace => (StatusCode.ResourceExhausted, ErrorTexts.NoSpace),
             FailureCode.MemoryExhausted => (StatusCode.ResourceExhausted, MemoryTextOf(refusal)),
             FailureCode.Corrupt => (StatusCode.DataLoss, ErrorTexts.Of(ApplyError.Corrupt)),
+            FailureCode.Unreadable => (StatusCode.Unavailable, "quorate: this member cannot read a stored value"),
 
             // etcd has no transactions of our kind; these are the words of transactions.proto.
             FailureCode.Reserved => (StatusCode.Unavailable, ErrorTexts.Of(ApplyError.Reserved)),

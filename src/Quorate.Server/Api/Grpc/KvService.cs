@@ -60,8 +60,7 @@ internal sealed class KvService(ServiceLayer services, GrpcCalls calls) : KV.KVB
         var memory = GrpcCalls.MemoryOf(context);
         do
         {
-            await reading.ResumeAsync();
-            var piece = ReadPiece(reading, memory);
+            var piece = await ReadPieceAsync(reading, memory, context.CancellationToken);
             await (piece.NeededBytes == 0 ? writeAsync(piece) : ReserveAsync(piece.NeededBytes, context));
         }
         while (!reading.IsOver);
@@ -112,10 +111,11 @@ internal sealed class KvService(ServiceLayer services, GrpcCalls calls) : KV.KVB
         }
     }
 
-    private EncodedRange ReadPiece(RangeReading reading, MemoryReservation? memory)
+    private async ValueTask<EncodedRange> ReadPieceAsync(
+        RangeReading reading, MemoryReservation? memory, CancellationToken callerGone)
     {
         var piece = new EncodedRange(CommandLimits.BytesMax, memory);
-        if (!reading.IsOver && reading.ReadNext(piece) is { } refused)
+        if (!reading.IsOver && await reading.ReadNextAsync(piece, callerGone) is { } refused)
         {
             throw GrpcErrors.Of(refused);
         }

@@ -119,9 +119,7 @@ internal sealed class MaintenanceService(ServiceLayer services, GrpcCalls calls)
             using var backup = calls.Settle(await services.Maintenance.OpenBackupAsync(calls.OptionsOf(context)));
             var version = StorageVersionOf(backup.IsDowngradeEnabled);
             using var pieces = backup.Read(ends).GetEnumerator();
-
-            // Never on the thread that resumes a write: that one may serve the sockets of the peers too.
-            while (await Task.Run(pieces.MoveNext, ends))
+            while (calls.Settle(await services.Kv.Values.ScanAsync(pieces.MoveNext, ends)))
             {
                 var response = new SnapshotResponse
                 {

@@ -15,6 +15,9 @@ internal sealed class WatchService(ServiceLayer services, GrpcCalls calls, TimeP
 
     private const StreamNeeds Needs = StreamNeeds.Changes | StreamNeeds.Leader;
 
+    // Some clients reconnect at once, and fail on the same value again.
+    private static readonly TimeSpan UnreadableDelay = TimeSpan.FromMilliseconds(500);
+
     private readonly CryptoRandom _random = new();
 
     /// <inheritdoc/>
@@ -47,6 +50,11 @@ internal sealed class WatchService(ServiceLayer services, GrpcCalls calls, TimeP
         try
         {
             await stream.WriteAllAsync(responseStream, toMessage, over.Token);
+        }
+        catch (RpcException) when (stream.IsUnreadable)
+        {
+            await Task.Delay(UnreadableDelay, time, ends);
+            throw;
         }
         finally
         {

@@ -61,6 +61,9 @@ internal sealed class WatchStream(
         }
     }
 
+    /// <summary>Whether the stream has ended because a change is unreadable.</summary>
+    public bool IsUnreadable { get; private set; }
+
     private bool IsScarce => unsent is { IsScarce: true } || reservation is { Account.Budget.IsTight: true };
 
     /// <summary>Sends the queued responses until the stream ends.</summary>
@@ -264,6 +267,14 @@ internal sealed class WatchStream(
 
     /// <inheritdoc/>
     public void Denied(Watcher watcher, Failure reason) => CancelRemoved(watcher, GrpcErrors.ToCancelReason(reason));
+
+    /// <inheritdoc/>
+    /// <remarks>Clients give up a cancelled watcher, but resume the watchers of a failed stream.</remarks>
+    public void Unreadable(Failure reason)
+    {
+        IsUnreadable = true;
+        Fail(GrpcErrors.Of(reason));
+    }
 
     // Not before the first request, so that an idle stream costs nothing.
     private void OpenMemory() => _memory ??= reservation is null ? null : new WatchMemory(reservation, session.Resume);

@@ -102,6 +102,7 @@ internal sealed record ApiError(int Status, string Code, string Message)
         FailureCode.NoSpace => (503, "no_space"),
         FailureCode.QuotaExceeded => (507, "quota_exceeded"),
         FailureCode.Corrupt => (500, "corrupt"),
+        FailureCode.Unreadable => (503, "unreadable"),
         FailureCode.ShuttingDown => (503, "shutting_down"),
         FailureCode.Timeout => (504, "timeout"),
         _ => (500, "internal"),

@@ -55,8 +55,8 @@ internal sealed class RangeReads(KvCalls kv, ClusterCalls cluster, Responder res
                 break;
             }
 
-            await range.ResumeAsync();
-            fault = range.ReadNext(body) is { } refused ? ApiError.Of(refused) : body.Fault;
+            var refused = await range.ReadNextAsync(body, http.RequestAborted);
+            fault = refused is null ? body.Fault : ApiError.Of(refused);
         }
 
         if (fault is not null && !http.Response.HasStarted)

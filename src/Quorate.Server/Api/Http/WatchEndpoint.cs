@@ -89,7 +89,7 @@ internal sealed class WatchEndpoint(
         else
         {
             var reason = reader.HasOverflowed ? services.Memory.Reject()
-                : reader.Denial ?? call.Error ?? LongCall.Replaced;
+                : reader.Error ?? call.Error ?? LongCall.Replaced;
             var error = Encoding.UTF8.GetString(ApiError.Of(services.Cluster.Explain(reason)).ToJson());
             await response.WriteAsync($"event: error\ndata: {error}\n\n", gone);
         }

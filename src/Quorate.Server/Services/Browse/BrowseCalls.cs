@@ -5,7 +5,7 @@ namespace Quorate.Server.Services;
 
 /// <summary>
 /// Paged reads for a person who is exploring the store. Any user may make them: they omit the keys that the user may
-/// not read, from names and counts alike. Each call reads one view, on the <see cref="ReadThreads"/>.
+/// not read, from names and counts alike. Each call reads one view, as an expensive read.
 /// </summary>
 /// <param name="member">Reports the remaining time to live of leases.</param>
 /// <param name="kv">Opens views.</param>
@@ -57,12 +57,11 @@ internal sealed class BrowseCalls(IHostedMember member, KvCalls kv)
 
     /// <summary>The leases from an id on.</summary>
     public ValueTask<Outcome<LeasePage>> LeasesAsync(long from, int limit, CallOptions options) =>
-        ReadAsync(Privilege.AnyUser, options, (view, user) => new LeaseListing(view, user, TimeOf).List(from, limit));
+        ReadLeasesAsync(options, leases => leases.List(from, limit));
 
     /// <summary>One lease, with its keys from a cursor on. The page is empty if the caller may not see it.</summary>
     public ValueTask<Outcome<LeasePage>> LeaseAsync(long id, byte[] cursor, int limit, CallOptions options) =>
-        ReadAsync(
-            Privilege.AnyUser, options, (view, user) => new LeaseListing(view, user, TimeOf).Find(id, cursor, limit));
+        ReadLeasesAsync(options, leases => leases.Find(id, cursor, limit));
 
     /// <summary>The locks and elections from a name on, with their holders and waiters.</summary>
     public ValueTask<Outcome<LockPage>> LocksAsync(byte[] cursor, int limit, CallOptions options) =>
@@ -71,8 +70,11 @@ internal sealed class BrowseCalls(IHostedMember member, KvCalls kv)
     private LeaseFound TimeOf(Lease lease, ReadView view) =>
         new(lease, Math.Max(0, member.SecondsLeft(lease)), view.Revision);
 
+    private ValueTask<Outcome<LeasePage>> ReadLeasesAsync(CallOptions options, Func<LeaseListing, LeasePage> read) =>
+        ReadAsync(Privilege.AnyUser, options, (view, user) => read(new(view, user, TimeOf)), readsValues: false);
+
     private async ValueTask<Outcome<T>> ReadAsync<T>(
-        Privilege needed, CallOptions options, Func<ReadView, UserPermissions, T> read)
+        Privilege needed, CallOptions options, Func<ReadView, UserPermissions, T> read, bool readsValues = true)
     {
         if (!(await kv.ViewAsync(needed, options with { IsExpensive = true })).TryGet(out var view, out var error))
         {
@@ -82,7 +84,9 @@ internal sealed class BrowseCalls(IHostedMember member, KvCalls kv)
         using (view)
         {
             options.CallerGone.ThrowIfCancellationRequested();
-            return read(view, Authorizer.PermissionsIn(view, options.Caller));
+            return await kv.Values.RunAsync(
+                readsValues && ValueReads.MayBeCold(view), Authorizer.PermissionsIn(view, options.Caller),
+                Outcome<T> (user) => read(view, user), options.CallerGone);
         }
     }
 }

@@ -10,15 +10,18 @@ internal sealed class FolderListing : IRangeSink
 
     private readonly List<KeyFolder> _folders = [];
     private readonly List<KeySummary> _keys = [];
+    private readonly ReadView _view;
     private readonly PageQuery _query;
     private byte[]? _folder;
 
-    private FolderListing(PageQuery query) => _query = query;
+    private FolderListing(ReadView view, PageQuery query) => (_view, _query) = (view, query);
+
+    ValueUse IRangeSink.Values => ValueUse.None;
 
     /// <summary>Reads one page.</summary>
     public static KeyPage Read(ReadView view, SpanSet readable, PageQuery query)
     {
-        var (listing, scanner) = (new FolderListing(query), new KeyScanner(view, readable, EntriesMax));
+        var (listing, scanner) = (new FolderListing(view, query), new KeyScanner(view, readable, EntriesMax));
         var rest = query.Rest;
         var cursor = scanner.Scan(rest, listing);
         while (listing._folder is { } folder)
@@ -53,7 +56,7 @@ internal sealed class FolderListing : IRangeSink
             return false;
         }
 
-        _keys.Add(KeySummary.Of(kv));
+        _keys.Add(KeySummary.Read(_view, kv.Key));
         return true;
     }
 }

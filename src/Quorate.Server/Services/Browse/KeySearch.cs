@@ -10,18 +10,22 @@ internal sealed class KeySearch : IRangeSink
     private const long EntriesMax = 100_000, BytesMax = 16 << 20;
 
     private readonly List<KeySummary> _found = [];
+    private readonly ReadView _view;
     private readonly string _text;
     private readonly bool _inValues;
     private readonly int _limit;
     private long _keys;
     private long _bytes;
 
-    private KeySearch(string text, bool inValues, int limit) => (_text, _inValues, _limit) = (text, inValues, limit);
+    private KeySearch(ReadView view, string text, bool inValues, int limit) =>
+        (_view, _text, _inValues, _limit) = (view, text, inValues, limit);
+
+    ValueUse IRangeSink.Values => _inValues ? ValueUse.Bytes : ValueUse.None;
 
     /// <summary>Reads one page.</summary>
     public static KeyPage Read(ReadView view, SpanSet readable, PageQuery query, string text, bool inValues)
     {
-        var search = new KeySearch(text, inValues, query.Limit);
+        var search = new KeySearch(view, text, inValues, query.Limit);
         var cursor = new KeyScanner(view, readable, EntriesMax).Scan(query.Rest, search);
         return new KeyPage(view.Revision, [], search._found, cursor) { Count = new(search._keys, IsExact: true) };
     }
@@ -36,7 +40,7 @@ internal sealed class KeySearch : IRangeSink
 
         if (Matches(kv.Key) || (_inValues && Matches(kv.Value)))
         {
-            _found.Add(KeySummary.Of(kv));
+            _found.Add(_inValues ? KeySummary.Of(kv) : KeySummary.Read(_view, kv.Key));
         }
 
         if (++_keys % 1024 == 0)

@@ -12,8 +12,10 @@ internal sealed class LockListing : IRangeSink
 {
     private const int LeasedKeysMax = 200_000, QueueEntriesMax = 20_000, ContendersShown = 10;
 
-    private readonly List<KeySummary> _oldest = [];
+    private readonly List<KeyValue> _oldest = [];
     private long _count;
+
+    ValueUse IRangeSink.Values => ValueUse.None;
 
     /// <summary>Reads one page.</summary>
     public static LockPage Read(
@@ -43,14 +45,14 @@ internal sealed class LockListing : IRangeSink
     {
         _count++;
         var at = _oldest.Count;
-        while (at > 0 && _oldest[at - 1].CreateRevision > kv.CreateRevision.Value)
+        while (at > 0 && _oldest[at - 1].CreateRevision > kv.CreateRevision)
         {
             at--;
         }
 
         if (at < ContendersShown)
         {
-            _oldest.Insert(at, KeySummary.Of(kv));
+            _oldest.Insert(at, kv.ToKeyValue());
         }
 
         if (_oldest.Count > ContendersShown)
@@ -72,8 +74,9 @@ internal sealed class LockListing : IRangeSink
         var isWhole = new KeyScanner(view, readable, QueueEntriesMax)
             .Scan(new KeySpan(prefix, KeyRange.PrefixEnd(prefix.Span)), queue) is null;
         ReadThreads.Yield();
-        var contenders = queue._oldest.Select(key =>
-            new Contender(key, view.Leases.TryGet(key.Lease, out var lease) ? timeOf(lease, view) : null));
+        var contenders = queue._oldest.Select(kv => new Contender(
+            KeySummary.Read(view, kv.Key.Span),
+            view.Leases.TryGet(kv.Lease, out var lease) ? timeOf(lease, view) : null));
 
         // Without the whole queue, the holder is unknown.
         return new LockSummary(

@@ -38,6 +38,13 @@ internal sealed record KeySummary(
     public static KeySummary Of(in StoredKeyValue kv, bool isDelete = false) => new(
         Excerpt.OfKey(kv.Key), Excerpt.OfValue(kv.Value), kv.CreateRevision.Value, kv.ModRevision.Value, kv.Version,
         kv.Lease, isDelete);
+
+    /// <summary>Reads a key that exists in the view. Listings scan without values, and read only those shown.</summary>
+    public static KeySummary Read(ReadView view, ReadOnlySpan<byte> key)
+    {
+        view.TryGet(key, out var kv);
+        return Of(StoredKeyValue.Of(kv));
+    }
 }
 
 /// <summary>The keys that share a prefix up to and including a slash.</summary>

@@ -13,9 +13,10 @@ namespace Quorate.Server.Services;
 /// <param name="bounds">From where on writes are refused.</param>
 /// <param name="monitor">Hears how requests have ended.</param>
 /// <param name="proposer">Proposes writes.</param>
+/// <param name="values">Reads stored values.</param>
 internal sealed class KvCalls(
     IHostedMember member, Authorizer auth, Attempts attempts, TimeoutCauses causes, KvBounds bounds,
-    RequestMonitor monitor, Proposer proposer)
+    RequestMonitor monitor, Proposer proposer, ValueReads values)
 {
     private const int HashStepBytes = 4 << 20;
 
@@ -29,6 +30,9 @@ internal sealed class KvCalls(
 
     /// <summary>How old the state here may be.</summary>
     public Freshness Freshness => proposer.Freshness;
+
+    /// <summary>Runs the reads of values in a view from <see cref="ViewAsync"/>.</summary>
+    public ValueReads Values => values;
 
     /// <summary>Validates a command without proposing it.</summary>
     public Outcome<ValidCommand> Validate(Command command, CallOptions options) => ValidCommand.Create(
@@ -160,15 +164,30 @@ internal sealed class KvCalls(
     {
         using (pending)
         {
-            // The copies and the serialized response exist at the same time. The wait for memory is short, so a client
-            // that does not read cannot keep the view pinned.
-            if (options.Memory is { } memory
-                && !await memory.ReserveAsync(2 * pending.Measure(memory.MaxBytes / 2), options.CallerGone))
+            var isCold = pending.IsCold();
+            if (options.Memory is { } memory)
             {
-                return memory.Reject(wasApplied);
+                // Measuring reads values only to sort by them.
+                var measured = await values.RunAsync(
+                    isCold, (pending, memory), static Outcome<long> (of) => of.pending.Measure(of.memory.MaxBytes / 2),
+                    options.CallerGone);
+                if (!measured.TryGet(out var bytes, out var unreadable))
+                {
+                    return wasApplied ? Failures.ResultUnreadable : unreadable;
+                }
+
+                // The copies and the serialized response exist at the same time. The wait for memory is short, so a
+                // client that does not read cannot keep the view pinned.
+                if (!await memory.ReserveAsync(2 * bytes, options.CallerGone))
+                {
+                    return memory.Reject(wasApplied);
+                }
             }
 
-            return pending.Complete(result);
+            var outcome = await values.RunAsync(
+                isCold, (pending, result), static Outcome<ApplyResult> (of) => of.pending.Complete(of.result),
+                options.CallerGone);
+            return wasApplied && outcome.Refused is not null ? Failures.ResultUnreadable : outcome;
         }
     }
 
@@ -198,7 +217,7 @@ internal sealed class KvCalls(
         var refused = WhyUnconfirmed(await ConfirmAsync(options), options);
         refused ??= await auth.AuthorizeAsync(options.Caller, Privilege.Read(key));
         refused ??= await TurnAsync(options, new RangeQuery(key));
-        return refused is null ? Look(key, options) : refused;
+        return refused ?? await LookAsync(key, options);
     }
 
     /// <summary>
@@ -214,7 +233,7 @@ internal sealed class KvCalls(
         // Nothing is read for somebody who has gone while a majority was asked.
         options.CallerGone.ThrowIfCancellationRequested();
         return refused is null
-            ? RangeReading.Begin(member, query, options, attempts.Stopping)
+            ? RangeReading.Begin(member, values, query, options, attempts.Stopping)
             : refused;
     }
 
@@ -239,7 +258,7 @@ internal sealed class KvCalls(
             ?? await auth.AuthorizeAsync(options.Caller, Privilege.Read(query))
             ?? await TurnAsync(options, query);
         options.CallerGone.ThrowIfCancellationRequested();
-        return refused ?? RangeReading.ReadWhole(member, query, sink, options.Caller);
+        return refused ?? await RangeReading.ReadWholeAsync(member, values, query, sink, options);
     }
 
     /// <summary>
@@ -260,7 +279,7 @@ internal sealed class KvCalls(
                 return Failures.Of(error, revision, view.CompactRevision, view.Revision)!;
             }
 
-            while (scan.Step(HashStepBytes))
+            for (var hasMore = true; hasMore;)
             {
                 options.CallerGone.ThrowIfCancellationRequested();
                 if (attempts.Stopping.IsCancellationRequested)
@@ -268,8 +287,11 @@ internal sealed class KvCalls(
                     return Failures.Of(RefusalReason.ShuttingDown);
                 }
 
-                // Others wait for this thread too.
-                await Task.Yield();
+                var stepped = await values.ScanAsync(() => scan.Step(HashStepBytes), options.CallerGone);
+                if (!stepped.TryGet(out hasMore, out var unreadable))
+                {
+                    return unreadable;
+                }
             }
 
             return new KvHashFound(scan.Result, view.Revision);
@@ -298,7 +320,14 @@ internal sealed class KvCalls(
 
         using (view)
         {
-            var result = view.Plan(txn);
+            var planned = await values.RunAsync(
+                ComparesColdValues(txn, view), (view, txn), static Outcome<ApplyResult> (of) => of.view.Plan(of.txn),
+                options.CallerGone);
+            if (!planned.TryGet(out var result, out refused))
+            {
+                return refused;
+            }
+
             if (result.Pending is not { } pending)
             {
                 return Failures.Of(result)!;
@@ -308,6 +337,9 @@ internal sealed class KvCalls(
             return await CompleteAsync(result, pending, wasApplied: false, options);
         }
     }
+
+    private static bool ComparesColdValues(TxnCommand txn, ReadView view) => txn.Compares.Any(compare =>
+        compare.Target == CompareTarget.Value && ValueReads.IsCold(view, new(compare.Key, compare.RangeEnd)));
 
     // Behind the confirmation, for which any number of reads wait together; a later view is as good.
     private async ValueTask<Failure?> TurnAsync(CallOptions options)
@@ -373,7 +405,7 @@ internal sealed class KvCalls(
         return Failures.Of(outcome) is { } refused ? causes.Note(refused, options.Deadline.Elapsed) : null;
     }
 
-    private Outcome<Found> Look(byte[] key, CallOptions options)
+    private async ValueTask<Outcome<Found>> LookAsync(byte[] key, CallOptions options)
     {
         var level = options.Level;
         var age = ReadPoint.AgeOf(member, level);
@@ -385,8 +417,11 @@ internal sealed class KvCalls(
                 return denial;
             }
 
-            var exists = view.TryGet(key, out var kv);
-            return new Found(exists, kv, new ReadPoint(view.Revision, view.Applied.Index, level, age));
+            var at = new ReadPoint(view.Revision, view.Applied.Index, level, age);
+            return await values.RunAsync(
+                view.IsCold(new RangeQuery(key)), (view, key, at),
+                static Outcome<Found> (of) => new Found(of.view.TryGet(of.key, out var kv), kv, of.at),
+                options.CallerGone);
         }
         catch (MemberRestartingException restarting)
         {

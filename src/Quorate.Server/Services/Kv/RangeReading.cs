@@ -1,6 +1,7 @@
 using Quorate.Mvcc;
 using Quorate.Node;
 using Quorate.Raft;
+using Quorate.Storage;
 
 namespace Quorate.Server.Services;
 
@@ -15,13 +16,16 @@ internal sealed class RangeReading
     private const int SortedPieceKeysMax = 64 * 1024;
 
     private readonly IHostedMember _member;
+    private readonly ValueReads _values;
     private readonly CancellationToken _stopping;
     private readonly bool _isExpensive = ReadThreads.IsCurrent;
     private RangeQuery _rest;
 
-    private RangeReading(IHostedMember member, in RangeQuery query, ReadPoint at, CancellationToken stopping)
+    private RangeReading(
+        IHostedMember member, ValueReads values, in RangeQuery query, ReadPoint at, CancellationToken stopping)
     {
         _member = member;
+        _values = values;
         _stopping = stopping;
         At = at;
         IsOver = query.CountOnly;
@@ -54,7 +58,7 @@ internal sealed class RangeReading
 
     /// <summary>Settles the revision, and counts where that is wanted.</summary>
     public static Outcome<RangeReading> Begin(
-        IHostedMember member, in RangeQuery query, CallOptions options, CancellationToken stopping)
+        IHostedMember member, ValueReads values, in RangeQuery query, CallOptions options, CancellationToken stopping)
     {
         var level = options.Level;
         var age = ReadPoint.AgeOf(member, level);
@@ -69,13 +73,13 @@ internal sealed class RangeReading
             var at = new ReadPoint(view.Revision, view.Applied.Index, level, age);
             if (query is { NoCount: true, CountOnly: false })
             {
-                return new RangeReading(member, Cut(view, query), at, stopping);
+                return new RangeReading(member, values, Cut(view, query), at, stopping);
             }
 
             var counted = view.Range(query with { CountOnly = true });
             return Failures.Of(counted, query.Revision, view.CompactRevision) is { } refused
                 ? refused
-                : new RangeReading(member, Cut(view, query), at, stopping) { Count = counted.Count };
+                : new RangeReading(member, values, Cut(view, query), at, stopping) { Count = counted.Count };
         }
         catch (MemberRestartingException restarting)
         {
@@ -84,19 +88,15 @@ internal sealed class RangeReading
     }
 
     /// <summary>Counts and reads a range without pieces.</summary>
-    public static Outcome<RangeResult> ReadWhole(
-        IHostedMember member, in RangeQuery query, IRangeSink sink, Caller caller)
+    public static async ValueTask<Outcome<RangeResult>> ReadWholeAsync(
+        IHostedMember member, ValueReads values, RangeQuery query, IRangeSink sink, CallOptions options)
     {
         try
         {
             using var view = member.OpenView();
-            if (Authorizer.Check(caller, Privilege.Read(query), view) is { } denial)
-            {
-                return denial;
-            }
-
-            var read = view.Range(query, sink);
-            return Failures.Of(read, query.Revision, view.CompactRevision) is { } refused ? refused : read;
+            return Authorizer.Check(options.Caller, Privilege.Read(query), view) ?? await values.RunAsync(
+                ValueReads.IsCold(view, query), (view, query, sink),
+                static of => Read(of.view, of.query, of.sink), options.CallerGone);
         }
         catch (MemberRestartingException restarting)
         {
@@ -108,30 +108,35 @@ internal sealed class RangeReading
     public static bool IsSmall(IHostedMember member, params ReadOnlySpan<RangeQuery> queries)
     {
         var weighed = new Weighed();
-        foreach (var query in queries)
+        try
         {
-            if (query.OrderBy != SortTarget.Key)
+            using var view = member.OpenView();
+            foreach (var query in queries)
             {
-                // That is known only when all of its work is done.
-                return false;
-            }
+                if (query.OrderBy != SortTarget.Key)
+                {
+                    // That is known only when all of its work is done.
+                    return false;
+                }
 
-            if (!query.CountOnly)
-            {
-                ReadWhole(member, query with { NoCount = true }, weighed, Caller.Node);
+                if (!query.CountOnly)
+                {
+                    view.Range(query with { NoCount = true }, weighed);
+                }
             }
+        }
+        catch (MemberRestartingException)
+        {
+            // The read fails in the same way, and reports it.
         }
 
         return weighed.IsSmall;
     }
 
-    /// <summary>Moves an expensive read back to the <see cref="ReadThreads"/> before its next piece.</summary>
-    public async ValueTask ResumeAsync()
+    private static Outcome<RangeResult> Read(ReadView view, in RangeQuery query, IRangeSink sink)
     {
-        if (_isExpensive)
-        {
-            await ReadThreads.EnterAsync();
-        }
+        var read = view.Range(query, sink);
+        return Failures.Of(read, query.Revision, view.CompactRevision) is { } refused ? refused : read;
     }
 
     // An order that is left open cuts first and sorts then, and there is no way on behind such a cut. So the range is
@@ -149,9 +154,14 @@ internal sealed class RangeReading
         return first.More ? query with { RangeEnd = first.Cursor } : query;
     }
 
-    /// <summary>Reads on until the sink has no more room. Null, or why nothing could be read.</summary>
-    public Failure? ReadNext(IRangeSink sink)
+    /// <summary>Reads until the sink is full. Returns null, or why the next key could not be read.</summary>
+    public async ValueTask<Failure?> ReadNextAsync(IRangeSink sink, CancellationToken callerGone)
     {
+        if (_isExpensive)
+        {
+            await ReadThreads.EnterAsync();
+        }
+
         if (_stopping.IsCancellationRequested)
         {
             return Failures.Of(RefusalReason.ShuttingDown);
@@ -161,20 +171,56 @@ internal sealed class RangeReading
         try
         {
             using var view = _member.OpenView();
-            var piece = view.Range(_rest with { Limit = most }, sink);
-            if (Failures.Of(piece, Revision, view.CompactRevision) is { } refused)
-            {
-                return refused;
-            }
-
-            _rest = _rest with { Cursor = piece.Cursor, Limit = _rest.Limit - piece.Taken };
-            More = piece.More;
-            IsOver = !More || _rest.Limit == 0;
-            return null;
+            var query = _rest with { Limit = most };
+            var piece = await _values.RunAsync(
+                ValueReads.IsCold(view, query), query, query => ReadPiece(view, query, sink), callerGone);
+            return piece.Refused;
         }
         catch (MemberRestartingException restarting)
         {
             return Failures.Of(restarting);
+        }
+    }
+
+    private Outcome<RangeResult> ReadPiece(ReadView view, in RangeQuery query, IRangeSink sink)
+    {
+        var tally = new Tally(sink);
+        try
+        {
+            var outcome = Read(view, query, tally);
+            if (outcome.TryGet(out var piece, out _))
+            {
+                Advance(piece);
+            }
+
+            return outcome;
+        }
+        catch (StorageException) when (tally.Taken > 0)
+        {
+            // The sink keeps the keys before the unreadable one, so the cursor must move past them.
+            Advance(view.Range(query with { Limit = tally.Taken }, new Counted()));
+            throw;
+        }
+    }
+
+    private void Advance(RangeResult piece)
+    {
+        _rest = _rest with { Cursor = piece.Cursor, Limit = _rest.Limit - piece.Taken };
+        More = piece.More;
+        IsOver = !More || _rest.Limit == 0;
+    }
+
+    private sealed class Tally(IRangeSink sink) : IRangeSink
+    {
+        public long Taken { get; private set; }
+
+        ValueUse IRangeSink.Values => sink.Values;
+
+        public bool TryTake(in StoredKeyValue kv)
+        {
+            var isTaken = sink.TryTake(kv);
+            Taken += isTaken ? 1 : 0;
+            return isTaken;
         }
     }
 
@@ -185,9 +231,11 @@ internal sealed class RangeReading
 
         public bool IsSmall => _bytes < SendBacklog.LargeBytes;
 
+        ValueUse IRangeSink.Values => ValueUse.Length;
+
         public bool TryTake(in StoredKeyValue kv)
         {
-            _bytes += FixedBytesPerKey + kv.Key.Length + kv.Value.Length;
+            _bytes += FixedBytesPerKey + kv.Key.Length + kv.UnreadLength;
             return IsSmall;
         }
     }
@@ -195,6 +243,8 @@ internal sealed class RangeReading
     // Takes everything and keeps nothing.
     private sealed class Counted : IRangeSink
     {
+        ValueUse IRangeSink.Values => ValueUse.None;
+
         public bool TryTake(in StoredKeyValue kv) => true;
     }
 }

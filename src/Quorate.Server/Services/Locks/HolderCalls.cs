@@ -92,13 +92,19 @@ internal sealed class HolderCalls(
             return invalid;
         }
 
-        if (!(await kv.GetAsync(key.ToArray(), options)).TryGet(out var found, out var error))
+        var query = new RangeQuery(key) { KeysOnly = true };
+        if (!(await kv.ViewAsync(Privilege.Read(query), options)).TryGet(out var view, out var error))
         {
             return error;
         }
 
+        long created;
+        using (view)
+        {
+            created = view.Range(query).Kvs is [var found] ? found.CreateRevision.Value : 0;
+        }
+
         options.CallerGone.ThrowIfCancellationRequested();
-        var created = found.Exists ? found.Kv.CreateRevision.Value : 0;
         return (await kv.WriteAsync(LockTicket.Release(key, created), options)).TryGet(out var result, out error)
             ? result.Revision
             : error;
@@ -130,16 +136,19 @@ internal sealed class HolderCalls(
 
         using (view)
         {
-            var first = view.Range(LockTicket.QueueOf(name) with { Order = SortOrder.Ascend });
-            return first.Kvs is [var holder, ..]
-                ? (holder, view.Revision)
-                : new Failure(FailureCode.NotHeld, "election: no leader");
+            var first = LockTicket.QueueOf(name) with { Order = SortOrder.Ascend };
+            return await kv.Values.RunAsync(ValueReads.IsCold(view, first), first, Read, options.CallerGone);
         }
+
+        Outcome<(KeyValue Kv, Revision At)> Read(RangeQuery first) => view.Range(first).Kvs is [var holder, ..]
+            ? (holder, view.Revision)
+            : new Failure(FailureCode.NotHeld, "election: no leader");
     }
 
     /// <summary>
     /// Reports every value of every holder, starting with the current one, until the caller has gone or this member
-    /// cannot serve the call. The last item is an error if the caller may not read the election.
+    /// cannot serve the call. The last item is an error if the caller may not read the election, or a value is
+    /// unreadable.
     /// </summary>
     public async IAsyncEnumerable<Outcome<(KeyValue Kv, Revision At)>> ObserveAsync(
         ReadOnlyMemory<byte> name, Func<CallOptions> newCall)
@@ -161,7 +170,8 @@ internal sealed class HolderCalls(
                 }
             }
 
-            if (found.Refused is null or { Code: FailureCode.Forbidden or FailureCode.Unauthenticated })
+            if (found.Refused is null
+                or { Code: FailureCode.Forbidden or FailureCode.Unauthenticated or FailureCode.Unreadable })
             {
                 yield return found;
             }
@@ -178,6 +188,12 @@ internal sealed class HolderCalls(
                 while (await values.NextAsync(options.CallerGone) is { IsDelete: false } value)
                 {
                     yield return (value.Kv, value.Kv.ModRevision);
+                }
+
+                if (values.Error is { Code: FailureCode.Unreadable } unreadable)
+                {
+                    yield return unreadable;
+                    yield break;
                 }
             }
         }

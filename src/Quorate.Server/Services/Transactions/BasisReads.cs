@@ -29,7 +29,7 @@ internal sealed class BasisReads(IHostedMember member, KvCalls kv, Attempts atte
         return TransactionFailures.Behind(least);
     }
 
-    /// <summary>The basis at the end of the log; null when that is too far from a view to be computed.</summary>
+    /// <summary>The basis at the end of the log; null if it is too far ahead, or needs an unreadable value.</summary>
     public async ValueTask<Basis?> FindEndOfLogAsync(ReadView view, CallOptions options)
     {
         if (await ReadTailAsync(view.Applied.Index, ulong.MaxValue, options) is not { } tail)
@@ -42,8 +42,9 @@ internal sealed class BasisReads(IHostedMember member, KvCalls kv, Attempts atte
             return new Basis(view.Revision);
         }
 
-        using var ahead = TailView.TryOpen(view, tail);
-        return ahead is null ? null : new Basis(ahead.Revision, ahead.Revision > view.Revision ? tail[^1].Id : default);
+        return await WithTailAsync<Basis?>(
+            view, tail, ahead => new Basis(ahead.Revision, ahead.Revision > view.Revision ? tail[^1].Id : default),
+            options);
     }
 
     /// <summary>Reads one page of a range in key order.</summary>
@@ -60,7 +61,12 @@ internal sealed class BasisReads(IHostedMember member, KvCalls kv, Attempts atte
         }
 
         query = query with { Revision = basis.Revision.Value };
-        return await AtBasisAsync(basis, Privilege.Read(query), ReadCommitted, ReadAheadAsync, options);
+        return await AtBasisAsync(basis, Privilege.Read(query), ReadCommittedAsync, ReadAheadAsync, options);
+
+        // A page reads one key more than its limit, to find out whether the range continues.
+        ValueTask<Outcome<RangePage>> ReadCommittedAsync(ReadView view) => kv.Values.RunAsync(
+            ValueReads.IsCold(view, query with { Limit = query.Limit > 0 ? query.Limit + 1 : 0 }), view, ReadCommitted,
+            options.CallerGone);
 
         Outcome<RangePage> ReadCommitted(ReadView view)
         {
@@ -71,17 +77,32 @@ internal sealed class BasisReads(IHostedMember member, KvCalls kv, Attempts atte
         async ValueTask<RangePage?> ReadAheadAsync(ReadView view)
         {
             var tail = await ReadTailAsync(view.Applied.Index, basis.Tail.Index, options);
-            using var ahead = tail is [.., var last] && last.Id == basis.Tail ? TailView.TryOpen(view, tail) : null;
-            return ahead?.Read(query);
+            return tail is [.., var last] && last.Id == basis.Tail
+                ? await WithTailAsync(view, tail, ahead => ahead.Read(query), options)
+                : null;
         }
     }
 
     /// <summary>Waits until a basis is committed and applied here.</summary>
     public ValueTask<Outcome<Revision>> ConfirmAsync(Basis basis, CallOptions options) =>
-        AtBasisAsync<Revision>(basis, Privilege.AnyUser, static view => view.Revision, ahead: null, options);
+        AtBasisAsync<Revision>(basis, Privilege.AnyUser, static view => new(view.Revision), ahead: null, options);
+
+    // Null if the entries cannot be applied to a copy. The caller then uses the committed state.
+    private async ValueTask<T?> WithTailAsync<T>(
+        ReadView view, CommittedEntry[] tail, Func<TailView, T> read, CallOptions options)
+    {
+        var outcome = await kv.Values.RunAsync(ValueReads.MayBeCold(view), tail, Read, options.CallerGone);
+        return outcome.TryGet(out var result, out _) ? result : default;
+
+        Outcome<T?> Read(CommittedEntry[] entries)
+        {
+            using var ahead = TailView.TryOpen(view, entries);
+            return ahead is null ? default(T) : read(ahead);
+        }
+    }
 
     private async ValueTask<Outcome<T>> AtBasisAsync<T>(
-        Basis basis, Privilege needed, Func<ReadView, Outcome<T>> committed,
+        Basis basis, Privilege needed, Func<ReadView, ValueTask<Outcome<T>>> committed,
         Func<ReadView, ValueTask<T?>>? ahead, CallOptions options)
     {
         var (tail, local) = (basis.Tail, options with { Level = ReadLevel.Stale });
@@ -98,7 +119,7 @@ internal sealed class BasisReads(IHostedMember member, KvCalls kv, Attempts atte
                 if (view.Applied.Index >= tail.Index || view.Applied.Term > tail.Term)
                 {
                     return tail.Index == 0 || await IsCommittedAsync(tail, view.Applied, options)
-                        ? committed(view)
+                        ? await committed(view)
                         : TransactionFailures.BasisLost;
                 }
 

@@ -12,16 +12,19 @@ internal sealed class WatchCalls : IDisposable
     private readonly ConcurrentDictionary<WatchSession, bool> _sessions = [];
     private readonly IHostedMember _member;
     private readonly Authorizer _auth;
+    private readonly ValueReads _values;
     private readonly ITimer _timer;
     private AuthTable _checked = AuthTable.Empty;
 
     /// <param name="member">The local member.</param>
     /// <param name="auth">Authorizes watchers.</param>
+    /// <param name="values">Reports unreadable values.</param>
     /// <param name="time">The clock for noticing lost permissions.</param>
     /// <param name="stopping">Cancelled when the node stops.</param>
-    public WatchCalls(IHostedMember member, Authorizer auth, TimeProvider time, CancellationToken stopping)
+    public WatchCalls(
+        IHostedMember member, Authorizer auth, ValueReads values, TimeProvider time, CancellationToken stopping)
     {
-        (_member, _auth, Stopping) = (member, auth, stopping);
+        (_member, _auth, _values, Stopping) = (member, auth, values, stopping);
         _timer = time.CreateTimer(
             static state => ((WatchCalls)state!).Recheck(), this, RecheckInterval, RecheckInterval);
     }
@@ -54,7 +57,7 @@ internal sealed class WatchCalls : IDisposable
                 return LongCall.Replaced;
             }
 
-            var session = new WatchSession(hub, _auth, caller, closed => _sessions.TryRemove(closed, out _));
+            var session = new WatchSession(hub, _auth, _values, caller, closed => _sessions.TryRemove(closed, out _));
             _sessions[session] = true;
             return session;
         }

@@ -40,8 +40,8 @@ internal sealed class WatchReader : IWatchConsumer, IDisposable
     /// <summary>Whether it ended because one revision does not fit in the memory budget.</summary>
     public bool HasOverflowed => _watcher.HasOverflowed;
 
-    /// <summary>Why it ended, if its caller may not read the keys.</summary>
-    public Failure? Denial { get; private set; }
+    /// <summary>Why it ended, if its caller may not read the keys or a change is unreadable.</summary>
+    public Failure? Error { get; private set; }
 
     /// <inheritdoc/>
     public IReadOnlyList<Watcher> Watchers => _watcher is null ? [] : [_watcher];
@@ -128,11 +128,10 @@ internal sealed class WatchReader : IWatchConsumer, IDisposable
     }
 
     /// <inheritdoc/>
-    public void Denied(Watcher watcher, Failure reason)
-    {
-        Denial = reason;
-        _news.Writer.TryComplete();
-    }
+    public void Denied(Watcher watcher, Failure reason) => End(reason);
+
+    /// <inheritdoc/>
+    public void Unreadable(Failure reason) => End(reason);
 
     /// <inheritdoc/>
     public void Dispose()
@@ -140,6 +139,12 @@ internal sealed class WatchReader : IWatchConsumer, IDisposable
         _session.Remove(_watcher);
         _session.Dispose();
         _memory?.Dispose();
+    }
+
+    private void End(Failure reason)
+    {
+        Error = reason;
+        _news.Writer.TryComplete();
     }
 
     private long SizeOf(IReadOnlyList<WatchEvent> changes) => changes.Sum(change => change.SizeFor(_watcher));

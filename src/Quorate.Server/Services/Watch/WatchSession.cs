@@ -11,13 +11,20 @@ internal interface IWatchConsumer : IWatchOwner
 
     /// <summary>The caller may no longer read a watcher's keys. Nothing more may be delivered for it.</summary>
     void Denied(Watcher watcher, Failure reason);
+
+    /// <summary>
+    /// A watcher's next change is unreadable. Nothing more is offered for it, and the client must not be led to resume
+    /// after that change.
+    /// </summary>
+    void Unreadable(Failure reason);
 }
 
 /// <summary>
 /// One caller's access to the watch hub. Every delivery is authorized, so no event that follows the loss of a
 /// permission is delivered. Dispose it.
 /// </summary>
-internal sealed class WatchSession(WatchHub hub, Authorizer auth, Caller caller, Action<WatchSession> closed)
+internal sealed class WatchSession(
+    WatchHub hub, Authorizer auth, ValueReads values, Caller caller, Action<WatchSession> closed)
     : IWatchOwner, IDisposable
 {
     private volatile Caller _caller = caller;
@@ -99,6 +106,10 @@ internal sealed class WatchSession(WatchHub hub, Authorizer auth, Caller caller,
 
     /// <inheritdoc/>
     void IWatchOwner.Compacted(Watcher watcher, Revision oldest) => _consumer!.Compacted(watcher, oldest);
+
+    /// <inheritdoc/>
+    void IWatchOwner.Failed(Watcher watcher, Revision at, Exception cause) =>
+        _consumer!.Unreadable(values.Report(cause));
 
     private static Privilege NeededFor(WatchQuery query) => Privilege.Read(query.Key, query.RangeEnd);
 
