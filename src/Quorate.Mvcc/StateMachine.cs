@@ -76,7 +76,7 @@ public sealed class StateMachine : IDisposable
     /// <summary>What it has done since it was made or loaded.</summary>
     public AppliedWork Work => _batch.Work;
 
-    /// <summary>Whether compactions have freed enough for a checkpoint to look for sparse segments. Any thread.</summary>
+    /// <summary>Whether compactions have freed enough to be worth a checkpoint. Any thread.</summary>
     internal bool HasCompactedSinceCheckpoint =>
         _table.Segments is not null
         && _table.CompactedBytes - Volatile.Read(ref _checkpointedCompactedBytes)
@@ -241,7 +241,7 @@ public sealed class StateMachine : IDisposable
         Volatile.Write(ref _checkpointedCompactedBytes, checkpoint.CompactedBytes);
     }
 
-    /// <summary>Frees what closed views were holding, without waiting for the next batch. Belongs to the writer.</summary>
+    /// <summary>Frees what closed views held, without waiting for the next batch. Belongs to the writer.</summary>
     internal void Sweep()
     {
         DemandWhole();
@@ -250,7 +250,7 @@ public sealed class StateMachine : IDisposable
         Publish();
     }
 
-    /// <summary>A stand-in with the same fields and tables, but no keys; see <see cref="StoreRoot.IsUnloaded"/>.</summary>
+    /// <summary>A stand-in with everything but the keys; see <see cref="StoreRoot.IsUnloaded"/>.</summary>
     internal StateMachine WithoutKeys()
     {
         var (root, standIn) = (_board.Current, new StateMachine(Options) { IsUnloaded = true });

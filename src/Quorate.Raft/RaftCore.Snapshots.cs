@@ -50,7 +50,7 @@ public sealed partial class RaftCore
     /// <param name="bytesMax">Whoever needs more than this is sent a snapshot all the same.</param>
     public LogIndex SpareCatchingUp(LogIndex upTo, long bytesMax) => SpareCatchingUp(upTo, bytesMax, absentBytesMax: 0);
 
-    /// <summary>The same, but members that are not heard are spared too while they need fewer bytes than a limit.</summary>
+    /// <summary>The same, but it also keeps the entries for absent members, up to a limit of its own.</summary>
     internal LogIndex SpareCatchingUp(LogIndex upTo, long bytesMax, long absentBytesMax)
     {
         if (_role is not RoleState.Leader leader)

@@ -110,6 +110,13 @@ public abstract record StorageFact
         public override string ToString() => $"a damaged file is kept as {Path}: {Because}";
     }
 
+    /// <summary>A checkpoint was given up, because a file could not be read or was not stored intact.</summary>
+    internal sealed record SnapshotNotStored(DamageException Cause) : StorageFact
+    {
+        /// <inheritdoc/>
+        public override string ToString() => $"failed to save a snapshot: {Cause.Path}: {Cause.What}";
+    }
+
     /// <summary>A segment file is damaged, in a value or else in its index.</summary>
     internal sealed record SegmentDamaged(string Path, string Because, bool IsValue) : StorageFact
     {

@@ -92,7 +92,7 @@ public sealed class StoreTwinTests
         var records = new RecordScan(view.Root.Records);
         for (var record = records.Next(); record is not null; record = records.Next())
         {
-            bytes += Record.IsKept(record, view.CompactRevision.Value) ? record->Bytes : 0;
+            bytes += Record.IsKept(record, view.CompactRevision.Value) ? record->Cost : 0;
         }
 
         return bytes;

@@ -4,7 +4,7 @@ namespace Quorate.Mvcc;
 
 /// <summary>
 /// Reads a checkpoint as a snapshot, in the format that members exchange (docs/format/state.md). The bytes are those of
-/// a <see cref="StateSnapshot"/> at the same index. It holds the index of one segment at a time, and verifies each value.
+/// a <see cref="StateSnapshot"/> at the same index. It holds one segment's index at a time, and verifies each value.
 /// </summary>
 internal sealed class CheckpointExport : IDisposable
 {

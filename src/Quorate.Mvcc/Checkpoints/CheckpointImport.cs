@@ -29,7 +29,7 @@ internal sealed class CheckpointImport : IVersionSink, IDisposable
         Length += bytes.Length;
     }
 
-    /// <summary>Completes the last segment. Store the root before disposing this, or the segments are deleted.</summary>
+    /// <summary>Completes the last segment. Save the root before disposing this, or its files are deleted.</summary>
     /// <exception cref="StateFormatException">The snapshot is truncated.</exception>
     public CheckpointRoot Complete()
     {

@@ -180,7 +180,7 @@ internal sealed unsafe class StateCheckpoint : IDisposable
             var bytes = SegmentRow.BytesOf(record->KeyLength, record->ValueLength);
             if (Record.IsKept(record, Compact))
             {
-                _writer.Add(SegmentRow.Of(record), _values.Read(record), record->Row);
+                _writer.Add(SegmentRow.Of(record), ReadVerified(record), record->Row);
                 WrittenBytes += bytes;
                 read += bytes;
             }
@@ -189,6 +189,15 @@ internal sealed unsafe class StateCheckpoint : IDisposable
                 read += Record.HeadBytes;
             }
         }
+    }
+
+    // The log still has a good copy of a value in the tail, and would be trimmed after this checkpoint.
+    private ReadOnlySpan<byte> ReadVerified(Record* record)
+    {
+        var value = _values.Read(record);
+        return record->Row < _set.TailStart || StateFormat.Checksum(0, value) == record->Checksum
+            ? value
+            : throw Owner.Options.Store!.ChangedInMemory(record->ModRevision);
     }
 
     private void Seek(long revision, long firstRow, long lastRow)
@@ -202,5 +211,6 @@ internal sealed unsafe class StateCheckpoint : IDisposable
         }
     }
 
-    private Record* Next() => _records.Next() is var record && record is not null && record->Row <= _lastRow ? record : null;
+    private Record* Next() =>
+        _records.Next() is var record && record is not null && record->Row <= _lastRow ? record : null;
 }

@@ -12,6 +12,9 @@ internal interface IRecordStore
 
     /// <summary>Opens a complete file. Each call must be matched by one <see cref="IDisposable.Dispose"/>.</summary>
     ISegmentFile Open(ulong id);
+
+    /// <summary>Records that a value has changed in memory before it was written. Returns what to throw.</summary>
+    Exception ChangedInMemory(long revision);
 }
 
 /// <summary>A segment file. It is written once, by one thread. After that any thread may read it.</summary>

@@ -41,7 +41,7 @@ internal sealed record SegmentSet(
     }
 }
 
-/// <summary>The values of consecutive rows in memory. They fill a chunk from its start, their offsets from its end.</summary>
+/// <summary>Values of consecutive rows. They fill a chunk from its start, and their offsets from its end.</summary>
 internal readonly unsafe record struct TailBlock(RecordChunk Chunk, long FirstRow)
 {
     /// <summary>The smallest chunk that holds a value.</summary>

@@ -41,7 +41,8 @@ internal sealed unsafe class ValueReader : IDisposable
     public static bool TryPrefetch(SegmentSet? segments, Record* record)
     {
         var length = record->ValueLength;
-        if (segments is null || length == 0 || record->Row >= segments.TailStart || segments.Cache.Contains(record->Row))
+        if (segments is null || length == 0 || record->Row >= segments.TailStart
+            || segments.Cache.Contains(record->Row))
         {
             return true;
         }

@@ -184,5 +184,6 @@ internal sealed unsafe class WriteBatch(KvTable table, StateMachineOptions optio
         }
     }
 
-    private void Delete(Record* record) => _hash.Add(table.Delete(Record.Key(record), Revision.Value + 1, _changes++), value: []);
+    private void Delete(Record* record) =>
+        _hash.Add(table.Delete(Record.Key(record), Revision.Value + 1, _changes++), value: []);
 }

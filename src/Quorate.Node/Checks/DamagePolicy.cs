@@ -3,9 +3,9 @@ using Quorate.Raft;
 namespace Quorate.Node;
 
 /// <summary>
-/// Decides when a member with a damaged value withdraws, to be repaired like a corrupt one. Its state is not wrong, only
-/// partly unreadable, so it keeps voting and serving other keys for as long as the cluster needs it. Owned by the node
-/// loop; see docs/raft/corruption.md.
+/// Decides when a member with a damaged value withdraws, to be repaired like a corrupt one. Its state is only partly
+/// unreadable, not wrong, so it keeps voting and serving other keys for as long as the cluster needs it. Owned by the
+/// node loop; see docs/raft/corruption.md.
 /// </summary>
 internal sealed class DamagePolicy(GroupContext context, CoreView core, StateInUse state, Scrubber scrubber)
 {

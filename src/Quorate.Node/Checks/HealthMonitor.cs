@@ -75,7 +75,8 @@ internal sealed class HealthMonitor(
         Memory.Measure(view.Stats, isCompacted: view.CompactRevision == view.Revision);
         var own = ComputeVitals(view);
         var cluster = new ClusterVitals(config, [own, .. _heard.Select(static known => known.Vitals)]);
-        if (_corruption is null && (scrubber.Change ?? cluster.FindOutvoted(own) ?? _damage.Check(cluster)) is { } finding)
+        if (_corruption is null
+            && (scrubber.Change ?? cluster.FindOutvoted(own) ?? _damage.Check(cluster)) is { } finding)
         {
             _corruption = finding;
             own = ComputeVitals(view);

@@ -7,7 +7,8 @@ namespace Quorate.Node;
 
 /// <summary>
 /// Looks, slowly and for ever, at what nobody else may look at for months: the records and their values, the newest
-/// snapshot and its segments, the log, and the room on the disk. Stepped by the background loop; what it has found may be read on any thread.
+/// snapshot and its segments, the log, and the room on the disk.
+/// Stepped by the background loop; what it has found may be read on any thread.
 /// </summary>
 /// <remarks>Each of its walks does a bounded step, and yields the ticks to rest before the next.</remarks>
 internal sealed class Scrubber : IDisposable
@@ -69,7 +70,8 @@ internal sealed class Scrubber : IDisposable
     public RecordAudit? Audit => _audit;
 
     /// <summary>Says that records are not what an earlier run saw; null while they are.</summary>
-    public string? Change => _hasFoundChange ? "records in memory have changed since they were last verified" : null;
+    public string? Change =>
+        _hasFoundChange ? "records in memory have changed since they were last verified" : _segments.MemoryDamage;
 
     /// <inheritdoc cref="SegmentStore.ValueDamage"/>
     public string? ValueDamage => _segments.ValueDamage;

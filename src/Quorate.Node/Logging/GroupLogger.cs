@@ -150,13 +150,6 @@ internal sealed class GroupLogger(ILogger logger, NodeMetrics metrics, IReadOnly
 
     public void SnapshotHadNoRoom(DiskFullException full) => logger.SnapshotHadNoRoom(full.Message);
 
-    /// <summary>A checkpoint could not be completed, because a file could not be read or was not stored intact.</summary>
-    public void SnapshotNotStored(DamageException damage)
-    {
-        metrics.DamageFound();
-        logger.SnapshotNotStored(damage.Path, damage.What);
-    }
-
     /// <summary>This node is about to become a member of another cluster.</summary>
     public void Joins(Invitation invitation) => logger.Joins(invitation, invitation.From);
 

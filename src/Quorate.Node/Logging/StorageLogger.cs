@@ -58,6 +58,10 @@ internal sealed class StorageLogger(ILogger logger, NodeMetrics metrics)
                 Count(damage.Path);
                 logger.SegmentIndexDamaged(damage.Path, damage.Because);
                 break;
+            case StorageFact.SnapshotNotStored { Cause: var cause }:
+                Count(cause.Path);
+                logger.SnapshotNotStored(cause.Path, cause.What);
+                break;
             case StorageFact.SnapshotSkipped skipped:
                 logger.SnapshotSkipped(skipped.Path, skipped.Because);
                 break;

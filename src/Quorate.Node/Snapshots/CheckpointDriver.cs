@@ -50,7 +50,7 @@ internal sealed class CheckpointDriver(MemberOptions options, StateInUse state, 
         BeginIfDue();
     }
 
-    /// <summary>Does what was asked for, and adopts a finished checkpoint. Returns whether there was anything.</summary>
+    /// <summary>Adopts a finished checkpoint and does what was asked for. False if there was nothing.</summary>
     public bool Step()
     {
         if (!HasWork)

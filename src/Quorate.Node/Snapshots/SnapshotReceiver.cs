@@ -81,7 +81,7 @@ internal sealed class SnapshotReceiver(
         catch (DamageException damage)
         {
             // The disk has not kept what it was given. The leader sends it again.
-            facts.SnapshotNotStored(damage);
+            store.Snapshots.Report(new StorageFact.SnapshotNotStored(damage));
             Reject(chunk);
         }
     }

@@ -24,7 +24,7 @@ internal sealed class SnapshotSource(StoredState stored, int stepBytes) : IBuffe
     /// <summary>Its length in bytes.</summary>
     public long Length => _export?.Length ?? stored.Whole!.ContentLength;
 
-    /// <summary>Fills <paramref name="target"/> unless the snapshot ends. Returns 0 if that takes another call.</summary>
+    /// <summary>Fills <paramref name="target"/> unless the snapshot ends. Returns 0 if not ready yet.</summary>
     /// <param name="offset">Where to read; at least <paramref name="acknowledged"/>.</param>
     /// <param name="acknowledged">The bytes before this offset will not be read again.</param>
     /// <param name="target">Receives the bytes.</param>

@@ -95,7 +95,7 @@ internal sealed class SnapshotTaker(
         }
         catch (DamageException damage)
         {
-            facts.SnapshotNotStored(damage);
+            store.Snapshots.Report(new StorageFact.SnapshotNotStored(damage));
             Fail();
         }
 

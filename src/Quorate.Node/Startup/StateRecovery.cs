@@ -39,7 +39,8 @@ internal sealed class StateRecovery(CheckpointStore store, int stepBytes, Action
         }
         catch (Exception fault) when (fault is DiskFullException or DamageException or StateFormatException)
         {
-            logger.SnapshotNotConverted(fault is DamageException damage ? $"{damage.Path}: {damage.What}." : fault.Message);
+            logger.SnapshotNotConverted(
+                fault is DamageException damage ? $"{damage.Path}: {damage.What}." : fault.Message);
         }
     }
 
@@ -60,7 +61,9 @@ internal sealed class StateRecovery(CheckpointStore store, int stepBytes, Action
                     progress?.Invoke(installer.Progress.Done, installer.Progress.Total);
                 }
             });
-            return newest is null ? (new StateMachine(store.StateOptions), null) : (installer!.Complete(), newest.Metadata);
+            return newest is null
+                ? (new StateMachine(store.StateOptions), null)
+                : (installer!.Complete(), newest.Metadata);
         }
         finally
         {

@@ -14,6 +14,7 @@ internal sealed class SegmentStore : IRecordStore
     private readonly Lock _gate = new();
     private readonly SortedDictionary<ulong, SegmentFile> _open = [];
     private (SegmentFile File, string Finding)? _valueDamage;
+    private volatile string? _memoryDamage;
     private ulong _lastId;
     private long _closed;
 
@@ -37,6 +38,13 @@ internal sealed class SegmentStore : IRecordStore
             }
         }
     }
+
+    /// <summary>Describes a value that changed in memory before it was written; null if none has.</summary>
+    public string? MemoryDamage => _memoryDamage;
+
+    /// <inheritdoc/>
+    public Exception ChangedInMemory(long revision) => new DamageException(
+        _directory.Location, 0, _memoryDamage = $"a value of revision {revision} has changed in memory");
 
     /// <inheritdoc/>
     public ISegmentFile Create()

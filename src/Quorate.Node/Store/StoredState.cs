@@ -5,7 +5,7 @@ using Quorate.Storage;
 namespace Quorate.Node;
 
 /// <summary>
-/// An open snapshot. It is a checkpoint, or else one file with the whole state, as directory formats before 4 stored it.
+/// An open snapshot. It is a checkpoint, or one file with the whole state, as before directory format 4.
 /// </summary>
 /// <param name="Metadata">What it stands for.</param>
 /// <param name="Checkpoint">The checkpoint; null for a whole state.</param>

@@ -1,15 +1,17 @@
+using System.Numerics;
+
 namespace Quorate.Storage;
 
 /// <summary>
-/// The bytes of one file in memory, in chunks so that it grows without being copied. A chunk of zeros takes no memory:
-/// the log zeroes its segments ahead. Its handles are the file itself, which outlives its name as on a real disk.
+/// The bytes of one file in memory, in chunks so that it grows without being copied. Trailing zeros in a chunk take no
+/// memory: the log zeroes its segments ahead. Its handles are the file itself, which outlives its name as on a disk.
 /// </summary>
 internal sealed class MemoryFile(string path) : IFile, IResidentFile
 {
     private const int ChunkBytes = 64 * 1024;
 
     private readonly Lock _gate = new();
-    private readonly List<byte[]?> _chunks = [];
+    private readonly List<byte[]> _chunks = [];
     private volatile string _path = path;
     private long _length;
 
@@ -36,7 +38,7 @@ internal sealed class MemoryFile(string path) : IFile, IResidentFile
         {
             lock (_gate)
             {
-                return _chunks.Count(chunk => chunk is not null) * (long)ChunkBytes;
+                return _chunks.Sum(static chunk => (long)chunk.Length);
             }
         }
     }
@@ -50,15 +52,10 @@ internal sealed class MemoryFile(string path) : IFile, IResidentFile
             {
                 var (chunk, inChunk) = Locate(offset + done);
                 var piece = target.Slice(done, Math.Min(count - done, ChunkBytes - inChunk));
-                if (_chunks[chunk] is { } bytes)
-                {
-                    bytes.AsSpan(inChunk, piece.Length).CopyTo(piece);
-                }
-                else
-                {
-                    piece.Clear();
-                }
-
+                var stored = StoredFrom(chunk, inChunk);
+                stored = stored[..Math.Min(stored.Length, piece.Length)];
+                stored.CopyTo(piece);
+                piece[stored.Length..].Clear();
                 done += piece.Length;
             }
 
@@ -77,9 +74,12 @@ internal sealed class MemoryFile(string path) : IFile, IResidentFile
             {
                 var (chunk, inChunk) = Locate(offset);
                 var piece = bytes[..Math.Min(bytes.Length, ChunkBytes - inChunk)];
-                if (_chunks[chunk] is not null || piece.ContainsAnyExcept((byte)0))
+                if (_chunks[chunk].Length > inChunk || piece.ContainsAnyExcept((byte)0))
                 {
-                    piece.CopyTo((_chunks[chunk] ??= new byte[ChunkBytes]).AsSpan(inChunk));
+                    var size = (int)BitOperations.RoundUpToPowerOf2((uint)(inChunk + piece.Length));
+                    var stored = _chunks[chunk];
+                    Array.Resize(ref stored, Math.Max(size, stored.Length));
+                    piece.CopyTo((_chunks[chunk] = stored).AsSpan(inChunk));
                 }
 
                 offset += piece.Length;
@@ -116,6 +116,9 @@ internal sealed class MemoryFile(string path) : IFile, IResidentFile
     private static (int Chunk, int InChunk) Locate(long offset) =>
         ((int)(offset / ChunkBytes), (int)(offset % ChunkBytes));
 
+    private Span<byte> StoredFrom(int chunk, int inChunk) =>
+        _chunks[chunk].AsSpan(Math.Min(inChunk, _chunks[chunk].Length));
+
     // What is cut off reads as zeros if the file grows again, as on a real disk.
     private void Resize(long length)
     {
@@ -127,12 +130,12 @@ internal sealed class MemoryFile(string path) : IFile, IResidentFile
 
         while (_chunks.Count < chunks)
         {
-            _chunks.Add(null);
+            _chunks.Add([]);
         }
 
-        if (length < _length && length % ChunkBytes > 0 && _chunks[^1] is { } last)
+        if (length < _length && length % ChunkBytes > 0)
         {
-            last.AsSpan((int)(length % ChunkBytes)).Clear();
+            StoredFrom(chunks - 1, (int)(length % ChunkBytes)).Clear();
         }
 
         _length = length;

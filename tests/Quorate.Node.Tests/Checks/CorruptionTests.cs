@@ -1,3 +1,4 @@
+using System.Text;
 using Quorate.Mvcc;
 using Quorate.Node.Tests.Members;
 using Quorate.Raft;
@@ -59,7 +60,8 @@ public sealed class CorruptionTests
     {
         using var cluster = WithKeys(3);
         var victim = cluster.Follower;
-        Spoil(cluster, victim, "fresh");
+        cluster.Write(victim, "fresh");
+        MemoryRot.Strike(victim.Member.OpenView(), "fresh", inHeader: true);
         WriteSome(cluster);
 
         victim.Stop();
@@ -138,7 +140,7 @@ public sealed class CorruptionTests
         TransferRefusal? told = null;
 
         // A damaged file is a reason to write the state anew.
-        Assert.True(Rot.FlipFirst(node.Files, snapshots[^1], "key-1"u8.ToArray()));
+        Assert.True(Rot.FlipFirst(node.Files, snapshots[^1], "QRMSTATE"u8));
         node.Member.ForceElection(answer => told = answer);
         cluster.Tick(Minute);
 
@@ -165,6 +167,7 @@ public sealed class CorruptionTests
 
     [Theory]
     [InlineData("snapshots", ".snap")]
+    [InlineData("snapshots", ".seg")]
     [InlineData("wal", ".wal")]
     public void Flipped_byte_in_a_file_that_nobody_reads_is_found_within_a_minute(string folder, string extension)
     {
@@ -172,7 +175,7 @@ public sealed class CorruptionTests
         var victim = cluster.Follower;
         cluster.Write(cluster.Leader, "fresh");
         cluster.Tick(200);
-        var text = folder == "wal" ? "fresh"u8.ToArray() : "key-1"u8.ToArray();
+        var text = Encoding.ASCII.GetBytes(extension switch { ".wal" => "fresh", ".seg" => "key-1", _ => "QRMSTATE" });
         var file = Rot.FilesOf(victim, folder, extension).Last(path => Rot.FlipFirst(victim.Files, path, text));
 
         cluster.Until(() => victim.Host.Status.Damage is not null, Minute);

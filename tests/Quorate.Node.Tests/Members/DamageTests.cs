@@ -147,15 +147,17 @@ public sealed class DamageTests
         Assert.Null(hurt.Member.Status().Damage);
     }
 
-    [Fact]
-    public void Received_snapshot_that_the_disk_has_not_kept_is_asked_for_again()
+    [Theory]
+    [InlineData(".snap.")]
+    [InlineData(".seg")]
+    public void Received_snapshot_that_the_disk_has_not_kept_is_asked_for_again(string file)
     {
         using var cluster = TestCluster.OfList(3, snapshotCount: 5);
         cluster.UntilLed();
         var laggard = cluster.Follower;
         laggard.Stop();
         WriteSome(cluster, 100);
-        var disk = new FullDisk { Forgets = ".snap." };
+        var disk = new FullDisk { Forgets = file };
         laggard.Seen = disk.Over;
 
         laggard.Start();

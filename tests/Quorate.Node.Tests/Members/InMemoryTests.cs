@@ -44,7 +44,7 @@ public sealed class InMemoryTests
         }
 
         cluster.Tick(100);
-        return (node.Files.Bytes, node.Files.List($"{TestNode.Path}/snapshots").Count);
+        return (node.Files.Bytes, Rot.FilesOf(node, "snapshots", ".snap").Length);
     }
 
     private MemberOptions Options(bool inMemory) => new()

@@ -58,6 +58,11 @@ internal sealed class TestNode(TestCluster cluster, int number, StartMember[] li
     /// <summary>Hangs: neither ticked nor pumped, and its connections stay.</summary>
     public bool IsPaused { get; set; }
 
+    /// <summary>Whether its background loop does not run, as on a disk that hangs.</summary>
+    public bool IsBackgroundPaused { get; set; }
+
+    public long UnloadBeforeInstallBytes { get; set; } = long.MaxValue;
+
     public bool IsRunning => _host is not null && !IsPaused;
 
     public bool Leads => _host?.Raft.Role == RaftRole.Leader;
@@ -168,7 +173,7 @@ internal sealed class TestNode(TestCluster cluster, int number, StartMember[] li
 
     public bool Pump(int max)
     {
-        var done = Host.PumpNode(max) + Host.PumpApply(max) + Host.PumpBackground(max);
+        var done = Host.PumpNode(max) + Host.PumpApply(max) + (IsBackgroundPaused ? 0 : Host.PumpBackground(max));
         return RunDisk() || done > 0;
     }
 
@@ -214,6 +219,7 @@ internal sealed class TestNode(TestCluster cluster, int number, StartMember[] li
         KeepEntries = cluster.SnapshotCount,
         AdvertisePeerUrls = advertised,
         QuotaBytes = QuotaBytes,
+        UnloadBeforeInstallBytes = UnloadBeforeInstallBytes,
     };
 
     public override string ToString() =>

@@ -1,0 +1,246 @@
+using Shared;
+
+namespace Quorate.Mvcc.Tests;
+
+/// <summary>Values move to segment files, and nothing but memory and disk use shows it.</summary>
+public sealed class CheckpointTests
+{
+    private static readonly string Value = new('v', 200);
+    private readonly MemoryRecordStore _files = new();
+
+    // Checkpoints run in steps between the commands, and the state is now and then replaced by a loaded one.
+    [Theory]
+    [InlineData(1, 0)]
+    [InlineData(2, 4096)]
+    [InlineData(3, 1 << 20)]
+    public void A_state_on_disk_behaves_like_one_in_memory(int seed, int cacheBytes)
+    {
+        var (random, program) = (new Random(seed), new byte[10_000]);
+        random.NextBytes(program);
+        var (maker, options) = (new CommandMaker(program), Checkpoints.Options(_files, 512, cacheBytes));
+        using var memory = new StoreDriver();
+        var disk = new StoreDriver(options);
+        (StateCheckpoint State, byte[] Expected)? checkpoint = null;
+        while (!maker.IsDone)
+        {
+            var command = maker.Command(memory.State.CurrentRevision.Value);
+            Assert.Equal(
+                TwinQuery.Lines(memory.Apply(command), command), TwinQuery.Lines(disk.Apply(command), command));
+            disk.State.CompactStep(random.Next(1, 500));
+            checkpoint ??= (disk.State.BeginCheckpoint(random.Next(4) > 0), StoreDriver.SnapshotOf(memory.State));
+            var (taken, expected) = checkpoint.Value;
+            taken.Step(random.Next(1, 300));
+            if (taken.Root is null)
+            {
+                continue;
+            }
+
+            var root = Checkpoints.Finish(taken);
+            taken.Dispose();
+            checkpoint = null;
+            Assert.Equal(expected, Checkpoints.Export(root, options));
+            Assert.Equal(StoreDriver.SnapshotOf(memory.State), StoreDriver.SnapshotOf(disk.State));
+            if (random.Next(5) == 0)
+            {
+                root = random.Next(2) == 0
+                    ? Checkpoints.Take(disk.State)
+                    : Checkpoints.Import(StoreDriver.SnapshotOf(memory.State), options);
+                disk.Dispose();
+                disk = new StoreDriver(Checkpoints.Load(root, options));
+                Assert.Equal(memory.State.Stats.KeptBytes, disk.State.Stats.KeptBytes);
+            }
+        }
+
+        Assert.Equal(memory.State.Hash, disk.State.Hash);
+        checkpoint?.State.Dispose();
+        disk.Dispose();
+        Assert.InRange(_files.Files.Count, 20, int.MaxValue);
+        Assert.Empty(_files.OpenFiles);
+    }
+
+    [Fact]
+    public void A_checkpoint_writes_only_what_has_changed_and_frees_its_memory()
+    {
+        using var store = Filled(keys: 500);
+        var (written, memory) = (_files.BytesWritten, store.State.Stats.RecordBytesAllocated);
+
+        store.Put("key0007", Value);
+        Checkpoints.Take(store.State);
+
+        Assert.InRange(_files.BytesWritten - written, Value.Length, 2 * Value.Length);
+        Assert.InRange(memory, 1, 500 * 100);
+        Assert.Equal(0, store.State.Stats.UnflushedBytes);
+    }
+
+    [Fact]
+    public void Loading_reads_no_values()
+    {
+        using var store = Filled(keys: 500);
+        var root = Checkpoints.Take(store.State);
+
+        using var loaded = Checkpoints.Load(root, store.State.Options);
+
+        Assert.Equal(500, loaded.Stats.Keys);
+        Assert.Equal(_files.BytesWritten - (500 * Value.Length) - (8 * _files.Files.Count), _files.BytesRead);
+    }
+
+    [Fact]
+    public void A_deleted_key_stays_deleted_when_its_tombstone_is_gone_but_its_segment_is_not()
+    {
+        using var store = Filled(keys: 50, segmentBytes: 1 << 14);
+        store.Delete("key0007");
+        Checkpoints.Take(store.State);
+        store.Put("other", "v");
+        store.Apply(new CompactCommand());
+
+        var root = Checkpoints.Reclaim(store.State);
+
+        Assert.Equal([0UL, 2UL], _files.OpenFiles.Select(file => file.Id));
+        using var loaded = Checkpoints.Load(root, store.State.Options);
+        using var view = loaded.OpenView();
+        Assert.False(view.TryGet("key0007"u8, out _));
+        Assert.Equal(50, loaded.Stats.Keys);
+    }
+
+    [Fact]
+    public void Rewriting_keeps_the_files_within_one_and_a_half_times_the_live_data()
+    {
+        using var store = Filled(keys: 300, segmentBytes: 1 << 12);
+        var (live, random) = (store.State.Stats.SegmentBytes, new Random(1));
+        for (var round = 0; round < 10; round++)
+        {
+            for (var i = 0; i < 200; i++)
+            {
+                store.Put($"key{random.Next(300):d4}", Value);
+            }
+
+            store.Apply(new CompactCommand());
+            Assert.True(store.State.HasCompactedSinceCheckpoint);
+            Checkpoints.Reclaim(store.State);
+
+            Assert.InRange(store.State.Stats.SegmentBytes, live * 0.99, live * 1.5);
+            Assert.Equal(store.State.Stats.SegmentBytes, _files.OpenFiles.Sum(file => file.Length));
+        }
+    }
+
+    [Fact]
+    public void Without_rewriting_only_segments_that_are_all_dead_go()
+    {
+        using var store = Filled(keys: 100);
+        store.Delete("key0000", "key0050");
+        store.Put("other", "v");
+        store.Apply(new CompactCommand());
+        var (written, before) = (_files.BytesWritten, store.State.Stats.SegmentBytes);
+
+        Checkpoints.Take(store.State, rewrites: false);
+
+        Assert.InRange(_files.BytesWritten - written, 1, 100);
+        Assert.InRange(store.State.Stats.SegmentBytes, before / 2, before * 0.55);
+    }
+
+    [Fact]
+    public void Small_segments_are_merged()
+    {
+        using var store = new StoreDriver(Checkpoints.Options(_files, segmentBytes: 1 << 16));
+        for (var i = 0; i < 100; i++)
+        {
+            store.Put($"key{i}", "v");
+            Checkpoints.Take(store.State);
+            Assert.InRange(store.State.Stats.Segments, 1, 8);
+        }
+    }
+
+    [Fact]
+    public void A_view_keeps_the_files_and_blocks_that_it_began_with()
+    {
+        using var store = Filled(keys: 20);
+        store.Put("in the tail", Value);
+        var expected = StoreDriver.SnapshotOf(store.State);
+        var snapshot = store.State.BeginSnapshot();
+        store.Delete("a", "z");
+        store.Put("other", "v");
+        store.Apply(new CompactCommand());
+        Checkpoints.Reclaim(store.State);
+
+        Assert.Equal(expected, StoreDriver.Drain(snapshot, 100));
+        snapshot.Dispose();
+        store.State.Sweep();
+        Assert.Single(_files.OpenFiles);
+    }
+
+    [Fact]
+    public void A_damaged_value_is_never_returned_and_the_others_are()
+    {
+        using var store = Filled(keys: 20);
+        var root = Checkpoints.Take(store.State);
+        _files.Files[0].Bytes[20] ^= 1;
+        using var view = store.State.OpenView();
+
+        var fault = Assert.Throws<InvalidDataException>(() => view.TryGet("key0000"u8, out _));
+
+        Assert.Equal("checksum mismatch in the value of key \"key0000\" at revision 2", fault.Message);
+        Assert.Equal(SegmentDamage.Value, _files.Files[0].Damage);
+        Assert.True(view.IsCold(new RangeQuery(StoreDriver.Bytes("key0000"))));
+        Assert.Throws<InvalidDataException>(() => StoreDriver.SnapshotOf(store.State));
+        Assert.Throws<InvalidDataException>(() => Checkpoints.Export(root, store.State.Options));
+        Assert.True(view.TryGet("key0001"u8, out _));
+        Assert.Equal(20, view.Range(new RangeQuery(KeyRange.FromKey, KeyRange.FromKey) { KeysOnly = true }).Kvs.Count);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_damaged_index_is_not_loaded_and_is_rewritten_from_memory(bool isTruncated)
+    {
+        using var store = Filled(keys: 20);
+        var (root, file) = (Checkpoints.Take(store.State), _files.Files[1]);
+        file.Bytes = isTruncated ? file.Bytes[..^1] : [.. file.Bytes[..^1], (byte)~file.Bytes[^1]];
+
+        Assert.Throws<InvalidDataException>(() => Checkpoints.Load(root, store.State.Options));
+        using var loaded = Checkpoints.Load(Checkpoints.Take(store.State), store.State.Options);
+
+        Assert.Equal(0, file.Users);
+        Assert.Equal(StoreDriver.SnapshotOf(store.State), StoreDriver.SnapshotOf(loaded));
+    }
+
+    [Fact]
+    public void A_value_that_has_changed_in_memory_is_not_checkpointed()
+    {
+        using var store = Filled(keys: 1);
+        store.Put("fresh", Value);
+        MemoryRot.Strike(store.State.OpenView(), "fresh");
+
+        Assert.Throws<InvalidDataException>(() => Checkpoints.Take(store.State));
+    }
+
+    [Fact]
+    public void A_probe_never_waits_and_leaves_resident_values_in_the_cache()
+    {
+        using var store = Filled(keys: 4);
+        using var view = store.State.OpenView();
+        var one = new RangeQuery(StoreDriver.Bytes("key0001"));
+        var all = new RangeQuery(KeyRange.FromKey, KeyRange.FromKey);
+        _files.IsResident = false;
+
+        Assert.Equal((true, true), (view.IsCold(one), view.IsCold(all)));
+        Assert.False(view.IsCold(all with { KeysOnly = true }, all with { CountOnly = true }));
+        Assert.Equal(0, _files.BytesRead);
+
+        _files.IsResident = true;
+        Assert.False(view.IsCold(all));
+        Assert.Equal(4, view.Range(all).Kvs.Count);
+        Assert.Equal(4 * Value.Length, _files.BytesRead);
+    }
+
+    private StoreDriver Filled(int keys, int segmentBytes = 1024)
+    {
+        var store = new StoreDriver(Checkpoints.Options(_files, segmentBytes));
+        for (var i = 0; i < keys; i++)
+        {
+            store.Put($"key{i:d4}", Value);
+        }
+
+        Checkpoints.Take(store.State);
+        return store;
+    }
+}

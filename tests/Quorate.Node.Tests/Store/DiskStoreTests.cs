@@ -1,0 +1,219 @@
+using System.Text;
+using Quorate.Mvcc;
+using Quorate.Node.Tests.Members;
+using Quorate.Storage;
+
+namespace Quorate.Node.Tests.Store;
+
+/// <summary>Members whose values are in segment files.</summary>
+public sealed class DiskStoreTests
+{
+    private const int SegmentBytes = 8192;
+    private const int Minute = 6000;
+
+    [Fact]
+    public void An_idle_member_saves_its_values_so_that_a_restart_replays_nothing()
+    {
+        using var cluster = Start(1);
+        var node = cluster.Leader;
+        Fill(cluster, keys: 5);
+        Assert.Empty(Segments(node));
+
+        cluster.Tick(300);
+        node.Stop();
+        node.Start();
+
+        Assert.Single(Segments(node));
+        Assert.Equal(ValueOf(4), Get(node, 4));
+    }
+
+    [Fact]
+    public void Disk_space_returns_after_a_compaction_but_not_while_a_view_needs_it()
+    {
+        using var cluster = Start(1);
+        var node = cluster.Leader;
+        Fill(cluster, keys: 100);
+        var (first, view) = (Segments(node)[0], node.Host.OpenView());
+        Fill(cluster, keys: 100);
+
+        Run(cluster, new CompactCommand());
+        cluster.Until(() => !node.Host.Status.IsReclaiming);
+        Assert.Contains(first, Segments(node));
+        Assert.True(view.TryGet("key0"u8, out _));
+        view.Dispose();
+        cluster.Until(() => !Segments(node).Contains(first));
+
+        cluster.Until(() => !node.Host.Status.IsReclaiming);
+        Assert.InRange(Segments(node).Sum(path => node.Files.Open(path, writable: false).Length), 50_000, 85_000);
+    }
+
+    [Fact]
+    public void Apply_waits_for_a_checkpoint_when_values_pile_up()
+    {
+        using var cluster = Start(1);
+        var node = cluster.Leader;
+        node.IsBackgroundPaused = true;
+        var puts = new List<ToldPut>();
+        for (var i = 0; i < 20; i++)
+        {
+            puts.Add(node.Propose(CommandCodec.ToBytes(PutOf(i, bytes: 2000))));
+            cluster.Tick();
+        }
+
+        // The sixteenth put reaches four segments' worth.
+        Assert.Equal(16, puts.Count(put => put.IsTold));
+        node.IsBackgroundPaused = false;
+        cluster.Until(() => puts.TrueForAll(put => put.IsTold));
+        Assert.All(puts, put => Assert.True(put.Outcome.IsDone));
+    }
+
+    [Fact]
+    public void A_damaged_value_is_repaired_from_the_peers()
+    {
+        using var cluster = Start(3);
+        var victim = cluster.Follower;
+        Fill(cluster, keys: 40);
+
+        Damage(victim, key: 3);
+        cluster.Until(() => victim.StepsTaken > 0, Minute);
+        cluster.Until(() => cluster.Running.All(node => node.Host.Status.Alarms.Count == 0));
+        cluster.UntilSettled();
+
+        Assert.Equal(ValueOf(3), Get(victim, 3));
+    }
+
+    [Fact]
+    public void Two_damaged_members_are_repaired_one_after_the_other()
+    {
+        using var cluster = Start(3);
+        Fill(cluster, keys: 40);
+        var (healthy, victims) = (cluster.Leader, cluster.Others(cluster.Leader).ToArray());
+        healthy.Stop();
+        cluster.Until(() => victims.Any(victim => victim.Leads));
+        cluster.Tick(400);
+        foreach (var victim in victims)
+        {
+            Damage(victim, key: victim.Number);
+            Assert.Throws<DamageException>(() => Get(victim, victim.Number));
+        }
+
+        // The cluster needs both of them.
+        cluster.Tick(1000);
+        cluster.Write(cluster.Leader, "still writable");
+        healthy.Start();
+        cluster.Until(() => victims.All(victim => victim.StepsTaken > 0), Minute);
+        cluster.Until(() => cluster.Running.All(node => node.Host.Status.Alarms.Count == 0));
+        cluster.UntilSettled();
+
+        Assert.All(victims, victim => Assert.Equal(ValueOf(victim.Number), Get(victim, victim.Number)));
+    }
+
+    [Fact]
+    public void A_lone_member_with_a_damaged_value_serves_its_other_keys()
+    {
+        using var cluster = Start(1);
+        var node = cluster.Leader;
+        Fill(cluster, keys: 40);
+
+        Damage(node, key: 3);
+        cluster.Until(() => node.Host.Status.Damage is not null, Minute);
+        cluster.Tick(1000);
+
+        Assert.Throws<DamageException>(() => Get(node, 3));
+        Assert.Equal(ValueOf(4), Get(node, 4));
+        Run(cluster, PutOf(3));
+        Assert.Equal(ValueOf(3), Get(node, 3));
+    }
+
+    [Fact]
+    public void A_member_that_cannot_apply_an_entry_for_a_damaged_value_is_repaired()
+    {
+        using var cluster = Start(3);
+        var victim = cluster.Follower;
+        Fill(cluster, keys: 40);
+        Damage(victim, key: 3);
+
+        Run(cluster, new PutCommand("key3"u8.ToArray(), default) { IgnoreValue = true });
+        cluster.Until(() => victim.StepsTaken > 0, Minute);
+        cluster.Until(() => cluster.Running.All(node => node.Host.Status.Alarms.Count == 0));
+        cluster.UntilSettled();
+
+        Assert.Equal(ValueOf(3), Get(victim, 3));
+    }
+
+    [Fact]
+    public void A_large_state_is_dropped_before_a_snapshot_is_loaded_and_is_not_read_meanwhile()
+    {
+        using var cluster = Start(3, snapshotCount: 20);
+        Fill(cluster, keys: 40);
+        var laggard = cluster.Follower;
+        laggard.Stop();
+        Fill(cluster, keys: 120);
+        laggard.UnloadBeforeInstallBytes = 1;
+        var rejected = 0;
+        cluster.PumpUnits = 1;
+        cluster.Pumped = () =>
+        {
+            using var view = laggard.Member.OpenView();
+            if (view.Stats.Keys == 0)
+            {
+                Assert.Throws<MemberRestartingException>(laggard.Host.OpenView);
+                rejected++;
+            }
+        };
+
+        laggard.Start();
+        cluster.UntilSettled();
+
+        Assert.InRange(rejected, 2, int.MaxValue);
+        Assert.Equal(ValueOf(119), Get(laggard, 119));
+    }
+
+    private static TestCluster Start(int members, int snapshotCount = 100_000)
+    {
+        var cluster = TestCluster.OfList(members, snapshotCount);
+        foreach (var node in cluster.Running.ToArray())
+        {
+            node.Stop();
+            node.Build = new StateMachineOptions { SegmentBytes = SegmentBytes };
+            node.Start();
+        }
+
+        cluster.UntilLed();
+        cluster.Tick(100);
+        return cluster;
+    }
+
+    private static string ValueOf(int key, int bytes = 500) => $"<{key}>".PadRight(bytes, '.');
+
+    private static PutCommand PutOf(int key, int bytes = 500) =>
+        new(Encoding.ASCII.GetBytes($"key{key}"), Encoding.ASCII.GetBytes(ValueOf(key, bytes)));
+
+    private static void Fill(TestCluster cluster, int keys)
+    {
+        for (var key = 0; key < keys; key++)
+        {
+            Run(cluster, PutOf(key));
+        }
+    }
+
+    private static void Run(TestCluster cluster, Command command)
+    {
+        var put = cluster.Leader.Propose(CommandCodec.ToBytes(command));
+        cluster.Until(() => put.IsTold);
+        Assert.Equal((true, ApplyError.None), (put.Outcome.IsDone, put.Outcome.Result.Error));
+        cluster.Tick();
+    }
+
+    private static string Get(TestNode node, int key)
+    {
+        using var view = node.Member.OpenView();
+        Assert.True(view.TryGet(Encoding.ASCII.GetBytes($"key{key}"), out var kv));
+        return Encoding.ASCII.GetString(kv.Value.Span);
+    }
+
+    private static string[] Segments(TestNode node) => Rot.FilesOf(node, "snapshots", ".seg");
+
+    private static void Damage(TestNode node, int key) =>
+        Assert.Contains(Segments(node), path => Rot.FlipFirst(node.Files, path, Encoding.ASCII.GetBytes($"<{key}>")));
+}
