@@ -1,3 +1,5 @@
+using Quorate.Mvcc;
+using Quorate.Storage;
 using Shared;
 
 namespace Quorate.Simulator;
@@ -30,11 +32,23 @@ internal sealed class RebuildChecker(SimCluster cluster, SimRandom random)
     /// <summary>Checks one of some machines, if it is running.</summary>
     public void CheckOneOf(IReadOnlyList<SimNode> nodes)
     {
-        if (random.Pick(nodes) is { IsUp: true, Member.Machine: var machine } node
-            && StateImage.OfRebuilt(machine).FindDifference(StateImage.Of(machine)) is { } difference)
+        if (random.Pick(nodes) is { IsUp: true, Member.Machine: { Board.Current.IsUnloaded: false } machine } node
+            && node.Inspect(() => FindDifference(node, machine)) is { } difference)
         {
             throw new CheckerException(
                 "Rebuild", $"a snapshot of machine {node.Number} at {machine.Applied} loads as {difference}");
+        }
+    }
+
+    private static string? FindDifference(SimNode node, StateMachine machine)
+    {
+        try
+        {
+            return StateImage.OfRebuilt(machine).FindDifference(StateImage.Of(machine));
+        }
+        catch (DamageException damage) when (node.HasRotted(damage.Path))
+        {
+            return null;
         }
     }
 }

@@ -77,6 +77,13 @@ internal sealed class SilentStreamChecker : IWatchOwner
         _watcher = null;
     }
 
+    /// <inheritdoc/>
+    public void Failed(Watcher watcher, Revision at, Exception cause)
+    {
+        _node.ReadFailed(cause);
+        _watcher = null;
+    }
+
     private static bool HasEnded(List<StreamSignal> stream) =>
         stream.Exists(static signal => signal.Token.IsCancellationRequested);
 

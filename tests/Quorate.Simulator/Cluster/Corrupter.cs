@@ -7,7 +7,8 @@ namespace Quorate.Simulator;
 /// <summary>
 /// Makes the state of one member at a time differ, in ways that no client can see, so that all other checkers stay as
 /// strict as they are. Demands that it is whole again within a minute, and that it gives up its log only when it was
-/// named and a quorum of others holds that; and in every run, that nobody else is ever found corrupt.
+/// named and a quorum of others holds that; and in every run, that nobody else is ever found corrupt. The
+/// one exception is a member that names a segment of its own that has rotted. It is repaired under the same rules.
 /// </summary>
 internal sealed class Corrupter(SimCluster cluster, SimRandom random)
 {
@@ -19,6 +20,7 @@ internal sealed class Corrupter(SimCluster cluster, SimRandom random)
     private readonly HashSet<(SimNode By, Alarm Alarm)> _named = [];
     private SimNode? _victim;
     private bool _isFound;
+    private bool _isDamageFound;
 
     /// <summary>Begins, if this seed does.</summary>
     public void Begin()
@@ -38,7 +40,7 @@ internal sealed class Corrupter(SimCluster cluster, SimRandom random)
     /// <summary>The node loop of a machine was pumped.</summary>
     public void Pumped(SimNode node, Member member)
     {
-        if (_victim is not null && _isFound)
+        if (_isDamageFound || (_victim is not null && _isFound))
         {
             using var view = member.OpenView();
             _named.UnionWith(view.Alarms.Alarms.Select(alarm => (node, alarm)));
@@ -46,6 +48,12 @@ internal sealed class Corrupter(SimCluster cluster, SimRandom random)
 
         if (member.Corruption is not { } finding)
         {
+            return;
+        }
+
+        if (node.IsRottedSegmentIn(finding))
+        {
+            _isDamageFound = true;
             return;
         }
 
@@ -68,6 +76,12 @@ internal sealed class Corrupter(SimCluster cluster, SimRandom random)
         Demand(
             2 * holders > cluster.Plan.Voters,
             $"node {node.Number} gives up a log that ends at {last}; {holders} others name it and hold as much");
+        if (node != _victim)
+        {
+            cluster.Table.Count(FaultKind.DamageRepaired);
+            _named.Clear();
+            _isDamageFound = false;
+        }
     }
 
     [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_batch")]
@@ -162,6 +176,6 @@ internal sealed class Corrupter(SimCluster cluster, SimRandom random)
 
         using var view = member.OpenView();
         return view.Alarms.Alarms.Count == 0 && cluster.Checker.HashAt(view.Applied.Index) == view.Hash
-            && !IsStained(view);
+            && !view.Root.IsUnloaded && !IsStained(view);
     }
 }

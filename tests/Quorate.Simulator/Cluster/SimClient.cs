@@ -167,6 +167,7 @@ internal sealed class SimClient(SimCluster cluster, int number, SimRandom random
         if (machine != call.Node.Member!.Machine)
         {
             // A snapshot has taken its place: the reader would begin again.
+            reader.Unpin();
             Finish(call, OperationOutcome.NotDone);
         }
         else if (!reader.Step())
@@ -175,12 +176,18 @@ internal sealed class SimClient(SimCluster cluster, int number, SimRandom random
         }
         else
         {
-            var query = OperationBook.QueryOf(call.Operation);
-            var (revision, result) = reader.Read(query);
-            OperationBook.Answer(call.Operation, revision, result);
-            Finish(call, OperationOutcome.Done);
+            // Some hold their root while checkpoints replace its segments, or a snapshot replaces the whole state.
+            call.Node.Later(random.Below(random.Chance(0.1) ? 500_000 : delayUs + 1), () => Read(call, reader));
         }
     });
+
+    private void Read(Call call, SlowReader reader)
+    {
+        var isDone = call.Node.TryRead(reader.Root, () => OperationBook.Answer(
+            call.Operation, reader.Root.Revision.Value, reader.Read(OperationBook.QueryOf(call.Operation))));
+        reader.Unpin();
+        Finish(call, isDone ? OperationOutcome.Done : OperationOutcome.NotDone);
+    }
 
     // A thread may be withheld for an election timeout when the deadline passes, and another one when it tells so.
     private int DrawDeadline(Call call)
@@ -307,12 +314,8 @@ internal sealed class SimClient(SimCluster cluster, int number, SimRandom random
         /// <summary>Reads from the node's state as it is now.</summary>
         public void Answer()
         {
-            using (var view = node.Member!.OpenView())
-            {
-                OperationBook.Answer(operation, view);
-            }
-
-            client.Finish(this, OperationOutcome.Done);
+            var isDone = node.TryRead(view => OperationBook.Answer(operation, view));
+            client.Finish(this, isDone ? OperationOutcome.Done : OperationOutcome.NotDone);
         }
 
         private void DemandFirst()

@@ -24,6 +24,7 @@ internal sealed class SimCluster : IDisposable
     private readonly LockClients _locks;
     private readonly AuthClients _auth;
     private readonly RebuildChecker _rebuilds;
+    private readonly SegmentChecker _segments;
     private readonly AwakeClock _awake;
     private readonly List<SimClient> _clients = [];
     private ulong _hash = 14695981039346656037UL;
@@ -68,6 +69,8 @@ internal sealed class SimCluster : IDisposable
         Corrupter = new Corrupter(this, _random.Fork("corrupter"));
         _abandonedLeases = new AbandonedLeases(this, _random.Fork("abandoned leases"));
         _rebuilds = new RebuildChecker(this, _random.Fork("rebuilds"));
+        _segments = new SegmentChecker(this);
+        Traps = new StoreTraps(this, _random.Fork("store traps"), options.Workload);
         Watches = new WatchClients(this, _random.Fork("watches"));
         Transactions = new TxnClients(this, options.Workload.TransactionClients, _random.Fork("transactions"));
         _locks = new LockClients(this, options.Workload.LockClients, _random.Fork("locks"));
@@ -101,6 +104,8 @@ internal sealed class SimCluster : IDisposable
     public Upgrader Upgrader { get; }
 
     public Corrupter Corrupter { get; }
+
+    public StoreTraps Traps { get; }
 
     /// <summary>Those who watch.</summary>
     public WatchClients Watches { get; }
@@ -152,6 +157,7 @@ internal sealed class SimCluster : IDisposable
             _locks.Begin();
             _auth.Begin();
             IsFaulty = true;
+            Traps.Begin();
             _faults.Begin();
             _administrator.Begin();
             Upgrader.Begin();
@@ -169,6 +175,7 @@ internal sealed class SimCluster : IDisposable
             _logLoss.End();
             Corrupter.RequireEnd();
             var core = _faults.Heal();
+            _segments.RequireRepair(core);
             Transactions.RequireEnd(core);
             _locks.RequireProgress(core);
             RequireLiveness(core);
@@ -178,6 +185,7 @@ internal sealed class SimCluster : IDisposable
             }
 
             Watches.RequireAllHeard(core);
+            _segments.RequireNoLeak(MembersAmong(core));
         }
 
         History.Finish();
@@ -211,6 +219,8 @@ internal sealed class SimCluster : IDisposable
         SegmentBytes = Plan.SegmentBytes,
         SnapshotChunkBytes = Plan.SnapshotChunkBytes,
         ValueCacheBytes = Plan.ValueCacheBytes,
+        UnloadBeforeInstallBytes = Plan.UnloadsBeforeInstall ? 0 : long.MaxValue,
+        SnapshotSendBytesPerSecond = Plan.SnapshotSendBytesPerSecond,
         SnapshotStepBytes = Plan.SnapshotStepBytes,
         EntryCacheBytes = Plan.EntryCacheBytes,
         CompactStepBytes = 4096,
@@ -400,7 +410,8 @@ internal sealed class SimCluster : IDisposable
             most = Math.Max(most, view.Stats.KeptBytes);
         }
 
-        return most / (Plan.SnapshotChunkBytes * Plan.Bounds.SnapshotWindow) * roundUs;
+        return (most / (Plan.SnapshotChunkBytes * Plan.Bounds.SnapshotWindow) * roundUs)
+            + ((core.Count - 1) * most * 1_000_000 / Plan.SnapshotSendBytesPerSecond);
     }
 
     // Where clients write, a write may help a read along that would wait for ever. So some nodes start again, and then

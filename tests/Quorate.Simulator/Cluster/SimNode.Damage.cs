@@ -8,11 +8,37 @@ internal sealed partial class SimNode
 {
     private const int PageBytes = 4096;
 
+    private readonly HashSet<string> _rotted = [];
+
     // What stood in a slot that is lost.
     private (SimInode File, int At, byte[] Content)? _lostSlot;
 
     // A sector of its disk has rotted, or its log is lost.
     private bool _isDamaged;
+
+    /// <summary>Whether a segment that it may still read has rotted.</summary>
+    public bool HasRottedSegment => _isDamaged && new StoreProbe(Member!).Store.Snapshots.Location + "/" is var folder
+        && Disk.RottedFiles().Any(path => SimDisk.IsSegment(path) && path.StartsWith(folder, StringComparison.Ordinal));
+
+    /// <summary>Whether this file has rotted. It may have been deleted since.</summary>
+    public bool HasRotted(string path) => _rotted.Contains(path);
+
+    /// <summary>Whether a finding names a segment that has rotted.</summary>
+    public bool IsRottedSegmentIn(string finding) =>
+        _rotted.Any(path => SimDisk.IsSegment(path) && finding.Contains(path, StringComparison.Ordinal));
+
+    /// <summary>Whether it has yet to find or repair damage to its segments.</summary>
+    public bool HasDamagedSegments() => _rotted.Any(SimDisk.IsSegment)
+        && (!IsUp || Member!.Corruption is not null || (HasRottedSegment && StoreRot.MayBeDamaged(Disk, Member)));
+
+    /// <summary>A bit flips in a value, an index or a root.</summary>
+    public void RotCheckpoint(FaultKind kind)
+    {
+        if (IsUp && _cluster.Atlas.TryHarm(this) && StoreRot.TryStrike(Disk, Member!, kind, _storeRandom))
+        {
+            NoteRot(kind);
+        }
+    }
 
     /// <summary>A sector that its disk had synced is not as it was written.</summary>
     public void Rot(FaultKind kind)
@@ -20,8 +46,7 @@ internal sealed partial class SimNode
         if (_segmentInUse is not null && _cluster.Atlas.TryHarm(this)
             && SectorRot.TryStrike(Disk, kind, [_segmentInUse, _segmentOfNewest ?? ""], _random))
         {
-            _cluster.Table.Count(kind);
-            _isDamaged = true;
+            NoteRot(kind);
         }
     }
 
@@ -57,6 +82,13 @@ internal sealed partial class SimNode
             file.Rot(at, content);
             _lostSlot = null;
         }
+    }
+
+    private void NoteRot(FaultKind kind)
+    {
+        _cluster.Table.Count(kind);
+        _rotted.UnionWith(Disk.RottedFiles());
+        _isDamaged = true;
     }
 
     private void LoseSlot(SimInode slots)

@@ -17,6 +17,7 @@ internal sealed partial class SimNode : ISimHost, ISimLogDiskOwner, IDisposable
     private readonly SimCluster _cluster;
     private readonly SimRandom _random;
     private readonly SimRandom _pumpRandom;
+    private readonly SimRandom _storeRandom;
     private readonly SimTime _time;
     private readonly Queue<(SimProcess Life, Action Action)> _whenRunning = new();
     private readonly PumpState[] _pumps = new PumpState[5];
@@ -42,6 +43,7 @@ internal sealed partial class SimNode : ISimHost, ISimLogDiskOwner, IDisposable
         _cluster = cluster;
         _random = random;
         _pumpRandom = random.Fork("pumps");
+        _storeRandom = random.Fork("store");
         Number = number;
         _ticksSinceHeard = new int[cluster.Plan.Machines];
         var plan = cluster.Plan;
@@ -56,6 +58,7 @@ internal sealed partial class SimNode : ISimHost, ISimLogDiskOwner, IDisposable
         DiskFaults = new DiskFaults(random.Fork("disk faults"), cluster.Table)
         {
             MayLose = () => cluster.Atlas.TryHarm(this),
+            BeforeStoreCall = BeforeStoreCall,
         };
         Disk = new SimDisk(random.Fork("disk"), plan.IsDiskStrict, cluster.Table);
         Begins = number < plan.Voters ? Beginning.Listed
@@ -115,6 +118,7 @@ internal sealed partial class SimNode : ISimHost, ISimLogDiskOwner, IDisposable
 
         IsReplaced = false;
         _failedReadsBefore = DiskFaults.FailedReads;
+        PrepareStore();
         var life = Process = new SimProcess();
         Array.Clear(_pumps);
         if (_cluster.IsFaulty && _cluster.Plan.Has(FaultKind.CrashInStartup) && _random.Chance(0.3))
@@ -122,7 +126,9 @@ internal sealed partial class SimNode : ISimHost, ISimLogDiskOwner, IDisposable
             life.Doom(_random.Below(200));
         }
 
+        (_isStarting, _isMigrating) = (true, false);
         Guard(life, () => Begin(life));
+        _isStarting = false;
         if (life.IsAlive && life.IsDoomed)
         {
             life.Spare();
@@ -395,6 +401,7 @@ internal sealed partial class SimNode : ISimHost, ISimLogDiskOwner, IDisposable
         var host = _host!;
         var max = 1 + _pumpRandom.Below(PumpMax);
         bool hasMore;
+        _runningPump = pump;
         switch (pump)
         {
             case Pump.Node:
@@ -428,6 +435,8 @@ internal sealed partial class SimNode : ISimHost, ISimLogDiskOwner, IDisposable
                 break;
         }
 
+        _runningPump = null;
+        CountStoreStates(pump, host.Member);
         _cluster.Stepped(this, pump, host.Member);
         if (hasMore)
         {
@@ -451,7 +460,7 @@ internal sealed partial class SimNode : ISimHost, ISimLogDiskOwner, IDisposable
         catch (SimulatedCrashException)
         {
             _cluster.Table.Count(FaultKind.CrashAtSeamCall);
-            Ended(life, withPower: !_cluster.Plan.Has(FaultKind.PowerFailure) || _random.Chance(0.5));
+            Ended(life, _crashKeepsPower ?? (!_cluster.Plan.Has(FaultKind.PowerFailure) || _random.Chance(0.5)));
         }
         catch (Exception fault) when (fault is NodeFailedException or StorageException or MemberStartException)
         {

@@ -13,6 +13,9 @@ internal sealed class SimProcess
     /// <summary>Whether the process ends at a coming seam call.</summary>
     public bool IsDoomed => _touchesLeft >= 0;
 
+    /// <summary>Whether a checker is making the calls, so that they neither fail nor end the process.</summary>
+    public bool IsInspected { get; set; }
+
     /// <summary>Lets the process end at the seam call behind the next <paramref name="touches"/>.</summary>
     public void Doom(int touches) => _touchesLeft = touches;
 
@@ -29,7 +32,7 @@ internal sealed class SimProcess
             throw new SimulatedCrashException();
         }
 
-        if (_touchesLeft >= 0 && _touchesLeft-- == 0)
+        if (!IsInspected && _touchesLeft >= 0 && _touchesLeft-- == 0)
         {
             IsAlive = false;
             throw new SimulatedCrashException();

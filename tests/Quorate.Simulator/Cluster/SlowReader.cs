@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using Quorate.Mvcc;
 
 namespace Quorate.Simulator;
@@ -12,41 +11,38 @@ internal sealed class SlowReader
 {
     private readonly RootBoard _board;
     private StoreRoot _root;
-    private PinTable.Slot _slot;
-    private int _step;
+    private PinTable.Slot? _slot;
 
     public SlowReader(StateMachine machine)
     {
-        _board = BoardOf(machine);
+        _board = machine.Board;
         _root = _board.Current;
     }
+
+    public StoreRoot Root => _root;
 
     /// <summary>Takes the next step; true when the root is pinned and known to be safe.</summary>
     public bool Step()
     {
-        switch (_step)
+        if (_slot is { } slot)
         {
-            case 0:
-                _slot = _board.Pins.Take(_root.Batch);
-                _step++;
-                return false;
-            case 1:
-                _step += _board.IsSafe(ref _root, _slot) ? 1 : 0;
-                return false;
-            default:
-                return true;
+            return _board.IsSafe(ref _root, slot);
+        }
+
+        _slot = _board.Pins.Take(_root.Batch);
+        return false;
+    }
+
+    /// <summary>Reads what the pinned root shows.</summary>
+    public RangeResult Read(in RangeQuery query) => RangeReader.Read(
+        new KvReader(_board.Index, _root.IndexRoot, _root.Segments), query, _root.Revision, _root.CompactRevision);
+
+    /// <summary>Releases its pin, if it has one.</summary>
+    public void Unpin()
+    {
+        if (_slot is { } slot)
+        {
+            _board.Unpin(slot);
         }
     }
-
-    /// <summary>Reads what the pinned root shows, and lets it go.</summary>
-    public (long Revision, RangeResult Result) Read(in RangeQuery query)
-    {
-        var reader = new KvReader(_board.Index, _root.IndexRoot, _root.Segments);
-        var result = RangeReader.Read(reader, query, _root.Revision, _root.CompactRevision);
-        _board.Unpin(_slot);
-        return (_root.Revision.Value, result);
-    }
-
-    [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_board")]
-    private static extern ref RootBoard BoardOf(StateMachine machine);
 }

@@ -89,6 +89,9 @@ internal sealed class WatchClient(SimCluster cluster, SimRandom random)
         }
     }
 
+    /// <summary>A member could not read a change from its disk, so the client resumes on a new stream.</summary>
+    public void Failed() => Move(_stream!);
+
     // A machine that has not applied yet what it had answered with before takes no watchers.
     private void Connect()
     {
@@ -110,6 +113,14 @@ internal sealed class WatchClient(SimCluster cluster, SimRandom random)
             cluster.Table.Count(FaultKind.WatcherMoved);
             Watch(entry);
         }
+    }
+
+    private void Move(WatchStream stream)
+    {
+        var watchers = Watchers;
+        stream.Ask(hub => watchers.ForEach(hub.Remove));
+        EndStream();
+        Connect();
     }
 
     private void EndStream()
@@ -146,10 +157,7 @@ internal sealed class WatchClient(SimCluster cluster, SimRandom random)
                 _stream?.Ask(hub => hub.Remove(left.Watcher!));
                 break;
             case 4 when _stream is { } stream:
-                var watchers = Watchers;
-                stream.Ask(hub => watchers.ForEach(hub.Remove));
-                EndStream();
-                Connect();
+                Move(stream);
                 break;
             case 5:
                 AskHowFarNextIs();

@@ -57,6 +57,14 @@ internal sealed class WatchStream(SimCluster cluster, SimRandom random, SimNode 
     /// <inheritdoc/>
     public void Compacted(Watcher watcher, Revision oldest) => Send(() => client.Compacted(watcher, oldest.Value));
 
+    /// <inheritdoc/>
+    public void Failed(Watcher watcher, Revision at, Exception cause)
+    {
+        node.ReadFailed(cause);
+        cluster.Table.Count(FaultKind.WatchFailed);
+        Send(client.Failed);
+    }
+
     private void Send(Action read)
     {
         _room.Take(1);

@@ -39,6 +39,12 @@ internal sealed class DiskFaults(SimRandom random, FaultTable table)
     /// <summary>Whether a read may fail now: what cannot be read may be lost to its process for good.</summary>
     public Func<bool> MayLose { get; set; } = static () => true;
 
+    /// <summary>Called before each call on a root, a segment or their directory. It may end the process.</summary>
+    public Action<StoreCall>? BeforeStoreCall { get; set; }
+
+    /// <summary>How many calls have failed so far.</summary>
+    public long Errors => _thrown.Count;
+
     public SimRandom Random => random;
 
     /// <summary>How many reads have failed so far.</summary>
@@ -92,4 +98,17 @@ internal sealed class DiskFaults(SimRandom random, FaultTable table)
         LatencyUs = 100;
         HungUntilUs = 0;
     }
+}
+
+/// <summary>The kinds of file system calls that the disk store makes.</summary>
+internal enum StoreCall
+{
+    Read,
+
+    /// <summary>Creates a file, or writes to one.</summary>
+    Write,
+
+    /// <summary>Syncs a file or the directory, or renames a file.</summary>
+    Publish,
+    Delete,
 }

@@ -106,13 +106,13 @@ internal sealed class SimDisk(SimRandom random, bool strict, FaultTable table)
         DropOrphans();
         _names = new SortedDictionary<string, SimInode?>(_durableNames, StringComparer.Ordinal);
         var seen = new HashSet<SimInode>(ReferenceEqualityComparer.Instance);
-        foreach (var inode in _names.Values)
+        foreach (var (name, inode) in _names)
         {
             if (inode is not null && seen.Add(inode))
             {
                 if (inode.HasUnsynced)
                 {
-                    table.Count(FaultKind.WriteKeptOrTornAtCrash);
+                    table.Count(IsSegment(name) ? FaultKind.SegmentWriteTorn : FaultKind.WriteKeptOrTornAtCrash);
                 }
 
                 inode.LosePower(random);
@@ -142,6 +142,14 @@ internal sealed class SimDisk(SimRandom random, bool strict, FaultTable table)
 
         return _locks[path] = new FileLock(process);
     }
+
+    /// <summary>The files that have rotted.</summary>
+    public IEnumerable<string> RottedFiles() =>
+        _names.Where(static file => file.Value is { IsRotted: true }).Select(static file => file.Key);
+
+    internal static bool IsSegment(string path) => path.EndsWith(".seg", StringComparison.Ordinal);
+
+    internal static bool IsInStore(string path) => path.Contains("/snapshots", StringComparison.Ordinal);
 
     internal static string Parent(string path)
     {

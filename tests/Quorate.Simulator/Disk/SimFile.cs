@@ -2,11 +2,14 @@ using Quorate.Storage;
 
 namespace Quorate.Simulator;
 
-/// <summary>An open file of one process.</summary>
-internal sealed class SimFile(string path, SimInode inode, SimProcess process, DiskFaults faults, bool writable)
+/// <summary>An open file of one process. Using it after it was closed fails the seed.</summary>
+internal sealed class SimFile(
+    string path, SimInode inode, SimProcess process, DiskFaults faults, bool writable, Action onClose)
     : IFile, IUncachedFile
 {
+    private readonly bool _isInStore = SimDisk.IsInStore(path);
     private bool _syncLacksSpace;
+    private bool _isClosed;
 
     public string Path => path;
 
@@ -14,7 +17,7 @@ internal sealed class SimFile(string path, SimInode inode, SimProcess process, D
     {
         get
         {
-            process.Touch();
+            Touch(StoreCall.Read);
             return inode.Length;
         }
     }
@@ -24,8 +27,8 @@ internal sealed class SimFile(string path, SimInode inode, SimProcess process, D
 
     public int Read(long offset, Span<byte> target)
     {
-        process.Touch();
-        if (faults.Strikes(faults.ReadErrorChance, FaultKind.ReadError))
+        Touch(StoreCall.Read);
+        if (!process.IsInspected && faults.Strikes(faults.ReadErrorChance, FaultKind.ReadError))
         {
             throw faults.Thrown(
                 new StorageException(path, $"Reading {path} at {offset} failed (simulated).", inner: null));
@@ -39,14 +42,14 @@ internal sealed class SimFile(string path, SimInode inode, SimProcess process, D
 
     public bool TryReadUncached(long offset, Span<byte> target)
     {
-        process.Touch();
+        Touch(StoreCall.Read);
         return offset + target.Length <= inode.Durable.Length
             && inode.Durable.Slice((int)offset, target.Length).TryCopyTo(target);
     }
 
     public void Write(long offset, ReadOnlySpan<byte> bytes)
     {
-        process.Touch();
+        Touch(StoreCall.Write);
         DemandWritable();
         if (offset + bytes.Length > inode.Length)
         {
@@ -58,7 +61,7 @@ internal sealed class SimFile(string path, SimInode inode, SimProcess process, D
         }
 
         // What was to be written is not there, and nobody says so.
-        var isLost = path.Contains("/snapshots", StringComparison.Ordinal) && faults.SpoiledSnapshotChance > 0
+        var isLost = _isInStore && faults.SpoiledSnapshotChance > 0
             && faults.Strikes(faults.SpoiledSnapshotChance, FaultKind.SnapshotSpoiled);
         inode.Write((int)offset, isLost ? new byte[bytes.Length] : bytes);
     }
@@ -78,7 +81,7 @@ internal sealed class SimFile(string path, SimInode inode, SimProcess process, D
 
     public void Sync()
     {
-        process.Touch();
+        Touch(StoreCall.Publish);
         if (_syncLacksSpace)
         {
             _syncLacksSpace = false;
@@ -97,7 +100,7 @@ internal sealed class SimFile(string path, SimInode inode, SimProcess process, D
 
     public void SetLength(long length)
     {
-        process.Touch();
+        Touch(StoreCall.Write);
         DemandWritable();
         if (length > inode.Length && faults.IsFull)
         {
@@ -110,6 +113,25 @@ internal sealed class SimFile(string path, SimInode inode, SimProcess process, D
 
     public void Dispose()
     {
+        if (!_isClosed)
+        {
+            _isClosed = true;
+            onClose();
+        }
+    }
+
+    private void Touch(StoreCall call)
+    {
+        process.Touch();
+        if (_isClosed)
+        {
+            throw new CheckerException("Segments", $"{path} is used after it was closed");
+        }
+
+        if (_isInStore && !process.IsInspected)
+        {
+            faults.BeforeStoreCall?.Invoke(call);
+        }
     }
 
     // A file that cannot grow may have taken a part of what it was given.

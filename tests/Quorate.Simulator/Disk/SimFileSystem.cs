@@ -2,9 +2,14 @@ using Quorate.Storage;
 
 namespace Quorate.Simulator;
 
-/// <summary>The disk as one process of a node sees it. Every call is a place where the process can end.</summary>
+/// <summary>
+/// The disk as one process of a node sees it. Every call is a place where the process can end. It is stricter than a
+/// real one: deleting a segment that is still open fails the seed.
+/// </summary>
 internal sealed class SimFileSystem(SimDisk disk, SimProcess process, DiskFaults faults) : IFileSystem
 {
+    private readonly Dictionary<SimInode, int> _openCounts = [];
+
     public void CreateDirectory(string path)
     {
         process.Touch();
@@ -29,7 +34,7 @@ internal sealed class SimFileSystem(SimDisk disk, SimProcess process, DiskFaults
 
     public IFile Create(string path)
     {
-        process.Touch();
+        Touch(path, StoreCall.Write);
         RefuseWhenFull(path);
         path = Normal(path);
         if (disk.Exists(path))
@@ -38,20 +43,20 @@ internal sealed class SimFileSystem(SimDisk disk, SimProcess process, DiskFaults
         }
 
         return disk.Exists(SimDisk.Parent(path))
-            ? new SimFile(path, disk.CreateFile(path), process, faults, writable: true)
+            ? Open(path, disk.CreateFile(path), writable: true)
             : throw Missing(path);
     }
 
     public IFile Open(string path, bool writable)
     {
-        process.Touch();
+        Touch(path, StoreCall.Read);
         path = Normal(path);
-        return new SimFile(path, disk.Find(path) ?? throw Missing(path), process, faults, writable);
+        return Open(path, disk.Find(path) ?? throw Missing(path), writable);
     }
 
     public void Rename(string from, string to)
     {
-        process.Touch();
+        Touch(from, StoreCall.Publish);
         if (!disk.Exists(Normal(from)))
         {
             throw Missing(from);
@@ -62,10 +67,17 @@ internal sealed class SimFileSystem(SimDisk disk, SimProcess process, DiskFaults
 
     public void Delete(string path)
     {
-        process.Touch();
-        if (disk.Find(Normal(path)) is null)
+        Touch(path, StoreCall.Delete);
+        var inode = disk.Find(Normal(path)) ?? throw Missing(path);
+        if (SimDisk.IsSegment(path) && _openCounts.ContainsKey(inode))
         {
-            throw Missing(path);
+            throw new CheckerException("Segments", $"{path} is deleted while it is open");
+        }
+
+        // A copy-on-write file system needs free space even for this.
+        if (faults.IsCopyOnWrite && SimDisk.IsInStore(Normal(path)))
+        {
+            RefuseWhenFull(path);
         }
 
         disk.Delete(Normal(path));
@@ -84,7 +96,7 @@ internal sealed class SimFileSystem(SimDisk disk, SimProcess process, DiskFaults
 
     public void SyncDirectory(string path)
     {
-        process.Touch();
+        Touch(path, StoreCall.Publish);
         if (faults.Strikes(faults.SyncErrorChance, FaultKind.SyncError))
         {
             throw faults.Thrown(
@@ -104,6 +116,27 @@ internal sealed class SimFileSystem(SimDisk disk, SimProcess process, DiskFaults
         }
 
         return disk.TryLock(path, process);
+    }
+
+    private SimFile Open(string path, SimInode inode, bool writable)
+    {
+        _openCounts[inode] = _openCounts.GetValueOrDefault(inode) + 1;
+        return new SimFile(path, inode, process, faults, writable, onClose: () =>
+        {
+            if (--_openCounts[inode] == 0)
+            {
+                _openCounts.Remove(inode);
+            }
+        });
+    }
+
+    private void Touch(string path, StoreCall call)
+    {
+        process.Touch();
+        if (!process.IsInspected && SimDisk.IsInStore(Normal(path)))
+        {
+            faults.BeforeStoreCall?.Invoke(call);
+        }
     }
 
     private void RefuseWhenFull(string path)

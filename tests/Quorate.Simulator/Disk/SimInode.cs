@@ -21,6 +21,9 @@ internal sealed class SimInode
 
     public bool HasUnsynced => _unsynced.Count > 0;
 
+    /// <summary>Whether <see cref="Rot"/> has changed it.</summary>
+    public bool IsRotted { get; private set; }
+
     /// <summary>What a reader sees.</summary>
     public ReadOnlySpan<byte> Cached => _cached.AsSpan(0, _cachedLength);
 
@@ -61,6 +64,7 @@ internal sealed class SimInode
     /// <summary>The medium changes behind everyone's back, and no cache hides it.</summary>
     public void Rot(int offset, ReadOnlySpan<byte> bytes)
     {
+        IsRotted = true;
         Put(ref _cached, ref _cachedLength, offset, bytes);
         Put(ref _durable, ref _durableLength, offset, bytes);
     }

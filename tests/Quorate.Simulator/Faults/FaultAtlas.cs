@@ -2,7 +2,8 @@ namespace Quorate.Simulator;
 
 /// <summary>
 /// Sees to it that a quorum of whole copies stays of every entry and snapshot: one machine at a time may lose what its
-/// disk had held, until it has started again and holds all of that once more.
+/// disk had held, until it has started again and holds all of that once more. Damage to a segment
+/// stays latent until it is read, so a machine is not whole while it has a rotted one.
 /// </summary>
 internal sealed class FaultAtlas(SimCluster cluster)
 {
@@ -26,5 +27,5 @@ internal sealed class FaultAtlas(SimCluster cluster)
     }
 
     private bool IsMended(SimNode node) =>
-        node.IsUp && node.Lives > _livesThen && cluster.Checker.IsWhole(node.Number);
+        node.IsUp && node.Lives > _livesThen && cluster.Checker.IsWhole(node.Number) && !node.HasRottedSegment;
 }

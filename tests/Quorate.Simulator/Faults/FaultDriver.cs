@@ -108,7 +108,7 @@ internal sealed class FaultDriver(SimCluster cluster, SimRandom random, Workload
         or FaultKind.Star or FaultKind.Chain or FaultKind.Bridge or FaultKind.OneWayCut or FaultKind.Flapping
         or FaultKind.Kill or FaultKind.PowerFailure or FaultKind.CrashAtSeamCall or FaultKind.CrashOfAll
         or FaultKind.Pause or FaultKind.NoSpace or FaultKind.DiskHang or FaultKind.WallJump
-        or FaultKind.FalseLeaderGone or FaultKind.SuspendOfAll || IsRot(kind);
+        or FaultKind.FalseLeaderGone or FaultKind.SuspendOfAll || IsRot(kind) || StoreRot.Kinds.Contains(kind);
 
     private static bool IsRot(FaultKind kind) => kind
         is FaultKind.BitFlipped or FaultKind.SectorZeroed or FaultKind.WriteLost or FaultKind.WriteMisdirected;
@@ -199,6 +199,9 @@ internal sealed class FaultDriver(SimCluster cluster, SimRandom random, Workload
                 break;
             case FaultKind.BitFlipped or FaultKind.SectorZeroed or FaultKind.WriteLost or FaultKind.WriteMisdirected:
                 node.Rot(kind);
+                break;
+            case FaultKind.ValueRotted or FaultKind.IndexRotted or FaultKind.RootRotted:
+                node.RotCheckpoint(kind);
                 break;
             case FaultKind.ConnectionReset:
                 cluster.Network.ResetAny();

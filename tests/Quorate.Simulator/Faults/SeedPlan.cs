@@ -37,11 +37,19 @@ internal sealed class SeedPlan
         Spares = random.Fork("spares").Below(3) + 1;
         WatchClients = workload.WatchClients ?? random.Fork("watch clients").Below(4);
         WatchStepBytes = random.Fork("watch step").Pick([1, 500, 1 << 20]);
-        StoreSegmentBytes = random.Fork("store segments").Pick([4, 16, 64, 256]) << 10;
+        StoreSegmentBytes = workload.StoreSegmentBytes ?? (random.Fork("store segments").Pick([4, 16, 64, 256]) << 10);
+        UnloadsBeforeInstall = random.Fork("unload").Chance(0.5);
+        SnapshotSendBytesPerSecond = random.Fork("send rate").Pick([256, 128 << 10, 128 << 10]) << 10;
         ValueCacheBytes = random.Fork("value cache").Pick([0, 4096, 64 * 1024]);
         ScrubSeconds = random.Fork("scrub").Pick([2, 10, 10]);
         HistorySeconds = Has(FaultKind.OwnCompaction) ? random.Fork("history").Between(1, 20) : 0;
         Spares = workload.Spares ?? (Has(FaultKind.MemberAdded) && Has(FaultKind.MemberRemoved) ? Spares : 0);
+
+        // Only peers can repair a damaged value.
+        if (Voters < 3 || Spares > 0 || !random.Fork("rot").Chance(workload.RotChance))
+        {
+            kinds.ExceptWith(StoreRot.Kinds.Except(workload.Always));
+        }
     }
 
     public int Voters { get; }
@@ -78,6 +86,11 @@ internal sealed class SeedPlan
     public int StoreSegmentBytes { get; }
 
     public int ValueCacheBytes { get; }
+
+    /// <summary>Whether a member drops its keys before it loads a snapshot, as one with a large state does.</summary>
+    public bool UnloadsBeforeInstall { get; }
+
+    public int SnapshotSendBytesPerSecond { get; }
 
     public int SnapshotChunkBytes { get; }
 
@@ -116,6 +129,7 @@ internal sealed class SeedPlan
         $"voters={Voters} spares={Spares} clients={Clients}+{WatchClients} "
         + $"election={ElectionTicks} heartbeat={HeartbeatTicks} "
         + $"snapshot={SnapshotCount} keep={KeepEntries} segment={SegmentBytes} keys={Keys} {Bounds} "
+        + $"store=[{StoreSegmentBytes} {ValueCacheBytes} {SnapshotSendBytesPerSecond} {UnloadsBeforeInstall}] "
         + $"faults=[{string.Join(' ', FaultKinds.Order().Select(FaultTable.NameOf))}]";
 
     private static HashSet<FaultKind> Draw(SimRandom random, Workload workload)

@@ -44,6 +44,9 @@ internal sealed class Workload
 
     public int? KeepEntries { get; init; }
 
+    /// <summary>The size of the store's segment files.</summary>
+    public int? StoreSegmentBytes { get; init; }
+
     /// <summary>Without it an election timeout, so that more outcomes are known and can be judged.</summary>
     public int? ForwardGraceTicks { get; init; }
 
@@ -68,7 +71,10 @@ internal sealed class Workload
     /// <summary>Chance that a seed has odd requests, unless every seed has them.</summary>
     public double OddChance { get; init; }
 
-    public static Workload Swarm { get; } = new() { OddChance = 0.25 };
+    /// <summary>Chance that bits rot in the checkpoints of a seed with a fixed set of three or more members.</summary>
+    public double RotChance { get; init; }
+
+    public static Workload Swarm { get; } = new() { OddChance = 0.25, RotChance = 0.3 };
 
     /// <summary>Reads a workload, or says why it cannot.</summary>
     public static bool TryLoad(string name, out Workload workload, out string error)

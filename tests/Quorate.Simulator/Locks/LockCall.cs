@@ -58,15 +58,17 @@ internal sealed class LockCall(
 
     private void Wait(LockTicket ticket) => node.Member!.ReadIndex(DeadlineTicks, new Waiter(node, confirmed =>
     {
-        using var view = node.Member!.OpenView();
         var hasTimedOut = cluster.IsFaulty && random.Chance(0.1);
-        if (confirmed is null || hasTimedOut || _isCanceled || ticket.IsLostIn(view))
+        var (isLost, isFirst) = (false, false);
+        if (confirmed is null || hasTimedOut || _isCanceled
+            || !node.TryRead(view => (isLost, isFirst) = (ticket.IsLostIn(view), ticket.FindPredecessor(view) is null))
+            || isLost)
         {
             cluster.Table.Count(FaultKind.LockAbandoned);
             respond(null);
             Abandon(ticket);
         }
-        else if (ticket.FindPredecessor(view) is null)
+        else if (isFirst)
         {
             respond(ticket);
         }

@@ -88,10 +88,13 @@ internal sealed class TxnClient(SimCluster cluster, int number, SimRandom random
             return;
         }
 
-        using var ahead = TailView.TryOpen(view, tail)!;
-        _txn.Base = ahead.Revision.Value;
-        TryRead(query => ahead.Read(query));
-        After(100_000, () => Ask(other => Confirm(other.Machine.Applied, last.Id), failed: Think));
+        var isRead = NodeOf(member).TryRead(view.Root, () =>
+        {
+            using var ahead = TailView.TryOpen(view, tail)!;
+            _txn.Base = ahead.Revision.Value;
+            TryRead(query => ahead.Read(query));
+        });
+        After(100_000, isRead ? () => Ask(other => Confirm(other.Machine.Applied, last.Id), failed: Think) : Think);
     }));
 
     private void Confirm(AppliedId applied, AppliedId read)
@@ -112,8 +115,12 @@ internal sealed class TxnClient(SimCluster cluster, int number, SimRandom random
 
     private void Read(Member member)
     {
-        using var view = member.OpenView();
-        if (TryRead(query => RangePage.Read(view, query)))
+        var isComplete = false;
+        if (!NodeOf(member).TryRead(view => isComplete = TryRead(query => RangePage.Read(view, query))))
+        {
+            _txn.Reads.Clear();
+        }
+        else if (isComplete)
         {
             _program.Decide(_txn);
             if (_txn.Writes)
@@ -186,6 +193,8 @@ internal sealed class TxnClient(SimCluster cluster, int number, SimRandom random
             throw new CheckerException("Priority", $"{_txn.Label} has lost what it had reserved");
         }
     }
+
+    private SimNode NodeOf(Member member) => cluster.Nodes.Find(node => node.Member == member)!;
 
     private void Record(FaultKind kind)
     {

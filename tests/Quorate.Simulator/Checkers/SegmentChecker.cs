@@ -1,0 +1,75 @@
+using Quorate.Mvcc;
+using Quorate.Raft;
+using Quorate.Storage;
+
+namespace Quorate.Simulator;
+
+/// <summary>
+/// In a healed cluster, damage to segments is repaired, and the segment files of each member are those that its roots
+/// list or its state holds. <see cref="SimFileSystem"/> checks that none is deleted or closed too early.
+/// </summary>
+internal sealed class SegmentChecker(SimCluster cluster)
+{
+    // The scrubber rests for up to 30 s between its walks over the files.
+    private const long RepairUs = 120_000_000;
+
+    // The watch hub keeps the history before a compaction open for 5 s.
+    private const long WatchGraceUs = 6_000_000;
+
+    /// <summary>Runs until the members have found and repaired the damage to their segments.</summary>
+    public void RequireRepair(IReadOnlyList<SimNode> core) => cluster.RunUntil(
+        () => core.All(static node => !node.HasDamagedSegments()), RepairUs, "repair of the damaged segments");
+
+    /// <summary>Runs until the members have deleted their garbage.</summary>
+    public void RequireNoLeak(IReadOnlyList<SimNode> members)
+    {
+        var untilUs = cluster.Events.Now + WatchGraceUs + (20 * cluster.Plan.ElectionTimeoutUs);
+        foreach (var node in members)
+        {
+            // After an I/O error, garbage stays until the next checkpoint.
+            if (node.HasMetDiskError && FindMismatch(node) is not null)
+            {
+                node.Enter(node.Process!, new StoreProbe(node.Member!).Apply.WantSnapshot);
+            }
+
+            while (FindMismatch(node) is { } mismatch)
+            {
+                if (cluster.Events.Now >= untilUs)
+                {
+                    throw new CheckerException("Segments", $"node {node.Number} {mismatch}");
+                }
+
+                cluster.RunFor(cluster.Plan.ElectionTimeoutUs);
+            }
+        }
+    }
+
+    private static string? FindMismatch(SimNode node) => !node.IsUp ? "is down" : node.Inspect(() =>
+    {
+        var probe = new StoreProbe(node.Member!);
+        var roots = probe.Store.Snapshots;
+        var files = node.Disk.List(roots.Location).Select(SnapshotFormat.SegmentIdOf).OfType<ulong>().ToList();
+        var held = probe.Segments.Select(static segment => segment.Info.Id).ToList();
+        var listed = roots.List().Select(root => ListSegments(node, roots, root.Last)).ToList();
+
+        // An older root may have lost its segments while it could not be read.
+        var missing = held.Union(listed.FirstOrDefault([])).Except(files).ToList();
+        var leaked = files.Except(held).Except(listed.SelectMany(static ids => ids)).ToList();
+        return missing.Count > 0 ? $"has lost the segments {string.Join(", ", missing)}"
+            : leaked.Count > 0 ? $"has leaked the segments {string.Join(", ", leaked)}"
+            : null;
+    });
+
+    private static List<ulong> ListSegments(SimNode node, SnapshotDirectory roots, EntryId root)
+    {
+        try
+        {
+            using var reader = roots.Open(root)!;
+            return CheckpointRoot.ReadSegments(reader.ReadNext)?.ConvertAll(static segment => segment.Id) ?? [];
+        }
+        catch (DamageException damage) when (node.HasRotted(damage.Path))
+        {
+            return [];
+        }
+    }
+}

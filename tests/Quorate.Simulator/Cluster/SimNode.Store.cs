@@ -1,0 +1,142 @@
+using Quorate.Mvcc;
+using Quorate.Node;
+using Quorate.Storage;
+
+namespace Quorate.Simulator;
+
+/// <content>Its disk store: reads that may fail, and the faults that aim at the store's phases.</content>
+internal sealed partial class SimNode
+{
+    private const double MigrationChance = 0.25;
+
+    // Null during startup, and while a client or the log disk runs.
+    private Pump? _runningPump;
+    private bool _isStarting;
+    private bool _isMigrating;
+    private bool? _crashKeepsPower;
+    private long _diskErrorsBefore;
+
+    /// <summary>Whether a call to its disk has failed since the process started, or a file has ever rotted.</summary>
+    public bool HasMetDiskError => _isDamaged || DiskFaults.Errors > _diskErrorsBefore;
+
+    /// <summary>Reads the state as a client would. Returns false if that is not possible now.</summary>
+    public bool TryRead(Action<ReadView> read)
+    {
+        using var view = Member!.OpenView();
+        return TryRead(view.Root, () => read(view));
+    }
+
+    /// <summary>The same, for a root that the caller has pinned.</summary>
+    public bool TryRead(StoreRoot root, Action read)
+    {
+        if (root.IsUnloaded)
+        {
+            return false;
+        }
+
+        try
+        {
+            read();
+            return true;
+        }
+        catch (StorageException fault)
+        {
+            ReadFailed(fault);
+            return false;
+        }
+    }
+
+    /// <summary>A read may fail only for an I/O error, or in a file that has rotted.</summary>
+    public void ReadFailed(Exception fault)
+    {
+        if (!DiskFaults.HasCaused(fault) && !(fault is DamageException damage && HasRotted(damage.Path)))
+        {
+            throw new CheckerException("Availability", $"a read at node {Number} failed, but its disk did not: {fault}");
+        }
+
+        _cluster.Table.Count(FaultKind.ValueUnreadable);
+    }
+
+    /// <summary>Runs a checker's reads, which meet neither faults nor crash points.</summary>
+    public T Inspect<T>(Func<T> read)
+    {
+        var life = Process!;
+        life.IsInspected = true;
+        try
+        {
+            return read();
+        }
+        finally
+        {
+            life.IsInspected = false;
+        }
+    }
+
+    /// <summary>Ends the process in the file system call that it is making.</summary>
+    public void CrashNow(bool withPower)
+    {
+        _crashKeepsPower = withPower;
+        Process!.Doom(0);
+        Process.Touch();
+    }
+
+    private void PrepareStore()
+    {
+        (_diskErrorsBefore, _crashKeepsPower, _runningPump) = (DiskFaults.Errors, null, null);
+        if (_cluster.IsFaulty && _cluster.Plan.Has(FaultKind.WholeSnapshotStored) && !_isDamaged
+            && _storeRandom.Chance(MigrationChance) && WholeSnapshots.TryConvert(Disk, StateOptions, _storeRandom))
+        {
+            _cluster.Table.Count(FaultKind.WholeSnapshotStored);
+            _cluster.Trace(this, "has its checkpoints turned into whole snapshots");
+        }
+    }
+
+    private void BeforeStoreCall(StoreCall call)
+    {
+        if (PhaseOf(call) is { } phase)
+        {
+            _cluster.Traps.BeforeCall(this, phase);
+        }
+    }
+
+    // A crash before a read leaves the same files as one before the next change. Installing has hardly any changes.
+    private StorePhase? PhaseOf(StoreCall call)
+    {
+        if (_isStarting)
+        {
+            _isMigrating |= call == StoreCall.Write;
+            return _isMigrating && call != StoreCall.Read ? StorePhase.Migration : null;
+        }
+
+        if (_runningPump is not (Pump.Apply or Pump.Background))
+        {
+            return null;
+        }
+
+        var probe = new StoreProbe(Member!);
+        return _runningPump == Pump.Apply ? (call != StoreCall.Read || probe.IsInstalling ? StorePhase.Install : null)
+            : call == StoreCall.Read ? null
+            : call == StoreCall.Delete ? StorePhase.Deletion
+            : probe.IsReceiving ? StorePhase.Receive
+            : probe.Checkpoint is not { } checkpoint ? null
+            : checkpoint.ReplacedBytes > 0 ? StorePhase.Rewrite
+            : StorePhase.Checkpoint;
+    }
+
+    private void CountStoreStates(Pump pump, Member member)
+    {
+        var probe = new StoreProbe(member);
+        if (pump == Pump.Apply && member.Machine.Board.Current.IsUnloaded)
+        {
+            _cluster.Table.Count(FaultKind.StateUnloaded);
+        }
+        else if (pump == Pump.Apply && probe.IsThrottling)
+        {
+            _cluster.Table.Count(FaultKind.ApplyThrottled);
+        }
+        else if (pump == Pump.Background && probe.IsSendLimited)
+        {
+            _cluster.Table.Count(FaultKind.SnapshotSendLimited);
+        }
+    }
+}

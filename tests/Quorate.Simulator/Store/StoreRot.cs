@@ -1,0 +1,75 @@
+using Quorate.Mvcc;
+using Quorate.Node;
+using Quorate.Storage;
+
+namespace Quorate.Simulator;
+
+/// <summary>Flips a bit in a chosen part of a running member's checkpoint, and finds the damage that is left.</summary>
+internal static class StoreRot
+{
+    public static IReadOnlyList<FaultKind> Kinds { get; } =
+        [FaultKind.ValueRotted, FaultKind.IndexRotted, FaultKind.RootRotted];
+
+    /// <summary>Damages a value, an index or the newest root. Returns false if there is none.</summary>
+    public static bool TryStrike(SimDisk disk, Member member, FaultKind kind, SimRandom random)
+    {
+        var probe = new StoreProbe(member);
+        if (probe.Segments.Length == 0 || probe.Store.Snapshots.List() is not [var newest, ..])
+        {
+            return false;
+        }
+
+        var info = random.Pick(probe.Segments).Info;
+        var file = kind == FaultKind.RootRotted
+            ? disk.Find($"{probe.Store.Snapshots.Location}/{SnapshotFormat.NameOf(newest.Last)}")!
+            : FileOf(disk, probe, info);
+        var (start, end) = kind switch
+        {
+            FaultKind.ValueRotted => (SegmentInfo.Magic.Length, info.IndexOffset),
+            FaultKind.IndexRotted => (info.IndexOffset, file.Length),
+            _ => (0, file.Length),
+        };
+        if (start == end)
+        {
+            return false;
+        }
+
+        var at = random.Between(start, end - 1);
+        file.Rot(at, [(byte)(file.Cached[at] ^ (1 << random.Below(8)))]);
+        return true;
+    }
+
+    /// <summary>
+    /// Whether a member's state has a damaged index or live value, or may get one from a snapshot that is on its way.
+    /// This reads the disk directly, so the member learns nothing from it.
+    /// </summary>
+    public static bool MayBeDamaged(SimDisk disk, Member member)
+    {
+        var probe = new StoreProbe(member);
+        return probe.IsReceiving || probe.Store.Segments.ValueDamage is not null
+            || probe.Store.Snapshots.List().Any(root => root.Last.Index.Value > member.Machine.Applied.Index)
+            || Array.Exists(
+                probe.Segments,
+                segment => FileOf(disk, probe, segment.Info) is { IsRotted: true } file && IsDamaged(file, segment.Info));
+    }
+
+    private static SimInode FileOf(SimDisk disk, StoreProbe probe, SegmentInfo info) =>
+        disk.Find($"{probe.Store.Snapshots.Location}/{SnapshotFormat.SegmentNameOf(info.Id)}")
+        ?? throw new CheckerException("Segments", $"segment {info.Id} is in use, but its file is gone");
+
+    private static bool IsDamaged(SimInode file, SegmentInfo info)
+    {
+        var index = file.Cached[info.IndexOffset..];
+        var isDamaged = StateFormat.Checksum(0, index) != info.IndexChecksum;
+        for (var (ordinal, offset) = (0, SegmentInfo.Magic.Length); ordinal < info.Rows && !isDamaged; ordinal++)
+        {
+            var row = SegmentRow.Read(index);
+            isDamaged = !info.IsDead(ordinal)
+                && StateFormat.Checksum(0, file.Cached.Slice(offset, row.ValueLength)) != row.Checksum;
+            index = index[row.Length..];
+            offset += row.ValueLength;
+        }
+
+        return isDamaged;
+    }
+}

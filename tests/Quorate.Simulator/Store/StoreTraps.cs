@@ -1,0 +1,89 @@
+namespace Quorate.Simulator;
+
+/// <summary>
+/// Aims kills, power failures and full disks at the phases of the disk store, which faults at random times would rarely
+/// hit. Each phase has a trap. It lets a random number of the phase's file system calls pass, and strikes at the next.
+/// </summary>
+internal sealed class StoreTraps(SimCluster cluster, SimRandom random, Workload workload)
+{
+    // By phase, and then by effect.
+    private static readonly FaultKind[][] Kinds =
+    [
+        [FaultKind.KillInCheckpoint, FaultKind.PowerFailureInCheckpoint, FaultKind.NoSpaceInCheckpoint],
+        [FaultKind.KillInRewrite, FaultKind.PowerFailureInRewrite, FaultKind.NoSpaceInRewrite],
+        [FaultKind.KillInDeletion, FaultKind.PowerFailureInDeletion, FaultKind.NoSpaceInDeletion],
+        [FaultKind.KillInReceive, FaultKind.PowerFailureInReceive, FaultKind.NoSpaceInReceive],
+        [FaultKind.KillInInstall, FaultKind.PowerFailureInInstall, FaultKind.NoSpaceInInstall],
+        [FaultKind.KillInMigration, FaultKind.PowerFailureInMigration, FaultKind.NoSpaceInMigration],
+    ];
+
+    private readonly (long ArmedAtUs, int CallsLeft)[] _traps = new (long, int)[Kinds.Length];
+    private Effect[] _effects = [];
+
+    private enum Effect
+    {
+        Kill,
+        PowerFailure,
+        NoSpace,
+    }
+
+    /// <summary>Sets the traps for the faults that this seed has.</summary>
+    public void Begin()
+    {
+        _effects = Array.FindAll(Enum.GetValues<Effect>(), IsInPlan);
+        Array.ForEach(Enum.GetValues<StorePhase>(), Arm);
+    }
+
+    /// <summary>A machine is about to make a file system call in a phase.</summary>
+    public void BeforeCall(SimNode node, StorePhase phase)
+    {
+        ref var trap = ref _traps[(int)phase];
+        if (!cluster.IsFaulty || _effects.Length == 0 || cluster.Events.Now < trap.ArmedAtUs || trap.CallsLeft-- > 0)
+        {
+            return;
+        }
+
+        Arm(phase);
+        var effect = random.Pick(_effects);
+        var kind = Kinds[(int)phase][(int)effect];
+        cluster.Table.Count(kind);
+        cluster.Trace(node, FaultTable.NameOf(kind));
+        if (effect == Effect.NoSpace)
+        {
+            node.DiskFaults.IsFull = true;
+            cluster.Events.After(random.Below(2_000_000), () => node.DiskFaults.IsFull = false);
+        }
+        else
+        {
+            node.CrashNow(withPower: effect == Effect.Kill);
+        }
+    }
+
+    private bool IsInPlan(Effect effect) => effect == Effect.NoSpace
+        ? cluster.Plan.Has(FaultKind.NoSpace)
+        : cluster.Plan.Has(FaultKind.CrashAtSeamCall)
+            && (effect == Effect.Kill || cluster.Plan.Has(FaultKind.PowerFailure));
+
+    private void Arm(StorePhase phase)
+    {
+        // Measured in the workload's time between faults. The rarer a phase is, the shorter is the rest.
+        var rest = phase switch { StorePhase.Migration => 0, StorePhase.Receive or StorePhase.Install => 5, _ => 25 };
+        var restUs = random.Exponential(rest * workload.FaultEvery * cluster.Plan.ElectionTimeoutUs);
+        _traps[(int)phase] = (cluster.Events.Now + restUs, random.Below(2 << random.Below(6)));
+    }
+}
+
+/// <summary>What the disk store does with its files.</summary>
+internal enum StorePhase
+{
+    Checkpoint,
+
+    /// <summary>A checkpoint that replaces sparse segments.</summary>
+    Rewrite,
+
+    /// <summary>Deleting old roots and the segments that nothing needs.</summary>
+    Deletion,
+    Receive,
+    Install,
+    Migration,
+}

@@ -1,0 +1,64 @@
+using System.Buffers;
+using Quorate.Mvcc;
+using Quorate.Node;
+using Quorate.Raft;
+using Quorate.Storage;
+
+namespace Quorate.Simulator;
+
+/// <summary>
+/// Turns the checkpoints of a stopped machine into files with the whole state, as directory format 3 stored them. Its
+/// next start then has to migrate.
+/// </summary>
+internal static class WholeSnapshots
+{
+    /// <summary>Converts all checkpoints. Returns false if there is none, or one cannot be read.</summary>
+    public static bool TryConvert(SimDisk disk, StateMachineOptions options, SimRandom random)
+    {
+        var process = new SimProcess();
+        var files = new SimFileSystem(disk, process, new DiskFaults(random, new FaultTable()));
+        try
+        {
+            using var directory = DataDirectory.Open(files, "/data");
+            var store = new CheckpointStore(directory.OpenSnapshots(), options, valueCacheBytes: 0);
+            var states = store.Snapshots.List().Select(root => (root, Export(store, root))).ToList();
+            if (states.Count == 0 || store.Snapshots.Damaged.Count > 0 || states.Exists(static one => one.Item2 is null))
+            {
+                return false;
+            }
+
+            foreach (var (root, state) in states)
+            {
+                using var writer = store.Snapshots.Create(root);
+                writer.Append(state!.WrittenSpan);
+                writer.Complete();
+            }
+
+            store.Segments.ListClosed().ForEach(store.Segments.Delete);
+            files.SyncDirectory(directory.SnapshotPath);
+            return true;
+        }
+        catch (Exception fault) when (fault is DamageException or IdentityException or StateFormatException)
+        {
+            return false;
+        }
+    }
+
+    // Null if it is a whole state already.
+    private static ArrayBufferWriter<byte>? Export(CheckpointStore store, SnapshotMetadata root)
+    {
+        using var stored = store.Open(root.Last)!;
+        if (stored.Checkpoint is null)
+        {
+            return null;
+        }
+
+        using var export = new CheckpointExport(stored.Checkpoint);
+        var bytes = new ArrayBufferWriter<byte>();
+        while (export.WriteNext(bytes, bytesMax: 64 * 1024))
+        {
+        }
+
+        return bytes;
+    }
+}
