@@ -41,6 +41,12 @@ data-dir: /var/lib/quorate/data
 # The size limit of the store. The default is half of the data directory's file system, and at least 2 GiB.
 #quota-backend-bytes: 8GiB
 
+# The cache for values read from disk, in addition to the page cache.
+#value-cache-bytes: 16MiB
+
+# Bytes per second for sending snapshots to members that catch up.
+#snapshot-send-rate: 128MiB
+
 # How long old revisions are kept.
 #auto-compaction-retention: 1h
 

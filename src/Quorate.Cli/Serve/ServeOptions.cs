@@ -61,6 +61,8 @@ internal static class ServeOptions
         QuotaBytes = settings.QuotaBytes,
         HasDefaultQuota = settings.HasDefaultQuota,
         DiskReserveBytes = settings.DiskReserveBytes,
+        ValueCacheBytes = settings.ValueCacheBytes,
+        SnapshotSendBytesPerSecond = settings.SnapshotSendBytesPerSecond,
         History = settings.History,
         Observer = supervisor?.Observer,
     };

@@ -12,8 +12,14 @@ namespace Quorate.Node;
 /// <param name="logger">Logs each crossing of a threshold.</param>
 internal sealed class MemoryMonitor(MemberOptions options, long? limitBytes, ILogger logger)
 {
-    // The runtime, the WAL's buffers and the entry cache.
-    private const long OverheadBytes = 96 << 20;
+    // The runtime, the WAL's buffers, the entry cache, and values that wait for a checkpoint.
+    private const long OverheadBytes = 128 << 20;
+
+    // What the WAL of an in-memory member holds between checkpoints, and for slow followers.
+    private const long MemoryWalBytes = 96 << 20;
+
+    // A burst of writes leaves up to this much unflushed for a moment, which must not raise the alarm.
+    private const long BurstBytesMax = 64 << 20;
 
     private const int WarningPercent = 80;
 
@@ -44,7 +50,7 @@ internal sealed class MemoryMonitor(MemberOptions options, long? limitBytes, ILo
         }
 
         var (usual, wasHigh, wasShort) = (ComputeUsualAlarmBytes(limit), _isHigh, IsShort);
-        _usedBytes = store.NativeBytes;
+        _usedBytes = store.NativeBytes + (options.InMemory ? store.SegmentBytes : -EstimateFlushableBytes(store));
         _extendedBytes = ComputeExtendedBytes(store, isCompacted, usual);
         _isHigh = Exceeds(usual / 100 * WarningPercent, wasHigh);
         IsShort = _usedBytes >= _extendedBytes && Exceeds(usual, wasShort);
@@ -78,9 +84,20 @@ internal sealed class MemoryMonitor(MemberOptions options, long? limitBytes, ILo
 
     private static long Relief(long threshold) => threshold / 100 * ReliefPercent;
 
+    // A checkpoint frees the unflushed values but not their keys. Their share is taken to be that of the whole store.
+    private static long EstimateFlushableBytes(StateMachineStats store)
+    {
+        var (unflushed, rest) = (store.UnflushedBytes, store.NativeBytes - store.UnflushedBytes);
+        var valueShare = 1 - Math.Clamp((double)rest / Math.Max(1, Math.Max(store.KeptBytes, unflushed)), 0, 1);
+        return Math.Min(store.NativeBytes, (long)(valueShare * Math.Min(unflushed, BurstBytesMax)));
+    }
+
     // Only half, because the remedy needs the rest: deleting all keys doubles the versions until they are compacted.
-    private long ComputeUsualAlarmBytes(long limit) =>
-        Math.Max(limit / 4, (limit - OverheadBytes - options.EntryCacheBytes) / 2);
+    private long ComputeUsualAlarmBytes(long limit)
+    {
+        var reserved = OverheadBytes + (options.InMemory ? MemoryWalBytes : options.ValueCacheBytes);
+        return Math.Max(limit / 6, (limit - reserved) / 2);
+    }
 
     // A compaction keeps the tombstones at its own revision, and only a later one can free their keys. Without puts
     // there may never be a later revision, so if those tombstones alone sustain the alarm, the store may grow a little.

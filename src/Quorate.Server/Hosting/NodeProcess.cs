@@ -33,7 +33,8 @@ internal sealed class NodeProcess : IAsyncDisposable
 
     /// <summary>Binds the peer side, recovers the directory and starts the threads; undoes it all on a fault.</summary>
     public static async Task<NodeProcess> StartAsync(
-        ServerOptions options, MemberOptions settings, TlsContext tls, ILoggerFactory loggers, IMeterFactory? meters)
+        ServerOptions options, MemberOptions settings, TlsContext tls, StartupProgress progress, ILoggerFactory loggers,
+        IMeterFactory? meters)
     {
         var peers = new TcpPeerOptions
         {
@@ -43,7 +44,7 @@ internal sealed class NodeProcess : IAsyncDisposable
         var transport = TcpPeerTransport.Bind(peers, loggers.CreateLogger("Quorate.Server"));
         try
         {
-            var seams = Seams(options, settings, transport, loggers, meters);
+            var seams = Seams(options, settings, transport, progress, loggers, meters);
             var host = NodeHost.Start(settings, seams, TimeProvider.System);
             return new NodeProcess(transport, host, settings);
         }
@@ -65,8 +66,8 @@ internal sealed class NodeProcess : IAsyncDisposable
     }
 
     private static MemberSeams Seams(
-        ServerOptions options, MemberOptions settings, TcpPeerTransport transport, ILoggerFactory loggers,
-        IMeterFactory? meters) => new()
+        ServerOptions options, MemberOptions settings, TcpPeerTransport transport, StartupProgress progress,
+        ILoggerFactory loggers, IMeterFactory? meters) => new()
         {
             Files = options.Files ?? (settings.InMemory ? new MemoryFileSystem() : new RealFileSystem()),
             LogDisk = static listener => new LogThread(listener),
@@ -77,6 +78,7 @@ internal sealed class NodeProcess : IAsyncDisposable
             Random = new CryptoRandom(),
             Completions = new PoolCompletions(Environment.ProcessorCount),
             RunBoth = SideBySide.Run,
+            LoadProgress = progress.OnLoading,
             Loggers = loggers,
             Meters = meters,
             Stopwatch = TimeProvider.System,

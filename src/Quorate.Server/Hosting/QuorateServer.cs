@@ -225,7 +225,7 @@ public sealed class QuorateServer : INodeControl, IAsyncDisposable
                 : null;
             listeners = new ServerListeners(options, settings, clientPorts, metricsPorts, tls, loggers);
             var node = await listeners.WhileLoadingAsync(
-                progress, () => NodeProcess.StartAsync(options, settings, tls.Peer, loggers, meters));
+                progress, () => NodeProcess.StartAsync(options, settings, tls.Peer, progress, loggers, meters));
             return new QuorateServer(
                 options, settings, node, tls, listeners, progress, jwtKeys, audit, backups, loggers, meters);
         }

@@ -18,8 +18,9 @@ internal sealed class StartupProgress : IDisposable
         _ = LogAsync(logger);
     }
 
-    /// <summary>The progress of the first phase.</summary>
-    public string Loading => $"loading the store ({_percent}%)";
+    /// <summary>The progress of the first phase. The WAL is read in parallel, and may take longer.</summary>
+    public string Loading =>
+        _percent is var percent and < 100 ? $"loading the store ({percent}%)" : "reading the log (store 100% loaded)";
 
     /// <summary>Records the bytes that the loader has read. Any thread.</summary>
     public void OnLoading(long done, long total) => _percent = (int)Math.Min(100, 100 * done / Math.Max(1, total));

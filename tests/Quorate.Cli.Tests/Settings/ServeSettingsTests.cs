@@ -58,6 +58,18 @@ public sealed class ServeSettingsTests
         Assert.Equal(isDefault, StartLineRun.Of(line).Settings.HasDefaultQuota);
 
     [Theory]
+    [InlineData("", 16 << 20, 128 << 20)]
+    [InlineData("--value-cache-bytes 1GiB --snapshot-send-rate 5MB", 1 << 30, 5_000_000)]
+    [InlineData("--value-cache-bytes 0 --snapshot-send-rate 0", 0, long.MaxValue)]
+    public void Value_cache_and_send_rate_reach_the_member(string line, long cache, long rate)
+    {
+        var member = Serve.ServeOptions.ToMember(StartLineRun.Of(line).Settings);
+
+        Assert.Equal((cache, rate), (member.ValueCacheBytes, member.SnapshotSendBytesPerSecond));
+        Assert.Empty(member.Validate());
+    }
+
+    [Theory]
     [InlineData("--name n1", 1L << 30)]
     [InlineData("--disk-reserve-bytes 0", 0)]
     public void Reserve_on_the_disk_can_be_given_up(string line, long bytes) =>
@@ -65,6 +77,7 @@ public sealed class ServeSettingsTests
 
     [Theory]
     [InlineData("--disk-reserve-bytes 5%", "--disk-reserve-bytes '5%' is not a number of bytes")]
+    [InlineData("--snapshot-send-rate=-1", "--snapshot-send-rate '-1' is not a number of bytes")]
     [InlineData("--quota-backend-bytes 2XB", "--quota-backend-bytes '2XB' is not a number of bytes")]
     [InlineData("--auto-compaction-retention soon", "'soon' is not a duration such as 30m or 7d, or a number")]
     [InlineData("--auto-compaction-mode revision", "needs --auto-compaction-retention: the number of revisions")]

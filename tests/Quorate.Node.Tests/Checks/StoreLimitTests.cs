@@ -51,8 +51,8 @@ public sealed class StoreLimitTests
         var monitor = new MemoryMonitor(options, GiB, log);
         (long MiB, bool IsShort, int Lines)[] steps =
         [
-            (350, false, 0), (370, false, 1), (340, false, 1), (455, false, 1), (456, true, 2), (415, true, 2),
-            (405, false, 3), (320, false, 4), (370, false, 5),
+            (350, false, 0), (370, false, 1), (340, false, 1), (439, false, 1), (440, true, 2), (400, true, 2),
+            (390, false, 3), (310, false, 4), (370, false, 5),
         ];
 
         foreach (var step in steps)
@@ -68,7 +68,7 @@ public sealed class StoreLimitTests
     [Fact]
     public void One_member_that_is_short_of_memory_stops_puts_until_keys_are_deleted_and_compacted()
     {
-        using var cluster = TestCluster.OfList(3);
+        using var cluster = TestCluster.OfList(3, snapshotCount: 10);
         var (leader, small) = (cluster.UntilLed(), cluster.Follower);
         small.Stop();
         (small.MemoryLimitBytes, small.Build) = (MiB, new StateMachineOptions { ChunkBytes = 1024 });
@@ -108,6 +108,41 @@ public sealed class StoreLimitTests
             monitor.Measure(StatsOf(step.MiB * MiB) with { Keys = step.Keys, IndexedKeys = 100 }, step.IsCompacted);
             Assert.Equal(step, step with { IsShort = monitor.IsShort });
         }
+    }
+
+    [Theory]
+    [InlineData(false, 16 * MiB, false)]
+    [InlineData(true, 16 * MiB, true)]
+    [InlineData(false, 512 * MiB, true)]
+    public void Value_cache_counts_and_so_do_segments_in_memory(bool inMemory, long cacheBytes, bool isShort)
+    {
+        var options = new MemberOptions
+        {
+            Name = "n1", DataDirectory = "/data", InitialCluster = [], InMemory = inMemory,
+            ValueCacheBytes = cacheBytes,
+        };
+        var monitor = new MemoryMonitor(options, GiB, new LineLogger());
+
+        monitor.Measure(StatsOf(300 * MiB) with { SegmentBytes = 300 * MiB }, isCompacted: false);
+
+        Assert.Equal(isShort, monitor.IsShort);
+    }
+
+    [Theory]
+    [InlineData(64, 6000, false)]
+    [InlineData(128, 6000, true)]
+    [InlineData(64, 450, true)]
+    public void Unflushed_bytes_count_only_if_they_are_keys_or_checkpoints_are_far_behind(
+        long unflushedMiB, long keptMiB, bool isShort)
+    {
+        var options = new MemberOptions { Name = "n1", DataDirectory = "/data", InitialCluster = [] };
+        var monitor = new MemoryMonitor(options, GiB, new LineLogger());
+
+        monitor.Measure(
+            StatsOf((400 + unflushedMiB) * MiB) with { UnflushedBytes = unflushedMiB * MiB, KeptBytes = keptMiB * MiB },
+            isCompacted: false);
+
+        Assert.Equal(isShort, monitor.IsShort);
     }
 
     private static ApplyResult Run(TestCluster cluster, Command command) =>

@@ -41,6 +41,7 @@ public sealed class ConfigurationTests
               "ClientTls": { "CertFile": "a.pem", "KeyFile": "a.key", "MinVersion": "TLS1.3" },
               "Auth": { "Jwt": { "SignMethod": "RS256", "PrivateKeyFile": "jwt.key" } },
               "Join": { "Targets": "b:1, c:1", "User": "root", "Password": " secret" },
+              "ValueCacheBytes": 8, "SnapshotSendBytesPerSecond": 9,
               "Web": { "Hosts": ["kv.example"] }, "Limits": { "RequestBytes": 4000000 }
             }
             """,
@@ -50,6 +51,7 @@ public sealed class ConfigurationTests
         Assert.Equal(("a", Path.Combine(Root, "data"), 6), (member.Name, member.DataDirectory, member.SnapshotCount));
         Assert.Equal(["https://10.0.0.1:1", "http://10.0.0.1:2"], server.ListenClientUrls);
         Assert.Equal((2000, 250), (member.ElectionTimeout.TotalMilliseconds, member.HeartbeatInterval.Milliseconds));
+        Assert.Equal((8, 9), (member.ValueCacheBytes, member.SnapshotSendBytesPerSecond));
         Assert.Equal(new Node.HistoryKept(Period: null, 7), member.History);
         Assert.Equal(Path.Combine(Root, "a.pem"), server.ClientTls.CertFile);
         Assert.Equal(SslProtocols.Tls13, server.ClientTls.MinVersion);

@@ -13,7 +13,7 @@ public sealed class StoreMemoryTests
     {
         using var directory = new TempDirectory();
         await using var node = RunningNode.Cluster(directory.Path, "n1")[0];
-        (node.MemoryLimitBytes, node.HasDefaultQuota) = (4096, true);
+        (node.MemoryLimitBytes, node.HasDefaultQuota) = (6 * 1024, true);
         await node.StartAsync();
 
         Answer? put = null;
@@ -29,6 +29,25 @@ public sealed class StoreMemoryTests
         Assert.Contains("\nquorate_store_memory_limit_bytes 1024\n", metrics, StringComparison.Ordinal);
         Assert.Equal(
             Node.DefaultQuota.OnDisk(DiskRoom.Measure(directory.Path)), status.GetProperty("quotaBytes").GetInt64());
+    }
+
+    [Fact]
+    public async Task Metrics_show_values_moving_to_segments()
+    {
+        using var directory = new TempDirectory();
+        await using var node = RunningNode.Cluster(directory.Path, "n1")[0];
+        node.SnapshotCount = 1;
+        await node.StartAsync();
+        await node.Server.Ready;
+
+        await node.PostAsync("/key", $$"""{"k":"{{new string('v', 5000)}}"}""");
+
+        var metrics = "";
+        await Eventually.HoldsAsync(async () =>
+            (metrics = (await node.GetAsync("/metrics")).Text).Contains(
+                "\nquorate_store_segments 1\n", StringComparison.Ordinal));
+        Assert.Matches(@"\nquorate_store_segment_bytes \d{4,}\n", metrics);
+        Assert.Contains("\nquorate_store_unflushed_bytes 0\n", metrics, StringComparison.Ordinal);
     }
 
     // The heap may use all physical memory, or three quarters of a container's limit.

@@ -80,6 +80,10 @@ internal sealed record ServeSettings
     /// <summary>What is to stay free on the disk.</summary>
     public required long DiskReserveBytes { get; init; }
 
+    public required long ValueCacheBytes { get; init; }
+
+    public required long SnapshotSendBytesPerSecond { get; init; }
+
     /// <summary>How much history stays before it is compacted by itself.</summary>
     public required HistoryKept History { get; init; }
 

@@ -73,6 +73,8 @@ internal sealed class ServeSettingsReader(
             QuotaBytes = quota.Bytes,
             HasDefaultQuota = quota.IsDefault,
             DiskReserveBytes = StoreBounds.ReadDiskReserve(raw),
+            ValueCacheBytes = StoreBounds.ReadValueCache(raw),
+            SnapshotSendBytesPerSecond = StoreBounds.ReadSnapshotSendRate(raw),
             History = StoreBounds.ReadHistory(raw),
             Limits = ClientBounds.Read(raw),
             ConnectionsMax = ClientBounds.ReadConnections(raw),

@@ -10,6 +10,7 @@ internal static class StoreBounds
 
     private const string Quota = "quota-backend-bytes";
     private const string Mode = "auto-compaction-mode";
+    private static readonly MemberOptions Defaults = new() { Name = "", DataDirectory = "", InitialCluster = [] };
 
     /// <summary>The size at which puts are rejected: 0 selects the default, and a negative number no quota.</summary>
     public static (long? Bytes, bool IsDefault) ReadQuota(RawReader raw) =>
@@ -23,6 +24,17 @@ internal static class StoreBounds
     /// <summary>What is to stay free on the disk; 0 is nothing.</summary>
     public static long ReadDiskReserve(RawReader raw) =>
         raw.Bytes("disk-reserve-bytes") ?? MemberOptions.UsualDiskReserveBytes;
+
+    /// <summary>The size of the value cache; 0 disables it.</summary>
+    public static long ReadValueCache(RawReader raw) => raw.Bytes("value-cache-bytes") ?? Defaults.ValueCacheBytes;
+
+    /// <summary>The bytes per second at which snapshots are sent; 0 removes the limit.</summary>
+    public static long ReadSnapshotSendRate(RawReader raw) => raw.Bytes("snapshot-send-rate") switch
+    {
+        null => Defaults.SnapshotSendBytesPerSecond,
+        0 => long.MaxValue,
+        { } rate => rate,
+    };
 
     /// <summary>What stays of the history: a time, of which a bare number is hours, or so many revisions.</summary>
     public static HistoryKept ReadHistory(RawReader raw)

@@ -69,6 +69,9 @@ internal sealed partial class EmbeddedNodeBinder : IValidateOptions<EmbeddedNode
         }
 
         to.DiskReserveBytes = read.Int64(nameof(to.DiskReserveBytes)) ?? to.DiskReserveBytes;
+        to.ValueCacheBytes = read.Int64(nameof(to.ValueCacheBytes)) ?? to.ValueCacheBytes;
+        to.SnapshotSendBytesPerSecond =
+            read.Int64(nameof(to.SnapshotSendBytesPerSecond)) ?? to.SnapshotSendBytesPerSecond;
         var history = read.Section(nameof(to.History));
         var period = history.Duration(nameof(to.History.Period));
         var count = history.Int64(nameof(to.History.Revisions));

@@ -93,6 +93,12 @@ public sealed class EmbeddedNodeOptions
     /// <summary>Gets or sets the disk space to keep free. The default is 1 GiB, and at most 5% of the disk.</summary>
     public long DiskReserveBytes { get; set; } = Member.DiskReserveBytes;
 
+    /// <summary>Gets or sets the size of the cache for values read from disk. The default is 16 MiB.</summary>
+    public long ValueCacheBytes { get; set; } = Member.ValueCacheBytes;
+
+    /// <summary>Gets or sets the rate limit for sending snapshots to peers. The default is 128 MiB a second.</summary>
+    public long SnapshotSendBytesPerSecond { get; set; } = Member.SnapshotSendBytesPerSecond;
+
     /// <summary>Gets or sets how much history auto-compaction retains. The default is one hour.</summary>
     public HistoryKept History { get; set; } = Member.History;
 
@@ -247,6 +253,8 @@ public sealed class EmbeddedNodeOptions
         QuotaBytes = QuotaBytes,
         HasDefaultQuota = !_hasQuota,
         DiskReserveBytes = DiskReserveBytes,
+        ValueCacheBytes = ValueCacheBytes,
+        SnapshotSendBytesPerSecond = SnapshotSendBytesPerSecond,
         History = History,
     };
 }

@@ -68,7 +68,7 @@ internal static class MemberSeries
         page.Counter("etcd_disk_wal_write_bytes_total", "Bytes written and synced to the WAL.", node.BytesWritten);
         page.Counter("quorate_wal_entries_total", "Number of log entries written and synced.", node.EntriesWritten);
         page.Histogram(
-            "etcd_disk_backend_commit_duration_seconds", "Time to apply one batch to the in-memory store.",
+            "etcd_disk_backend_commit_duration_seconds", "Time to apply one batch to the store.",
             node.Applies);
         page.Counter("etcd_server_slow_apply_total", "Number of batches that were slow to apply.", node.SlowApplies);
         page.Counter(
@@ -83,7 +83,7 @@ internal static class MemberSeries
             "etcd_mvcc_db_total_size_in_bytes", "Size of the store, as counted against the quota.", status.StateBytes);
         page.Gauge(
             "etcd_mvcc_db_total_size_in_use_in_bytes",
-            "Size of the store in use. Equals the total size, because the store does not fragment.", status.StateBytes);
+            "Size of the store in use. Equals the total size: space is freed automatically.", status.StateBytes);
         page.Gauge(
             "etcd_server_quota_backend_bytes", "Storage quota. Puts are rejected above this size.",
             status.QuotaBytes ?? double.PositiveInfinity);
@@ -119,7 +119,13 @@ internal static class MemberSeries
             "Number of watchers that are catching up.", figures.Watchers.Behind);
         page.Gauge("quorate_leases", "Number of leases.", figures.Leases);
         page.Gauge(
-            "quorate_store_memory_bytes", "Memory used by records and the key index.", figures.Store.NativeBytes);
+            "quorate_store_memory_bytes", "Memory used by the store, apart from the value cache.",
+            figures.Store.NativeBytes);
+        page.Gauge("quorate_store_segments", "Number of segment files that hold values.", figures.Store.Segments);
+        page.Gauge("quorate_store_segment_bytes", "Size of the store's segment files.", figures.Store.SegmentBytes);
+        page.Gauge(
+            "quorate_store_unflushed_bytes", "Bytes that the next checkpoint will write to segment files.",
+            figures.Store.UnflushedBytes);
         WriteLeases(page, figures.LeaseCounters);
     }
 
