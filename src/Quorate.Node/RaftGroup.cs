@@ -67,7 +67,8 @@ internal sealed class RaftGroup : IDisposable
         Watches = new WatchHub(state.OpenView, options.WatchStepBytes) { GraceTicks = options.Ticks(WatchGrace) };
         var time = new MemberTime(process.Seams.Clock ?? process.Seams.Stopwatch, Clock, options.TickInterval);
         Leases = new GroupLeases(_context, view, Status, state, time);
-        Apply = new ApplyLoop(_context, waiters, state, start.Snapshot, snapshots, ranges, Watches) { Leases = Leases };
+        var checkpoints = new CheckpointDriver(options, state, start.Snapshot, snapshots, process.Seams.TrimMemory);
+        Apply = new ApplyLoop(_context, waiters, state, checkpoints, snapshots, ranges, Watches) { Leases = Leases };
 
         // The loop's owners, each made of those before it, and the loop. Members of a list may have moved before they
         // met.

@@ -8,7 +8,7 @@ namespace Quorate.Mvcc;
 /// </summary>
 internal sealed unsafe class MemoryRecordChunks(int chunkBytes, bool poison) : IRecordChunks
 {
-    private const int SpareMax = 8;
+    private const int SpareMax = 2;
     private const ulong OffsetMask = (1UL << RecordChunk.OffsetBits) - 1;
 
     private readonly Stack<nint> _spare = new();

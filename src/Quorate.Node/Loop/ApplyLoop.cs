@@ -41,12 +41,12 @@ internal sealed class ApplyLoop : IApplySink, IDisposable
     /// <param name="context">What the owners of the group share.</param>
     /// <param name="waiters">Whom it answers.</param>
     /// <param name="state">What it applies to.</param>
-    /// <param name="snapshot">Where the state came from, if from a snapshot.</param>
-    /// <param name="snapshots">Where snapshots are given to, and loaded from.</param>
+    /// <param name="checkpoints">Decides when the state is saved.</param>
+    /// <param name="snapshots">Where snapshots are loaded from.</param>
     /// <param name="log">Where entries are read that are no longer in memory.</param>
     /// <param name="watches">Whom it tells that the state has moved.</param>
     public ApplyLoop(
-        GroupContext context, GroupWaiters waiters, StateInUse state, SnapshotMetadata? snapshot,
+        GroupContext context, GroupWaiters waiters, StateInUse state, CheckpointDriver checkpoints,
         SnapshotCoordinator snapshots, LogRanges log, WatchHub watches)
     {
         _context = context;
@@ -56,10 +56,7 @@ internal sealed class ApplyLoop : IApplySink, IDisposable
         _log = log;
         _watches = watches;
         _completions = new Completions(context.Dispatcher);
-        _checkpoints = new CheckpointDriver(context.Options, state, snapshots)
-        {
-            Config = new ConfigEntry(snapshot?.ConfigIndex ?? LogIndex.Zero, snapshot?.Config ?? ClusterConfig.Empty),
-        };
+        _checkpoints = checkpoints;
         snapshots.CheckpointEnded = () => Signal?.Invoke();
     }
 

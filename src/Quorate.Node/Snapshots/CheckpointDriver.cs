@@ -7,7 +7,17 @@ namespace Quorate.Node;
 /// The apply loop's part in checkpoints: it decides when one is due, begins it, adopts the result, and holds apply back
 /// when values arrive faster than the disk takes them. Unless noted, only the apply loop calls it.
 /// </summary>
-internal sealed class CheckpointDriver(MemberOptions options, StateInUse state, SnapshotCoordinator snapshots)
+/// <param name="options">The settings of the member.</param>
+/// <param name="state">The state in use.</param>
+/// <param name="loaded">The snapshot that the state was loaded from, if any.</param>
+/// <param name="snapshots">Writes the checkpoints.</param>
+/// <param name="trimMemory">Returns freed memory to the system.</param>
+internal sealed class CheckpointDriver(
+    MemberOptions options,
+    StateInUse state,
+    SnapshotMetadata? loaded,
+    SnapshotCoordinator snapshots,
+    Action? trimMemory)
 {
     // With this many segments' worth of values in memory, apply waits for the checkpoint that is under way.
     private const int ThrottleSegments = 4;
@@ -17,12 +27,14 @@ internal sealed class CheckpointDriver(MemberOptions options, StateInUse state, 
 
     private readonly SnapshotSchedule _schedule = new(options, new LogIndex(state.Machine.Applied.Index));
     private Revision _revisionAtLastCheck;
+    private long _mostMemorySinceTrim;
     private volatile bool _isOverLimit;
     private volatile bool _isWanted;
     private volatile bool _isCheckDue;
 
     /// <summary>The configuration as of the last applied entry.</summary>
-    public required ConfigEntry Config { get; set; }
+    public ConfigEntry Config { get; set; } =
+        new(loaded?.ConfigIndex ?? LogIndex.Zero, loaded?.Config ?? ClusterConfig.Empty);
 
     /// <summary>Whether <see cref="Step"/> would do something. Any thread.</summary>
     public bool HasWork => _isWanted || _isCheckDue || snapshots.HasFinished;
@@ -70,7 +82,7 @@ internal sealed class CheckpointDriver(MemberOptions options, StateInUse state, 
 
         var isWanted = _isWanted;
         _isWanted = false;
-        BeginIfDue(IsIdleWithUnsavedValues(machine) || isWanted);
+        BeginIfDue(RunCheckIfDue(machine) || isWanted);
         return true;
     }
 
@@ -79,6 +91,7 @@ internal sealed class CheckpointDriver(MemberOptions options, StateInUse state, 
     {
         var machine = state.Machine;
         var (applied, unflushed) = (new LogIndex(machine.Applied.Index), machine.Stats.UnflushedBytes);
+        _mostMemorySinceTrim = Math.Max(_mostMemorySinceTrim, machine.Stats.NativeBytes);
         _isOverLimit = unflushed >= (long)ThrottleSegments * machine.Options.SegmentBytes;
         var isDue = isWanted || unflushed >= machine.Options.SegmentBytes || IsReclaimDue(machine)
             || _schedule.IsDue(applied, snapshots.NewestBytes);
@@ -94,7 +107,8 @@ internal sealed class CheckpointDriver(MemberOptions options, StateInUse state, 
     private bool IsReclaimDue(StateMachine machine) =>
         machine.HasCompactedSinceCheckpoint || (machine.HasSegmentsToRewrite && snapshots.MayRewrite);
 
-    private bool IsIdleWithUnsavedValues(StateMachine machine)
+    // Returns whether the member is idle and has values to save.
+    private bool RunCheckIfDue(StateMachine machine)
     {
         if (!_isCheckDue)
         {
@@ -109,6 +123,12 @@ internal sealed class CheckpointDriver(MemberOptions options, StateInUse state, 
 
         var isIdle = _revisionAtLastCheck == machine.CurrentRevision;
         _revisionAtLastCheck = machine.CurrentRevision;
+        if (isIdle && _mostMemorySinceTrim - machine.Stats.NativeBytes >= machine.Options.SegmentBytes / 4)
+        {
+            _mostMemorySinceTrim = 0;
+            trimMemory?.Invoke();
+        }
+
         return isIdle && machine.Stats.UnflushedBytes >= machine.Options.SegmentBytes / IdleShare;
     }
 }

@@ -56,6 +56,9 @@ public sealed class MemberSeams
     /// <summary>Called while startup loads the state, with the bytes that it has read and their total.</summary>
     internal Action<long, long>? LoadProgress { get; init; }
 
+    /// <summary>Returns freed memory to the system. Called when an idle member has freed much.</summary>
+    internal Action? TrimMemory { get; init; }
+
     /// <summary>Memory settings of the state machine.</summary>
     public StateMachineOptions State { get; init; } = new();
 }

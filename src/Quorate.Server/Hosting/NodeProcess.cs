@@ -78,6 +78,7 @@ internal sealed class NodeProcess : IAsyncDisposable
             Random = new CryptoRandom(),
             Completions = new PoolCompletions(Environment.ProcessorCount),
             RunBoth = SideBySide.Run,
+            TrimMemory = NativeHeap.Trim,
             LoadProgress = progress.OnLoading,
             Loggers = loggers,
             Meters = meters,
