@@ -13,7 +13,7 @@ internal sealed class SegmentStore : IRecordStore
     private readonly SnapshotDirectory _directory;
     private readonly Lock _gate = new();
     private readonly SortedDictionary<ulong, SegmentFile> _open = [];
-    private (SegmentFile File, string Finding)? _valueDamage;
+    private readonly List<(SegmentFile File, string Finding)> _valueDamage = [];
     private volatile string? _memoryDamage;
     private ulong _lastId;
     private long _closed;
@@ -34,7 +34,7 @@ internal sealed class SegmentStore : IRecordStore
         {
             lock (_gate)
             {
-                return _valueDamage is { File.Users: > 0 } damage ? damage.Finding : null;
+                return _valueDamage.Find(static damage => damage.File.Users > 0).Finding;
             }
         }
     }
@@ -124,7 +124,11 @@ internal sealed class SegmentStore : IRecordStore
         _directory.Report(damage);
         lock (_gate)
         {
-            _valueDamage = damage.IsValue ? (file, $"{damage}") : _valueDamage;
+            _valueDamage.RemoveAll(static known => known.File.Users == 0);
+            if (damage.IsValue)
+            {
+                _valueDamage.Add((file, $"{damage}"));
+            }
         }
     }
 
