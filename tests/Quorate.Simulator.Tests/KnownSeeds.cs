@@ -5,7 +5,6 @@ internal static class KnownSeeds
 {
     public static IReadOnlyList<(ulong Seed, string Workload)> All { get; } =
     [
-        (1, "swarm"),
         (2, "laggards"),
         (53, "membership"),
         (58, "membership"),
@@ -17,5 +16,6 @@ internal static class KnownSeeds
         (104, "corruption"),
         (445, "membership"),
         (317, "swarm"),
+        (13, "store"),
     ];
 }

@@ -9,7 +9,11 @@ internal sealed partial class ClusterChecker
     private readonly DurableLog?[] _unconfirmed = new DurableLog?[machines];
 
     /// <summary>A process has started from what its disk held.</summary>
-    public void Started(int node, RaftCore core, bool isFirst)
+    /// <param name="node">The machine.</param>
+    /// <param name="core">What it has recovered.</param>
+    /// <param name="isFirst">Whether its directory is new.</param>
+    /// <param name="mayLoseLog">Whether its disk was damaged, or it has been allowed to repair itself.</param>
+    public void Started(int node, RaftCore core, bool isFirst, bool mayLoseLog)
     {
         if (isFirst || _idOf[node] != core.Self)
         {
@@ -17,7 +21,7 @@ internal sealed partial class ClusterChecker
         }
         else
         {
-            DemandNothingLost(node, core);
+            DemandNothingLost(node, core, mayLoseLog);
         }
 
         if (core.StartedWith is { DurableUpTo: not null } && !_disks[node].IsSameAs(core.HardState, core.Log)
@@ -46,11 +50,12 @@ internal sealed partial class ClusterChecker
         }
     }
 
-    private void DemandNothingLost(int node, RaftCore core)
+    private void DemandNothingLost(int node, RaftCore core, bool mayLoseLog)
     {
         var disk = _disks[node];
         if (disk.IsLostBy(core))
         {
+            Demand(mayLoseLog, "Durability", $"node {node} has discarded its log, although its disk lost nothing");
             _lostDisks[core.Self.Value] = disk.OrNewer(_lostDisks.GetValueOrDefault(core.Self.Value));
             return;
         }

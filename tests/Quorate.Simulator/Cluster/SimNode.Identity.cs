@@ -38,6 +38,8 @@ internal sealed partial class SimNode
     // Who it was before its disk was lost.
     private NodeId _lostSelf;
 
+    private bool _hasBegunRepair;
+
     // Writes that its own cluster has acknowledged.
     private int _ownWrites;
 
@@ -143,6 +145,7 @@ internal sealed partial class SimNode
         if (host.Member.Corruption is not null)
         {
             _cluster.Corrupter.RepairBegins(this, host.Member);
+            _hasBegunRepair = true;
         }
 
         var life = Process!;

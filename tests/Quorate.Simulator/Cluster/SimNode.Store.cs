@@ -51,7 +51,7 @@ internal sealed partial class SimNode
     {
         if (!DiskFaults.HasCaused(fault) && !(fault is DamageException damage && HasRotted(damage.Path)))
         {
-            throw new CheckerException("Availability", $"a read at node {Number} failed, but its disk did not: {fault}");
+            throw new CheckerException("Availability", $"node {Number} cannot read from a healthy disk: {fault}");
         }
 
         _cluster.Table.Count(FaultKind.ValueUnreadable);

@@ -298,7 +298,7 @@ internal sealed partial class SimNode : ISimHost, ISimLogDiskOwner, IDisposable
     private void MemberStarts(Member member)
     {
         NoteCluster(member);
-        Watched?.Started(Number, member.Core, isFirst: !_hasStarted);
+        Watched?.Started(Number, member.Core, isFirst: !_hasStarted, mayLoseLog: _isDamaged || _hasBegunRepair);
         _cluster.DemandSynced(this);
         _hasStarted |= !IsForeign;
         member.FactHappened = fact => FactHappened(member, fact);

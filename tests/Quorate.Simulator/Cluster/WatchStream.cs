@@ -28,7 +28,8 @@ internal sealed class WatchStream(SimCluster cluster, SimRandom random, SimNode 
     /// <summary>Asks the machine for something, which it hears when it runs.</summary>
     public void Ask(Action<WatchHub> ask) => node.Enter(_life, () =>
     {
-        if (node.Member!.Watches == _hub)
+        // A member that has withdrawn has closed its hub. The stream ends when that member is replaced.
+        if (node.Member!.Watches == _hub && node.Member.Corruption is null)
         {
             ask(_hub);
         }

@@ -48,9 +48,8 @@ internal static class StoreRot
         var probe = new StoreProbe(member);
         return probe.IsReceiving || probe.Store.Segments.ValueDamage is not null
             || probe.Store.Snapshots.List().Any(root => root.Last.Index.Value > member.Machine.Applied.Index)
-            || Array.Exists(
-                probe.Segments,
-                segment => FileOf(disk, probe, segment.Info) is { IsRotted: true } file && IsDamaged(file, segment.Info));
+            || probe.Segments.Select(static segment => segment.Info)
+                .Any(info => FileOf(disk, probe, info) is { IsRotted: true } file && IsDamaged(file, info));
     }
 
     private static SimInode FileOf(SimDisk disk, StoreProbe probe, SegmentInfo info) =>

@@ -21,8 +21,8 @@ internal static class WholeSnapshots
         {
             using var directory = DataDirectory.Open(files, "/data");
             var store = new CheckpointStore(directory.OpenSnapshots(), options, valueCacheBytes: 0);
-            var states = store.Snapshots.List().Select(root => (root, Export(store, root))).ToList();
-            if (states.Count == 0 || store.Snapshots.Damaged.Count > 0 || states.Exists(static one => one.Item2 is null))
+            var states = store.Snapshots.List().Select(root => (root, Bytes: Export(store, root))).ToList();
+            if (states.Count == 0 || store.Snapshots.Damaged.Count > 0 || states.Any(static one => one.Bytes is null))
             {
                 return false;
             }
