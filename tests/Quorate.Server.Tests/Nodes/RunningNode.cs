@@ -43,6 +43,11 @@ internal sealed class RunningNode(
 
     public BackupOptions Backup { get; set; } = new();
 
+    /// <summary>Replaces the file system.</summary>
+    public Storage.IFileSystem? Files { get; set; }
+
+    public TimeSpan ElectionTimeout { get; set; } = TimeSpan.FromSeconds(1);
+
     public string Name => name;
 
     public string ClientUrl => clientUrl;
@@ -88,6 +93,7 @@ internal sealed class RunningNode(
         MemoryLimitBytes = MemoryLimitBytes,
         AuditLogFile = AuditLogFile,
         Backup = Backup,
+        Files = Files,
         Limits = Limits,
         Auth = Auth,
         ConnectionsMax = ConnectionsMax,
@@ -104,6 +110,7 @@ internal sealed class RunningNode(
         QuotaBytes = QuotaBytes,
         HasDefaultQuota = HasDefaultQuota,
         SnapshotCount = SnapshotCount,
+        ElectionTimeout = ElectionTimeout,
     };
 
     public async Task StartAsync() => _server = await QuorateServer.StartAsync(
