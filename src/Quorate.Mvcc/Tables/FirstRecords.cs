@@ -1,3 +1,5 @@
+using System.Runtime.ExceptionServices;
+
 namespace Quorate.Mvcc;
 
 /// <summary>
@@ -58,7 +60,16 @@ internal sealed unsafe class FirstRecords(
 
     private void Cut()
     {
-        _records.Sort((left, right) => Compare((Record*)left, (Record*)right));
+        try
+        {
+            _records.Sort((left, right) => Compare((Record*)left, (Record*)right));
+        }
+        catch (InvalidOperationException wrapped) when (wrapped.InnerException is { } fault)
+        {
+            // Sort wraps the exception of an unreadable value, which callers must be able to recognize.
+            ExceptionDispatchInfo.Throw(fault);
+        }
+
         if (_records.Count > wanted)
         {
             _records.RemoveRange(wanted, _records.Count - wanted);
