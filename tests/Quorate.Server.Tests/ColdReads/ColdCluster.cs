@@ -39,9 +39,16 @@ public abstract class ColdCluster : IAsyncLifetime
         await Task.WhenAll(_nodes.Select(static node => node.StartAsync()));
         await Eventually.HoldsAsync(async () =>
         {
-            var member = Node.Server.Member;
-            return member.Raft.Leader == member.Raft.Self
-                || await member.ForceElectionAsync(TimeSpan.FromSeconds(1)) is null;
+            var (member, timeout) = (Node.Server.Member, TimeSpan.FromSeconds(1));
+            var leader = _nodes.Select(static node => node.Server.Member)
+                .FirstOrDefault(static other => other.Raft.Leader == other.Raft.Self);
+            if (leader != member)
+            {
+                await (leader?.TransferLeadershipAsync(member.Raft.Self, timeout)
+                    ?? member.ForceElectionAsync(timeout));
+            }
+
+            return leader == member && _nodes.All(node => node.Server.Member.Raft.Leader == member.Raft.Self);
         });
 
         (string Key, string Value)[] pairs =
