@@ -1,12 +1,14 @@
 #:project Quorate.Eng/Quorate.Eng.csproj
 #:property PublishAot=false
-// The disk of one node of three is full, under load: do writes and reads at all three go on, does it say whose disk it
-// is, and does it come back by itself when there is room?
+// Fills the disk of one node of three, under load. Writes and reads must continue at all three, and the node must catch
+// up once there is space. Then it fills the disk of a lone node beyond its reserve, up to the last --left-kib. A delete
+// and a compaction must free enough space for writes to resume, which they cannot if a checkpoint does not fit.
 //
-//   dotnet run eng/full-disk.cs -- [--seconds 20] [--connections 8] [--port-base 25190] [--leader]
+//   dotnet run eng/full-disk.cs -- [--build PATH] [--seconds 20] [--connections 8] [--port-base 25190] [--leader]
+//                                  [--left-kib 4096]
 //
-// The data directory of that node is a small file system in memory, which only root may mount (Linux). With --leader it
-// is the one of whoever leads when the disk becomes full. Exit code: 0 all went on, 1 it did not, 2 wrong options.
+// The disk is a small tmpfs, which only root may mount (Linux). With --leader it is the leader's. PATH is an
+// executable, a build or a checkout. Exit code: 0 all of that holds; 1 it does not; 2 invalid options.
 
 using System.Diagnostics;
 using Google.Protobuf;
@@ -17,15 +19,18 @@ using Quorate.Protocol;
 using Cluster = Quorate.Eng.Cluster;
 
 const long SizeBytes = 160L << 20;
-int seconds, connections, portBase;
+int seconds, connections, portBase, leftKiB;
 bool isLeader;
+string buildPath;
 try
 {
     var arguments = new Arguments(args);
     seconds = arguments.Number("--seconds", 20);
     connections = arguments.Number("--connections", 8);
     portBase = arguments.Number("--port-base", 25_190);
+    leftKiB = arguments.Number("--left-kib", 4096);
     isLeader = arguments.Switch("--leader");
+    buildPath = arguments.Text("--build", "");
     arguments.RefuseOthers();
     if (!OperatingSystem.IsLinux() || !Environment.IsPrivilegedProcess)
     {
@@ -39,20 +44,70 @@ catch (ArgumentException e)
 }
 
 var folder = Checkout.NewFolder("full-disk");
-await Checkout.RunAsync("./quorate", "--version");
-await using var cluster = new Cluster(folder, portBase);
+var build = await Build.AtOrOfThisCheckoutAsync(buildPath);
+await using var cluster = new Cluster(folder, portBase, nodes: 3, build);
+await using var lone = new Cluster(
+    Directory.CreateDirectory(Path.Combine(folder, "lone")).FullName, portBase + 30, nodes: 1, build);
 var small = cluster.Nodes[0];
-Directory.CreateDirectory(small.Data);
-await Checkout.RunAsync("mount", "-t", "tmpfs", "-o", $"size={SizeBytes}", "tmpfs", small.Data);
-try
+return await OnSmallDiskAsync(cluster, RunAsync) & await OnSmallDiskAsync(lone, RunLoneAsync) ? 0 : 1;
+
+static async Task<bool> OnSmallDiskAsync(Cluster nodes, Func<Task<bool>> run)
 {
-    return await RunAsync() ? 0 : 1;
+    var data = Directory.CreateDirectory(nodes.Nodes[0].Data).FullName;
+    await Checkout.RunAsync("mount", "-t", "tmpfs", "-o", $"size={SizeBytes}", "tmpfs", data);
+    try
+    {
+        return await run();
+    }
+    catch (TimeoutException e)
+    {
+        Console.WriteLine(e.Message);
+        return false;
+    }
+    finally
+    {
+        nodes.KillAll();
+        await Task.WhenAll(nodes.Nodes.Select(node => node.WaitForEndAsync()));
+        await Checkout.RunAsync("umount", data);
+    }
 }
-finally
+
+// The file that fills the disk stays, so only the node itself can free space.
+async Task<bool> RunLoneAsync()
 {
-    cluster.KillAll();
-    await Task.WhenAll(cluster.Nodes.Select(node => node.WaitForEndAsync()));
-    await Checkout.RunAsync("umount", small.Data);
+    var node = await lone.StartAllAsync();
+    var value = new string('x', 500_000);
+    await lone.Client.PutAsync(node.Url, "kept", value);
+    for (var number = 0; number < 100; number++)
+    {
+        await lone.Client.PutAsync(node.Url, $"old/{number}", value);
+    }
+
+    await Cluster.WaitAsync("checkpoint", TimeSpan.FromMinutes(1), () => Task.FromResult(
+        node.FindFiles("snapshots/*.seg").Sum(static file => file.Exists ? file.Length : 0) > 101 * value.Length));
+    await Fill(Path.Combine(node.Data, ".filling"), leftBytes: 1024L * leftKiB);
+    await Cluster.WaitAsync("rejected put", TimeSpan.FromMinutes(1), async () =>
+        await lone.Client.PutAsync(node.Url, "new", "value") != Outcome.Acknowledged);
+    var before = node.DataBytes;
+
+    var clock = Stopwatch.StartNew();
+    foreach (var command in new[] { new[] { "del", "--prefix", "old/" }, ["compact"] })
+    {
+        var line = build.CommandLine([.. command, "--endpoints", node.Url]);
+        await Checkout.RunAsync(line[0], line[1..]);
+    }
+
+    await Cluster.WaitAsync("accepted put after the compaction", TimeSpan.FromMinutes(1), async () =>
+        await lone.Client.PutAsync(node.Url, "new", value) == Outcome.Acknowledged);
+    Console.WriteLine(
+        $"lone node: writes resumed {clock.Elapsed.TotalSeconds:F1} s after a delete and a compaction, which freed "
+        + $"{(before - node.DataBytes) >> 20} MiB");
+
+    node.Kill();
+    await node.WaitForEndAsync();
+    await lone.StartAllAsync();
+    return await lone.Client.GetAsync(node.Url, "kept") == value && await lone.Client.GetAsync(node.Url, "new") == value
+        && await lone.Client.GetAsync(node.Url, "old/0") is null;
 }
 
 async Task<bool> RunAsync()
@@ -65,7 +120,7 @@ async Task<bool> RunAsync()
 
     // One file takes all the room that is left.
     var filling = Path.Combine(small.Data, ".filling");
-    await Fill(filling);
+    await Fill(filling, leftBytes: 0);
 
     // The log goes on in the segments that were made ahead, until they are used up too.
     await Cluster.WaitAsync("full log", TimeSpan.FromMinutes(2), async () =>
@@ -168,21 +223,20 @@ async Task GiveLeadershipAsync()
     }
 }
 
-async Task Fill(string path)
+static async Task Fill(string path, long leftBytes)
 {
-    await using var file = new FileStream(path, FileMode.Create);
+    await using var file = new FileStream(path, FileMode.Create, FileAccess.Write, FileShare.None, bufferSize: 0);
     var zeros = new byte[1 << 16];
     try
     {
         while (true)
         {
             await file.WriteAsync(zeros);
-            await file.FlushAsync();
         }
     }
     catch (IOException)
     {
-        // That was the last of it.
+        file.SetLength(new FileInfo(path).Length - leftBytes);
     }
 }
 

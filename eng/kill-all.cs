@@ -2,7 +2,7 @@
 #:property PublishAot=false
 // kill -9 of all three nodes at once, under load, and then: is every acknowledged write still there?
 //
-//   dotnet run eng/kill-all.cs -- [--rounds 3] [--writes 20000] [--connections 32] [--port-base 24790]
+//   dotnet run eng/kill-all.cs -- [--build PATH] [--rounds 3] [--writes 20000] [--connections 32] [--port-base 24790]
 //   dotnet run eng/kill-all.cs -- --rollback
 //
 // The list of acknowledged writes is kept here, outside the nodes. --rollback shows that the script can fail: two of
@@ -15,6 +15,7 @@ using Quorate.Eng;
 
 int rounds, writes, connections, portBase;
 bool rollback;
+string build;
 try
 {
     var arguments = new Arguments(args);
@@ -23,6 +24,7 @@ try
     connections = arguments.Number("--connections", 32);
     portBase = arguments.Number("--port-base", 24_790);
     rollback = arguments.Switch("--rollback");
+    build = arguments.Text("--build", "");
     arguments.RefuseOthers();
 }
 catch (ArgumentException e)
@@ -32,8 +34,7 @@ catch (ArgumentException e)
 }
 
 var folder = Checkout.NewFolder("kill-all");
-await Checkout.RunAsync("./quorate", "--version");
-await using var cluster = new Cluster(folder, portBase);
+await using var cluster = new Cluster(folder, portBase, nodes: 3, await Build.AtOrOfThisCheckoutAsync(build));
 var acknowledged = new ConcurrentDictionary<string, string>();
 
 await StartAsync();

@@ -6,7 +6,8 @@
 //
 // PATH is a quorate executable, a quorate.dll, or a folder with one of them. The load is puts, nested transactions with
 // reads, and leases. Each mixed cluster is led once by an old node and once by a new one, and the members' state hashes
-// are compared after each step. Exit code: 0 nothing is lost and all hashes agree, 1 otherwise, 2 invalid options.
+// are compared after each step. An old leader sends a snapshot to a new member, and a new leader to an old one. No member
+// may be reported as corrupt. Exit code: 0 nothing is lost and all hashes agree, 1 otherwise, 2 invalid options.
 
 using System.Collections.Concurrent;
 using Google.Protobuf;
@@ -52,6 +53,13 @@ foreach (var node in cluster.Nodes)
     if (node != cluster.Nodes[^1])
     {
         await RunStepAsync(cluster.Nodes[^1]);
+    }
+
+    if (node == cluster.Nodes[0])
+    {
+        await SendSnapshotAsync(from: cluster.Nodes[^1], to: node);
+        await RunStepAsync(node);
+        await SendSnapshotAsync(from: node, to: cluster.Nodes[1]);
     }
 
     await RunStepAsync(node);
@@ -118,7 +126,7 @@ async Task RunStepAsync(ClusterNode leader)
     });
     writers.Pause();
     gate.Close();
-    var agree = await cluster.HashesAgreeAsync(patience);
+    var agree = await cluster.HashesAgreeAsync(patience) && await KeyHashesAgreeAsync();
     gate.Open();
     writers.Resume();
     Check(agree, $"the state hashes differ under {leader.Name}");
@@ -130,6 +138,22 @@ async Task RunStepAsync(ClusterNode leader)
     async Task<bool> LeadsAsync() => await cluster.Client.StatusAsync(leader.Url) is { IsLeader: true };
 
     bool IsNew(ClusterNode node) => ReferenceEquals(node.Build, options.New);
+}
+
+// The snapshot holds history on both sides of a compaction.
+async Task SendSnapshotAsync(ClusterNode from, ClusterNode to)
+{
+    Check(await to.StopAsync(), $"{to.Name} did not stop cleanly");
+    var logged = to.ReadLog().Count;
+    await UnderLoadAsync();
+    await cluster.Client.CompactAsync(from.Url);
+    await cluster.WriteUntilTrimmedAsync(from, (await cluster.Client.StatusAsync(from.Url))!.Commit, patience);
+    cluster.Start(to);
+    await cluster.WaitForCaughtUpAsync(to, from, patience);
+    Check(
+        to.ReadLog().Skip(logged).Any(line => line.Contains("Received a snapshot", StringComparison.Ordinal))
+        && await cluster.Client.StatusAsync(from.Url) is { IsLeader: true },
+        $"{to.Name} did not receive a snapshot from {from.Name}");
 }
 
 Task UnderLoadAsync()
@@ -209,7 +233,12 @@ async Task CheckContentAsync()
     }
 
     Check(await cluster.HashesAgreeAsync(patience), "the state hashes differ at the end");
-    var hashes = new HashSet<uint>();
+    Check(await KeyHashesAgreeAsync(), "the hashes of the keys differ");
+    foreach (var line in cluster.Nodes.SelectMany(node => node.ReadLog()))
+    {
+        Check(!line.Contains("corrupt", StringComparison.OrdinalIgnoreCase), line);
+    }
+
     foreach (var channel in channels)
     {
         var range = new RangeRequest { Key = Bytes("leased-"), RangeEnd = Bytes("leased.") };
@@ -222,9 +251,22 @@ async Task CheckContentAsync()
         }
 
         var maintenance = new Maintenance.MaintenanceClient(channel);
-        hashes.Add((await maintenance.HashKVAsync(new HashKVRequest())).Hash);
         Check((await maintenance.AlarmAsync(new AlarmRequest())).Alarms.Count == 0, "an alarm is raised");
     }
+}
 
-    Check(hashes.Count == 1, "the hashes of the keys differ");
+// A linearizable read makes each member apply the revision that the first one has hashed.
+async Task<bool> KeyHashesAgreeAsync()
+{
+    var (revision, hashes) = (0L, new HashSet<uint>());
+    foreach (var channel in channels)
+    {
+        await new KV.KVClient(channel).RangeAsync(new RangeRequest { Key = Bytes("linearizable") }, Soon());
+        var response = await new Maintenance.MaintenanceClient(channel)
+            .HashKVAsync(new HashKVRequest { Revision = revision }, Soon());
+        revision = revision == 0 ? response.Header.Revision : revision;
+        hashes.Add(response.Hash);
+    }
+
+    return hashes.Count == 1;
 }

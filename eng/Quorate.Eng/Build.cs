@@ -42,6 +42,18 @@ public sealed record Build(IReadOnlyList<string> Command)
         : path.EndsWith(".dll", StringComparison.Ordinal) ? Serving("dotnet", Path.GetFullPath(path))
         : Serving(Path.GetFullPath(path));
 
+    /// <summary>As <see cref="At"/>. Without a path, it builds this checkout and returns its launcher.</summary>
+    public static async Task<Build> AtOrOfThisCheckoutAsync(string path)
+    {
+        if (path.Length > 0)
+        {
+            return At(path);
+        }
+
+        await Checkout.RunAsync("./quorate", "--version");
+        return OfThisCheckout();
+    }
+
     /// <summary>The command line of another <c>quorate</c> command than <c>serve</c>.</summary>
     public string[] CommandLine(params string[] arguments) => [.. Command.SkipLast(1), .. arguments];
 

@@ -155,6 +155,26 @@ public sealed class Cluster : IAsyncDisposable
             return ahead is not null && behind is not null && behind.Applied + 100 >= ahead.Commit;
         });
 
+    /// <summary>
+    /// Writes large values until a node has dropped an entry from its log. That also takes several thousand entries,
+    /// which must come from another load.
+    /// </summary>
+    public Task WriteUntilTrimmedAsync(ClusterNode node, long index, TimeSpan limit)
+    {
+        var written = 0;
+        return WaitAsync($"trimmed log on {node.Name}", limit, async () =>
+        {
+            // Enough for two WAL segments.
+            if (written < 70 && await Client.PutAsync(node.Url, $"large-{written % 50}", new string('x', 500_000))
+                == Outcome.Acknowledged)
+            {
+                written++;
+            }
+
+            return written == 70 && await Client.StatusAsync(node.Url) is { } status && status.First > index;
+        });
+    }
+
     /// <summary>Waits until all nodes have applied the same entry, and says whether their hashes agree there.</summary>
     public async Task<bool> HashesAgreeAsync(TimeSpan limit)
     {

@@ -221,20 +221,31 @@ public sealed class ReadView : IDisposable
     {
         var scan = new RecordScan(Root.Records);
         using var values = ValueReader.ForScan(Root.Segments);
-        while (NextKept(ref scan, values) is { } version)
+        while (NextKept(ref scan, values) is var (version, _))
         {
             yield return version;
         }
     }
 
-    private unsafe KeyVersion? NextKept(ref RecordScan scan, ValueReader values)
+    /// <summary>The same versions with the lengths of their values instead of the values. It reads no file.</summary>
+    internal IEnumerable<(KeyVersion Version, int ValueLength)> ReadVersionLengths()
+    {
+        var scan = new RecordScan(Root.Records);
+        while (NextKept(ref scan, values: null) is { } version)
+        {
+            yield return version;
+        }
+    }
+
+    private unsafe (KeyVersion, int)? NextKept(ref RecordScan scan, ValueReader? values)
     {
         var compact = CompactRevision.Value;
         while (scan.Next() is var record && record is not null)
         {
             if (Record.IsKept(record, compact))
             {
-                return new KeyVersion(values.Show(record).ToKeyValue(), record->SubRevision, record->IsTombstone);
+                var kv = (values is null ? Record.Show(record, []) : values.Show(record)).ToKeyValue();
+                return (new KeyVersion(kv, record->SubRevision, record->IsTombstone), record->ValueLength);
             }
         }
 

@@ -25,6 +25,19 @@ public sealed class BoltTests
         Assert.Equal(entries.Select(Text), reader.Buckets[1].Entries.Select(Text));
     }
 
+    [Fact]
+    public void Content_is_read_once_and_only_as_far_as_it_is_written()
+    {
+        var (entries, read) = (Entries(2000, 1000), 0);
+        var counted = entries.Select(entry => (Entry: entry, Count: read++).Entry);
+
+        var writer = new BoltWriter([new("b", counted)], outline: [new("b", entries)]);
+
+        Assert.Equal(0, read);
+        Assert.Contains(writer.Write(), static node => node[8] == (byte)BoltFormat.PageKind.Branch);
+        Assert.InRange(read, 1, 1000);
+    }
+
     // bbolt panics when it deletes below such a branch. 170 of these keys fill one.
     [Fact]
     public void No_branch_has_a_single_child()

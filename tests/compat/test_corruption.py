@@ -12,11 +12,16 @@ from cluster import Cluster, get_json, until
 RIGHT, WRONG = b"balance=1000", b"balance=9000"
 
 
+def sealed(text):
+    """The text followed by its CRC-32C. All such values of one length have the same CRC-32C."""
+    return text + struct.pack("<I", crc32c(text))
+
+
 @pytest.fixture
 def cluster(tmp_path):
     with Cluster(tmp_path, "quorate", "--snapshot-count=100") as started:
         client = started.leader().client()
-        client.put("account", RIGHT)
+        client.put("account", sealed(RIGHT))
         for number in range(120):
             client.put(f"key-{number}", "value")
         yield started
@@ -26,30 +31,28 @@ def newest_snapshot(member):
     return until("snapshot", lambda: max(member.data.glob("snapshots/*.snap")))
 
 
-def forge(path):
-    """Changes the value in a snapshot of one block, and makes every checksum right (docs/format/snapshot.md)."""
-    old = path.read_bytes()
-    new = bytearray(old.replace(RIGHT, WRONG))
+def segment_with(member, content):
+    return until("segment", lambda: max(p for p in member.data.glob("snapshots/*.seg") if content in p.read_bytes()))
 
-    def mend(at, start, end):
-        # A CRC is affine, so whatever it is seeded with cancels out.
-        change = crc32c(old[start:end]) ^ crc32c(bytes(new[start:end]))
-        struct.pack_into("<I", new, at, struct.unpack_from("<I", old, at)[0] ^ change)
 
-    block, footer = struct.unpack_from("<I", old, 12)[0], len(old) - 32
-    mend(footer - 8, block + 4, footer - 8)
-    mend(footer - 4, block, footer - 4)
-    mend(footer + 24, footer - 4, footer)
-    mend(footer + 28, footer, footer + 28)
-    path.write_bytes(new)
+def flip(path, offset):
+    with path.open("r+b") as file:
+        old = file.read()[offset]
+        file.seek(offset % file.tell())
+        file.write(bytes([old ^ 1]))
+
+
+def read_account(member):
+    return member.client().get("account")[0]
 
 
 def test_wrong_value_under_right_checksums(cluster):
     victim, other = cluster.followers()
     member_id, client = int(get_json(f"{victim.url}/status")["memberId"], 16), other.client()
-    snapshot = newest_snapshot(victim)
+    newest_snapshot(victim)
     victim.kill()
-    forge(snapshot)
+    segment = segment_with(victim, RIGHT)
+    segment.write_bytes(segment.read_bytes().replace(sealed(RIGHT), sealed(WRONG)))
 
     victim.start()
     begun = time.monotonic()
@@ -59,25 +62,37 @@ def test_wrong_value_under_right_checksums(cluster):
     assert [(alarm.alarm_type, alarm.member_id) for alarm in alarms] == [(rpc.CORRUPT, member_id)]
     until("end of the alarm", lambda: not list(client.list_alarms()) and victim.is_healthy())
     print(f"\n  named {named:.1f} s after its start, healed after {time.monotonic() - begun:.1f} s")
-    assert victim.client().get("account")[0] == RIGHT
+    assert read_account(victim) == sealed(RIGHT)
 
 
-@pytest.mark.parametrize("kind", ["snapshot", "log"])
+def test_damaged_value_is_never_served_and_is_repaired_from_peers(cluster):
+    victim = cluster.followers()[0]
+    segment = segment_with(victim, RIGHT)
+
+    flip(segment, segment.read_bytes().index(RIGHT))
+
+    assert until("repair", lambda: read_account(victim)) == sealed(RIGHT)
+    assert f"{segment.name} is damaged" in victim.log.read_text()
+    until("end of the alarm", lambda: not list(victim.client().list_alarms()) and victim.is_healthy())
+
+
+@pytest.mark.parametrize("kind", ["root", "index", "log"])
 def test_flipped_byte_in_a_file_of_a_running_member(cluster, kind):
     victim = cluster.followers()[0]
-    snapshot = newest_snapshot(victim)
-    path = snapshot if kind == "snapshot" else min(victim.data.glob("wal/*.wal"))
-
-    with path.open("r+b") as file:
-        file.seek(file.read().index(RIGHT))
-        file.write(WRONG)
-    begun = time.monotonic()
+    newest_snapshot(victim)
+    if kind == "log":
+        path = min(victim.data.glob("wal/*.wal"))
+        flip(path, path.read_bytes().index(RIGHT))
+    else:
+        path = newest_snapshot(victim) if kind == "root" else segment_with(victim, RIGHT)
+        flip(path, -100 if kind == "root" else -1)
+    begun, before = time.monotonic(), newest_snapshot(victim)
 
     damaged = until("word of damage", lambda: get_json(f"{victim.url}/status")["damaged"], limit=60)
     print(f"\n  named after {time.monotonic() - begun:.1f} s")
     assert path.name in damaged["latest"]
-    until("new snapshot", lambda: newest_snapshot(victim) > snapshot)
+    until("new snapshot", lambda: newest_snapshot(victim) > before)
     victim.kill()
     victim.start()
     until("health", victim.is_healthy)
-    assert victim.client().get("account")[0] == RIGHT
+    assert read_account(victim) == sealed(RIGHT)

@@ -47,9 +47,15 @@ internal static class ResetReport
             survey.Snapshots.Count > 0
                 ? $"snapshots  {survey.Snapshots.Count}, the newest at entry {survey.Snapshots[0].Last.Index}"
                 : "snapshots  none",
+            .. survey.Segments.Count > 0 ? [$"segments   {Segments(survey)}"] : Array.Empty<string>(),
+            .. survey.Warnings.Select(static warning => $"warning    {TablePrinter.Printable(warning)}"),
             $"members    {Members(survey.Roster)}",
         ];
     }
+
+    private static string Segments(DirectorySurvey survey) =>
+        $"{survey.Segments.Count} with {survey.Segments.Sum(static segment => segment.FileBytes)} bytes of keys and "
+        + "values";
 
     private static string Members(Roster roster) => roster.Members.Count > 0
         ? TablePrinter.Printable(string.Join(", ", roster.Members.Select(member => $"\"{member.Name}\"")))

@@ -5,13 +5,17 @@ namespace Quorate.Mvcc;
 /// <summary>A state that no log has made: what a backup holds.</summary>
 /// <param name="Revision">The store's revision.</param>
 /// <param name="CompactRevision">The least revision that can be read.</param>
-/// <param name="Versions">The history, oldest first. It may hold versions that compaction has given up.</param>
+/// <param name="Versions">
+/// The history, oldest first. It may hold versions that compaction has removed. A restore enumerates it twice.
+/// </param>
 /// <param name="Leases">The leases.</param>
 /// <param name="Hash">Tells this state from others; the rolling hash begins with it.</param>
 public sealed record StateImport(
     Revision Revision, Revision CompactRevision, IEnumerable<KeyVersion> Versions, IReadOnlyList<Lease> Leases,
     ulong Hash)
 {
+    private const int StepBytes = 64 << 10;
+
     /// <summary>
     /// The revision that the last restore with <c>--bump-revision</c> jumped to, or 0. etcd records it as an entry
     /// without key or value. That entry survives every compaction and is part of HashKV.
@@ -36,58 +40,100 @@ public sealed record StateImport(
         this with { BumpMarker = revision, Hash = Hash ^ (ulong)revision };
 
     /// <summary>
-    /// Builds a state machine that has applied nothing yet. It goes the way of a snapshot, so the same rules judge it.
+    /// Builds a state machine that has applied nothing yet. It is loaded as a snapshot, so the same rules validate it.
     /// </summary>
     /// <exception cref="StateFormatException">It breaks a rule of the store.</exception>
-    public StateMachine Load(StateMachineOptions options)
+    public StateMachine Load(StateMachineOptions options) => Load(options, withValues: true);
+
+    /// <summary>Like <see cref="Load(StateMachineOptions)"/>, but all values in the state machine are empty.</summary>
+    internal StateMachine LoadWithoutValues() => Load(new StateMachineOptions(), withValues: false);
+
+    /// <summary>
+    /// Encodes a state from <see cref="LoadWithoutValues"/> as a snapshot with its values, which it reads from
+    /// <see cref="Versions"/> again. Entries that do not change keys may have been applied to the state.
+    /// </summary>
+    internal void WriteSnapshot(StateMachine withoutValues, Action<ReadOnlySpan<byte>> write)
+    {
+        using var view = withoutValues.OpenView();
+        Encode(MetaRow.Of(view.Root), view.Root.Tables, FindKept(view), write);
+    }
+
+    private static void Encode(
+        MetaRow meta, ReplicatedTables tables, IEnumerable<KeyVersion> versions, Action<ReadOnlySpan<byte>> write)
+    {
+        using var next = versions.GetEnumerator();
+        var (encoder, buffer) = (new StateEncoder(meta, tables, WriteVersion), new ArrayBufferWriter<byte>());
+        while (encoder.WriteNext(buffer, StepBytes))
+        {
+            write(buffer.WrittenSpan);
+            buffer.ResetWrittenCount();
+        }
+
+        bool WriteVersion(StateWriter writer, IBufferWriter<byte> target, int bytesMax)
+        {
+            if (!next.MoveNext())
+            {
+                return false;
+            }
+
+            var (kv, subRevision, isDelete) = next.Current;
+            writer.WriteVersion(target, KvRow.Of(StoredKeyValue.Of(kv), subRevision, isDelete));
+            return true;
+        }
+    }
+
+    private static KeyVersion CheckSize(KeyVersion version) =>
+        StateFormat.KvFixedBytes + version.Kv.Key.Length + version.Kv.Value.Length <= StateFormat.RowBytesMax
+            ? version
+            : throw StateFormatException.Broken(StateFormat.Kv, $"has no row above {StateFormat.RowBytesMax} bytes");
+
+    // A delete with a value is invalid, so it keeps the value for the loader to reject.
+    private static KeyVersion DropValue(KeyVersion version) =>
+        version.IsDelete ? version : version with { Kv = version.Kv with { Value = default } };
+
+    private StateMachine Load(StateMachineOptions options, bool withValues)
     {
         using var loader = new StateLoader(options);
-        var (writer, buffer) = (new StateWriter(), new ArrayBufferWriter<byte>());
         var leases = Leases.Aggregate(LeaseTable.Empty, static (table, lease) => table.With(lease));
+        var tables = ReplicatedTables.Empty(new StateMachineOptions());
+        for (var at = 0; at < tables.Count; at++)
+        {
+            tables = tables.With(at, tables[at] switch { LeaseTable => leases, AuthTable => Auth, var other => other });
+        }
 
-        // The lowest level that holds all of it, so that every build makes the same state from one backup. Users and
-        // roles are therefore in force from the first entry on, before any leader could raise the level.
-        var level = Auth == AuthTable.Empty ? leases.Level : Auth.Level;
-        writer.BeginState(buffer, new MetaRow
+        var meta = new MetaRow
         {
             Revision = Revision,
             CompactRevision = CompactRevision,
             Hash = Hash,
-            FeatureLevel = level,
+
+            // The lowest level that holds all of it, so that every build makes the same state from one backup. Users
+            // and roles are therefore in force from the first entry on, before any leader could raise the level.
+            FeatureLevel = Auth == AuthTable.Empty ? leases.Level : Auth.Level,
             Limits = StateLimits.Default,
             BumpMarker = BumpMarker,
-        });
-        foreach (var (kv, subRevision, isDelete) in Versions)
-        {
-            if (StateFormat.KvFixedBytes + kv.Key.Length + kv.Value.Length > StateFormat.RowBytesMax)
-            {
-                throw StateFormatException.Broken(StateFormat.Kv, $"has no row above {StateFormat.RowBytesMax} bytes");
-            }
-
-            writer.WriteVersion(buffer, KvRow.Of(StoredKeyValue.Of(kv), subRevision, isDelete));
-            loader.Feed(buffer.WrittenSpan);
-            buffer.ResetWrittenCount();
-        }
-
-        writer.EndTable(buffer);
-        foreach (var table in ReplicatedTables.All.Where(table => table.Level <= level))
-        {
-            WriteTable(writer, buffer, table switch { LeaseTable => leases, AuthTable => Auth, _ => table });
-        }
-
-        writer.End(buffer);
-        loader.Feed(buffer.WrittenSpan);
+        };
+        var versions = Versions.Select(CheckSize);
+        Encode(meta, tables, withValues ? versions : versions.Select(DropValue), loader.Feed);
         return loader.Complete();
     }
 
-    private static void WriteTable(StateWriter writer, IBufferWriter<byte> target, ReplicatedTable table)
+    // Leaves out the versions that compaction has removed.
+    private IEnumerable<KeyVersion> FindKept(ReadView view)
     {
-        writer.BeginTable(target, table.Name, table.Version);
-        for (var row = 0; row < table.Rows; row++)
+        using var all = Versions.GetEnumerator();
+        foreach (var kept in view.ReadVersions())
         {
-            writer.WriteRow(target, table, row);
-        }
+            do
+            {
+                if (!all.MoveNext())
+                {
+                    throw new StateFormatException("The history changed while it was being read.");
+                }
+            }
+            while ((all.Current.Kv.ModRevision, all.Current.SubRevision) != (kept.Kv.ModRevision, kept.SubRevision));
 
-        writer.EndTable(target);
+            yield return CheckSize(all.Current);
+        }
     }
 }

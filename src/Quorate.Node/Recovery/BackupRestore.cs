@@ -21,10 +21,12 @@ public static class BackupRestore
     {
         ArgumentNullException.ThrowIfNull(state);
         ArgumentNullException.ThrowIfNull(member);
-        using var machine = state.Load(new StateMachineOptions());
+
+        // The first pass validates the history, before any file is written. The second one copies the values.
+        using var machine = state.LoadWithoutValues();
         var (identity, members) = NodeStarter.NewCluster(member, random);
         identity = identity with { Cluster = MemberList.WithState(identity.Cluster, state) };
-        var start = SnapshotStart.Of(machine, NodeStarter.FirstId, NodeStarter.FirstConfig(members), note: null);
+        var start = SnapshotStart.Of(machine, NodeStarter.FirstId, NodeStarter.FirstConfig(members), note: null, state);
         DataDirectory.Create(files, member.DataDirectory, identity, start).Dispose();
         return new RecoveredCluster(identity, machine.CurrentRevision, machine.Stats.Keys);
     }

@@ -1,3 +1,4 @@
+using Quorate.Mvcc;
 using Quorate.Raft;
 using Quorate.Storage;
 
@@ -6,6 +7,8 @@ namespace Quorate.Node;
 /// <summary>What one data directory holds, as a start would find it. Immutable.</summary>
 public sealed class DirectorySurvey
 {
+    private const int StepBytes = 1024 * 1024;
+
     private readonly IReadOnlyList<EntryHeader> _entries;
 
     private DirectorySurvey(
@@ -48,7 +51,7 @@ public sealed class DirectorySurvey
     /// <summary>The last of its entries that it knows to be committed; all before are.</summary>
     public EntryId Committed { get; }
 
-    /// <summary>Its snapshots, newest first; the first one was checked whole.</summary>
+    /// <summary>Its snapshots, newest first. The first was verified as at startup, so not its values.</summary>
     public IReadOnlyList<SnapshotMetadata> Snapshots { get; }
 
     /// <summary>The configuration in force at <see cref="Last"/>, and where it stands.</summary>
@@ -63,6 +66,9 @@ public sealed class DirectorySurvey
     /// <summary>The last entry that it may have acknowledged before it lost its log; zero if it never did.</summary>
     internal EntryId LastHeld { get; }
 
+    /// <summary>The segment files of its newest snapshot.</summary>
+    internal IReadOnlyList<SegmentInfo> Segments { get; private init; } = [];
+
     /// <summary>Whether its log ends in a write that is incomplete or damaged, and so is cut.</summary>
     internal bool HasTornTail { get; private init; }
 
@@ -72,9 +78,11 @@ public sealed class DirectorySurvey
     {
         ArgumentNullException.ThrowIfNull(directory);
         var (log, facts, snapshots) = directory.Inspect();
-        using (var newest = snapshots.OpenNewest())
+        var store = new CheckpointStore(snapshots, new StateMachineOptions(), valueCacheBytes: 0);
+        IReadOnlyList<SegmentInfo> segments = [];
+        using (var newest = snapshots.OpenNewest(candidate => segments = VerifySegments(store, candidate.Metadata)))
         {
-            NodeStarter.RequireNoGap(log, newest?.Metadata, directory);
+            RequireNoGap(log, newest?.Metadata, snapshots, directory);
         }
 
         // If the log does not hold a snapshot's last entry, the snapshot was received and the process ended before its
@@ -85,6 +93,7 @@ public sealed class DirectorySurvey
             .Where(fact => fact is StorageFact.SnapshotSkipped or StorageFact.WalTailCut);
         return new DirectorySurvey(directory, log, list, isLogVoid)
         {
+            Segments = segments,
             HasTornTail = facts.Any(fact => fact is StorageFact.WalTailCut),
             Warnings = [.. warnings.Select(fact => $"{fact}"), .. snapshots.Damaged],
         };
@@ -99,6 +108,45 @@ public sealed class DirectorySurvey
 
     /// <summary>As in <c>"n1" (n8e9e) of cluster 2a: log ends at 42@3, known to be committed up to 40@3</c>.</summary>
     public override string ToString() => $"{Identity}: log ends at {Last}, known to be committed up to {Committed}";
+
+    // The damage that made the newer snapshots unusable is the cause of the gap.
+    private static void RequireNoGap(
+        WalRecovered log, SnapshotMetadata? newest, SnapshotDirectory snapshots, DataDirectory directory)
+    {
+        try
+        {
+            NodeStarter.RequireNoGap(log, newest, directory);
+        }
+        catch (DamageException gap) when (snapshots.Damaged.FirstOrDefault() is { } cause)
+        {
+            throw new DamageException(gap.Path, gap.Offset, $"{gap.What} ({cause.TrimEnd('.')})");
+        }
+    }
+
+    private static IReadOnlyList<SegmentInfo> VerifySegments(CheckpointStore store, SnapshotMetadata snapshot)
+    {
+        try
+        {
+            using var stored = store.Open(snapshot.Last)!;
+            if (stored.Checkpoint is not { Root.Segments: var segments, Files: var files })
+            {
+                return [];
+            }
+
+            foreach (var (file, info) in files.Zip(segments))
+            {
+                _ = SegmentIndex.Verify(file, info, StepBytes).Count();
+            }
+
+            return segments;
+        }
+        catch (StateFormatException fault)
+        {
+            var path = store.Snapshots.Location;
+            throw new StorageException(
+                path, $"{path} was written by a newer version of Quorate: use that version ({fault.Message})", fault);
+        }
+    }
 
     private static bool Holds(EntryId before, IReadOnlyList<EntryHeader> entries, EntryId id)
     {

@@ -10,15 +10,21 @@ internal static class SnapshotStart
 {
     private const int StepBytes = 1024 * 1024;
 
-    /// <summary>Applies the configuration as the given entry, and says what a data directory begins with.</summary>
-    public static DirectoryStart Of(StateMachine machine, EntryId entry, ClusterConfig config, RecoveryNote? note)
+    /// <summary>Applies the configuration as the given entry, and returns what a data directory begins with.</summary>
+    /// <param name="machine">The state.</param>
+    /// <param name="entry">The id of the configuration entry.</param>
+    /// <param name="config">The new members.</param>
+    /// <param name="note">The note of a recovery, or null.</param>
+    /// <param name="values">The backup that holds the values, if the state was loaded without them.</param>
+    public static DirectoryStart Of(
+        StateMachine machine, EntryId entry, ClusterConfig config, RecoveryNote? note, StateImport? values = null)
     {
         var snapshot = new SnapshotMetadata(entry, entry.Index, config);
         new LogReplay(machine).Apply(entry, EntryKind.ConfigChange, config.ToBytes());
         return new DirectoryStart
         {
             FirstFrame = FirstFrame(snapshot),
-            WriteSnapshot = snapshots => Write(machine, snapshots, snapshot),
+            WriteSnapshot = snapshots => Write(machine, values, snapshots, snapshot),
             Recovery = note,
         };
     }
@@ -32,17 +38,43 @@ internal static class SnapshotStart
         return batch;
     }
 
-    private static void Write(StateMachine machine, SnapshotDirectory snapshots, SnapshotMetadata metadata)
+    private static void Write(
+        StateMachine machine, StateImport? values, SnapshotDirectory snapshots, SnapshotMetadata metadata)
+    {
+        var store = new CheckpointStore(snapshots, new StateMachineOptions(), valueCacheBytes: 0);
+        try
+        {
+            using var import = new CheckpointImport(store.StateOptions);
+            if (values is null)
+            {
+                Copy(machine, import);
+            }
+            else
+            {
+                values.WriteSnapshot(machine, import.Feed);
+            }
+
+            store.Save(metadata, import.Complete());
+        }
+        catch (Exception fault) when (fault is StorageException or StateFormatException or InvalidDataException)
+        {
+            // The segments may have filled the disk.
+            while (store.DeleteGarbage())
+            {
+            }
+
+            throw;
+        }
+    }
+
+    private static void Copy(StateMachine machine, CheckpointImport import)
     {
         using var state = machine.BeginSnapshot();
-        using var writer = snapshots.Create(metadata);
         var buffer = new ArrayBufferWriter<byte>();
         while (state.WriteNext(buffer, StepBytes))
         {
-            writer.Append(buffer.WrittenSpan);
+            import.Feed(buffer.WrittenSpan);
             buffer.ResetWrittenCount();
         }
-
-        writer.Complete();
     }
 }

@@ -73,7 +73,8 @@ internal sealed partial class BackupDirectory
             var bytes = Write(partial, pieces);
             using (var file = new RealFileSystem().Open(partial, writable: false))
             {
-                new BackupFile(file).VerifyDigest(_ => cancellationToken.ThrowIfCancellationRequested());
+                new BackupFile(file, cancellationToken)
+                    .VerifyDigest(_ => cancellationToken.ThrowIfCancellationRequested());
             }
 
             File.Move(partial, path, overwrite: true);

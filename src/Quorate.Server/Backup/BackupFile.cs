@@ -1,6 +1,5 @@
 using System.Security.Cryptography;
 using System.Text;
-using Google.Protobuf;
 using Quorate.Mvcc;
 using Quorate.Storage;
 
@@ -20,12 +19,18 @@ public sealed class BackupFile
 
     private readonly IFile _file;
     private readonly BoltReader _bolt;
+    private readonly ReadOnlyMemory<byte> _marker;
 
     /// <summary>Reads through a file, which must stay open while this is used.</summary>
     public BackupFile(IFile file)
+        : this(file, CancellationToken.None)
+    {
+    }
+
+    internal BackupFile(IFile file, CancellationToken cancellationToken)
     {
         _file = file;
-        _bolt = new BoltReader(file);
+        _bolt = new BoltReader(file, cancellationToken);
         if (_bolt.Buckets.All(static bucket => bucket.Name != BackupSchema.Keys))
         {
             throw new InvalidDataException("it is a bbolt file, but not an etcd or Quorate snapshot");
@@ -36,8 +41,14 @@ public sealed class BackupFile
         // A compaction counts from when it was scheduled, and may have dropped the newest change if that was a delete.
         CompactRevision = new[] { BackupSchema.FinishedCompaction, BackupSchema.ScheduledCompaction }
             .Max(name => RevisionOf(Find(BackupSchema.Meta, name)));
-        var newest = RevisionOf(EntriesOf(BackupSchema.Keys).LastOrDefault().Key.Span);
-        Revision = new[] { Revision.Empty, CompactRevision, newest }.Max();
+        var newest = ReadOnlyMemory<byte>.Empty;
+        foreach (var entry in EntriesOf(BackupSchema.Keys))
+        {
+            // To etcd, markers are versions of one key, so a later one replaces an earlier one.
+            (newest, _marker) = (entry.Key, BackupSchema.IsBumpMarker(entry) ? entry.Key : _marker);
+        }
+
+        Revision = new[] { Revision.Empty, CompactRevision, RevisionOf(newest.Span) }.Max();
     }
 
     /// <summary>The checksum over its content, which <c>etcdctl snapshot status</c> prints too.</summary>
@@ -84,29 +95,18 @@ public sealed class BackupFile
     }
 
     /// <summary>Counts the keys that exist at its revision.</summary>
-    public int CountKeys()
-    {
-        var keys = new HashSet<ByteString>();
-        foreach (var (kv, _, isDelete) in Versions)
-        {
-            var key = UnsafeByteOperations.UnsafeWrap(kv.Key);
-            _ = isDelete ? keys.Remove(key) : keys.Add(key);
-        }
-
-        return keys.Count;
-    }
+    public int CountKeys() => SortedHistory.Of(Versions, static version => version.IsDelete)
+        .Count(static version => version is { IsLatest: true, Fact: false });
 
     /// <summary>Its key history, leases, users and roles. The keys are read when the state is loaded.</summary>
     public StateImport ToState()
     {
-        // To etcd, markers are versions of one key, so a later one replaces an earlier one.
-        var marker = EntriesOf(BackupSchema.Keys).LastOrDefault(BackupSchema.IsBumpMarker);
         Lease[] leases = [.. EntriesOf(BackupSchema.Leases).Select(BackupSchema.DecodeLease)];
         var auth = BackupAuth.Decode(
             Find(BackupAuth.State, BackupAuth.EnabledKey), Find(BackupAuth.State, BackupAuth.RevisionKey),
             EntriesOf(BackupAuth.Roles), EntriesOf(BackupAuth.Users));
         var state = new StateImport(Revision, CompactRevision, Versions, leases, Hash).WithAuth(auth);
-        return marker.Key.IsEmpty ? state : state.WithBumpMarker(RevisionOf(marker.Key.Span).Value);
+        return _marker.IsEmpty ? state : state.WithBumpMarker(RevisionOf(_marker.Span).Value);
     }
 
     /// <summary>The same with the keys as they were at a revision that the history holds.</summary>
@@ -121,20 +121,9 @@ public sealed class BackupFile
         // A key whose lease does not exist would never expire.
         var versions = Versions.TakeWhile(version => version.Kv.ModRevision <= at);
         var known = state.Leases.Select(static lease => lease.Id).Append(0).ToHashSet();
-        var orphans = new Dictionary<ByteString, long>();
-        foreach (var (kv, _, _) in versions)
-        {
-            if (known.Contains(kv.Lease))
-            {
-                orphans.Remove(UnsafeByteOperations.UnsafeWrap(kv.Key));
-            }
-            else
-            {
-                orphans[ByteString.CopyFrom(kv.Key.Span)] = kv.Lease;
-            }
-        }
-
-        var recreated = orphans.Values.Distinct().Order()
+        var recreated = SortedHistory.Of(versions, static version => version.Kv.Lease)
+            .Where(version => version.IsLatest && !known.Contains(version.Fact))
+            .Select(static version => version.Fact).Distinct().Order()
             .Select(static id => new Lease(id, RecreatedLeaseSeconds, RenewedAt: 1));
 
         // The hash differs, so that members restored at different revisions reject each other even after a bump.

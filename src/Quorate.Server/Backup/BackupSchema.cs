@@ -29,9 +29,12 @@ internal static class BackupSchema
     private static readonly string[] EmptyBuckets = ["alarm", "cluster", "members", "members_removed"];
 
     /// <summary>The buckets that hold a view, which must stay open while they are read.</summary>
-    public static IEnumerable<BoltBucket> BucketsOf(ReadView view, CancellationToken cancellationToken) =>
+    /// <param name="view">The state.</param>
+    /// <param name="isOutline">Whether the keys' entries only need the right lengths. That reads no file.</param>
+    /// <param name="cancellationToken">Ends the enumerations.</param>
+    public static BoltBucket[] BucketsOf(ReadView view, bool isOutline, CancellationToken cancellationToken) =>
     [
-        new(Keys, KeysOf(view, cancellationToken)),
+        new(Keys, KeysOf(view, isOutline, cancellationToken)),
         new(Leases, view.Leases.Leases.OrderBy(static lease => (ulong)lease.Id).Select(Encode)),
         new(Meta, MetaOf(view)),
         .. BackupAuth.BucketsOf(view.Auth),
@@ -88,11 +91,14 @@ internal static class BackupSchema
         }
     }
 
-    private static IEnumerable<BoltEntry> KeysOf(ReadView view, CancellationToken cancellationToken)
+    private static IEnumerable<BoltEntry> KeysOf(ReadView view, bool isOutline, CancellationToken cancellationToken)
     {
         var marker = new Revision(view.Root.BumpMarker);
         var isMarkerDue = marker.Value > 0;
-        foreach (var version in view.ReadVersions())
+        byte[] blank = [];
+        foreach (var (version, valueLength) in isOutline
+            ? view.ReadVersionLengths()
+            : view.ReadVersions().Select(static version => (version, version.Kv.Value.Length)))
         {
             cancellationToken.ThrowIfCancellationRequested();
             if (isMarkerDue && version.Kv.ModRevision >= marker)
@@ -101,13 +107,21 @@ internal static class BackupSchema
                 yield return new BoltEntry(EncodeRevision(marker, sub: 0), default);
             }
 
-            yield return Encode(version);
+            var key = EncodeRevision(version.Kv.ModRevision, version.SubRevision);
+            yield return new BoltEntry(
+                version.IsDelete ? [.. key, DeleteMark] : key,
+                isOutline
+                    ? Blank(ToMessage(version, Blank(valueLength)).CalculateSize())
+                    : ToMessage(version, version.Kv.Value).ToByteArray());
         }
 
         if (isMarkerDue)
         {
             yield return new BoltEntry(EncodeRevision(marker, sub: 0), default);
         }
+
+        ReadOnlyMemory<byte> Blank(int length) =>
+            (blank = blank.Length >= length ? blank : new byte[2 * length]).AsMemory(0, length);
     }
 
     // No storage version is named: etcd refuses a file that names a later one than its own, and this one suits all.
@@ -122,21 +136,15 @@ internal static class BackupSchema
         }
     }
 
-    private static BoltEntry Encode(KeyVersion version)
+    private static SavedKeyValue ToMessage(KeyVersion version, ReadOnlyMemory<byte> value) => new()
     {
-        var (kv, sub, isDelete) = version;
-        var key = EncodeRevision(kv.ModRevision, sub);
-        var saved = new SavedKeyValue
-        {
-            Key = UnsafeByteOperations.UnsafeWrap(kv.Key),
-            Value = UnsafeByteOperations.UnsafeWrap(kv.Value),
-            CreateRevision = kv.CreateRevision.Value,
-            ModRevision = isDelete ? 0 : kv.ModRevision.Value,
-            Version = kv.Version,
-            Lease = kv.Lease,
-        };
-        return new BoltEntry(isDelete ? [.. key, DeleteMark] : key, saved.ToByteArray());
-    }
+        Key = UnsafeByteOperations.UnsafeWrap(version.Kv.Key),
+        Value = UnsafeByteOperations.UnsafeWrap(value),
+        CreateRevision = version.Kv.CreateRevision.Value,
+        ModRevision = version.IsDelete ? 0 : version.Kv.ModRevision.Value,
+        Version = version.Kv.Version,
+        Lease = version.Kv.Lease,
+    };
 
     private static BoltEntry Encode(Lease lease) =>
         new(BigEndian(lease.Id), new SavedLease { ID = lease.Id, TTL = lease.TimeToLive }.ToByteArray());

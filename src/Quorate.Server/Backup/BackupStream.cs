@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using Quorate.Mvcc;
+using Quorate.Raft;
 using Quorate.Storage;
 
 namespace Quorate.Server;
@@ -10,11 +11,15 @@ internal static class BackupStream
     private const int PieceBytes = 32 << 10;
 
     /// <summary>
-    /// The pieces, each with the bytes of the file that follow it. The whole view is read before the first one comes.
+    /// The pieces, each with the bytes of the file that follow it. Before the first one, the file is laid out
+    /// from the lengths in memory.
     /// </summary>
+    /// <exception cref="DamageException">A value cannot be read. The file has no checksum then.</exception>
     public static IEnumerable<(byte[] Bytes, long Remaining)> Of(ReadView view, CancellationToken cancellationToken)
     {
-        var file = new BoltWriter(BackupSchema.BucketsOf(view, cancellationToken));
+        var file = new BoltWriter(
+            BackupSchema.BucketsOf(view, isOutline: false, cancellationToken),
+            BackupSchema.BucketsOf(view, isOutline: true, cancellationToken));
         using var digest = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
         var remaining = file.Bytes;
         foreach (var pages in file.Write().SelectMany(SplitPages).Chunk(PieceBytes / BoltWriter.PageBytes))
@@ -30,6 +35,7 @@ internal static class BackupStream
             yield return (piece, remaining);
         }
 
+        Invariant.Holds(remaining == 0, "a backup is as long as its outline");
         yield return (digest.GetHashAndReset(), 0);
     }
 

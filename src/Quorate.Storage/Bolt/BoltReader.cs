@@ -15,12 +15,19 @@ public sealed class BoltReader
     private const int NodeBytesMax = 1 << 28;
 
     private readonly IFile _file;
+    private readonly CancellationToken _cancellationToken;
     private readonly Meta _meta;
 
     /// <summary>Finds the buckets of a file, which must stay open while they are read.</summary>
     public BoltReader(IFile file)
+        : this(file, CancellationToken.None)
     {
-        _file = file;
+    }
+
+    /// <summary>The same, for a reader whose enumerations can be canceled.</summary>
+    internal BoltReader(IFile file, CancellationToken cancellationToken)
+    {
+        (_file, _cancellationToken) = (file, cancellationToken);
         var metas = ReadMetas().ToArray();
         Require(metas.Length > 0, "it is not a bbolt file");
         _meta = metas.MaxBy(static meta => meta.Transaction);
@@ -147,6 +154,7 @@ public sealed class BoltReader
 
     private byte[] ReadNode(long page)
     {
+        _cancellationToken.ThrowIfCancellationRequested();
         Require(page >= MetaPages && page < _meta.Pages, $"it refers to page {page}, but has only {_meta.Pages} pages");
         var first = Read(page * _meta.PageBytes, _meta.PageBytes);
         var head = HeadOf(first);

@@ -23,9 +23,17 @@ public sealed class BoltWriter
 
     /// <summary>Lays the file out, which reads all entries.</summary>
     public BoltWriter(IEnumerable<BoltBucket> buckets)
+        : this([.. buckets], outline: null)
     {
-        _buckets = [.. buckets.OrderBy(static bucket => bucket.Name, StringComparer.Ordinal)];
-        _root = LayOut().Last();
+    }
+
+    /// <summary>Lays the file out from an outline, if there is one.</summary>
+    /// <param name="buckets">The content, which is not read before <see cref="Write"/>.</param>
+    /// <param name="outline">Buckets with the same keys, and any values of the same lengths.</param>
+    internal BoltWriter(BoltBucket[] buckets, BoltBucket[]? outline)
+    {
+        _buckets = buckets;
+        _root = LayOut(outline ?? buckets).Last();
     }
 
     /// <summary>The length of the file.</summary>
@@ -34,56 +42,56 @@ public sealed class BoltWriter
     /// <summary>The file, in runs of whole pages.</summary>
     public IEnumerable<byte[]> Write() =>
         new[] { EncodeMeta(0), EncodeMeta(1), Encode(new Node(FreeListPage, PageKind.FreeList, [])) }
-            .Concat(LayOut().Select(Encode));
+            .Concat(LayOut(_buckets).Select(Encode));
 
     private static int PagesFor(int bytes) => (bytes + PageBytes - 1) / PageBytes;
 
-    // The nodes of one tree on consecutive pages, level by level from the leaves up: the root is the last.
+    // The nodes of one tree on consecutive pages. A branch is written as soon as it is full, so only the open nodes of
+    // each level are in memory. The root is the last.
     private static IEnumerable<Node> LayOutTree(IEnumerable<Item> items, long page)
     {
-        for (var kind = PageKind.Leaf; ; kind = PageKind.Branch)
-        {
-            var parents = new List<Item>();
-            foreach (var group in Pack(items))
-            {
-                var node = new Node(page, kind, group);
-                parents.Add(new Item(group.FirstOrDefault().Key, Value: default) { Child = page });
-                page = node.End;
-                yield return node;
-            }
-
-            if (parents.Count == 1)
-            {
-                yield break;
-            }
-
-            items = parents;
-        }
-    }
-
-    // A node ends before the item that would begin another page. No items make one empty node.
-    private static IEnumerable<List<Item>> Pack(IEnumerable<Item> items)
-    {
-        var (full, open, bytes) = (new List<Item>(), new List<Item>(), HeadBytes);
+        var (levels, ready) = (new List<Level> { new() }, new Queue<Node>());
         foreach (var item in items)
         {
-            if (open.Count >= ItemsMin && PagesFor(bytes + item.Bytes) > PagesFor(bytes))
+            Add(item, height: 0);
+            while (ready.TryDequeue(out var node))
             {
-                (full, open, bytes) = (open, [], HeadBytes);
-            }
-
-            open.Add(item);
-            bytes += item.Bytes;
-
-            // Held back until here, so that a single last item can join it.
-            if (open.Count == ItemsMin && full.Count > 0)
-            {
-                yield return full;
-                full = [];
+                yield return node;
             }
         }
 
-        yield return [.. full, .. open];
+        for (var height = 0; height < levels.Count - 1; height++)
+        {
+            Add(Place(levels[height].TakeRest(), height), height + 1);
+        }
+
+        Place(levels[^1].TakeRest(), levels.Count - 1);
+        foreach (var node in ready)
+        {
+            yield return node;
+        }
+
+        void Add(Item item, int height)
+        {
+            if (height == levels.Count)
+            {
+                levels.Add(new Level());
+            }
+
+            if (levels[height].Add(item) is { } full)
+            {
+                Add(Place(full, height), height + 1);
+            }
+        }
+
+        // Returns the node's item in its parent.
+        Item Place(List<Item> group, int height)
+        {
+            var node = new Node(page, height == 0 ? PageKind.Leaf : PageKind.Branch, group);
+            ready.Enqueue(node);
+            page = node.End;
+            return new Item(group.FirstOrDefault().Key, Value: default) { Child = node.Page };
+        }
     }
 
     private static byte[] Encode(Node node)
@@ -123,10 +131,10 @@ public sealed class BoltWriter
         return bytes;
     }
 
-    private IEnumerable<Node> LayOut()
+    private static IEnumerable<Node> LayOut(BoltBucket[] buckets)
     {
         var (roots, next) = (new List<Item>(), FreeListPage + 1);
-        foreach (var (name, entries) in _buckets)
+        foreach (var (name, entries) in buckets.OrderBy(static bucket => bucket.Name, StringComparer.Ordinal))
         {
             var root = 0L;
             foreach (var node in LayOutTree(entries.Select(static entry => new Item(entry.Key, entry.Value)), next))
@@ -153,6 +161,32 @@ public sealed class BoltWriter
         public long Child { get; init; }
 
         public int Bytes => ElementBytes + Key.Length + Value.Length;
+    }
+
+    /// <summary>Groups the items of one level. A node ends before the item that would begin another page.</summary>
+    private sealed class Level
+    {
+        private List<Item>? _full;
+        private List<Item> _open = [];
+        private int _bytes = HeadBytes;
+
+        /// <summary>Returns the items of a node if one is complete.</summary>
+        public List<Item>? Add(Item item)
+        {
+            if (_open.Count >= ItemsMin && PagesFor(_bytes + item.Bytes) > PagesFor(_bytes))
+            {
+                (_full, _open, _bytes) = (_open, [], HeadBytes);
+            }
+
+            _open.Add(item);
+            _bytes += item.Bytes;
+
+            // Held back until here, so that a single last item can join it.
+            return _open.Count == ItemsMin ? Interlocked.Exchange(ref _full, null) : null;
+        }
+
+        /// <summary>The items of the last node. A tree without items has one empty node.</summary>
+        public List<Item> TakeRest() => [.. _full ?? [], .. _open];
     }
 
     private sealed record Node(long Page, PageKind Kind, List<Item> Items)

@@ -43,10 +43,12 @@ public sealed class StoredDataTests
         }
     }
 
-    [Fact]
-    public async Task Backup_is_restored_with_its_history_and_leases()
+    [Theory]
+    [InlineData(WithBackup)]
+    [InlineData("4cf8fbe-cluster")]
+    public async Task Backup_is_restored_with_its_history_and_leases(string name)
     {
-        await using var nodes = new StoredNodes(WithBackup);
+        await using var nodes = new StoredNodes(name);
         Directory.Delete(nodes.PathOf("n1"), recursive: true);
 
         var run = await TestRun.OfAsync(

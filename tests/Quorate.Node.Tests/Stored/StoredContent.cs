@@ -61,7 +61,12 @@ internal static class StoredContent
         CheckKeys(view, fixture, node);
         Assert.Equal(fixture.Leases, view.Leases.Leases.Select(lease => new StoredLease(lease.Id, lease.TimeToLive)));
         Assert.Equal(node.Members.Select(member => $"{member}"), MembersOf(view.Members));
+        return BytesOf(machine);
+    }
 
+    /// <summary>A state as the bytes of a snapshot.</summary>
+    public static byte[] BytesOf(StateMachine machine)
+    {
         using var snapshot = machine.BeginSnapshot();
         var bytes = new ArrayBufferWriter<byte>();
         while (snapshot.WriteNext(bytes, 4096))

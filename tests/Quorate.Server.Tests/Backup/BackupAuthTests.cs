@@ -33,7 +33,7 @@ public sealed class BackupAuthTests : IDisposable
             new NoResults());
         using var saved = original.OpenView();
 
-        using var restored = Restore(BackupSchema.BucketsOf(saved, CancellationToken.None));
+        using var restored = Restore(BackupSchema.BucketsOf(saved, isOutline: false, CancellationToken.None));
 
         using var view = restored.OpenView();
         Assert.Equal(Describe(saved.Auth), Describe(view.Auth));
@@ -56,7 +56,7 @@ public sealed class BackupAuthTests : IDisposable
         using var empty = new StateMachine(new StateMachineOptions());
         using var view = empty.OpenView();
 
-        using var restored = Restore(BackupSchema.BucketsOf(view, CancellationToken.None));
+        using var restored = Restore(BackupSchema.BucketsOf(view, isOutline: false, CancellationToken.None));
 
         using var file = new RealFileSystem().Open(_path, writable: false);
         Assert.Equal((2U, new BackupFile(file).Hash), (restored.FeatureLevel, restored.Hash));

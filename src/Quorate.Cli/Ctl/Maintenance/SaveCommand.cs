@@ -9,7 +9,7 @@ namespace Quorate.Cli.Ctl.Maintenance;
 /// <summary><c>quorate snapshot save FILE</c>. An older file is replaced only by a whole and durable one.</summary>
 internal static class SaveCommand
 {
-    // A member reads through all that it has before it sends the first piece.
+    // An etcd member, or one of an earlier release, reads all its data before it sends the first piece.
     private const string UsualTimeout = "5m";
 
     public static Argument<string> FileArgument()

@@ -43,14 +43,9 @@ internal static class DbCommand
                 _ => throw CommandException.Usage("give one snapshot file or data directory"),
             };
             var under = Encoding.UTF8.GetBytes(parsed.GetValue(prefix) ?? "");
-            return WithHistory(OfflineCommand.FullPath(given, context), history =>
+            return WithHistory(context, OfflineCommand.FullPath(given, context), history =>
             {
-                var groups = PrefixUsage.Measure(history, under, parsed.GetValue(depth));
-                if ((int)parsed.GetValue(limit) is var shown and > 0 && groups.Count > shown)
-                {
-                    groups = [.. groups[..shown], PrefixUsage.Sum(groups[shown..])];
-                }
-
+                var groups = PrefixUsage.Measure(history, under, parsed.GetValue(depth), (int)parsed.GetValue(limit));
                 Listing().Print(context, options.FormOf(parsed.CommandResult), groups);
                 return ExitCodes.Ok;
             });
@@ -58,7 +53,7 @@ internal static class DbCommand
         return command;
     }
 
-    private static int WithHistory(string path, Func<IEnumerable<Mvcc.KeyVersion>, int> use)
+    private static int WithHistory(CliContext context, string path, Func<IEnumerable<Mvcc.KeyVersion>, int> use)
     {
         if (!Directory.Exists(path))
         {
@@ -68,7 +63,14 @@ internal static class DbCommand
         // The overlay keeps recovery and migration from changing any file.
         using var directory = OfflineCommand.Open(
             new OverlayFileSystem(new RealFileSystem()), path, "stop the node, or inspect a backup of it");
-        using var machine = LogReplay.Load(directory, DirectorySurvey.Read(directory).Last.Index);
+        var survey = DirectorySurvey.Read(directory);
+        foreach (var warning in survey.Warnings)
+        {
+            context.Error.WriteLine($"warning: {TablePrinter.Printable(warning)}");
+        }
+
+        // Reading the values verifies them, which startup does not do.
+        using var machine = LogReplay.Load(directory, survey.Last.Index);
         using var view = machine.OpenView();
         return use(view.ReadVersions());
     }

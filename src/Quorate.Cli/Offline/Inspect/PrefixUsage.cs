@@ -1,5 +1,5 @@
-using System.Text;
 using Quorate.Mvcc;
+using Quorate.Server;
 
 namespace Quorate.Cli.Offline.Inspect;
 
@@ -7,6 +7,8 @@ namespace Quorate.Cli.Offline.Inspect;
 /// <param name="prefix">A prefix that ends with a slash, or a single key; null for the sum of several.</param>
 internal sealed class PrefixUsage(byte[]? prefix)
 {
+    private const int Deleted = -1;
+
     public byte[]? Prefix => prefix;
 
     /// <summary>The keys that exist.</summary>
@@ -25,57 +27,85 @@ internal sealed class PrefixUsage(byte[]? prefix)
     /// <param name="history">The versions.</param>
     /// <param name="under">Only keys with this prefix count.</param>
     /// <param name="depth">How many path segments after it form a group.</param>
-    public static List<PrefixUsage> Measure(IEnumerable<KeyVersion> history, byte[] under, long depth)
+    /// <param name="limit">How many groups to return, followed by the sum of the others; 0 returns all.</param>
+    public static List<PrefixUsage> Measure(IEnumerable<KeyVersion> history, byte[] under, long depth, int limit)
     {
-        // Latin-1 turns any bytes into a string that can be hashed and compared.
-        var groups = new Dictionary<string, PrefixUsage>(StringComparer.Ordinal);
-        var live = new Dictionary<string, int>(StringComparer.Ordinal);
-        foreach (var (kv, _, isDelete) in history.Where(version => version.Kv.Key.Span.StartsWith(under)))
+        // There may be as many groups as keys, so the smaller ones are added up along the way.
+        var (largest, others) = (new List<PrefixUsage>(), new PrefixUsage(null));
+        foreach (var group in Group(history, under, depth))
         {
-            var key = Encoding.Latin1.GetString(kv.Key.Span);
-            var name = key[..PrefixLength(key, under.Length, depth)];
-            var group = groups.GetValueOrDefault(name) ?? (groups[name] = new(Encoding.Latin1.GetBytes(name)));
-            var bytes = kv.Key.Length + kv.Value.Length;
-            group.Versions++;
-            group.TotalBytes += bytes;
-            if (live.Remove(key, out var replaced))
+            largest.Add(group);
+            if (limit > 0 && largest.Count > 2L * limit)
             {
-                group.Keys--;
-                group.LiveBytes -= replaced;
-            }
-
-            if (!isDelete)
-            {
-                live[key] = bytes;
-                group.Keys++;
-                group.LiveBytes += bytes;
+                KeepLargest();
             }
         }
 
-        return
-        [
-            .. groups.OrderByDescending(static group => group.Value.TotalBytes)
-                .ThenBy(static group => group.Key, StringComparer.Ordinal).Select(static group => group.Value),
-        ];
+        KeepLargest();
+        return others.Versions > 0 ? [.. largest, others] : largest;
+
+        void KeepLargest()
+        {
+            largest.Sort(static (one, other) => one.TotalBytes == other.TotalBytes
+                ? one.Prefix.AsSpan().SequenceCompareTo(other.Prefix)
+                : other.TotalBytes.CompareTo(one.TotalBytes));
+            for (; limit > 0 && largest.Count > limit; largest.RemoveAt(largest.Count - 1))
+            {
+                others.Add(largest[^1].Keys, largest[^1].LiveBytes, largest[^1].Versions, largest[^1].TotalBytes);
+            }
+        }
     }
 
-    public static PrefixUsage Sum(IReadOnlyList<PrefixUsage> groups) => new(null)
+    // In key order, a group is complete at the first key that does not begin with its prefix.
+    private static IEnumerable<PrefixUsage> Group(IEnumerable<KeyVersion> history, byte[] under, long depth)
     {
-        Keys = groups.Sum(static group => group.Keys),
-        LiveBytes = groups.Sum(static group => group.LiveBytes),
-        Versions = groups.Sum(static group => group.Versions),
-        TotalBytes = groups.Sum(static group => group.TotalBytes),
-    };
+        var open = new List<PrefixUsage>();
+        foreach (var (key, valueLength, isLatest) in SortedHistory.Of(
+            history.Where(version => version.Kv.Key.Span.StartsWith(under)),
+            static version => version.IsDelete ? Deleted : version.Kv.Value.Length))
+        {
+            for (var at = open.Count - 1; at >= 0; at--)
+            {
+                if (!key.Span.StartsWith(open[at].Prefix))
+                {
+                    yield return open[at];
+                    open.RemoveAt(at);
+                }
+            }
+
+            var length = PrefixLength(key.Span, under.Length, depth);
+            if (open.Find(group => group.Prefix!.Length == length) is not { } usage)
+            {
+                open.Add(usage = new PrefixUsage(key[..length].ToArray()));
+            }
+
+            var (isLive, bytes) = (isLatest && valueLength != Deleted, key.Length + Math.Max(0, valueLength));
+            usage.Add(isLive ? 1 : 0, isLive ? bytes : 0, versions: 1, bytes);
+        }
+
+        foreach (var group in open)
+        {
+            yield return group;
+        }
+    }
 
     // A leading slash ends no segment. A key with no further slash is a group of its own.
-    private static int PrefixLength(string key, int start, long depth)
+    private static int PrefixLength(ReadOnlySpan<byte> key, int start, long depth)
     {
-        var length = key.Length;
-        for (var at = start + 1; depth > 0 && at < key.Length && key.IndexOf('/', at) is var slash and >= 0; depth--)
+        var (length, at) = (key.Length, start + 1);
+        for (; depth > 0 && at < key.Length && key[at..].IndexOf((byte)'/') is var slash and >= 0; depth--)
         {
-            length = at = slash + 1;
+            length = at += slash + 1;
         }
 
         return length;
+    }
+
+    private void Add(long keys, long liveBytes, long versions, long totalBytes)
+    {
+        Keys += keys;
+        LiveBytes += liveBytes;
+        Versions += versions;
+        TotalBytes += totalBytes;
     }
 }

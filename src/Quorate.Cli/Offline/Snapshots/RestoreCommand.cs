@@ -79,9 +79,12 @@ internal static class RestoreCommand
         }
 
         using var progress = new ProgressDisplay(context, "versions");
+        var (passes, total) = (0, 0L);
         var counted = state.Versions.Select((version, done) =>
         {
-            progress.Report("restoring", done, total: null);
+            passes += done == 0 ? 1 : 0;
+            total = Math.Max(total, done + 1);
+            progress.Report(passes == 1 ? "validating" : "restoring", done, passes == 1 ? null : total);
             return version;
         });
         return BackupRestore.Run(state with { Versions = counted }, member, files, new CryptoRandom());

@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Quorate.Node;
+using Quorate.Storage;
 
 namespace Quorate.Server.Services;
 
@@ -58,7 +59,7 @@ internal sealed partial class BackupScheduler(
             if (!stopping.IsCancellationRequested)
             {
                 Interlocked.Increment(ref _failures);
-                var unexpected = error is IOException or UnauthorizedAccessException ? null : error;
+                var unexpected = error is IOException or UnauthorizedAccessException or StorageException ? null : error;
                 LogFailed(logger, unexpected, error.Message.TrimEnd('.'), (long)pause.TotalSeconds);
             }
 

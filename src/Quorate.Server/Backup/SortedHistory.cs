@@ -1,0 +1,40 @@
+using Quorate.Mvcc;
+
+namespace Quorate.Server;
+
+/// <summary>
+/// Sorts a history by key. It keeps no values and no object per key, so it needs about 32 bytes and the key for each
+/// version.
+/// </summary>
+internal static class SortedHistory
+{
+    private const int BlockBytes = 1 << 20;
+
+    /// <summary>One fact about each version, by key and then oldest first.</summary>
+    /// <param name="history">The versions, oldest first.</param>
+    /// <param name="select">Picks the fact.</param>
+    public static IEnumerable<(ReadOnlyMemory<byte> Key, T Fact, bool IsLatest)> Of<T>(
+        IEnumerable<KeyVersion> history, Func<KeyVersion, T> select)
+        where T : unmanaged
+    {
+        var (rows, free) = (new List<Row<T>>(), Memory<byte>.Empty);
+        foreach (var version in history)
+        {
+            var key = version.Kv.Key;
+            free = free.Length >= key.Length ? free : new byte[Math.Max(BlockBytes, key.Length)];
+            key.CopyTo(free);
+            rows.Add(new Row<T>(free[..key.Length], rows.Count, select(version)));
+            free = free[key.Length..];
+        }
+
+        rows.Sort(static (one, other) =>
+            one.Key.Span.SequenceCompareTo(other.Key.Span) is not 0 and var order ? order : one.Place - other.Place);
+        for (var at = 0; at < rows.Count; at++)
+        {
+            var (key, _, fact) = rows[at];
+            yield return (key, fact, at == rows.Count - 1 || !key.Span.SequenceEqual(rows[at + 1].Key.Span));
+        }
+    }
+
+    private readonly record struct Row<T>(ReadOnlyMemory<byte> Key, int Place, T Fact);
+}
