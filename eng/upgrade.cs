@@ -6,8 +6,8 @@
 //
 // PATH is a quorate executable, a quorate.dll, or a folder with one of them. The load is puts, nested transactions with
 // reads, and leases. Each mixed cluster is led once by an old node and once by a new one, and the members' state hashes
-// are compared after each step. An old leader sends a snapshot to a new member, and a new leader to an old one. No member
-// may be reported as corrupt. Exit code: 0 nothing is lost and all hashes agree, 1 otherwise, 2 invalid options.
+// are compared after each step. An old leader sends a snapshot to a new member, and a new leader to an old one. No
+// member may be reported as corrupt. Exit code: 0 nothing is lost and all hashes agree, 1 otherwise, 2 invalid options.
 
 using System.Collections.Concurrent;
 using Google.Protobuf;
