@@ -332,10 +332,16 @@ public sealed class SnapshotDirectory
 
     private void Note(string name, StorageException fault)
     {
-        var damage = fault as DamageException;
+        var (damage, file) = (fault as DamageException, Path.GetFileName(fault.Path));
+        var what = damage?.What ?? fault.Message;
+        if (SnapshotFormat.SegmentIdOf(file) is not null && !what.Contains(file, StringComparison.Ordinal))
+        {
+            what = $"in segment {file}, {what}";
+        }
+
         lock (_gate)
         {
-            _damaged.Add((name, damage?.What ?? fault.Message, Stays: damage is not { MayPass: false }));
+            _damaged.Add((name, what, Stays: damage is not { MayPass: false }));
             Unreadable ??= damage is { MayPass: true } ? damage : null;
         }
     }
