@@ -47,7 +47,7 @@ Kind[] kinds =
     new("segment index", Segments, (path, _) => Flip(path, -1)) { IsInMemory = true },
     new("segment value", Segments, (path, value) => Flip(path, Find(path, value))) { IsValue = true },
     new("segment truncated", Segments, (path, _) => Truncate(path)),
-    new("segment missing", Segments, (path, _) => File.Delete(path)),
+    new("segment missing", Segments, (path, _) => File.Delete(path)) { IsInMemory = true },
 ];
 var cases = (from kind in kinds
              where kind.Name.Contains(options.Only, StringComparison.Ordinal)
@@ -127,8 +127,8 @@ async Task<bool> DamageMemberAsync(Cluster cluster, Writers writers, Kind kind, 
     return isBack;
 }
 
-// Each case gets a copy of one directory, whose log no longer holds the marked value. They run at the same time,
-// because the scrubber takes half a minute to get to the files.
+// Each case gets a copy of one directory with several segments. They run at the same time, because the scrubber takes
+// half a minute to get to the files.
 async Task<bool> RunLoneAsync()
 {
     await using var origin = NewLone(0);
@@ -334,7 +334,7 @@ internal sealed record Kind(string Name, string Pattern, Action<string, string> 
 
     public long BytesMin { get; init; } = 21;
 
-    /// <summary>Whether a running node has a copy in memory.</summary>
+    /// <summary>Whether a running node can rewrite the file from memory, or from its open handle.</summary>
     public bool IsInMemory { get; init; }
 
     public bool IsValue { get; init; }

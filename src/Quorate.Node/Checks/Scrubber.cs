@@ -139,6 +139,11 @@ internal sealed class Scrubber : IDisposable
                     yield return 1;
                 }
 
+                if (file is not null)
+                {
+                    _segments.CheckExists(file);
+                }
+
                 if (file?.Damage == SegmentDamage.Index)
                 {
                     _wantSnapshot();

@@ -88,6 +88,15 @@ internal sealed class SegmentStore : IRecordStore
         }
     }
 
+    /// <summary>Reports an open file that was deleted. It can still be read, so it is rewritten.</summary>
+    public void CheckExists(ISegmentFile file)
+    {
+        if (!_directory.Files.FileExists(PathOf(file.Id)))
+        {
+            _ = file.Damaged(SegmentDamage.Index, 0, "the file is missing");
+        }
+    }
+
     /// <summary>The ids of the files that nothing has open.</summary>
     public List<ulong> ListClosed()
     {
