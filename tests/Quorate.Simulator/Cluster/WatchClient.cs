@@ -207,9 +207,10 @@ internal sealed class WatchClient(SimCluster cluster, SimRandom random)
         }
     }
 
+    // It continues after the client has heard all, because an expiring lease may add a revision.
     private void AskAgain()
     {
-        if (_core is not null && !HasHeardAll)
+        if (_core is not null)
         {
             AskHowFarNextIs();
             cluster.Events.After(cluster.TickUs, AskAgain);
