@@ -71,8 +71,16 @@ def test_damaged_value_is_never_served_and_is_repaired_from_peers(cluster):
 
     flip(segment, segment.read_bytes().index(RIGHT))
 
-    assert until("repair", lambda: read_account(victim)) == sealed(RIGHT)
-    assert f"{segment.name} is damaged" in victim.log.read_text()
+    # The value may still be in memory. Reads fail from when the damage is found until it is repaired.
+    served = set()
+
+    def is_repaired():
+        log = victim.log.read_text()
+        served.add(read_account(victim))
+        return f"{segment.name} is damaged" in log and "Received a snapshot" in log
+
+    until("repair", is_repaired)
+    assert served == {sealed(RIGHT)}
     until("end of the alarm", lambda: not list(victim.client().list_alarms()) and victim.is_healthy())
 
 
