@@ -77,7 +77,7 @@ def test_damaged_value_is_never_served_and_is_repaired_from_peers(cluster):
     def is_repaired():
         log = victim.log.read_text()
         served.add(read_account(victim))
-        return f"{segment.name} is damaged" in log and "Received a snapshot" in log
+        return f"{segment.name} is damaged" in log and "Alarm disarmed" in log
 
     until("repair", is_repaired)
     assert served == {sealed(RIGHT)}
