@@ -12,9 +12,14 @@ public sealed class StateMachineOptions
     internal const int ChunkBytesMax = 1 << 20;
 
     private const int ChunkBytesMin = 1 << 10;
+    private const int SegmentBytesMin = 256;
+    private const int SegmentBytesMax = 256 << 20;
 
     /// <summary>Bytes of one chunk of records: a power of two from 1 KiB to 1 MiB.</summary>
     public int ChunkBytes { get; init; } = ChunkBytesMax;
+
+    /// <summary>The size of a segment file, from 256 B to 256 MiB. So many new bytes also cause a checkpoint.</summary>
+    public int SegmentBytes { get; init; } = 16 << 20;
 
     /// <summary>How many retired index nodes gather before they are looked at again.</summary>
     public int RetiredNodesMax { get; init; } = 512;
@@ -24,9 +29,6 @@ public sealed class StateMachineOptions
     /// another level.
     /// </summary>
     public uint FeatureLevel { get; init; } = FeatureLevels.Latest;
-
-    /// <summary>The size at which a segment file ends, and at which new values are due for a checkpoint.</summary>
-    internal int SegmentBytes { get; init; } = 16 << 20;
 
     /// <summary>Where checkpoints put values. Without a store they stay in memory.</summary>
     internal IRecordStore? Store { get; private set; }
@@ -48,6 +50,11 @@ public sealed class StateMachineOptions
         {
             faults.Add(
                 $"ChunkBytes is {ChunkBytes}; it must be a power of two from {ChunkBytesMin} to {ChunkBytesMax}");
+        }
+
+        if (SegmentBytes is < SegmentBytesMin or > SegmentBytesMax)
+        {
+            faults.Add($"SegmentBytes is {SegmentBytes}; it must be from {SegmentBytesMin} to {SegmentBytesMax}");
         }
 
         if (RetiredNodesMax < 1)

@@ -2,39 +2,52 @@ using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using System.Text;
 using Quorate.Mvcc;
-using Header = Quorate.Mvcc.Record;
 
 namespace Shared;
 
-/// <summary>Flips a bit as bad memory would: in a value, or in its header if the value is in a file.</summary>
-internal sealed class MemoryRot(string key, long tailRevision) : IChangeSink
+/// <summary>Flips a bit of a version as bad memory would: in its value, or in its header.</summary>
+internal sealed class MemoryRot(string key, bool inHeader) : IChangeSink
 {
+    // From the sub-revision in a record's header to its key.
+    private const int SubRevisionDistance = 16;
+
     private bool _hasStruck;
 
     /// <summary>Strikes the oldest version of a key, and closes the view.</summary>
+    /// <param name="view">The state.</param>
+    /// <param name="key">The key.</param>
+    /// <param name="inHeader">Whether to strike the header even if the value is still in memory.</param>
     public static void Strike(ReadView view, string key, bool inHeader = false)
     {
         using (view)
         {
-            var rot = new MemoryRot(key, inHeader ? long.MaxValue : view.Root.Segments?.TailRevision ?? 0);
+            var (before, rot) = (ValueOf(view, key), new MemoryRot(key, inHeader));
             view.ReadChanges(view.CompactRevision.Value, rot, out _);
             Assert.True(rot._hasStruck, $"{key} is not there");
+
+            // A value from a segment file was only a copy.
+            if (!inHeader && view.Stats.Segments > 0 && ValueOf(view, key) == before)
+            {
+                Strike(view, key, inHeader: true);
+            }
         }
     }
 
     public bool TryTake(in StoredChange change)
     {
         _hasStruck = Encoding.UTF8.GetString(change.Kv.Key) == key;
-        if (_hasStruck && change.Kv.ModRevision.Value >= tailRevision)
+        if (_hasStruck && inHeader)
         {
-            MemoryMarshal.GetReference(change.Kv.Value) ^= 1;
+            Unsafe.Subtract(ref MemoryMarshal.GetReference(change.Kv.Key), SubRevisionDistance) ^= 1;
         }
         else if (_hasStruck)
         {
-            ref var header = ref Unsafe.Subtract(ref MemoryMarshal.GetReference(change.Kv.Key), Header.HeadBytes);
-            Unsafe.As<byte, Header>(ref header).SubRevision ^= 1;
+            MemoryMarshal.GetReference(change.Kv.Value) ^= 1;
         }
 
         return !_hasStruck;
     }
+
+    private static string ValueOf(ReadView view, string key) =>
+        view.TryGet(Encoding.UTF8.GetBytes(key), out var kv) ? Convert.ToHexString(kv.Value.Span) : "";
 }
