@@ -42,7 +42,7 @@ data-dir: /var/lib/quorate/data
 #quota-backend-bytes: 8GiB
 
 # The cache for values read from disk, in addition to the page cache.
-#value-cache-bytes: 16MiB
+#value-cache-bytes: 8MiB
 
 # Bytes per second for sending snapshots to members that catch up.
 #snapshot-send-rate: 128MiB

@@ -235,7 +235,7 @@ public sealed class StateMachine : IDisposable
     {
         DemandWhole();
         _table.BeginBatch(NextBatch);
-        _table.Segments!.Adopt(checkpoint, Options.SegmentBytes);
+        _table.Segments!.Adopt(checkpoint);
         Publish();
         Sweep();
         Volatile.Write(ref _checkpointedCompactedBytes, checkpoint.CompactedBytes);

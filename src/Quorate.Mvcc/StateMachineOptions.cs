@@ -36,6 +36,9 @@ public sealed class StateMachineOptions
     /// <summary>The size of the cache for values that were read from <see cref="Store"/>.</summary>
     internal long ValueCacheBytes { get; private set; }
 
+    /// <summary>While the keys take less memory than this, the cache may grow into the rest of it.</summary>
+    internal long SharedCacheBytes { get; private set; }
+
     /// <summary>For tests: the tables that a build of a later feature level has more.</summary>
     internal IReadOnlyList<ReplicatedTable> LaterTables { get; init; } = [];
 
@@ -69,10 +72,10 @@ public sealed class StateMachineOptions
     }
 
     /// <summary>A copy for a state machine that keeps its values in a record store.</summary>
-    internal StateMachineOptions WithStore(IRecordStore store, long valueCacheBytes)
+    internal StateMachineOptions WithStore(IRecordStore store, long valueCacheBytes, long sharedCacheBytes = 0)
     {
         var copy = (StateMachineOptions)MemberwiseClone();
-        (copy.Store, copy.ValueCacheBytes) = (store, valueCacheBytes);
+        (copy.Store, copy.ValueCacheBytes, copy.SharedCacheBytes) = (store, valueCacheBytes, sharedCacheBytes);
         return copy;
     }
 }

@@ -4,16 +4,20 @@ namespace Quorate.Mvcc;
 /// The writer's side of the values: it appends them to the tail, and replaces the tail by segment files when a
 /// checkpoint is durable. Blocks and files that it no longer uses are released when no pinned root can reach them.
 /// </summary>
-internal sealed class SegmentTable(RevisionLog log, long cacheBytes) : IDisposable
+internal sealed class SegmentTable(RevisionLog log, StateMachineOptions options) : IDisposable
 {
-    private readonly List<(Segment Segment, long RetiredIn)> _retired = [];
+    // The cache is resized in steps of this share of the shared memory, because it starts empty each time.
+    private const int CacheSteps = 8;
+
+    private readonly List<(IDisposable Resource, long BornIn, long RetiredIn)> _retired = [];
+    private long _cacheBornIn;
     private long _batch;
     private long _flushedBytes;
     private volatile bool _hasRewriteLeft;
 
     /// <summary>Where the values are now.</summary>
     public SegmentSet Current { get; private set; } =
-        new([], [], TailStart: 1, TailRevision: 0, Revision.NeverCompacted.Value, new ValueCache(cacheBytes));
+        new([], [], TailStart: 1, TailRevision: 0, Revision.NeverCompacted.Value, new ValueCache(bytes: 0));
 
     /// <summary>The next row number, and the size in segment files of all rows that were ever appended.</summary>
     public (long Row, long Bytes) TailEnd { get; private set; } = (1, 0);
@@ -48,21 +52,21 @@ internal sealed class SegmentTable(RevisionLog log, long cacheBytes) : IDisposab
     }
 
     /// <summary>Takes ownership of the segments that an empty state was loaded from.</summary>
-    public void Restore(Segment[] files, in MetaRow meta, int segmentBytes)
+    public void Restore(Segment[] files, in MetaRow meta)
     {
         TailEnd = (files is [.., var last] ? last.LastRow + 1 : 1, 0);
-        Use(files, [], TailEnd.Row, meta, segmentBytes);
+        Use(files, [], TailEnd.Row, meta);
     }
 
     /// <summary>Takes ownership of the segments of a durable checkpoint, in place of what they replace.</summary>
-    public void Adopt(StateCheckpoint checkpoint, int segmentBytes)
+    public void Adopt(StateCheckpoint checkpoint)
     {
         StoreInvariant.Holds(checkpoint.Base == Current.Files, "one checkpoint is under way at a time");
         var files = checkpoint.TakeSegments();
         var kept = files.Select(static segment => segment.Info.Id).Order().ToArray();
         _retired.AddRange(Current.Files
             .Where(segment => Array.BinarySearch(kept, segment.Info.Id) < 0)
-            .Select(segment => (segment, _batch)));
+            .Select(segment => ((IDisposable)segment.File, segment.BornIn, _batch)));
 
         var (tail, end, flushed) = (Current.Tail, checkpoint.TailEnd.Row, 0);
         while (flushed < tail.Length && (flushed + 1 < tail.Length ? tail[flushed + 1].FirstRow : TailEnd.Row) <= end)
@@ -71,18 +75,18 @@ internal sealed class SegmentTable(RevisionLog log, long cacheBytes) : IDisposab
         }
 
         _flushedBytes = checkpoint.TailEnd.Bytes;
-        Use(files, tail[flushed..], end, checkpoint.Root!.Meta, segmentBytes);
+        Use(files, tail[flushed..], end, checkpoint.Root!.Meta);
     }
 
-    /// <summary>Closes the retired files that no pinned root can reach.</summary>
+    /// <summary>Releases the retired files and caches that no pinned root can reach.</summary>
     public void Sweep(List<long> pins)
     {
         for (var at = _retired.Count - 1; at >= 0; at--)
         {
-            var (segment, retiredIn) = _retired[at];
-            if (!PinTable.HoldAny(pins, segment.BornIn, retiredIn))
+            var (resource, bornIn, retiredIn) = _retired[at];
+            if (!PinTable.HoldAny(pins, bornIn, retiredIn))
             {
-                segment.File.Dispose();
+                resource.Dispose();
                 _retired.RemoveAt(at);
             }
         }
@@ -96,12 +100,27 @@ internal sealed class SegmentTable(RevisionLog log, long cacheBytes) : IDisposab
         Current.Cache.Dispose();
     }
 
-    private void Use(Segment[] files, TailBlock[] tail, long tailStart, in MetaRow meta, int segmentBytes)
+    private void Use(Segment[] files, TailBlock[] tail, long tailStart, in MetaRow meta)
     {
         files = [.. files.Select(segment => segment.BornIn == 0 ? segment with { BornIn = _batch } : segment)];
         Current = new SegmentSet(
-            files, tail, tailStart, meta.Revision.Value + 1, meta.CompactRevision.Value, Current.Cache);
+            files, tail, tailStart, meta.Revision.Value + 1, meta.CompactRevision.Value, ResizeCache());
         FileBytes = files.Sum(static segment => segment.Info.FileBytes);
-        _hasRewriteLeft = RewritePlan.Choose(files, segmentBytes, bytesMax: segmentBytes).Contains(true);
+        _hasRewriteLeft = RewritePlan.Choose(files, options.SegmentBytes, options.SegmentBytes).Contains(true);
+    }
+
+    // A small store is then read without system calls, and a large one leaves the memory to its keys.
+    private ValueCache ResizeCache()
+    {
+        var wanted = Math.Max(options.ValueCacheBytes, options.SharedCacheBytes - log.RecordBytes);
+        var tolerance = wanted == options.ValueCacheBytes ? sizeof(long) : options.SharedCacheBytes / CacheSteps;
+        if (Math.Abs(wanted - Current.Cache.Bytes) <= tolerance)
+        {
+            return Current.Cache;
+        }
+
+        _retired.Add((Current.Cache, _cacheBornIn, _batch));
+        _cacheBornIn = _batch;
+        return new ValueCache(wanted);
     }
 }

@@ -13,7 +13,7 @@ namespace Quorate.Mvcc;
 /// </remarks>
 internal sealed unsafe class ValueCache : IDisposable
 {
-    private const int BytesPerSlot = 128;
+    private const int BytesPerSlot = 256;
     private const int LargestValueBytes = 128 << 10;
 
     // No entry takes more than this share of the ring.
@@ -21,20 +21,20 @@ internal sealed unsafe class ValueCache : IDisposable
 
     private readonly long _size;
     private readonly long _mask;
-    private readonly long* _positions;
+    private readonly Slot* _slots;
     private readonly byte* _ring;
-
-    // Starts a lap ahead, so that an empty slot looks like an entry that has been overwritten.
     private long _head;
 
     public ValueCache(long bytes)
     {
         _size = Math.Max(sizeof(long), bytes & -sizeof(long));
         _mask = (long)BitOperations.RoundUpToPowerOf2((ulong)(_size / BytesPerSlot) | 1) - 1;
-        _positions = (long*)NativeMemory.AllocZeroed((nuint)(_mask + 1), sizeof(long));
+        _slots = (Slot*)NativeMemory.AllocZeroed((nuint)(_mask + 1), (nuint)sizeof(Slot));
         _ring = (byte*)NativeMemory.Alloc((nuint)_size);
-        _head = 2 * _size;
     }
+
+    /// <summary>The size of the ring.</summary>
+    public long Bytes => _size;
 
     /// <summary>Whether a value is here, and not about to be overwritten.</summary>
     public bool Contains(long row) => Find(row, _size - (_size / Shares), out _) is not null;
@@ -43,7 +43,7 @@ internal sealed unsafe class ValueCache : IDisposable
     public bool TryRead(long row, uint checksum, Span<byte> target)
     {
         var value = Find(row, _size, out var position);
-        if (value is null || value + target.Length > _ring + _size)
+        if (value is null || value + target.Length > _ring + _size || ((long*)value)[-1] != row)
         {
             return false;
         }
@@ -72,20 +72,30 @@ internal sealed unsafe class ValueCache : IDisposable
         var entry = _ring + (position % _size);
         *(long*)entry = row;
         value.CopyTo(new Span<byte>(entry + sizeof(long), value.Length));
-        Volatile.Write(ref _positions[row & _mask], position);
+        Volatile.Write(ref _slots[row & _mask].Position, position);
+        Volatile.Write(ref _slots[row & _mask].Row, row);
     }
 
     /// <inheritdoc/>
     public void Dispose()
     {
-        NativeMemory.Free(_positions);
+        NativeMemory.Free(_slots);
         NativeMemory.Free(_ring);
     }
 
+    // A slot may be torn by concurrent writers, so the entry repeats its row.
     private byte* Find(long row, long ageMax, out long position)
     {
-        position = Volatile.Read(ref _positions[row & _mask]);
-        var entry = _ring + (position % _size);
-        return Volatile.Read(ref _head) - position <= ageMax && *(long*)entry == row ? entry + sizeof(long) : null;
+        var isMatch = Volatile.Read(ref _slots[row & _mask].Row) == row;
+        position = Volatile.Read(ref _slots[row & _mask].Position);
+        return isMatch && Volatile.Read(ref _head) - position <= ageMax
+            ? _ring + (position % _size) + sizeof(long)
+            : null;
+    }
+
+    private struct Slot
+    {
+        public long Row;
+        public long Position;
     }
 }

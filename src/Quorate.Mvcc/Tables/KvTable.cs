@@ -21,7 +21,7 @@ internal sealed unsafe class KvTable : IVersionSink, IDisposable
         Log = new RevisionLog(chunks, options.ChunkBytes);
         _memory = new IndexMemory(options.RetiredNodesMax, poison);
         Index = new KeyIndex(chunks, _memory);
-        Segments = options.Store is null ? null : new SegmentTable(Log, options.ValueCacheBytes);
+        Segments = options.Store is null ? null : new SegmentTable(Log, options);
     }
 
     public RevisionLog Log { get; }

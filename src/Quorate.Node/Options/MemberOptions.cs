@@ -129,8 +129,11 @@ public sealed class MemberOptions
     /// <summary>The limit in bytes per second for sending snapshots, to all peers together.</summary>
     public long SnapshotSendBytesPerSecond { get; init; } = 128 * 1024 * 1024;
 
-    /// <summary>The size of the cache for values that were read from disk, in addition to the page cache.</summary>
-    public long ValueCacheBytes { get; init; } = 16 * 1024 * 1024;
+    /// <summary>
+    /// The size of the cache for values that were read from disk, in addition to the page cache; 0 disables it. While
+    /// the keys take less than 64 MiB, or an eighth of the memory limit, the cache grows into the rest of that.
+    /// </summary>
+    public long ValueCacheBytes { get; init; } = 8 * 1024 * 1024;
 
     /// <summary>
     /// A state that takes this much memory is dropped before a leader's snapshot is loaded, so that two never have to

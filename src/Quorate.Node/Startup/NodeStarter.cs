@@ -252,8 +252,7 @@ internal static class NodeStarter
                 () => wal = directory.OpenLog(options.Log),
                 () =>
                 {
-                    var cacheBytes = options.InMemory ? 0 : options.ValueCacheBytes;
-                    store = new CheckpointStore(directory.OpenSnapshots(), seams.State, cacheBytes);
+                    store = OpenCheckpoints(options, seams, directory);
                     var recovery = new StateRecovery(store, options.SnapshotStepBytes, seams.LoadProgress);
                     recovery.Migrate(seams.Loggers.CreateLogger("Quorate.Node"));
                     (machine, metadata) = recovery.Load();
@@ -272,6 +271,14 @@ internal static class NodeStarter
             wal?.Dispose();
             throw;
         }
+    }
+
+    private static CheckpointStore OpenCheckpoints(MemberOptions options, MemberSeams seams, DataDirectory directory)
+    {
+        const long SharedCacheBytesMax = 64 * 1024 * 1024, SharesOfMemoryLimit = 8;
+        var cacheBytes = options.InMemory ? 0 : options.ValueCacheBytes;
+        var sharedBytes = Math.Min(SharedCacheBytesMax, (seams.MemoryLimitBytes ?? 0) / SharesOfMemoryLimit);
+        return new(directory.OpenSnapshots(), seams.State, cacheBytes, cacheBytes > 0 ? sharedBytes : 0);
     }
 
     internal static ClusterConfig FirstConfig(IReadOnlyList<MemberInfo> members) =>

@@ -23,11 +23,13 @@ internal sealed class CheckpointStore
     /// <param name="snapshots">The directory of the roots and segments.</param>
     /// <param name="options">The settings of the state machines.</param>
     /// <param name="valueCacheBytes">The size of each one's value cache.</param>
-    public CheckpointStore(SnapshotDirectory snapshots, StateMachineOptions options, long valueCacheBytes)
+    /// <param name="sharedCacheBytes">See <see cref="StateMachineOptions.SharedCacheBytes"/>.</param>
+    public CheckpointStore(
+        SnapshotDirectory snapshots, StateMachineOptions options, long valueCacheBytes, long sharedCacheBytes = 0)
     {
         Snapshots = snapshots;
         Segments = new SegmentStore(snapshots);
-        StateOptions = options.WithStore(Segments, valueCacheBytes);
+        StateOptions = options.WithStore(Segments, valueCacheBytes, sharedCacheBytes);
     }
 
     /// <summary>The roots.</summary>

@@ -232,6 +232,28 @@ public sealed class CheckpointTests
         Assert.Equal(4 * Value.Length, _files.BytesRead);
     }
 
+    [Fact]
+    public void The_cache_gives_up_shared_memory_as_the_keys_grow_and_a_view_keeps_its_own()
+    {
+        using var store = new StoreDriver(StoreDriver.Tiny.WithStore(_files, 4096, sharedCacheBytes: 1 << 15));
+        store.Put("first", Value);
+        Checkpoints.Take(store.State);
+        using var small = store.State.OpenView();
+        Assert.True(small.TryGet("first"u8, out _));
+        for (var i = 0; i < 500; i++)
+        {
+            store.Put($"key{i}", "v");
+        }
+
+        Checkpoints.Take(store.State);
+
+        using var large = store.State.OpenView();
+        Assert.Equal(4096, large.Root.Segments!.Cache.Bytes);
+        Assert.InRange(small.Root.Segments!.Cache.Bytes, 30_000, 1 << 15);
+        Assert.True(small.TryGet("first"u8, out _));
+        Assert.Equal(Value.Length, _files.BytesRead);
+    }
+
     private StoreDriver Filled(int keys, int segmentBytes = 1024)
     {
         var store = new StoreDriver(Checkpoints.Options(_files, segmentBytes));

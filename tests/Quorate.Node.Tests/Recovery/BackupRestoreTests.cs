@@ -30,7 +30,8 @@ public sealed class BackupRestoreTests
         using var expected = Backup.Load(new StateMachineOptions());
         new LogReplay(expected).Apply(survey.Last, EntryKind.ConfigChange, survey.Config.Config.ToBytes());
         Assert.Equal(StoredContent.BytesOf(expected), StoredContent.BytesOf(restored));
-        Assert.Equal((2, 1), (Assert.Single(survey.Segments).Rows, cluster.Keys));
+        var versionBytes = StoreCost.Of(new PutCommand("a"u8.ToArray(), new byte[sizeof(long)]));
+        Assert.Equal((1, 2 * versionBytes, 1), (restored.Stats.Segments, restored.Stats.KeptBytes, cluster.Keys));
     }
 
     [Fact]

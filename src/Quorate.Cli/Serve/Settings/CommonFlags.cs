@@ -28,7 +28,7 @@ internal static class CommonFlags
             + "--in-memory, half of the memory, at most 2GiB]"),
         new("disk-reserve-bytes", "SIZE",
             "Reject puts when less disk space is free; capped at 5% of the disk. [default: 1GiB]"),
-        new("value-cache-bytes", "SIZE", "Cache for values read from disk; 0 disables it. [default: 16MiB]"),
+        new("value-cache-bytes", "SIZE", "Minimum cache for values read from disk; 0 disables it. [default: 8MiB]"),
         new("snapshot-send-rate", "SIZE",
             "Bytes per second for sending snapshots, to all peers together; 0 for no limit. [default: 128MiB]"),
         new("auto-compaction-mode", "periodic|revision", "Keep history by age or by count. [default: periodic]"),

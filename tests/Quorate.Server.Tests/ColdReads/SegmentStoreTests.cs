@@ -1,8 +1,9 @@
 using Quorate.Mvcc;
+using Quorate.Node;
 using Quorate.Raft;
 using Quorate.Storage;
 
-namespace Quorate.Node.Tests.Store;
+namespace Quorate.Server.Tests.ColdReads;
 
 /// <summary>What a member knows about its segment files.</summary>
 public sealed class SegmentStoreTests
