@@ -51,7 +51,7 @@ public sealed class StoreLimitTests
         var monitor = new MemoryMonitor(options, GiB, log);
         (long MiB, bool IsShort, int Lines)[] steps =
         [
-            (350, false, 0), (370, false, 1), (340, false, 1), (439, false, 1), (440, true, 2), (400, true, 2),
+            (350, false, 0), (370, false, 1), (340, false, 1), (443, false, 1), (444, true, 2), (400, true, 2),
             (390, false, 3), (310, false, 4), (370, false, 5),
         ];
 
