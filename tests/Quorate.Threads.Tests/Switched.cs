@@ -110,6 +110,9 @@ internal static class Volatile
         return at;
     }
 
+    // One thread runs at a time.
+    public static void ReadBarrier() => Schedule.Point();
+
     public static void Write<T>(ref T at, T value)
     {
         at = value;

@@ -10,6 +10,9 @@ namespace Quorate.Client;
 /// <summary>Copies a snapshot stream, whose last piece must be the SHA-256 of those before it.</summary>
 internal sealed class SnapshotDownload(Stream destination, Action<long, long>? progress, TimeSpan pieceTimeout)
 {
+    // One sync of the whole file at the end would stall every other writer on that disk, such as a member's log.
+    private const long SyncEveryBytes = 1 << 20;
+
     /// <exception cref="RpcException">The stream broke, stalled, or did not end with its digest.</exception>
     /// <exception cref="IOException">The destination could not be written or synced.</exception>
     public async Task<SavedSnapshot> RunAsync(Endpoint endpoint, CancellationToken cancellationToken)
@@ -23,6 +26,11 @@ internal sealed class SnapshotDownload(Stream destination, Action<long, long>? p
             digest.AppendData(last.Span);
             (last, bytes, version) = (piece.Blob, bytes + piece.Blob.Length, piece.Version);
             await destination.WriteAsync(last.Memory, cancellationToken).ConfigureAwait(false);
+            if (bytes / SyncEveryBytes != (bytes - last.Length) / SyncEveryBytes)
+            {
+                SyncIfFile();
+            }
+
             progress?.Invoke(bytes, bytes + (long)piece.RemainingBytes);
         }
 

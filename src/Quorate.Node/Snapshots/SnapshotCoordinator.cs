@@ -54,7 +54,7 @@ internal sealed class SnapshotCoordinator : IDisposable
             () => StepIf(_taker.HasWork, StepTaker),
             () => StepIf(_sender.HasWork, _sender.Step),
             () => StepIf(_receiver.HasWork, _receiver.Step),
-            store.DeleteGarbage);
+            () => store.DeleteGarbage(isPaced: true));
     }
 
     /// <summary>Called when a checkpoint has been written or has failed.</summary>
@@ -272,6 +272,7 @@ internal sealed class SnapshotCoordinator : IDisposable
                 _taker.Tick();
                 _sender.Tick();
                 _receiver.Tick();
+                _store.Tick();
             }
 
             worked |= ticks > 0 || change is not null;

@@ -14,11 +14,17 @@ namespace Quorate.Node;
 /// </remarks>
 internal sealed class CheckpointStore
 {
+    // Freeing a whole segment at once can stall the log's syncs for 10 ms, so each tick frees only a part. With a long
+    // backlog the space matters more.
+    private const int FreedBytesPerTick = 2 * 1024 * 1024;
+    private const int PacedFilesMax = 256;
+
     // Keeps a segment from being taken for garbage between reading a root and opening its files.
     private readonly Lock _gate = new();
     private readonly Queue<ulong> _garbage = new();
     private long _changes = 1;
     private long _cleanedAt;
+    private bool _hasFreedInThisTick;
 
     /// <param name="snapshots">The directory of the roots and segments.</param>
     /// <param name="options">The settings of the state machines.</param>
@@ -80,20 +86,30 @@ internal sealed class CheckpointStore
         Interlocked.Increment(ref _changes);
     }
 
-    /// <summary>Deletes one segment that is no longer needed. Returns false if there was nothing to do.</summary>
-    public bool DeleteGarbage()
+    /// <summary>A tick has passed.</summary>
+    public void Tick() => _hasFreedInThisTick = false;
+
+    /// <summary>Deletes a segment that is no longer needed. Returns false if there was nothing to do.</summary>
+    /// <param name="isPaced">Whether to delete large segments in parts, one for each <see cref="Tick"/>.</param>
+    public bool DeleteGarbage(bool isPaced = false)
     {
         var changes = Changes;
-        if (_garbage.Count == 0 && changes == _cleanedAt)
+        isPaced &= StateOptions.SegmentBytes > FreedBytesPerTick && _garbage.Count <= PacedFilesMax;
+        if ((_garbage.Count == 0 && changes == _cleanedAt) || (isPaced && _hasFreedInThisTick))
         {
             return false;
         }
 
         try
         {
-            if (_garbage.TryDequeue(out var id))
+            if (_garbage.TryPeek(out var id))
             {
-                Segments.Delete(id);
+                _hasFreedInThisTick = true;
+                if (!isPaced || !Segments.TryShorten(id, FreedBytesPerTick))
+                {
+                    Segments.Delete(_garbage.Dequeue());
+                }
+
                 return true;
             }
 

@@ -110,6 +110,19 @@ internal sealed class SegmentStore : IRecordStore
     /// <summary>Deletes a file that nothing has open and no checkpoint lists.</summary>
     public void Delete(ulong id) => _directory.Files.Delete(PathOf(id));
 
+    /// <summary>Cuts the end off a file that is to be deleted. Returns false if it is no longer than that.</summary>
+    public bool TryShorten(ulong id, int bytes)
+    {
+        using var file = _directory.Files.Open(PathOf(id), writable: true);
+        var length = file.Length - bytes;
+        if (length > 0)
+        {
+            file.SetLength(length);
+        }
+
+        return length > 0;
+    }
+
     /// <summary>Ends one use of a file, and returns whether it was the last.</summary>
     public bool Release(SegmentFile file)
     {

@@ -17,7 +17,7 @@ internal sealed partial class BackupDirectory
     private const string TimeFormat = "yyyyMMdd'T'HHmmss'Z'";
 
     // One large fsync at the end would delay those of the WAL, if they share a disk.
-    private const long SyncEveryBytes = 8 << 20;
+    private const long SyncEveryBytes = 1 << 20;
 
     private readonly string _path;
     private readonly long _reserveBytes;

@@ -48,6 +48,31 @@ public sealed class DiskStoreTests
     }
 
     [Fact]
+    public void A_large_segment_is_freed_over_several_ticks()
+    {
+        using var cluster = TestCluster.OfList(1);
+        var node = cluster.UntilLed();
+        for (var i = 0; i < 7; i++)
+        {
+            Run(cluster, PutOf(key: 0, bytes: 1 << 20));
+        }
+
+        cluster.Until(() => node.Member.Figures().Store.Segments == 1);
+        var (path, sizes) = (Segments(node)[0], new SortedSet<long>());
+
+        Run(cluster, PutOf(key: 0));
+        Run(cluster, new CompactCommand());
+        for (var tick = 0; tick < 100 && node.Files.FileExists(path); tick++)
+        {
+            sizes.Add(node.Files.Open(path, writable: false).Length >> 20);
+            cluster.Tick();
+        }
+
+        Assert.False(node.Files.FileExists(path));
+        Assert.Equal([1, 3], sizes.Where(size => size < 5));
+    }
+
+    [Fact]
     public void Apply_waits_for_a_checkpoint_when_values_pile_up()
     {
         using var cluster = Start(1);

@@ -80,11 +80,11 @@ internal sealed partial class BackupScheduler(
             throw new IOException(cluster.Explain(failure).Message);
         }
 
-        using (view)
+        using (var backup = new OpenBackup(view, member))
         {
             var (self, now) = (member.Raft.Self, time.GetUtcNow());
             return await OnOwnThread(
-                () => directory.Save(self, now, view.Revision.Value, BackupStream.Of(view, stopping), stopping));
+                () => directory.Save(self, now, view.Revision.Value, backup.Read(stopping), stopping));
         }
     }
 
