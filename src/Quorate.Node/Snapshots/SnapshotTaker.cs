@@ -5,29 +5,35 @@ using Quorate.Storage;
 namespace Quorate.Node;
 
 /// <summary>
-/// Writes checkpoints of this member's state, one at a time and in bounded steps. It is paced, so that clients keep
-/// their share of the disk, unless new values pile up in memory.
+/// Writes checkpoints of this member's state, one at a time and in bounded steps.
 /// </summary>
 /// <remarks>The log is trimmed only after the checkpoint is durable and every byte of it has been read back.</remarks>
 internal sealed class SnapshotTaker(
     CheckpointStore store, StateInUse state, MemberOptions options, Inbox inbox, GroupLogger facts) : IDisposable
 {
-    // With this many segments' worth of values in memory it is not paced, and takes larger steps.
-    private const int HurrySegments = 2;
-    private const int HurryStepFactor = 4;
-
     // Rewriting needs more free space than the rest, so after a failure it is tried again later than the rest.
     private const int RewriteBackOffElections = 10;
 
     private readonly BackOff _backOff = new(options.ElectionTicks);
     private readonly BackOff _rewriteBackOff = new(RewriteBackOffElections * options.ElectionTicks);
+    private readonly CheckpointPacer _pacer = new(options, store.StateOptions.SegmentBytes);
     private StateCheckpoint? _checkpoint;
     private SnapshotMetadata? _metadata;
-    private long _allowance;
     private bool _isWanted;
 
     /// <summary>Whether a step would do something.</summary>
-    public bool HasWork => IsUnderWay && (_allowance > 0 || IsInHurry);
+    public bool HasWork
+    {
+        get
+        {
+            if (IsUnderWay)
+            {
+                _pacer.Observe(UnflushedBytes);
+            }
+
+            return IsUnderWay && _pacer.MayStep;
+        }
+    }
 
     /// <summary>Whether a new one may begin.</summary>
     public bool MayBegin => !IsUnderWay && _backOff.IsOver;
@@ -41,7 +47,7 @@ internal sealed class SnapshotTaker(
     /// <summary>Whether one is being written.</summary>
     public bool IsUnderWay => _checkpoint is not null;
 
-    private bool IsInHurry => state.Root.Stats.UnflushedBytes >= (long)HurrySegments * store.StateOptions.SegmentBytes;
+    private long UnflushedBytes => state.Root.Stats.UnflushedBytes;
 
     /// <summary>Asks for one, however few entries came since the last, because something on disk is damaged.</summary>
     public void Want() => _isWanted = true;
@@ -50,6 +56,7 @@ internal sealed class SnapshotTaker(
     {
         Invariant.Holds(!IsUnderWay, "one snapshot is taken at a time");
         (_checkpoint, _metadata, _isWanted) = (checkpoint, metadata, false);
+        _pacer.Begin(UnflushedBytes);
     }
 
     public void Tick()
@@ -62,8 +69,7 @@ internal sealed class SnapshotTaker(
             inbox.Post(new NodeInput.SnapshotWanted());
         }
 
-        // What was not used in one tick is not saved up for the next: it would come as a burst.
-        _allowance = Math.Min(_allowance, 0) + options.SnapshotBytesPerTick;
+        _pacer.Tick();
     }
 
     /// <summary>Does one step. After the last it returns the checkpoint, for the apply loop to adopt.</summary>
@@ -79,9 +85,9 @@ internal sealed class SnapshotTaker(
                 return checkpoint;
             }
 
-            var (isInHurry, before) = (IsInHurry, checkpoint.WrittenBytes);
-            checkpoint.Step(options.SnapshotStepBytes * (isInHurry ? HurryStepFactor : 1));
-            _allowance -= isInHurry ? 0 : checkpoint.WrittenBytes - before;
+            var before = checkpoint.WrittenBytes;
+            checkpoint.Step(_pacer.StepBytes);
+            _pacer.Wrote(checkpoint.WrittenBytes - before);
         }
         catch (DiskFullException full)
         {

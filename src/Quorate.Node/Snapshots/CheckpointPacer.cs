@@ -1,0 +1,66 @@
+namespace Quorate.Node;
+
+/// <summary>
+/// Decides how fast a checkpoint is written. Its syncs compete with those of the log, so beside a light load it goes
+/// slowly and in small pieces. It speeds up as far as it must to stay ahead of the writes.
+/// </summary>
+/// <param name="options">The usual rate and step size.</param>
+/// <param name="segmentBytes">The size of a segment.</param>
+internal sealed class CheckpointPacer(MemberOptions options, int segmentBytes)
+{
+    // The factor between gentle and usual steps, and between usual and unpaced ones.
+    private const int Gear = 4;
+
+    // With this many segments' worth of values in memory it is not paced at all.
+    private const int UnpacedSegments = 2;
+
+    // A checkpoint may have to rewrite two bytes for each new one that it writes.
+    private const int WrittenPerArrived = 3;
+
+    // Slowing down a checkpoint that is over in a few ticks would gain nothing.
+    private const long GentleFromBytes = 1 << 20;
+
+    private long _allowance;
+    private long _unflushed;
+    private long _arrived;
+    private long _written;
+    private int _ticksSinceArrival;
+
+    /// <summary>Whether a step may be taken now.</summary>
+    public bool MayStep => _allowance > 0 || IsUnpaced;
+
+    /// <summary>How many bytes the next step should write.</summary>
+    public int StepBytes => IsUnpaced ? options.SnapshotStepBytes * Gear
+        : IsGentle ? Math.Max(1, options.SnapshotStepBytes / Gear)
+        : options.SnapshotStepBytes;
+
+    private bool IsUnpaced => _unflushed >= (long)UnpacedSegments * segmentBytes;
+
+    private bool IsGentle => _written >= GentleFromBytes && _ticksSinceArrival < options.HeartbeatTicks
+        && _arrived * WrittenPerArrived <= _written;
+
+    /// <summary>A checkpoint begins, with so many bytes of values waiting in memory.</summary>
+    public void Begin(long unflushedBytes) => (_unflushed, _arrived, _written) = (unflushedBytes, 0, 0);
+
+    /// <summary>Notes how many bytes of values are waiting in memory.</summary>
+    public void Observe(long unflushedBytes)
+    {
+        _arrived += Math.Max(0, unflushedBytes - _unflushed);
+        _ticksSinceArrival = unflushedBytes > _unflushed ? 0 : _ticksSinceArrival;
+        _unflushed = unflushedBytes;
+    }
+
+    /// <summary>A tick has passed. What was not used in it is not saved up, since it would come as a burst.</summary>
+    public void Tick()
+    {
+        _ticksSinceArrival = Math.Min(_ticksSinceArrival + 1, options.HeartbeatTicks);
+        _allowance = Math.Min(_allowance, 0) + Math.Max(1, options.SnapshotBytesPerTick / (IsGentle ? Gear : 1));
+    }
+
+    /// <summary>A step has written so many bytes.</summary>
+    public void Wrote(long bytes)
+    {
+        _allowance -= IsUnpaced ? 0 : bytes;
+        _written += bytes;
+    }
+}
