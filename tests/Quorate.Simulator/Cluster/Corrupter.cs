@@ -78,9 +78,9 @@ internal sealed class Corrupter(SimCluster cluster, SimRandom random)
             $"node {node.Number} gives up a log that ends at {last}; {holders} others name it and hold as much");
         if (node != _victim)
         {
+            // Alarms are still followed: a crash may undo this repair, and the next try then rests on the same alarm.
             cluster.Table.Count(FaultKind.DamageRepaired);
             _named.Clear();
-            _isDamageFound = false;
         }
     }
 
