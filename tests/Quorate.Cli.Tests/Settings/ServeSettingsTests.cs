@@ -58,7 +58,7 @@ public sealed class ServeSettingsTests
         Assert.Equal(isDefault, StartLineRun.Of(line).Settings.HasDefaultQuota);
 
     [Theory]
-    [InlineData("", 16 << 20, 128 << 20)]
+    [InlineData("", 8 << 20, 128 << 20)]
     [InlineData("--value-cache-bytes 1GiB --snapshot-send-rate 5MB", 1 << 30, 5_000_000)]
     [InlineData("--value-cache-bytes 0 --snapshot-send-rate 0", 0, long.MaxValue)]
     public void Value_cache_and_send_rate_reach_the_member(string line, long cache, long rate)
