@@ -24,7 +24,7 @@ internal sealed class CheckpointPacer(MemberOptions options, int segmentBytes)
     private long _unflushed;
     private long _arrived;
     private long _written;
-    private int _ticksSinceArrival;
+    private int _ticksSinceArrival = options.HeartbeatTicks;
 
     /// <summary>Whether a step may be taken now.</summary>
     public bool MayStep => _allowance > 0 || IsUnpaced;
