@@ -4,12 +4,12 @@ namespace Quorate.Node.Tests.Members;
 public sealed class SnapshotOrderTests
 {
     [Fact]
-    public void Snapshot_that_is_under_way_at_a_stop_leaves_nothing_open_and_nothing_behind()
+    public void Segment_of_a_checkpoint_that_is_under_way_at_a_stop_is_removed_after_the_next_start()
     {
         using var cluster = TestCluster.OfList(1, snapshotCount: 20);
         var node = cluster.UntilLed();
         cluster.PumpUnits = 1;
-        for (var key = 0; Unfinished().Length == 0; key++)
+        for (var key = 0; key < 1000 && Files(".seg").Length == 0; key++)
         {
             node.Put($"k{key}");
             node.Member.Tick();
@@ -18,9 +18,12 @@ public sealed class SnapshotOrderTests
 
         node.Stop();
 
-        Assert.Empty(Unfinished());
+        var unfinished = Assert.Single(Files(""));
+        Assert.EndsWith(".seg", unfinished, StringComparison.Ordinal);
+        node.Start();
+        cluster.Until(() => !node.Files.FileExists(unfinished));
 
-        string[] Unfinished() => Rot.FilesOf(node, "snapshots", ".tmp");
+        string[] Files(string extension) => Rot.FilesOf(node, "snapshots", extension);
     }
 
     [Fact]
@@ -43,6 +46,9 @@ public sealed class SnapshotOrderTests
             node.Member.PumpApply(1);
             applies = false;
             node.Member.PumpBackground(16);
+
+            // Adopting a finished checkpoint is a unit of its own.
+            node.Member.PumpApply(2);
         }
 
         Assert.All(told, put => Assert.True(put.Outcome.IsDone));
