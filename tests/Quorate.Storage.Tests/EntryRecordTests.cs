@@ -75,6 +75,7 @@ public sealed class EntryRecordTests
         {
             oneByOne = Crc32C.Append(oneByOne, bytes.AsSpan(length, 1));
             Assert.Equal(oneByOne, Crc32C.Append(Crc32C.Start, bytes.AsSpan(1, length)));
+            Assert.Equal(oneByOne, Crc32CLanes.AppendPortably(Crc32C.Start, bytes.AsSpan(1, length)));
         }
     }
 

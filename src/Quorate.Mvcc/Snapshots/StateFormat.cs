@@ -1,5 +1,4 @@
-using System.Buffers.Binary;
-using System.Numerics;
+using Quorate.Storage;
 
 namespace Quorate.Mvcc;
 
@@ -20,20 +19,5 @@ internal static class StateFormat
     public static ReadOnlySpan<byte> Magic => "QRMSTATE"u8;
 
     /// <summary>CRC32C so far, over more bytes. Begins at 0.</summary>
-    public static uint Checksum(uint checksum, ReadOnlySpan<byte> bytes)
-    {
-        var crc = ~checksum;
-        while (bytes.Length >= sizeof(ulong))
-        {
-            crc = BitOperations.Crc32C(crc, BinaryPrimitives.ReadUInt64LittleEndian(bytes));
-            bytes = bytes[sizeof(ulong)..];
-        }
-
-        foreach (var one in bytes)
-        {
-            crc = BitOperations.Crc32C(crc, one);
-        }
-
-        return ~crc;
-    }
+    public static uint Checksum(uint checksum, ReadOnlySpan<byte> bytes) => ~Crc32CLanes.Append(~checksum, bytes);
 }
