@@ -6,9 +6,7 @@ namespace Quorate.Storage;
 /// </summary>
 internal sealed class SegmentMaker : IDisposable
 {
-    // Linux caches a file in folios as large as the writes that made it, and each sync walks all of a folio that it
-    // finds dirty.
-    private static readonly byte[] Zeros = new byte[16 * 1024];
+    private static readonly byte[] Zeros = new byte[256 * 1024];
 
     private readonly WalOptions _options;
     private readonly IFileSystem _files;
@@ -195,7 +193,9 @@ internal sealed class SegmentMaker : IDisposable
             while (_zeroed < end)
             {
                 var piece = Math.Min(Zeros.Length, end - _zeroed);
-                file.Write(_zeroed, Zeros.AsSpan(0, piece));
+
+                // This overload bypasses the page cache, like the frames that will replace the zeros.
+                file.Write(_zeroed, [Zeros.AsMemory(0, piece)]);
                 _zeroed += piece;
             }
 
