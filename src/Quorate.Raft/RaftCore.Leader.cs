@@ -53,9 +53,12 @@ public sealed partial class RaftCore
     /// <summary>A link with this peer is up again, and it holds all that it ever acknowledged.</summary>
     public void PeerReturned(NodeId peer)
     {
-        if (_role is RoleState.Leader leader && leader.Peers.Find(peer) is { WentBack: true } progress)
+        if (_role is RoleState.Leader leader && leader.Peers.Find(peer) is { } progress)
         {
             progress.WentBack = false;
+
+            // A restarted member cannot serve reads until it hears from the leader.
+            leader.IsBeatDue = true;
         }
     }
 
