@@ -26,7 +26,10 @@ internal sealed class Scrubber : IDisposable
     // A shortage ends only at a quarter more than the reserve, so that it does not flap.
     private const int ReliefShare = 4;
 
+    private static readonly TimeSpan LogInterval = TimeSpan.FromMinutes(1);
+
     private readonly MemberOptions _options;
+    private readonly ILogger _logger;
     private readonly LoopClock _clock;
     private readonly StateInUse _state;
     private readonly SnapshotDirectory _snapshots;
@@ -37,10 +40,11 @@ internal sealed class Scrubber : IDisposable
     private volatile RecordAudit? _audit;
     private volatile bool _hasFoundChange;
     private volatile bool _isShortOfRoom;
+    private long _quietUntil;
 
     /// <param name="options">The settings of the member.</param>
     /// <param name="measureDisk">Measures the free space; null if there is no disk.</param>
-    /// <param name="logger">The logger for changes of the free space.</param>
+    /// <param name="logger">The logger for I/O errors and changes of the free space.</param>
     /// <param name="clock">The time of the group.</param>
     /// <param name="state">Its records.</param>
     /// <param name="files">Its log and its snapshots.</param>
@@ -50,6 +54,7 @@ internal sealed class Scrubber : IDisposable
         RecoveredGroup files, Action wantSnapshot)
     {
         _options = options;
+        _logger = logger;
         _clock = clock;
         _state = state;
         _snapshots = files.Checkpoints.Snapshots;
@@ -62,7 +67,7 @@ internal sealed class Scrubber : IDisposable
         [
             (WalkRecords(), _options.ElectionTicks),
             (WalkFiles(), FileRestFactor * RestTicks),
-            (WatchRoom(measureDisk, logger), 0),
+            (WatchRoom(measureDisk), 0),
         ];
     }
 
@@ -159,16 +164,27 @@ internal sealed class Scrubber : IDisposable
         }
     }
 
-    // A segment reports its own damage. An I/O error may pass, and the next walk tries again.
-    private static bool TryRead(Func<bool> step)
+    // A segment reports its own damage.
+    private bool TryRead(Func<bool> step)
     {
         try
         {
             return step();
         }
-        catch (StorageException)
+        catch (StorageException fault)
         {
+            LogIoError(fault);
             return false;
+        }
+    }
+
+    // It may pass, and the next walk tries again.
+    private void LogIoError(StorageException fault)
+    {
+        if (fault is not DamageException { MayPass: false } && _clock.Now >= _quietUntil)
+        {
+            _quietUntil = _clock.Now + _options.Ticks(LogInterval);
+            _logger.ScrubReadFailed((fault.InnerException as StorageException ?? fault).Message);
         }
     }
 
@@ -180,7 +196,7 @@ internal sealed class Scrubber : IDisposable
         }
         catch (StorageException fault)
         {
-            // An error of the system may pass, and the next walk tries again.
+            LogIoError(fault);
             if (fault is DamageException { MayPass: false } && _snapshots.List().Contains(snapshot))
             {
                 _snapshots.SetAside(snapshot.Last, fault);
@@ -209,7 +225,7 @@ internal sealed class Scrubber : IDisposable
         }
     }
 
-    private IEnumerator<long> WatchRoom(Func<DiskRoom?>? measure, ILogger logger)
+    private IEnumerator<long> WatchRoom(Func<DiskRoom?>? measure)
     {
         while (measure is not null)
         {
@@ -219,12 +235,12 @@ internal sealed class Scrubber : IDisposable
                 if (!_isShortOfRoom && room.FreeBytes < reserve)
                 {
                     _isShortOfRoom = true;
-                    logger.ShortOfRoom(_options.DataDirectory, room.FreeBytes >> 20, reserve >> 20);
+                    _logger.ShortOfRoom(_options.DataDirectory, room.FreeBytes >> 20, reserve >> 20);
                 }
                 else if (_isShortOfRoom && room.FreeBytes >= reserve + (reserve / ReliefShare))
                 {
                     _isShortOfRoom = false;
-                    logger.HasReserveAgain(_options.DataDirectory, room.FreeBytes >> 20);
+                    _logger.HasReserveAgain(_options.DataDirectory, room.FreeBytes >> 20);
                 }
             }
 

@@ -261,6 +261,11 @@ internal static partial class NodeLog
     public static partial void HasReserveAgain(this ILogger logger, string path, long freeMiB);
 
     [LoggerMessage(
+        1088, LogLevel.Error,
+        "The background check could not read stored data; check the disk. Logged at most once a minute. {Cause}")]
+    public static partial void ScrubReadFailed(this ILogger logger, string cause);
+
+    [LoggerMessage(
         1140, LogLevel.Warning,
         "The store uses {UsedMiB} MiB of memory. Puts will be rejected at {AlarmMiB} MiB to stay within the memory "
         + "limit of {LimitMiB} MiB. To prevent that, " + StoreMemory.Remedy + ".")]

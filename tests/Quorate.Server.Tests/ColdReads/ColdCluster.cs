@@ -102,5 +102,11 @@ public abstract class ColdCluster : IAsyncLifetime
 
     public sealed class OfOne() : ColdCluster("n1");
 
+    public sealed class Scrubbing : ColdCluster
+    {
+        public Scrubbing()
+            : base("n1") => Node.ScrubRest = TimeSpan.FromMilliseconds(50);
+    }
+
     public sealed class OfThree() : ColdCluster("n1", "n2", "n3");
 }

@@ -23,6 +23,9 @@ internal sealed class SlowDisk : IFileSystem
     /// <summary>Whether reads for clients fail with an I/O error.</summary>
     public bool Fails { get; set; }
 
+    /// <summary>Whether background reads do.</summary>
+    public bool FailsInBackground { get; set; }
+
     public void Hold() => _hold = new TaskCompletionSource();
 
     public void Release() => _hold?.TrySetResult();
@@ -64,7 +67,7 @@ internal sealed class SlowDisk : IFileSystem
         Interlocked.Add(ref _blocked, forClients);
         _hold?.Task.Wait();
         Interlocked.Add(ref _blocked, -forClients);
-        if (Fails && forClients > 0)
+        if (forClients > 0 ? Fails : FailsInBackground)
         {
             throw new StorageException(path, $"{path}: input/output error", inner: null);
         }

@@ -34,6 +34,8 @@ internal sealed class RunningNode(
     /// <summary>Log entries between two snapshots.</summary>
     public int SnapshotCount { get; set; } = 100_000;
 
+    public TimeSpan ScrubRest { get; set; } = TimeSpan.FromSeconds(10);
+
     /// <summary>The time limit of a request that names none; null for the default.</summary>
     public TimeSpan? RequestTimeout { get; set; }
 
@@ -110,6 +112,7 @@ internal sealed class RunningNode(
         QuotaBytes = QuotaBytes,
         HasDefaultQuota = HasDefaultQuota,
         SnapshotCount = SnapshotCount,
+        ScrubRest = ScrubRest,
         ElectionTimeout = ElectionTimeout,
     };
 

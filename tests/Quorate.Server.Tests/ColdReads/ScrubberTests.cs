@@ -1,0 +1,20 @@
+using Quorate.Server.Tests.Nodes;
+
+namespace Quorate.Server.Tests.ColdReads;
+
+/// <summary>A failing disk shows in the log before a client needs the data.</summary>
+[Collection("real nodes")]
+public sealed class ScrubberTests(ColdCluster.Scrubbing cluster) : IClassFixture<ColdCluster.Scrubbing>
+{
+    [Fact]
+    public async Task Disk_error_in_a_segment_is_logged()
+    {
+        cluster.Disk.FailsInBackground = true;
+
+        await Eventually.HoldsAsync(() => Task.FromResult(cluster.Log.Lines.Any(IsReport)));
+
+        Assert.Contains(".seg: input/output error", cluster.Log.Lines.Single(IsReport));
+
+        static bool IsReport(string line) => line.Contains("background check could not read");
+    }
+}
