@@ -22,18 +22,7 @@ internal sealed class SnapshotTaker(
     private bool _isWanted;
 
     /// <summary>Whether a step would do something.</summary>
-    public bool HasWork
-    {
-        get
-        {
-            if (IsUnderWay)
-            {
-                _pacer.Observe(UnflushedBytes);
-            }
-
-            return IsUnderWay && _pacer.MayStep;
-        }
-    }
+    public bool HasWork => IsUnderWay && _pacer.MayStep;
 
     /// <summary>Whether a new one may begin.</summary>
     public bool MayBegin => !IsUnderWay && _backOff.IsOver;
@@ -69,6 +58,11 @@ internal sealed class SnapshotTaker(
             inbox.Post(new NodeInput.SnapshotWanted());
         }
 
+        if (IsUnderWay)
+        {
+            _pacer.Observe(UnflushedBytes);
+        }
+
         _pacer.Tick();
     }
 
@@ -86,6 +80,7 @@ internal sealed class SnapshotTaker(
             }
 
             var before = checkpoint.WrittenBytes;
+            _pacer.Observe(UnflushedBytes);
             checkpoint.Step(_pacer.StepBytes);
             _pacer.Wrote(checkpoint.WrittenBytes - before);
         }
