@@ -3,7 +3,8 @@ namespace Quorate.Mvcc;
 /// <summary>What came of one committed entry. A plain put's result owns no memory.</summary>
 public readonly struct ApplyResult
 {
-    private readonly IReadOnlyList<KeyValue>? _prevKvs;
+    // A result is copied many times on its way to the client, so what a put does not need is kept apart.
+    private readonly Details? _details;
 
     /// <summary>Why nothing was done; <see cref="ApplyError.None"/> when it was.</summary>
     public ApplyError Error { get; init; }
@@ -15,19 +16,19 @@ public readonly struct ApplyResult
     public long Deleted { get; init; }
 
     /// <summary>The key-values before the change, where they were asked for (a put has none or one).</summary>
-    public IReadOnlyList<KeyValue> PrevKvs { get => _prevKvs ?? []; init => _prevKvs = value; }
+    public IReadOnlyList<KeyValue> PrevKvs { get => Rest.PrevKvs; init => _details = Rest with { PrevKvs = value }; }
 
     /// <summary>The lease that was granted or renewed.</summary>
     public Lease Lease { get; init; }
 
     /// <summary>The outcome of a transaction; null for any other command.</summary>
-    public TxnResult? Txn { get; init; }
+    public TxnResult? Txn { get => Rest.Txn; init => _details = Rest with { Txn = value }; }
 
     /// <summary>With <see cref="ApplyError.Conflict"/>: what broke the reads.</summary>
-    public Conflict? Conflict { get; init; }
+    public Conflict? Conflict { get => Rest.Conflict; init => _details = Rest with { Conflict = value }; }
 
     /// <summary>Where a pin or a reservation stood in the way: the claims of that moment.</summary>
-    public ClaimTable? Claims { get; init; }
+    public ClaimTable? Claims { get => Rest.Claims; init => _details = Rest with { Claims = value }; }
 
     /// <summary>
     /// The request id was known, and nothing was done. Error, revision and the count of deleted keys are those of the
@@ -36,15 +37,36 @@ public readonly struct ApplyResult
     public bool IsReplayed { get; init; }
 
     /// <summary>The log index of an <see cref="AuthCommand"/>; 0 for other commands.</summary>
-    internal ulong Index { get; init; }
+    internal ulong Index { get => Rest.Index; init => _details = Rest with { Index = value }; }
 
     /// <summary>Of a batch of renewals: the lease of each id, with id 0 where there is none.</summary>
-    internal Lease[]? Renewed { get; init; }
+    internal Lease[]? Renewed { get => Rest.Renewed; init => _details = Rest with { Renewed = value }; }
 
     /// <summary>The unread part of <see cref="Txn"/> or <see cref="PrevKvs"/>, which are not set yet.</summary>
-    internal PendingResult? Pending { get; init; }
+    internal PendingResult? Pending { get => Rest.Pending; init => _details = Rest with { Pending = value }; }
+
+    private Details Rest => _details ?? Details.None;
 
     /// <inheritdoc/>
     public override string ToString() =>
         Error == ApplyError.None ? $"revision {Revision}" : $"{Error} at revision {Revision}";
+
+    private sealed record Details
+    {
+        public static readonly Details None = new();
+
+        public IReadOnlyList<KeyValue> PrevKvs { get; init; } = [];
+
+        public TxnResult? Txn { get; init; }
+
+        public Conflict? Conflict { get; init; }
+
+        public ClaimTable? Claims { get; init; }
+
+        public ulong Index { get; init; }
+
+        public Lease[]? Renewed { get; init; }
+
+        public PendingResult? Pending { get; init; }
+    }
 }

@@ -274,7 +274,11 @@ public sealed class StateMachine : IDisposable
     /// Makes an empty state machine ready to be filled from a snapshot, first its keys; one batch, published by
     /// <see cref="EndRestore"/>.
     /// </summary>
-    internal void BeginRestore() => _table.BeginBatch(NextBatch);
+    internal void BeginRestore()
+    {
+        _table.BeginBatch(NextBatch);
+        _table.BeginRestore();
+    }
 
     internal void EndRestore(in MetaRow meta, ReplicatedTables tables)
     {

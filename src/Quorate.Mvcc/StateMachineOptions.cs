@@ -39,6 +39,9 @@ public sealed class StateMachineOptions
     /// <summary>While the keys take less memory than this, the cache may grow into the rest of it.</summary>
     internal long SharedCacheBytes { get; private set; }
 
+    /// <summary>Called with new memory that is about to be filled, to map its pages in one step.</summary>
+    internal Action<nint, int>? Prefault { get; private set; }
+
     /// <summary>For tests: the tables that a build of a later feature level has more.</summary>
     internal IReadOnlyList<ReplicatedTable> LaterTables { get; init; } = [];
 
@@ -72,10 +75,12 @@ public sealed class StateMachineOptions
     }
 
     /// <summary>A copy for a state machine that keeps its values in a record store.</summary>
-    internal StateMachineOptions WithStore(IRecordStore store, long valueCacheBytes, long sharedCacheBytes = 0)
+    internal StateMachineOptions WithStore(
+        IRecordStore store, long valueCacheBytes, long sharedCacheBytes = 0, Action<nint, int>? prefault = null)
     {
         var copy = (StateMachineOptions)MemberwiseClone();
         (copy.Store, copy.ValueCacheBytes, copy.SharedCacheBytes) = (store, valueCacheBytes, sharedCacheBytes);
+        copy.Prefault = prefault;
         return copy;
     }
 }

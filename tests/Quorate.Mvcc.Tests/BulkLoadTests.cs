@@ -21,12 +21,30 @@ public sealed unsafe class BulkLoadTests
         }
 
         var positions = expected.Select(entry => entry.Position).ToArray();
-        new KeySort(log.Chunks).Sort(positions);
+        new KeySort(log.Chunks).Sort(positions, new ulong[positions.Length]);
 
         Assert.Equal(
-            expected.OrderBy(entry => entry.Key, StringComparer.Ordinal).ThenBy(entry => entry.Position)
-                .Select(entry => entry.Position),
+            expected.GroupBy(entry => entry.Key, entry => entry.Position)
+                .OrderBy(key => key.Key, StringComparer.Ordinal)
+                .SelectMany(key => key.Select((position, age) => position | (age > 0 ? KeySort.RepeatBit : 0))),
             positions);
+    }
+
+    [Theory]
+    [InlineData("a")]
+    [InlineData("prefix")]
+    [InlineData("z")]
+    public void A_key_that_the_sample_misses_is_sorted_too(string outlier)
+    {
+        using var log = new RevisionLog(new MemoryRecordChunks(1 << 16, poison: false), 1 << 16);
+        var keys = Enumerable.Range(0, 1_000).Select(i => i == 1 ? outlier : $"prefix/{i}").ToArray();
+        var positions = Array.ConvertAll(keys, key => log.Append(StoreDriver.Bytes(key).Span, [], out _));
+        var expected = positions.ToArray();
+        Array.Sort(keys, expected, StringComparer.Ordinal);
+
+        new KeySort(log.Chunks).Sort(positions, new ulong[positions.Length]);
+
+        Assert.Equal(expected, positions);
     }
 
     [Fact]
@@ -38,7 +56,7 @@ public sealed unsafe class BulkLoadTests
             .ToArray();
         var expected = positions.Reverse().ToArray();
 
-        new KeySort(log.Chunks).Sort(positions);
+        new KeySort(log.Chunks).Sort(positions, new ulong[positions.Length]);
 
         Assert.Equal(expected, positions);
     }

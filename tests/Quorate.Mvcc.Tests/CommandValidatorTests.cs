@@ -114,13 +114,6 @@ public sealed class CommandValidatorTests
     }
 
     [Fact]
-    public void A_put_that_keeps_the_stored_value_is_not_brief()
-    {
-        Assert.True(CommandCodec.IsBrief(CommandCodec.ToBytes(Put("k"))));
-        Assert.False(CommandCodec.IsBrief(CommandCodec.ToBytes(Put("k") with { IgnoreValue = true })));
-    }
-
-    [Fact]
     public void One_path_must_not_write_a_key_twice()
     {
         TxnCommand[] duplicates =

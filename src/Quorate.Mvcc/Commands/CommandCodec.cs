@@ -52,9 +52,7 @@ public static class CommandCodec
 
     /// <summary>Whether applying a command takes a time that its size bounds, whatever the store holds.</summary>
     public static bool IsBrief(ReadOnlySpan<byte> source) =>
-        PutReader.FindPlainBody(source) is > 0 and var body
-            ? source[body..] is not [var flags, ..] || (flags & CommandFormat.IgnoreValueFlag) == 0
-            : source is [CommandFormat.Version, CommandFormat.LeaseRenew or CommandFormat.LeaseRenewBatch, 0, ..];
+        CommandCost.CountOperations(source) != CommandCost.Unbounded;
 
     /// <summary>Who asked for a command, and by which request; nobody where the bytes are no whole head.</summary>
     /// <exception cref="UnknownCommandException">The version or a flag is not known here.</exception>

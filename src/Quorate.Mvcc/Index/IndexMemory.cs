@@ -103,6 +103,16 @@ internal sealed unsafe class IndexMemory(int retiredMax, bool poison) : IDisposa
         NativeMemory.Free(head);
     }
 
+    /// <summary>Frees the nodes that were kept for reuse.</summary>
+    public void FreeSpares()
+    {
+        while (_spareLeaves.TryPop(out var block) || _spareInner.TryPop(out block))
+        {
+            BytesAllocated -= ((BlockHead*)block)->Bytes;
+            NativeMemory.Free((void*)block);
+        }
+    }
+
     /// <summary>Frees all blocks that are not in the tree; the tree's own are freed by its owner before.</summary>
     public void Dispose()
     {
@@ -111,15 +121,14 @@ internal sealed unsafe class IndexMemory(int retiredMax, bool poison) : IDisposa
             NativeMemory.Free((void*)retired.Block);
         }
 
-        foreach (var block in _spareLeaves.Concat(_spareInner).Concat(_poisoned))
+        FreeSpares();
+        foreach (var block in _poisoned)
         {
             NativeMemory.Free((void*)block);
         }
 
         _fresh.Clear();
         _held.Clear();
-        _spareLeaves.Clear();
-        _spareInner.Clear();
         _poisoned.Clear();
         BytesAllocated = 0;
     }

@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using System.Runtime.InteropServices;
 using System.Runtime.Intrinsics.X86;
 
@@ -84,7 +85,14 @@ internal unsafe struct IndexNode
     {
         if (suffix.Length >= sizeof(ulong))
         {
-            return System.Buffers.Binary.BinaryPrimitives.ReadUInt64BigEndian(suffix);
+            return BinaryPrimitives.ReadUInt64BigEndian(suffix);
+        }
+
+        // Two overlapping reads cover four to seven bytes.
+        if (suffix.Length >= sizeof(uint))
+        {
+            return ((ulong)BinaryPrimitives.ReadUInt32BigEndian(suffix) << 32)
+                | ((ulong)BinaryPrimitives.ReadUInt32BigEndian(suffix[^sizeof(uint)..]) << (64 - (8 * suffix.Length)));
         }
 
         ulong head = 0;

@@ -8,7 +8,8 @@ namespace Quorate.Mvcc;
 /// </summary>
 internal sealed unsafe class MemoryRecordChunks(int chunkBytes, bool poison) : IRecordChunks
 {
-    private const int SpareMax = 2;
+    // A checkpoint frees many chunks at once, and faulting their pages in again costs more than filling them.
+    private const int SpareMax = 32;
     private const ulong OffsetMask = (1UL << RecordChunk.OffsetBits) - 1;
 
     private readonly Stack<nint> _spare = new();
@@ -23,6 +24,9 @@ internal sealed unsafe class MemoryRecordChunks(int chunkBytes, bool poison) : I
 
     public long BytesAllocated { get; private set; }
 
+    /// <summary>Called with the memory of each new chunk, if set.</summary>
+    public Action<nint, int>? Prefault { get; set; }
+
     public RecordChunk Open(int capacity, long bornIn)
     {
         var number = _freeNumbers.Count > 0 ? _freeNumbers.Pop() : ++_lastNumber;
@@ -35,6 +39,7 @@ internal sealed unsafe class MemoryRecordChunks(int chunkBytes, bool poison) : I
         }
 
         var chunk = new RecordChunk(number, Allocate(capacity), capacity, bornIn);
+        Prefault?.Invoke(chunk.Address, capacity);
         _chunks[number] = chunk;
         Volatile.Write(ref _addresses[number], chunk.Address);
         BytesAllocated += capacity;
@@ -56,6 +61,13 @@ internal sealed unsafe class MemoryRecordChunks(int chunkBytes, bool poison) : I
         Free(chunk);
     }
 
+    /// <summary>Frees the chunks that were kept for reuse.</summary>
+    public void FreeSpares()
+    {
+        FreeAll(_spare);
+        _spare.Clear();
+    }
+
     public void Dispose()
     {
         foreach (var chunk in _chunks)
@@ -67,9 +79,8 @@ internal sealed unsafe class MemoryRecordChunks(int chunkBytes, bool poison) : I
         }
 
         Array.Clear(_chunks);
-        FreeAll(_spare);
+        FreeSpares();
         FreeAll(_poisoned);
-        _spare.Clear();
         _poisoned.Clear();
         BytesAllocated = 0;
     }

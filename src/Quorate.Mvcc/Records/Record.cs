@@ -14,13 +14,14 @@ namespace Quorate.Mvcc;
 internal unsafe struct Record
 {
     public const int HeadBytes = 64;
-    public const int LifetimeBytes = 3 * sizeof(long);
+    public const int LifetimeBytesMax = 3 * sizeof(long);
     public const int Alignment = 8;
 
     // Part of the size that quotas compare, so it must be the same in every release.
     private const int CostPerVersion = 80;
     private const uint TombstoneFlag = 1u << 31;
     private const uint LifetimeFlag = 1u << 30;
+    private const uint LeaseFlag = 1u << 29;
 
     /// <summary>Position of the key's version before this one; 0 is none, or none that can be asked for.</summary>
     public ulong Previous;
@@ -60,12 +61,12 @@ internal unsafe struct Record
     /// <summary>A header with nothing but its lengths.</summary>
     public Record(int keyLength, int valueLength)
     {
-        StoreInvariant.Holds((uint)keyLength < LifetimeFlag, "a key is shorter than 1 GiB");
+        StoreInvariant.Holds((uint)keyLength < LeaseFlag, "a key is shorter than 512 MiB");
         (_keyLengthAndFlags, ValueLength) = ((uint)keyLength, valueLength);
     }
 
     /// <summary>Bytes of the key.</summary>
-    public readonly int KeyLength => (int)(_keyLengthAndFlags & (LifetimeFlag - 1));
+    public readonly int KeyLength => (int)(_keyLengthAndFlags & (LeaseFlag - 1));
 
     /// <summary>Whether the key was deleted here.</summary>
     public bool IsTombstone
@@ -85,20 +86,26 @@ internal unsafe struct Record
 
     /// <summary>The fields that a tombstone and the first version of a key without a lease need not store.</summary>
     public readonly KeyLifetime Lifetime =>
-        HasLifetime ? *StoredLifetime : IsTombstone ? default : new KeyLifetime(ModRevision, Version: 1, Lease: 0);
+        HasLifetime ? new KeyLifetime(StoredLifetime[0], StoredLifetime[1], HasLease ? StoredLifetime[2] : 0)
+        : IsTombstone ? default
+        : new KeyLifetime(ModRevision, Version: 1, Lease: 0);
 
     /// <summary>Bytes from this record to the next.</summary>
-    public readonly int Bytes => BodyBytes + (HasLifetime ? LifetimeBytes : 0);
+    public readonly int Bytes => BodyBytes + LifetimeBytes;
+
+    /// <summary>The size of the stored lifetime. It ends before the lease if there is none.</summary>
+    public readonly int LifetimeBytes => (HasLifetime ? 2 * sizeof(long) : 0) + (HasLease ? sizeof(long) : 0);
 
     /// <summary>What the version adds to the size of the state, wherever its value is.</summary>
     public readonly int Cost => CostOf(KeyLength, ValueLength);
 
     private readonly bool HasLifetime => (_keyLengthAndFlags & LifetimeFlag) != 0;
 
+    private readonly bool HasLease => (_keyLengthAndFlags & LeaseFlag) != 0;
+
     private readonly int BodyBytes => BytesOf(KeyLength, Row == 0 ? ValueLength : 0);
 
-    private readonly KeyLifetime* StoredLifetime =>
-        (KeyLifetime*)((byte*)Unsafe.AsPointer(ref Unsafe.AsRef(in this)) + BodyBytes);
+    private readonly long* StoredLifetime => (long*)((byte*)Unsafe.AsPointer(ref Unsafe.AsRef(in this)) + BodyBytes);
 
     /// <summary>Bytes of a record without a stored lifetime.</summary>
     public static int BytesOf(int keyLength, int inlineValueLength) =>
@@ -132,6 +139,7 @@ internal unsafe struct Record
     }
 
     /// <summary>The version as a reader sees it, with the given value or none.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static StoredKeyValue Show(Record* record, ReadOnlySpan<byte> value)
     {
         var lifetime = record->Lifetime;
@@ -146,11 +154,11 @@ internal unsafe struct Record
         };
     }
 
-    /// <summary>Stores a lifetime in the <see cref="LifetimeBytes"/> after the record.</summary>
+    /// <summary>Stores a lifetime after the record, where <see cref="LifetimeBytesMax"/> must be free.</summary>
     public void Extend(in KeyLifetime lifetime)
     {
-        *StoredLifetime = lifetime;
-        _keyLengthAndFlags |= LifetimeFlag;
+        *(KeyLifetime*)StoredLifetime = lifetime;
+        _keyLengthAndFlags |= LifetimeFlag | (lifetime.Lease == 0 ? 0 : LeaseFlag);
     }
 }
 

@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace Quorate.Mvcc;
 
 /// <summary>
@@ -35,9 +37,9 @@ internal sealed unsafe class RevisionLog(IRecordChunks chunks, int chunkBytes) :
     {
         var bytes = Record.BytesOf(key.Length, value.Length);
         var tail = Count == 0 ? null : _parts[Count - 1].Chunk;
-        if (tail is null || tail.Capacity - tail.Used < bytes + Record.LifetimeBytes)
+        if (tail is null || tail.Capacity - tail.Used < bytes + Record.LifetimeBytesMax)
         {
-            tail = chunks.Open(Math.Max(chunkBytes, bytes + Record.LifetimeBytes), _batch);
+            tail = chunks.Open(Math.Max(chunkBytes, bytes + Record.LifetimeBytesMax), _batch);
             Add(tail);
         }
 
@@ -54,13 +56,14 @@ internal sealed unsafe class RevisionLog(IRecordChunks chunks, int chunkBytes) :
     }
 
     /// <summary>Sets the lifetime of the record that was just appended, after its other fields.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public void SetLifetime(Record* last, in KeyLifetime lifetime)
     {
         if (last->Lifetime != lifetime)
         {
             last->Extend(lifetime);
-            _parts[Count - 1].Chunk.Extend(Record.LifetimeBytes);
-            RecordBytes += Record.LifetimeBytes;
+            _parts[Count - 1].Chunk.Extend(last->LifetimeBytes);
+            RecordBytes += last->LifetimeBytes;
         }
     }
 

@@ -14,6 +14,9 @@ internal sealed unsafe class NativeBuffer : IDisposable
     /// <summary>Those bytes, valid until the buffer grows.</summary>
     public Span<byte> Span => new(_bytes, Length);
 
+    /// <summary>Where they are.</summary>
+    public nint Address => (nint)_bytes;
+
     /// <summary>Adds bytes for the caller to fill.</summary>
     public Span<byte> Append(int count)
     {

@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace Quorate.Mvcc;
 
 /// <summary>Reads the index of one segment file at a time, and walks through its entries.</summary>
@@ -41,6 +43,7 @@ internal sealed class SegmentIndex : IDisposable
     }
 
     /// <summary>The next entry, valid until another index is loaded.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public SegmentRow Next()
     {
         var row = SegmentRow.Read(_bytes.Span[_at..]);

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Runtime.CompilerServices;
 
 namespace Quorate.Mvcc;
 
@@ -34,6 +35,7 @@ internal readonly ref struct SegmentRow
         new() { Version = KvRow.Of(record, []), ValueLength = record->ValueLength, Checksum = record->Checksum };
 
     /// <summary>Decodes the first entry of a verified index.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static SegmentRow Read(ReadOnlySpan<byte> index) => new()
     {
         ValueLength = BinaryPrimitives.ReadInt32LittleEndian(index),

@@ -36,6 +36,9 @@ internal sealed unsafe class ValueCache : IDisposable
     /// <summary>The size of the ring.</summary>
     public long Bytes => _size;
 
+    /// <summary>How much can still be added before the first entry is overwritten.</summary>
+    public long UnusedBytes => Math.Max(0, _size - (_size / Shares) - Volatile.Read(ref _head));
+
     /// <summary>Whether a value is here, and not about to be overwritten.</summary>
     public bool Contains(long row) => Find(row, _size - (_size / Shares), out _) is not null;
 
@@ -53,7 +56,7 @@ internal sealed unsafe class ValueCache : IDisposable
         return Volatile.Read(ref _head) - position <= _size && StateFormat.Checksum(0, target) == checksum;
     }
 
-    /// <summary>Adds a verified value, unless it is too large.</summary>
+    /// <summary>Adds a value, unless it is too large. It need not be verified yet.</summary>
     public void Add(long row, ReadOnlySpan<byte> value)
     {
         var bytes = (value.Length + (2L * sizeof(long)) - 1) & -sizeof(long);

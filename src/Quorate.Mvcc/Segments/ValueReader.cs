@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Runtime.CompilerServices;
 
 namespace Quorate.Mvcc;
 
@@ -29,6 +30,7 @@ internal sealed unsafe class ValueReader : IDisposable
     public static ValueReader ForScan(SegmentSet? segments) => new(segments, isScan: true);
 
     /// <summary>Gets a value that needs no buffer, because it is in no file.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static bool TryReadFromMemory(SegmentSet? segments, Record* record, out ReadOnlySpan<byte> value)
     {
         value = segments is null ? Record.InlineValue(record)
@@ -52,19 +54,15 @@ internal sealed unsafe class ValueReader : IDisposable
             return false;
         }
 
-        var (segment, offset) = segments.Locate(record->Row);
         var buffer = ArrayPool<byte>.Shared.Rent(length);
-        var value = buffer.AsSpan(0, length);
-        var isResident =
-            segment.File.TryReadResident(offset, value) && StateFormat.Checksum(0, value) == record->Checksum;
-        if (isResident)
-        {
-            segments.Cache.Add(record->Row, value);
-        }
-
+        var isResident = TryReadFromPageCache(segments, record, buffer.AsSpan(0, length));
         ArrayPool<byte>.Shared.Return(buffer);
         return isResident;
     }
+
+    /// <summary>Copies a value that is in a file, if that is possible without waiting for the disk.</summary>
+    public static bool TryReadResident(SegmentSet segments, Record* record, Span<byte> target) =>
+        segments.Cache.TryRead(record->Row, record->Checksum, target) || TryReadFromPageCache(segments, record, target);
 
     /// <summary>The value of a record.</summary>
     public ReadOnlySpan<byte> Read(Record* record)
@@ -84,7 +82,7 @@ internal sealed unsafe class ValueReader : IDisposable
 
         var (segment, offset) = _segments!.Locate(record->Row);
         value = _files.Read(segment.File, offset, SegmentRow.Of(record));
-        cache?.Add(record->Row, value);
+        Cache(cache, segment, record->Row, value);
         return value;
     }
 
@@ -93,4 +91,25 @@ internal sealed unsafe class ValueReader : IDisposable
 
     /// <inheritdoc cref="SegmentReader.Dispose"/>
     public void Dispose() => _files.Dispose();
+
+    private static bool TryReadFromPageCache(SegmentSet segments, Record* record, Span<byte> target)
+    {
+        var (segment, offset) = segments.Locate(record->Row);
+        if (!segment.File.TryReadResident(offset, target) || StateFormat.Checksum(0, target) != record->Checksum)
+        {
+            return false;
+        }
+
+        Cache(segments.Cache, segment, record->Row, target);
+        return true;
+    }
+
+    private static void Cache(ValueCache? cache, Segment segment, long row, ReadOnlySpan<byte> value)
+    {
+        if (cache is not null)
+        {
+            cache.Add(row, value);
+            CacheWarmer.AddNeighbors(segment, row, cache);
+        }
+    }
 }

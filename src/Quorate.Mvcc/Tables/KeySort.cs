@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace Quorate.Mvcc;
 
 /// <summary>
@@ -6,33 +8,46 @@ namespace Quorate.Mvcc;
 /// </summary>
 internal sealed unsafe class KeySort(IRecordChunks records)
 {
+    /// <summary>Set in a sorted position whose key is the same as that of the position before it.</summary>
+    public const ulong RepeatBit = 2;
+
     // Of so few it is quicker to compare whole keys; and so it is done where keys are alike for very long.
     private const int FewCount = 24;
     private const int LevelsMax = 64;
+    private const int SampleCount = 64;
 
-    /// <summary>Sorts positions that ascend.</summary>
-    public void Sort(Span<ulong> positions) => Sort(positions, new ulong[positions.Length], depth: 0, level: 0);
+    /// <summary>Sorts positions that ascend. They keep their <see cref="KeyIndex.TombstoneBit"/>.</summary>
+    /// <param name="positions">The positions.</param>
+    /// <param name="scratch">Space for as many numbers.</param>
+    public void Sort(Span<ulong> positions, Span<ulong> scratch)
+    {
+        if (!positions.IsEmpty)
+        {
+            Sort(positions, scratch, depth: 0, level: 0);
+        }
+    }
 
     private void Sort(Span<ulong> positions, Span<ulong> heads, int depth, int level)
     {
-        // What all keys have in common does not tell them apart.
-        depth = CommonLength(positions, depth);
-        for (var i = 0; i < positions.Length; i++)
+        // What all keys have in common does not tell them apart. A sample usually finds it, which saves a pass.
+        var common = FindCommonPrefix(positions, depth, stride: (positions.Length / SampleCount) + 1);
+        while (!TryReadHeads(positions, common, heads))
         {
-            heads[i] = IndexNode.HeadOf(KeyAt(positions[i])[depth..]);
+            common = FindCommonPrefix(positions, depth, stride: 1);
         }
 
         heads.Sort(positions);
-        for (var first = 0; first < positions.Length;)
+        for (int first = 0, end = 1; first < positions.Length; first = end++)
         {
-            var count = heads[first..].IndexOfAnyExcept(heads[first]);
-            count = count < 0 ? positions.Length - first : count;
-            if (count > 1)
+            while (end < heads.Length && heads[end] == heads[first])
             {
-                SortAlike(positions.Slice(first, count), heads.Slice(first, count), depth + sizeof(ulong), level + 1);
+                end++;
             }
 
-            first += count;
+            if (end - first > 1)
+            {
+                SortAlike(positions[first..end], heads[first..end], common.Length + sizeof(ulong), level + 1);
+            }
         }
     }
 
@@ -41,11 +56,30 @@ internal sealed unsafe class KeySort(IRecordChunks records)
         if (positions.Length > FewCount && level < LevelsMax && AllReach(positions, depth))
         {
             Sort(positions, heads, depth, level);
+            return;
         }
-        else
+
+        positions.Sort(Compare);
+        for (var i = positions.Length - 1; i > 0; i--)
         {
-            positions.Sort(Compare);
+            positions[i] |= KeyAt(positions[i]).SequenceEqual(KeyAt(positions[i - 1])) ? RepeatBit : 0;
         }
+    }
+
+    private bool TryReadHeads(Span<ulong> positions, ReadOnlySpan<byte> common, Span<ulong> heads)
+    {
+        for (var i = 0; i < positions.Length; i++)
+        {
+            var key = KeyAt(positions[i]);
+            if (!key.StartsWith(common))
+            {
+                return false;
+            }
+
+            heads[i] = IndexNode.HeadOf(key[common.Length..]);
+        }
+
+        return true;
     }
 
     private bool AllReach(Span<ulong> positions, int depth)
@@ -61,24 +95,15 @@ internal sealed unsafe class KeySort(IRecordChunks records)
         return true;
     }
 
-    private int CommonLength(Span<ulong> positions, int depth)
+    private ReadOnlySpan<byte> FindCommonPrefix(Span<ulong> positions, int depth, int stride)
     {
-        if (positions.IsEmpty)
-        {
-            return depth;
-        }
-
         var common = KeyAt(positions[0]);
-        foreach (var position in positions)
+        for (var i = positions.Length - 1; i > 0 && common.Length > depth; i -= stride)
         {
-            common = common[..common.CommonPrefixLength(KeyAt(position))];
-            if (common.Length <= depth)
-            {
-                return depth;
-            }
+            common = common[..common.CommonPrefixLength(KeyAt(positions[i]))];
         }
 
-        return common.Length;
+        return common;
     }
 
     private int Compare(ulong left, ulong right)
@@ -87,5 +112,6 @@ internal sealed unsafe class KeySort(IRecordChunks records)
         return order != 0 ? order : left.CompareTo(right);
     }
 
-    private ReadOnlySpan<byte> KeyAt(ulong position) => Record.Key(records.At(position));
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private ReadOnlySpan<byte> KeyAt(ulong position) => Record.Key(records.At(KeyIndex.PositionOf(position)));
 }

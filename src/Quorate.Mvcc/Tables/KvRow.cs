@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Runtime.CompilerServices;
 
 namespace Quorate.Mvcc;
 
@@ -42,6 +43,7 @@ internal readonly ref struct KvRow
     public static uint KeyLengthOf(ReadOnlySpan<byte> row) => BinaryPrimitives.ReadUInt32LittleEndian(row[37..]);
 
     /// <summary>Decodes a row. All bytes after the key are its value.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static KvRow Read(ReadOnlySpan<byte> row)
     {
         var keyLength = (int)KeyLengthOf(row);

@@ -1,3 +1,6 @@
+using System.Runtime.CompilerServices;
+using System.Runtime.InteropServices;
+
 namespace Quorate.Mvcc;
 
 /// <summary>
@@ -8,7 +11,9 @@ internal sealed unsafe class KvTable : IVersionSink, IDisposable
 {
     private readonly IndexMemory _memory;
     private readonly List<long> _pins = [];
-    private int _restored;
+    private readonly MemoryRecordChunks _chunks;
+    private readonly Action<nint, int>? _prefault;
+    private readonly NativeBuffer _restored = new();
     private long _writtenBytes;
     private long _outdatedBytes;
     private long _givenUpBytes;
@@ -17,10 +22,11 @@ internal sealed unsafe class KvTable : IVersionSink, IDisposable
     public KvTable(StateMachineOptions options)
     {
         var poison = options.PoisonFreedMemory;
-        var chunks = new MemoryRecordChunks(options.ChunkBytes, poison);
-        Log = new RevisionLog(chunks, options.ChunkBytes);
+        _chunks = new MemoryRecordChunks(options.ChunkBytes, poison);
+        _prefault = options.Prefault;
+        Log = new RevisionLog(_chunks, options.ChunkBytes);
         _memory = new IndexMemory(options.RetiredNodesMax, poison);
-        Index = new KeyIndex(chunks, _memory);
+        Index = new KeyIndex(_chunks, _memory);
         Segments = options.Store is null ? null : new SegmentTable(Log, options);
     }
 
@@ -108,22 +114,26 @@ internal sealed unsafe class KvTable : IVersionSink, IDisposable
         return record;
     }
 
+    /// <summary>Prepares an empty table for the versions of a snapshot, which will fill every chunk at once.</summary>
+    public void BeginRestore() => _chunks.Prefault = _prefault;
+
     /// <summary>
     /// Takes in one version as a snapshot has it; versions come in revision order. Nothing finds them before
     /// <see cref="EndRestore"/>.
     /// </summary>
     public void Add(in KvRow row)
     {
-        Append(row.Key, row.Value, out var record);
-        Restore(record, row);
+        var position = Append(row.Key, row.Value, out var record);
+        Restore(record, position, row);
     }
 
     /// <summary>Like <see cref="Add(in KvRow)"/>, for a version whose value stays in a segment file.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public void Add(in SegmentRow row, long number)
     {
-        Log.Append(row.Version.Key, [], out var record);
+        var position = Log.Append(row.Version.Key, [], out var record);
         (record->Row, record->ValueLength, record->Checksum) = (number, row.ValueLength, row.Checksum);
-        Restore(record, row.Version);
+        Restore(record, position, row.Version);
     }
 
     /// <summary>
@@ -132,16 +142,19 @@ internal sealed unsafe class KvTable : IVersionSink, IDisposable
     /// </summary>
     public void EndRestore()
     {
-        var positions = new ulong[_restored];
-        var records = new RecordScan(Log.Sequence);
-        for (var i = 0; i < positions.Length; i++)
+        using (_restored)
         {
-            positions[i] = records.PositionOf(records.Next());
+            using var scratch = new NativeBuffer();
+            var heads = MemoryMarshal.Cast<byte, ulong>(scratch.Append(_restored.Length));
+            var positions = MemoryMarshal.Cast<byte, ulong>(_restored.Span);
+            _prefault?.Invoke(scratch.Address, scratch.Length);
+            new KeySort(_chunks).Sort(positions, heads);
+            scratch.Dispose();
+            Index.Build(positions[..LinkVersions(positions)]);
         }
 
-        new KeySort(Log.Chunks).Sort(positions);
-        Index.Build(positions.AsSpan(0, LinkVersions(positions)));
-        records = new RecordScan(Log.Sequence);
+        _chunks.Prefault = null;
+        var records = new RecordScan(Log.Sequence);
         for (var record = records.Next(); record is not null; record = records.Next())
         {
             Count(record, records.PositionOf(record));
@@ -179,8 +192,16 @@ internal sealed unsafe class KvTable : IVersionSink, IDisposable
         Segments?.Sweep(_pins);
     }
 
+    /// <summary>Frees the memory that was kept for reuse.</summary>
+    public void FreeSpares()
+    {
+        _chunks.FreeSpares();
+        _memory.FreeSpares();
+    }
+
     public void Dispose()
     {
+        _restored.Dispose();
         Index.Dispose();
         Log.Dispose();
         Segments?.Dispose();
@@ -198,28 +219,29 @@ internal sealed unsafe class KvTable : IVersionSink, IDisposable
         return position;
     }
 
-    private void Restore(Record* record, in KvRow row)
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private void Restore(Record* record, ulong position, in KvRow row)
     {
         record->IsTombstone = row.IsTombstone;
         record->ModRevision = row.ModRevision;
         record->SubRevision = row.SubRevision;
         Log.SetLifetime(record, row.Lifetime);
-        _restored++;
+        MemoryMarshal.Write(_restored.Append(sizeof(ulong)), ValueOf(record, position));
     }
 
     // Links the versions of each key, and leaves the index's values of the newest ones in front. Returns how many.
     private int LinkVersions(Span<ulong> positions)
     {
         var keys = 0;
-        for (var i = 0; i < positions.Length; i++)
+        foreach (var sorted in positions)
         {
-            var record = Log.Chunks.At(positions[i]);
-            if (keys > 0 && Record.Key(record).SequenceEqual(Record.Key(Index.RecordOf(positions[keys - 1]))))
+            var value = sorted & ~KeySort.RepeatBit;
+            if (value != sorted)
             {
-                Link(KeyIndex.PositionOf(positions[--keys]), record, positions[i]);
+                Link(KeyIndex.PositionOf(positions[--keys]), Index.RecordOf(value), KeyIndex.PositionOf(value));
             }
 
-            positions[keys++] = ValueOf(record, positions[i]);
+            positions[keys++] = value;
         }
 
         return keys;

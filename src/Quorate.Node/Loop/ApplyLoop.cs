@@ -407,8 +407,9 @@ internal sealed class ApplyLoop : IApplySink, IDisposable
 /// <summary>Committed entries on their way to apply.</summary>
 internal sealed class ApplyBatch
 {
-    // Some 100 puts: a few tenths of a millisecond, for which the node loop stands.
-    private const int BriefBytesMax = 32 * 1024;
+    // A few tenths of a millisecond, for which the node loop pauses.
+    private const int BriefOperationsMax = 160;
+    private const int BriefBytesMax = 192 * 1024;
 
     /// <summary>Which entries.</summary>
     public EntryRange Range { get; set; }
@@ -431,12 +432,17 @@ internal sealed class ApplyBatch
     /// <summary>Takes its measures, once it is filled.</summary>
     public void Measure()
     {
-        (Bytes, IsBrief) = (0, Records.Count > 0);
+        var operations = 0L;
+        Bytes = 0;
         foreach (var record in Records)
         {
             Bytes += record.Length;
-            IsBrief = IsBrief && Bytes <= BriefBytesMax
-                && CommandCodec.IsBrief(record.Span[EntryRecord.PayloadOffset..]);
+            if (operations <= BriefOperationsMax && Bytes <= BriefBytesMax)
+            {
+                operations += CommandCost.CountOperations(record.Span[EntryRecord.PayloadOffset..]);
+            }
         }
+
+        IsBrief = Records.Count > 0 && operations <= BriefOperationsMax && Bytes <= BriefBytesMax;
     }
 }

@@ -126,6 +126,7 @@ internal sealed class CheckpointDriver(
         if (isIdle && _mostMemorySinceTrim - machine.Stats.NativeBytes >= machine.Options.SegmentBytes / 4)
         {
             _mostMemorySinceTrim = 0;
+            machine.Table.FreeSpares();
             trimMemory?.Invoke();
         }
 

@@ -35,7 +35,7 @@ internal sealed class CheckpointStore
     {
         Snapshots = snapshots;
         Segments = new SegmentStore(snapshots);
-        StateOptions = options.WithStore(Segments, valueCacheBytes, sharedCacheBytes);
+        StateOptions = options.WithStore(Segments, valueCacheBytes, sharedCacheBytes, NativeHeap.Prefault);
     }
 
     /// <summary>The roots.</summary>

@@ -6,33 +6,31 @@ namespace Quorate.Node;
 public static class SideBySide
 {
     /// <summary>Returns, or throws, when both have ended. If both fail, what the first has thrown is thrown.</summary>
+    /// <remarks>
+    /// The second runs on the calling thread. Pass the work that allocates more native memory there: for any thread but
+    /// the main one, glibc grows the heap with one system call per page.
+    /// </remarks>
     public static void Run(Action first, Action second)
     {
         ArgumentNullException.ThrowIfNull(first);
-        ExceptionDispatchInfo? ofSecond = null;
-        var thread = new Thread(RunSecond) { Name = "quorate-start", IsBackground = true };
+        ExceptionDispatchInfo? ofFirst = null;
+        var thread = new Thread(() => ofFirst = Try(first)) { Name = "quorate-start", IsBackground = true };
         thread.Start();
+        var ofSecond = Try(second);
+        thread.Join();
+        (ofFirst ?? ofSecond)?.Throw();
+    }
+
+    private static ExceptionDispatchInfo? Try(Action work)
+    {
         try
         {
-            first();
+            work();
+            return null;
         }
-        finally
+        catch (Exception fault)
         {
-            thread.Join();
-        }
-
-        ofSecond?.Throw();
-
-        void RunSecond()
-        {
-            try
-            {
-                second();
-            }
-            catch (Exception fault)
-            {
-                ofSecond = ExceptionDispatchInfo.Capture(fault);
-            }
+            return ExceptionDispatchInfo.Capture(fault);
         }
     }
 }

@@ -5,6 +5,8 @@ namespace Quorate.Storage;
 /// <summary>The C library's heap, which holds the store's memory.</summary>
 internal static partial class NativeHeap
 {
+    private const int PopulateWrite = 23;
+
     private static bool _canTrim = OperatingSystem.IsLinux();
 
     /// <summary>Returns freed memory to the system. glibc otherwise keeps what lies between blocks in use.</summary>
@@ -20,6 +22,17 @@ internal static partial class NativeHeap
             _canTrim = false;
         }
     }
+
+    /// <summary>Maps the whole pages of a block, at half the cost of a fault for each. Needs Linux 5.14.</summary>
+    public static void Prefault(nint address, int length)
+    {
+        nint page = Environment.SystemPageSize;
+        var (first, end) = ((address + page - 1) & -page, (address + length) & -page);
+        _ = OperatingSystem.IsLinux() && end > first ? Advise(first, end - first, PopulateWrite) : 0;
+    }
+
+    [LibraryImport("libc", EntryPoint = "madvise")]
+    private static partial int Advise(nint address, nint length, int advice);
 
     [LibraryImport("libc", EntryPoint = "malloc_trim")]
     private static partial int MallocTrim(nuint pad);

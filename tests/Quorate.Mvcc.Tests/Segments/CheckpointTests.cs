@@ -233,6 +233,35 @@ public sealed class CheckpointTests
     }
 
     [Fact]
+    public void A_miss_caches_the_neighbors_and_a_damaged_one_is_still_not_returned()
+    {
+        using var store = Filled(keys: 40, segmentBytes: 1 << 16, cacheBytes: 1 << 20);
+        using var view = store.State.OpenView();
+        _files.Files[0].Bytes[20] ^= 1;
+
+        Assert.True(view.TryGet("key0020"u8, out _));
+        var read = _files.BytesRead;
+        var others = view.Range(new RangeQuery(StoreDriver.Bytes("key0001"), KeyRange.FromKey)).Kvs;
+
+        Assert.Equal(39, others.Count(kv => kv.Value.Span.SequenceEqual(StoreDriver.Bytes(Value).Span)));
+        Assert.Equal(read, _files.BytesRead);
+        Assert.Throws<InvalidDataException>(() => view.TryGet("key0000"u8, out _));
+    }
+
+    [Fact]
+    public void A_full_cache_reads_only_what_is_requested()
+    {
+        using var store = Filled(keys: 1000, segmentBytes: 1 << 16, cacheBytes: 1 << 16);
+        using var view = store.State.OpenView();
+        view.Range(new RangeQuery(KeyRange.FromKey, KeyRange.FromKey));
+        var read = _files.BytesRead;
+
+        Assert.True(view.TryGet("key0020"u8, out _));
+
+        Assert.Equal(Value.Length, _files.BytesRead - read);
+    }
+
+    [Fact]
     public void The_cache_gives_up_shared_memory_as_the_keys_grow_and_a_view_keeps_its_own()
     {
         using var store = new StoreDriver(StoreDriver.Tiny.WithStore(_files, 4096, sharedCacheBytes: 1 << 15));
@@ -254,9 +283,9 @@ public sealed class CheckpointTests
         Assert.Equal(Value.Length, _files.BytesRead);
     }
 
-    private StoreDriver Filled(int keys, int segmentBytes = 1024)
+    private StoreDriver Filled(int keys, int segmentBytes = 1024, int cacheBytes = 4096)
     {
-        var store = new StoreDriver(Checkpoints.Options(_files, segmentBytes));
+        var store = new StoreDriver(Checkpoints.Options(_files, segmentBytes, cacheBytes));
         for (var i = 0; i < keys; i++)
         {
             store.Put($"key{i:d4}", Value);

@@ -1,0 +1,80 @@
+using System.Buffers.Binary;
+
+namespace Quorate.Mvcc;
+
+/// <summary>Estimates from its bytes how long a command takes to apply; see docs/format/commands.md.</summary>
+internal static class CommandCost
+{
+    /// <summary>The cost of a command that may scan a range or read a stored value, or that is unknown.</summary>
+    public const int Unbounded = int.MaxValue;
+
+    private const int RenewalsPerOperation = 4;
+    private const int CompareLengthsOffset = 1 + 1 + sizeof(long);
+
+    /// <summary>About how many lookups of one key the command takes, or <see cref="Unbounded"/>.</summary>
+    public static int CountOperations(ReadOnlySpan<byte> command)
+    {
+        // The head of a command with a request id is longer, and its cost depends on the table of sessions.
+        var headBytes = command is [CommandFormat.Version, _, 0 or CommandFormat.PrincipalFlag, ..]
+            ? CommandHead.TryRead(command, out _, out _, out _)
+            : 0;
+        var body = command[headBytes..];
+        return headBytes == 0 ? Unbounded : command[1] switch
+        {
+            CommandFormat.Put => IsPlainPut(body) ? 1 : Unbounded,
+            CommandFormat.Txn => CountTxn(body),
+            CommandFormat.LeaseGrant or CommandFormat.LeaseRenew => 1,
+            CommandFormat.LeaseRenewBatch => 1 + (body.Length / sizeof(long) / RenewalsPerOperation),
+            _ => Unbounded,
+        };
+    }
+
+    private static bool IsPlainPut(ReadOnlySpan<byte> body) =>
+        body is not [var flags, ..] || (flags & CommandFormat.IgnoreValueFlag) == 0;
+
+    private static int CountTxn(ReadOnlySpan<byte> body)
+    {
+        if (body.Length < CommandFormat.TxnFixedBytes)
+        {
+            return Unbounded;
+        }
+
+        var (compares, operations) = (NumberAt(body, 0), NumberAt(body, 1) + NumberAt(body, 2));
+        body = body[CommandFormat.TxnFixedBytes..];
+        var count = 0;
+        for (; count < compares + operations; count++)
+        {
+            var length = count < compares ? MeasureBriefCompare(body) : MeasureBriefOperation(body);
+            if (length == 0 || length > body.Length)
+            {
+                return Unbounded;
+            }
+
+            body = body[(int)length..];
+        }
+
+        return Math.Max(1, count);
+    }
+
+    // 0 unless it compares a number of one key.
+    private static long MeasureBriefCompare(ReadOnlySpan<byte> compare) =>
+        compare.Length >= CommandFormat.CompareFixedBytes && compare[0] != (byte)CompareTarget.Value
+        && compare[CompareLengthsOffset..] is var lengths && NumberAt(lengths, 1) + NumberAt(lengths, 2) == 0
+            ? CommandFormat.CompareFixedBytes + NumberAt(lengths, 0)
+            : 0;
+
+    // 0 unless it writes one key or is a read, which apply leaves to the member that responds.
+    private static long MeasureBriefOperation(ReadOnlySpan<byte> operation) => operation switch
+    {
+        [CommandFormat.Put, _, _, _, _, .. var put] when IsPlainPut(put) => MeasureOperation(operation),
+        [CommandFormat.DeleteRange, _, _, _, _, _, _, _, _, _, 0, 0, 0, 0, ..] => MeasureOperation(operation),
+        [CommandFormat.Range, _, _, _, _, ..] => MeasureOperation(operation),
+        _ => 0,
+    };
+
+    private static long MeasureOperation(ReadOnlySpan<byte> operation) =>
+        CommandFormat.OperationFixedBytes + NumberAt(operation[1..], 0);
+
+    private static long NumberAt(ReadOnlySpan<byte> numbers, int at) =>
+        BinaryPrimitives.ReadUInt32LittleEndian(numbers[(at * sizeof(uint))..]);
+}

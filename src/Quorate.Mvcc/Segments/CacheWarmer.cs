@@ -1,0 +1,55 @@
+using System.Buffers;
+
+namespace Quorate.Mvcc;
+
+/// <summary>
+/// Fills an empty value cache quickly: a miss also caches the values next to it in the file. A small store is then read
+/// without system calls after a few thousand requests, and neighbors in the file are neighbors in the cache.
+/// </summary>
+internal static class CacheWarmer
+{
+    private const int WindowBytes = 16 << 10;
+    private const int RowsMax = 64;
+
+    /// <summary>Caches the values around a row, if they are in the page cache. Never waits for the disk.</summary>
+    /// <remarks>They are verified when they are read from the cache, since only their records have checksums.</remarks>
+    public static void AddNeighbors(Segment segment, long row, ValueCache cache)
+    {
+        if (cache.UnusedBytes < 2 * WindowBytes)
+        {
+            return;
+        }
+
+        var (offsets, ordinal) = (segment.Offsets, segment.OrdinalOf(row));
+        var (first, end) = (ordinal & -RowsMax, Math.Min((ordinal | (RowsMax - 1)) + 1, offsets.Length));
+        while (offsets[ordinal] - offsets[first] > WindowBytes)
+        {
+            first++;
+        }
+
+        while (end > ordinal && EndOf(end - 1) - offsets[ordinal] > WindowBytes)
+        {
+            end--;
+        }
+
+        if (end - first < 2)
+        {
+            return;
+        }
+
+        var buffer = ArrayPool<byte>.Shared.Rent(2 * WindowBytes);
+        var bytes = buffer.AsSpan(0, EndOf(end - 1) - offsets[first]);
+        for (var at = segment.File.TryReadResident(offsets[first], bytes) ? first : end; at < end; at++)
+        {
+            var neighbor = segment.Rows?[at] ?? segment.FirstRow + at;
+            if (!cache.Contains(neighbor))
+            {
+                cache.Add(neighbor, bytes[(offsets[at] - offsets[first])..(EndOf(at) - offsets[first])]);
+            }
+        }
+
+        ArrayPool<byte>.Shared.Return(buffer);
+
+        int EndOf(int at) => at + 1 < offsets.Length ? offsets[at + 1] : segment.Info.IndexOffset;
+    }
+}

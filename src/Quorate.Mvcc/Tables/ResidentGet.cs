@@ -1,0 +1,52 @@
+using System.Runtime.CompilerServices;
+
+namespace Quorate.Mvcc;
+
+/// <summary>
+/// The most common read, a get of the current value of one key, in one lookup. It never waits for the disk, so it needs
+/// no <see cref="ColdProbe"/> first.
+/// </summary>
+internal static unsafe class ResidentGet
+{
+    private const int ValueBytesMax = 8 << 10;
+
+    /// <summary>Like <see cref="RangeReader"/>. Null, with the sink untouched, for any other read.</summary>
+    [SkipLocalsInit]
+    public static RangeResult? TryRead(ReadView view, in RangeQuery query, IRangeSink sink)
+    {
+        if (query is not { RangeEnd.IsEmpty: true, Revision: <= 0, KeysOnly: false, CountOnly: false, Filters: false }
+            || query.Order == SortOrder.Descend || sink.Values != ValueUse.Bytes)
+        {
+            return null;
+        }
+
+        var reader = view.Reader;
+        var record = reader.Find(query.Key.Span, KvReader.Newest);
+        if (record is null)
+        {
+            return new RangeResult { Revision = view.Revision };
+        }
+
+        scoped ReadOnlySpan<byte> value;
+        if (!ValueReader.TryReadFromMemory(reader.Segments, record, out value))
+        {
+            Span<byte> copy = stackalloc byte[Math.Min(record->ValueLength, ValueBytesMax)];
+            if (copy.Length < record->ValueLength || !ValueReader.TryReadResident(reader.Segments!, record, copy))
+            {
+                return null;
+            }
+
+            value = copy;
+        }
+
+        var isTaken = sink.TryTake(Record.Show(record, value));
+        return new RangeResult
+        {
+            Revision = view.Revision,
+            Taken = isTaken ? 1 : 0,
+            Count = query.NoCount ? 0 : 1,
+            More = !isTaken,
+            Cursor = isTaken ? default : query.Key.ToArray(),
+        };
+    }
+}

@@ -1,0 +1,72 @@
+namespace Quorate.Mvcc.Tests;
+
+/// <summary>The fast path for gets agrees with the general one, and declines what would wait for the disk.</summary>
+public sealed class ResidentGetTests : IDisposable
+{
+    private readonly MemoryRecordStore _files = new();
+    private readonly StoreDriver _store;
+
+    public ResidentGetTests()
+    {
+        _store = new StoreDriver(Checkpoints.Options(_files));
+        _store.Put("in a file", "old");
+        _store.Put("in a file", "new");
+        _store.Put("empty", "");
+        _store.Put("deleted", "gone");
+        _store.Delete("deleted");
+        Checkpoints.Take(_store.State);
+        _store.Put("in the tail", "fresh");
+    }
+
+    [Theory]
+    [InlineData("in a file")]
+    [InlineData("in the tail")]
+    [InlineData("empty")]
+    [InlineData("deleted")]
+    [InlineData("absent")]
+    public void A_get_returns_what_a_range_does(string key)
+    {
+        using var view = _store.State.OpenView();
+        foreach (var (noCount, accepts) in new[] { (false, true), (true, true), (false, false) })
+        {
+            var query = new RangeQuery(StoreDriver.Bytes(key)) { NoCount = noCount };
+            var (fast, general) = (new Sink(accepts), new Sink(accepts));
+
+            var got = Assert.IsType<RangeResult>(ResidentGet.TryRead(view, query, fast));
+
+            Assert.Equal(Describe(view.Range(query, general), general), Describe(got, fast));
+        }
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_cold_or_damaged_value_is_left_to_the_general_path(bool isCold)
+    {
+        using var view = _store.State.OpenView();
+        var sink = new Sink(accepts: true);
+        _files.IsResident = !isCold;
+        _files.Files[0].Bytes[_files.Files[0].Bytes.AsSpan().IndexOf("new"u8)] ^= isCold ? (byte)0 : (byte)1;
+
+        Assert.Null(ResidentGet.TryRead(view, new RangeQuery(StoreDriver.Bytes("in a file")), sink));
+
+        Assert.Empty(sink.Seen);
+    }
+
+    public void Dispose() => _store.Dispose();
+
+    private static string Describe(RangeResult result, Sink sink) =>
+        $"{result.Error} {result.Revision} {result.Taken} {result.Count} {result.More} "
+        + $"{Convert.ToHexString(result.Cursor.Span)} {string.Join(',', sink.Seen)}";
+
+    private sealed class Sink(bool accepts) : IRangeSink
+    {
+        public List<string> Seen { get; } = [];
+
+        public bool TryTake(in StoredKeyValue kv)
+        {
+            Seen.Add($"{Convert.ToHexString(kv.Value)} {kv.CreateRevision} {kv.ModRevision} {kv.Version}");
+            return accepts;
+        }
+    }
+}
