@@ -133,14 +133,21 @@ public sealed class LogArena
     public void Persisted(WriteId upTo)
     {
         _persisted = upTo > _persisted ? upTo : _persisted;
-        Release();
+        Release(_options.CacheBytes);
     }
 
     /// <summary>Every apply batch up to this one is applied.</summary>
     public void AppliedBatch(ulong upTo)
     {
         _applied = Math.Max(upTo, _applied);
-        Release();
+        Release(_options.CacheBytes);
+    }
+
+    /// <summary>Drops the cache for slow peers and the free chunks. Records that are still needed stay.</summary>
+    internal void Shrink()
+    {
+        Release(cacheBytes: 0);
+        _free.Clear();
     }
 
     private ArenaChunk ChunkFor(int length)
@@ -173,9 +180,9 @@ public sealed class LogArena
         }
     }
 
-    private void Release()
+    private void Release(long cacheBytes)
     {
-        while (_chunks.TryPeek(out var oldest) && MayGo(oldest))
+        while (_chunks.TryPeek(out var oldest) && MayGo(oldest, cacheBytes))
         {
             _chunks.Dequeue();
             Bytes -= oldest.Bytes.Length;
@@ -194,12 +201,12 @@ public sealed class LogArena
         }
     }
 
-    private bool MayGo(ArenaChunk chunk) =>
+    private bool MayGo(ArenaChunk chunk, long cacheBytes) =>
         chunk != _current
         && chunk.LastIndex <= _handed
         && chunk.LastWrite <= _persisted
         && chunk.LastApply <= _applied
-        && Bytes - chunk.Bytes.Length >= _options.CacheBytes;
+        && Bytes - chunk.Bytes.Length >= cacheBytes;
 
     private bool TryFind(LogIndex index, out Place place)
     {

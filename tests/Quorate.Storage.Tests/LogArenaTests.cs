@@ -83,6 +83,25 @@ public sealed class LogArenaTests
     }
 
     [Fact]
+    public void Shrinking_drops_the_cache_but_not_what_apply_still_needs()
+    {
+        var arena = new LogArena(new LogArenaOptions { ChunkBytes = 256, CacheBytes = 1 << 20 });
+        for (ulong index = 1; index <= 20; index++)
+        {
+            arena.Reserve(WalHarness.Id(index, 1), 100);
+        }
+
+        arena.HandedToDisk(new WriteId(1), Range(1, 20));
+        arena.HandedToApply(1, Range(11, 20));
+        arena.Persisted(new WriteId(1));
+        Assert.Equal(1ul, arena.First.Value);
+
+        arena.Shrink();
+
+        Assert.Equal(11ul, arena.First.Value);
+    }
+
+    [Fact]
     public void Large_record_gets_a_chunk_of_its_size()
     {
         _arena.Reserve(WalHarness.Id(1, 1), 10_000).Fill(7);

@@ -47,7 +47,7 @@ internal sealed class ServeRun(ServeSettings start, bool verbose, TextWriter err
                 ? TraceExport.Start(to, _settings.Name, loggers.CreateLogger(Category))
                 : null;
             var server = await StartAsync(loggers, stop.Token);
-            ReleaseStartupMemory();
+            using var collector = IdleCollector.Start(() => server.Member.Raft.Commit);
             var guest = Guest?.Invoke(server, stop.Token);
             await Task.WhenAny(server.Stopped, guest ?? parentGone);
             if (guest is not null)
@@ -75,17 +75,6 @@ internal sealed class ServeRun(ServeSettings start, bool verbose, TextWriter err
         catch (Exception e) when (IsExpected(e))
         {
             return Refuse(e);
-        }
-    }
-
-    // Reading the WAL leaves two segments' worth of large arrays, which would stay until a full collection. With a
-    // large heap they do not matter, and the pause would.
-    private static void ReleaseStartupMemory()
-    {
-        const long HeapBytesMax = 128 << 20;
-        if (GC.GetTotalMemory(forceFullCollection: false) < HeapBytesMax)
-        {
-            GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
         }
     }
 

@@ -154,6 +154,7 @@ internal sealed partial class NodeLoop
 
         // Once a turn: after a pause no link is called silent for what already lies in the inbox.
         _link.Tick();
+        _entries.Tick(_context.Clock.Now);
         MeasureLines();
         _ = TryCommitWithoutSpace();
         _requests.Tick();

@@ -17,16 +17,21 @@ internal sealed class EntryRecords
     // Copied within a turn, which heartbeats wait for.
     private const int TailBytesMax = 4 << 20;
 
+    private static readonly TimeSpan IdleAfter = TimeSpan.FromSeconds(1);
+
     private readonly LogArena _arena;
     private readonly CoreView _core;
     private readonly GroupId _group;
+    private readonly long _idleTicks;
     private LogIndex _last;
+    private (LogIndex Last, long Since) _unchanged;
 
     public EntryRecords(GroupContext context, CoreView core)
     {
         _arena = new LogArena(new LogArenaOptions { CacheBytes = context.Options.EntryCacheBytes });
         _core = core;
         _group = context.Group;
+        _idleTicks = context.Options.Ticks(IdleAfter);
         _last = core.Last.Index;
     }
 
@@ -35,6 +40,16 @@ internal sealed class EntryRecords
 
     /// <summary>Every hand-over to apply up to this one is applied.</summary>
     public void AppliedBatch(ulong number) => _arena.AppliedBatch(number);
+
+    /// <summary>Frees the cached records once the log has stopped growing. Slow peers then use the WAL.</summary>
+    public void Tick(long now)
+    {
+        _unchanged = _unchanged.Last == _last ? _unchanged : (_last, now);
+        if (now - _unchanged.Since >= _idleTicks)
+        {
+            _arena.Shrink();
+        }
+    }
 
     /// <summary>Makes the records of proposals that the core has taken.</summary>
     public void Make(

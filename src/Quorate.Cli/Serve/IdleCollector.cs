@@ -1,0 +1,73 @@
+using Quorate.Raft;
+
+namespace Quorate.Cli.Serve;
+
+/// <summary>
+/// Returns the managed heap's garbage to the system when the node is idle. Startup and bursts of writes leave tens of
+/// megabytes of buffers, and an idle process allocates too little to trigger a collection.
+/// </summary>
+/// <param name="commitIndex">Returns the node's commit index.</param>
+/// <param name="managedHeap">The heap to collect.</param>
+internal sealed class IdleCollector(Func<LogIndex> commitIndex, IdleCollector.IManagedHeap managedHeap)
+{
+    // The node frees its cached log entries after a second without writes.
+    private const int IdleChecksMin = 5;
+    private const long AllocatedBytesMax = 2 << 20;
+    private const long GrowthBytesMin = 16 << 20;
+
+    // The pause grows with the number of objects.
+    private const long SmallObjectBytesMax = 32 << 20;
+
+    private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(250);
+
+    private LogIndex _lastCommit;
+    private int _checksWithoutWrites;
+    private long _allocated;
+    private long _committedAfterCollection;
+
+    /// <summary>What it needs of the garbage collector.</summary>
+    internal interface IManagedHeap
+    {
+        /// <summary>The bytes ever allocated, and the sizes as of the last collection.</summary>
+        (long Allocated, long Committed, long SmallObjects) Measure();
+
+        /// <summary>Collects all garbage and returns the free memory to the system.</summary>
+        void Collect();
+    }
+
+    /// <summary>Checks this process periodically, until the result is disposed.</summary>
+    public static IDisposable Start(Func<LogIndex> commitIndex)
+    {
+        var collector = new IdleCollector(commitIndex, new ProcessHeap());
+        return TimeProvider.System.CreateTimer(_ => collector.Check(), state: null, Interval, Interval);
+    }
+
+    /// <summary>Collects if the node has been idle and the heap has grown.</summary>
+    public void Check()
+    {
+        var (commit, heap) = (commitIndex(), managedHeap.Measure());
+        _checksWithoutWrites = commit == _lastCommit ? Math.Min(_checksWithoutWrites + 1, IdleChecksMin) : 0;
+        var isIdle = _checksWithoutWrites == IdleChecksMin && heap.Allocated - _allocated <= AllocatedBytesMax;
+        (_lastCommit, _allocated) = (commit, heap.Allocated);
+        _committedAfterCollection = Math.Min(_committedAfterCollection, heap.Committed);
+        if (isIdle && heap.Committed - _committedAfterCollection >= GrowthBytesMin
+            && heap.SmallObjects <= SmallObjectBytesMax)
+        {
+            managedHeap.Collect();
+            _committedAfterCollection = managedHeap.Measure().Committed;
+        }
+    }
+
+    private sealed class ProcessHeap : IManagedHeap
+    {
+        public (long Allocated, long Committed, long SmallObjects) Measure()
+        {
+            var info = GC.GetGCMemoryInfo();
+            var small = info.GenerationInfo[1].SizeAfterBytes + info.GenerationInfo[2].SizeAfterBytes;
+            return (GC.GetTotalAllocatedBytes(), info.TotalCommittedBytes, small);
+        }
+
+        public void Collect() =>
+            GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
+    }
+}

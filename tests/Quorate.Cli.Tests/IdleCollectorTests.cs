@@ -1,0 +1,70 @@
+using Quorate.Cli.Serve;
+using Quorate.Raft;
+
+namespace Quorate.Cli.Tests;
+
+/// <summary>A forced collection pauses the node, so it happens only when the node is idle and can gain.</summary>
+public sealed class IdleCollectorTests : IdleCollector.IManagedHeap
+{
+    private const long MiB = 1 << 20;
+
+    private readonly IdleCollector _collector;
+    private LogIndex _commit;
+    private (long Allocated, long Committed, long SmallObjects) _heap = (0, 60 * MiB, 5 * MiB);
+    private int _collections;
+
+    public IdleCollectorTests() => _collector = new IdleCollector(() => _commit, this);
+
+    [Fact]
+    public void An_idle_node_collects_once_until_the_heap_grows_again()
+    {
+        Wait(checks: 4);
+        Assert.Equal(0, _collections);
+
+        Wait(checks: 100);
+        Assert.Equal(1, _collections);
+
+        _heap.Committed += 20 * MiB;
+        Wait(checks: 1);
+        Assert.Equal(2, _collections);
+    }
+
+    [Fact]
+    public void A_node_that_commits_writes_does_not_collect()
+    {
+        Wait(checks: 100, () => _commit = _commit.Next);
+
+        Assert.Equal(0, _collections);
+    }
+
+    [Fact]
+    public void A_node_that_is_busy_with_reads_does_not_collect()
+    {
+        Wait(checks: 100, () => _heap.Allocated += 10 * MiB);
+
+        Assert.Equal(0, _collections);
+    }
+
+    [Fact]
+    public void A_heap_with_many_objects_is_left_alone()
+    {
+        _heap = (0, 500 * MiB, 200 * MiB);
+
+        Wait(checks: 100);
+
+        Assert.Equal(0, _collections);
+    }
+
+    (long Allocated, long Committed, long SmallObjects) IdleCollector.IManagedHeap.Measure() => _heap;
+
+    void IdleCollector.IManagedHeap.Collect() => (_collections, _heap.Committed) = (_collections + 1, 20 * MiB);
+
+    private void Wait(int checks, Action? meanwhile = null)
+    {
+        for (var i = 0; i < checks; i++)
+        {
+            meanwhile?.Invoke();
+            _collector.Check();
+        }
+    }
+}
