@@ -10,7 +10,7 @@ namespace Quorate.Server.Services;
 internal sealed class OpenBackup(ReadView view, IHostedMember member) : IDisposable
 {
     // While the cluster commits writes, a backup rests this many times as long as it has worked.
-    private const int RestFactor = 3;
+    private const int RestFactor = 6;
 
     private static readonly TimeSpan RestMin = TimeSpan.FromMilliseconds(2);
     private static readonly TimeSpan RestMax = TimeSpan.FromMilliseconds(20);
