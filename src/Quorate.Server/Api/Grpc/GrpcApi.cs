@@ -1,11 +1,5 @@
-using System.Diagnostics;
-using Grpc.AspNetCore.Server;
-using Grpc.AspNetCore.Server.Model;
 using Grpc.Core;
-using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
-using Microsoft.AspNetCore.Routing;
-using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Quorate.Server.Api.Grpc.Direct;
 using Quorate.Server.Api.Grpc.Gateway;
@@ -15,20 +9,15 @@ using Quorate.Server.Services;
 
 namespace Quorate.Server.Api.Grpc;
 
-/// <summary>
-/// etcd's v3 API over gRPC: the packages' own pipeline, without a host around it. What it does not know is answered
-/// as UNIMPLEMENTED.
-/// </summary>
+/// <summary>etcd's v3 API: over gRPC, as JSON, and for callers in this process.</summary>
 internal sealed class GrpcApi : IAsyncDisposable
 {
     // As etcd: a request that is larger than a command may be, but not by more than this, is refused in words; a larger
     // one by the transport.
     private const int OverheadBytes = 512 << 10;
 
-    private readonly ServiceProvider _container;
-    private readonly RequestDelegate _pipeline;
-    private readonly Dictionary<string, RequestDelegate> _methods = new(StringComparer.Ordinal);
-    private readonly List<IMethod> _served = [];
+    // Both are built on first use. In a native executable that takes a tenth of a second, a third of a restart.
+    private readonly Lazy<GrpcPipeline> _pipeline;
     private readonly Lazy<JsonGateway> _gateway;
     private readonly LeaderRelay _relay;
 
@@ -43,41 +32,17 @@ internal sealed class GrpcApi : IAsyncDisposable
         ServiceLayer services, ServerOptions options, TimeProvider time, ServerMetrics metrics,
         Action<Exception> mustStop, ILoggerFactory loggers)
     {
-        var container = new ServiceCollection();
-        container.AddSingleton(loggers);
-        container.AddSingleton(typeof(ILogger<>), typeof(Logger<>));
-        container.AddSingleton(static _ => new DiagnosticListener("Quorate.Server"));
-        container.AddRouting();
-        container.AddGrpc(grpc =>
-        {
-            grpc.MaxReceiveMessageSize = options.Limits.RequestBytes + OverheadBytes;
-            grpc.MaxSendMessageSize = null;
-        });
-
-        // After the package has added its own providers, which do not bound what they decompress.
-        container.PostConfigure<GrpcServiceOptions>(
-            grpc => grpc.CompressionProviders = [new GzipRequests(options.Limits.RequestBytes + OverheadBytes)]);
-
+        var messageBytesMax = options.Limits.RequestBytes + OverheadBytes;
         _relay = new LeaderRelay(services, time);
         var edge = new GrpcEdge(services, _relay, time, metrics, mustStop);
         var all = new GrpcServices(services, new GrpcCalls(services, time), _relay, time, options.Limits);
         var handlers = all.BindAll(new InProcessHandlers(edge));
         InProcess = new InProcessCalls(handlers);
-        Direct = new DirectMethods(all.Kv, edge, loggers.CreateLogger("Quorate.Server"));
+        Direct = new DirectMethods(all.Kv, all.Leases, edge, loggers.CreateLogger("Quorate.Server"));
         Protocol.KV.BindService(Direct, all.Kv);
         Protocol.Lease.BindService(Direct, all.Leases);
-        _gateway = new Lazy<JsonGateway>(() => new JsonGateway(
-            all.BindAll(new GatewayMethods(handlers)), options.Limits.RequestBytes + OverheadBytes, loggers));
-
-        // One for all calls: otherwise one is made, by reflection, for each.
-        var wire = new WireMethods(all, edge);
-        _container = container.AddSingleton(wire).AddSingleton<IServiceMethodProvider<WireMethods>>(wire)
-            .BuildServiceProvider();
-
-        var app = new ApplicationBuilder(_container);
-        app.UseRouting();
-        app.UseEndpoints(Map);
-        _pipeline = app.Build();
+        _gateway = new(() => new JsonGateway(all.BindAll(new GatewayMethods(handlers)), messageBytesMax, loggers));
+        _pipeline = new(() => new GrpcPipeline(new WireMethods(all, edge), messageBytesMax, loggers));
     }
 
     /// <summary>The same services for callers in this process.</summary>
@@ -90,25 +55,14 @@ internal sealed class GrpcApi : IAsyncDisposable
     public JsonGateway Gateway => _gateway.Value;
 
     /// <summary>Every method that is served.</summary>
-    public IReadOnlyList<IMethod> Methods => _served;
+    public IReadOnlyList<IMethod> Methods => _pipeline.Value.Methods;
 
     /// <summary>Whether a request speaks gRPC.</summary>
     public static bool IsSpokenBy(HttpRequest request) =>
         request.ContentType?.StartsWith("application/grpc", StringComparison.OrdinalIgnoreCase) == true;
 
     /// <summary>Answers one call.</summary>
-    public Task HandleAsync(HttpContext http)
-    {
-        // All of them are there once: no call needs a scope of its own.
-        http.RequestServices = _container;
-
-        // Routing is left what is not simply a call of one of our methods.
-        var request = http.Request;
-        var serve = HttpMethods.IsPost(request.Method) && _methods.TryGetValue(request.Path.Value ?? "", out var method)
-            ? method
-            : _pipeline;
-        return request.Headers.GrpcEncoding.Count > 0 ? GzipRequests.ServeAsync(http, serve) : serve(http);
-    }
+    public Task HandleAsync(HttpContext http) => _pipeline.Value.HandleAsync(http);
 
     /// <summary>Answers one call out of the pipeline of a host.</summary>
     public async Task HandleForHostAsync(HttpContext http)
@@ -131,19 +85,6 @@ internal sealed class GrpcApi : IAsyncDisposable
     public ValueTask DisposeAsync()
     {
         _relay.Dispose();
-        return _container.DisposeAsync();
-    }
-
-    private void Map(IEndpointRouteBuilder routes)
-    {
-        routes.MapGrpcService<WireMethods>();
-        foreach (var endpoint in routes.DataSources.SelectMany(static source => source.Endpoints))
-        {
-            if (endpoint.Metadata.GetMetadata<GrpcMethodMetadata>() is { } known)
-            {
-                _methods.Add(known.Method.FullName, endpoint.RequestDelegate!);
-                _served.Add(known.Method);
-            }
-        }
+        return _pipeline.IsValueCreated ? _pipeline.Value.DisposeAsync() : default;
     }
 }

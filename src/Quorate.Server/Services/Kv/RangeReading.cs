@@ -94,9 +94,18 @@ internal sealed class RangeReading
         try
         {
             using var view = member.OpenView();
-            return Authorizer.Check(options.Caller, Privilege.Read(query), view) ?? await values.RunAsync(
-                ValueReads.IsCold(view, query), (view, query, sink),
-                static of => Read(of.view, of.query, of.sink), options.CallerGone);
+            if (Authorizer.Check(options.Caller, Privilege.Read(query), view) is { } denial)
+            {
+                return denial;
+            }
+
+            return ResidentGet.TryRead(view, query, sink) is { } got
+                ? got
+                : await values.RunAsync(
+                    ValueReads.IsCold(view, query),
+                    (view, query, sink),
+                    static of => Read(of.view, of.query, of.sink),
+                    options.CallerGone);
         }
         catch (MemberRestartingException restarting)
         {

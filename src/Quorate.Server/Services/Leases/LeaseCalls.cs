@@ -18,7 +18,8 @@ internal sealed class LeaseCalls(IHostedMember member, KvCalls kv, Proposer prop
 
     private static readonly Failure NoLease = new(FailureCode.LeaseNotFound, "lease 0 does not exist");
 
-    private readonly CryptoRandom _random = new();
+    // Ids ascend from a random start, so that new leases are neighbors in the table, which is much faster to update.
+    private ulong _lastId = new CryptoRandom().Next();
 
     /// <summary>Grants a lease. A time to live below the minimum is raised to it.</summary>
     /// <param name="id">Its id; 0 to have one chosen.</param>
@@ -31,7 +32,7 @@ internal sealed class LeaseCalls(IHostedMember member, KvCalls kv, Proposer prop
             return new Failure(FailureCode.LeaseTooLong, $"the TTL of a lease is at most {SecondsMax} seconds");
         }
 
-        var chosen = id != 0 ? id : (long)(_random.Next() >> 1) | 1;
+        var chosen = id != 0 ? id : (long)((Interlocked.Increment(ref _lastId) << 2) >> 1) | 1;
         var grant = new LeaseGrantCommand(chosen, Math.Max(seconds, secondsMin));
         return Settle(await kv.WriteAsync(grant, options));
     }

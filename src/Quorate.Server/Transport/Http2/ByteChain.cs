@@ -56,6 +56,14 @@ internal sealed class ByteChain : IBufferWriter<byte>
         }
     }
 
+    /// <summary>Takes over an array from the shared pool, without copying it.</summary>
+    public void Adopt(byte[] rented, int length)
+    {
+        var piece = new Piece(rented) { End = length };
+        Link(piece, piece);
+        Length += length;
+    }
+
     /// <summary>Writes the same bytes to another chain.</summary>
     public void CopyTo(ByteChain other)
     {

@@ -199,7 +199,8 @@ internal sealed class Http2Receiver(Http2Client client, Http2Handlers handlers)
         {
             inline.Write(bytes, isEnd);
         }
-        else if (stream.Direct is { IsStreaming: false } && !isEnd && stream.Received <= DirectBytesMax)
+        else if (stream.Direct is { IsStreaming: false } direct && !isEnd && stream.Received <= DirectBytesMax
+            && (stream.Gathered is not null || direct.AnnouncedLength(bytes) <= DirectBytesMax))
         {
             (stream.Gathered ??= []).AddRange(bytes);
         }

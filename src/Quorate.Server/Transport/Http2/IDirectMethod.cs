@@ -11,6 +11,9 @@ internal interface IDirectMethod
     /// </summary>
     bool IsStreaming => false;
 
+    /// <summary>The length that a request announces in its first bytes; 0 if they do not say.</summary>
+    long AnnouncedLength(ReadOnlySpan<byte> start) => 0;
+
     /// <summary>When a call that begins now expires; null for never.</summary>
     DateTime? DeadlineOf(RequestHead head);
 

@@ -29,6 +29,10 @@ internal sealed class DirectMethod<TRequest, TResponse>(
     public DateTime? DeadlineOf(RequestHead head) => GrpcTimeout.DeadlineOf(head.Find("grpc-timeout"));
 
     /// <inheritdoc/>
+    public long AnnouncedLength(ReadOnlySpan<byte> start) =>
+        start.Length < HeadBytes ? 0 : HeadBytes + (long)BinaryPrimitives.ReadUInt32BigEndian(start[1..]);
+
+    /// <inheritdoc/>
     public bool TryAnswer(Http2Client client, Http2Stream stream, ReadOnlySpan<byte> body)
     {
         if (Parse(body) is not { } request)

@@ -8,11 +8,14 @@ using Quorate.Server.Transport.Http2;
 namespace Quorate.Server.Api.Grpc.Direct;
 
 /// <summary>
-/// Put, Range, Txn and LeaseKeepAlive without the gRPC package, where a call is small and nothing about it is unusual:
-/// the same handlers behind the same edge. The package serves all other calls, and broken unary ones.
+/// Put, Range, Txn, LeaseGrant and LeaseKeepAlive without the gRPC package, where a call is small and nothing about it
+/// is unusual. They use the same handlers and the same edge. The package serves all other calls, and broken unary ones.
 /// </summary>
-internal sealed class DirectMethods(KvService kv, GrpcEdge edge, ILogger logger) : ServiceBinderBase
+internal sealed class DirectMethods(KvService kv, LeaseService leases, GrpcEdge edge, ILogger logger)
+    : ServiceBinderBase
 {
+    private const int BriefTxnPartsMax = 4;
+
     private readonly Dictionary<string, IDirectMethod> _byPath = new(StringComparer.Ordinal);
 
     /// <summary>The method that a request is for; null if it is none of these.</summary>
@@ -32,12 +35,13 @@ internal sealed class DirectMethods(KvService kv, GrpcEdge edge, ILogger logger)
                 Add(put, kv.Put, PutRequest.Parser, isBrief: static request => !request.PrevKv);
                 break;
             case Method<RangeRequest, RangeResponse> range:
-                Add(
-                    WireMethods.Encoded(range), kv.RangeEncodedAsync, RangeRequest.Parser,
-                    isBrief: static request => request is { RangeEnd.IsEmpty: true, Revision: 0 });
+                Add(WireMethods.Encoded(range), kv.RangeEncodedAsync, RangeRequest.Parser, IsBrief);
                 break;
             case Method<TxnRequest, TxnResponse> txn:
-                Add(txn, kv.Txn, TxnRequest.Parser, isBrief: static _ => false);
+                Add(txn, kv.Txn, TxnRequest.Parser, IsBrief);
+                break;
+            case Method<LeaseGrantRequest, LeaseGrantResponse> grant:
+                Add(grant, leases.LeaseGrant, LeaseGrantRequest.Parser, isBrief: static _ => true);
                 break;
         }
     }
@@ -58,6 +62,19 @@ internal sealed class DirectMethods(KvService kv, GrpcEdge edge, ILogger logger)
                 LeaseKeepAliveRequest.Parser, edge.Around(method, keepAlive), logger);
         }
     }
+
+    private static bool IsBrief(RangeRequest request) => request is { RangeEnd.IsEmpty: true, Revision: 0 };
+
+    // A few operations on single keys, as in every write of Kubernetes.
+    private static bool IsBrief(TxnRequest request) =>
+        request.Compare.Count + request.Success.Count + request.Failure.Count <= BriefTxnPartsMax
+        && request.Compare.All(static compare => compare.RangeEnd.IsEmpty)
+        && request.Success.All(IsBrief) && request.Failure.All(IsBrief);
+
+    private static bool IsBrief(RequestOp operation) => operation.RequestRange is { } range
+        ? IsBrief(range)
+        : operation is { RequestPut.PrevKv: false }
+            or { RequestDeleteRange: { RangeEnd.IsEmpty: true, PrevKv: false } };
 
     private void Add<TRequest, TResponse>(
         Method<TRequest, TResponse> method, UnaryServerMethod<TRequest, TResponse> handler,

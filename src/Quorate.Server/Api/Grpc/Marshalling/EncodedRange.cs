@@ -1,9 +1,11 @@
 using System.Buffers;
+using System.Runtime.InteropServices;
 using Google.Protobuf;
 using Grpc.Core;
 using Quorate.Mvcc;
 using Quorate.Protocol;
 using Quorate.Server.Services;
+using Quorate.Server.Transport.Http2;
 
 namespace Quorate.Server.Api.Grpc.Marshalling;
 
@@ -16,6 +18,7 @@ namespace Quorate.Server.Api.Grpc.Marshalling;
 internal sealed class EncodedRange(long bytesMax, MemoryReservation? memory = null) : IRangeSink
 {
     private const int PieceBytes = 32 * 1024;
+    private const int FullBytes = PieceBytes * 7 / 8;
 
     // Beyond this, large values get arrays of their own: the pool would round them up, and keep them afterwards.
     private const int PooledBytesMax = 4 << 20;
@@ -31,6 +34,7 @@ internal sealed class EncodedRange(long bytesMax, MemoryReservation? memory = nu
 
     // Whole keys in each, so each is a message by itself.
     private readonly List<(byte[] Rented, int Length, bool IsPooled)> _pieces = [];
+    private int _free = -1;
     private long _length;
     private long _charge;
 
@@ -90,7 +94,7 @@ internal sealed class EncodedRange(long bytesMax, MemoryReservation? memory = nu
     /// <inheritdoc/>
     public bool TryTake(in StoredKeyValue kv)
     {
-        var length = KvEncoder.LengthOf(kv);
+        var length = KvEncoder.LengthOf(kv, out var fieldsLength);
         if (_length > 0 && _length + length > bytesMax)
         {
             return false;
@@ -102,7 +106,7 @@ internal sealed class EncodedRange(long bytesMax, MemoryReservation? memory = nu
             return Measure(memory);
         }
 
-        new KvEncoder(Take(length)).Write(kv);
+        new KvEncoder(Take(length)).Write(kv, fieldsLength);
         return true;
     }
 
@@ -128,7 +132,7 @@ internal sealed class EncodedRange(long bytesMax, MemoryReservation? memory = nu
         return isWhole && NeededBytes <= reservation.MaxBytes;
     }
 
-    private bool HasRoomFor(int count) => _pieces.Count > 0 && _pieces[^1].Rented.Length - _pieces[^1].Length >= count;
+    private bool HasRoomFor(int count) => _free >= count;
 
     private void GiveBack()
     {
@@ -141,7 +145,7 @@ internal sealed class EncodedRange(long bytesMax, MemoryReservation? memory = nu
         }
 
         _pieces.Clear();
-        _length = 0;
+        (_length, _free) = (0, -1);
     }
 
     // A message has at most 2 GiB, in this package as in etcd's.
@@ -149,9 +153,20 @@ internal sealed class EncodedRange(long bytesMax, MemoryReservation? memory = nu
     {
         Rest.WriteTo(output);
         var keys = new GatheringWriter(output);
-        foreach (var (rented, length, _) in _pieces)
+        var chain = output as ByteChain;
+        foreach (ref var piece in CollectionsMarshal.AsSpan(_pieces))
         {
-            keys.Write(rented.AsSpan(0, length));
+            // A piece that is mostly empty would hold more memory than is charged for it.
+            if (chain is not null && piece is { IsPooled: true, Rented.Length: PieceBytes, Length: > FullBytes })
+            {
+                keys.End();
+                chain.Adopt(piece.Rented, piece.Length);
+                piece.IsPooled = false;
+            }
+            else
+            {
+                keys.Write(piece.Rented.AsSpan(0, piece.Length));
+            }
         }
 
         keys.End();
@@ -170,8 +185,9 @@ internal sealed class EncodedRange(long bytesMax, MemoryReservation? memory = nu
                 : (GC.AllocateUninitializedArray<byte>(size), 0, false));
         }
 
-        var (rented, length, isPooled) = _pieces[^1];
-        _pieces[^1] = (rented, length + count, isPooled);
-        return rented.AsSpan(length, count);
+        ref var piece = ref CollectionsMarshal.AsSpan(_pieces)[^1];
+        piece.Length += count;
+        _free = piece.Rented.Length - piece.Length;
+        return piece.Rented.AsSpan(piece.Length - count, count);
     }
 }

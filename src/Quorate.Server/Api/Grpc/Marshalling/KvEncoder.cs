@@ -1,4 +1,5 @@
-using Google.Protobuf;
+using System.Numerics;
+using System.Runtime.CompilerServices;
 using Quorate.Mvcc;
 
 namespace Quorate.Server.Api.Grpc.Marshalling;
@@ -15,19 +16,24 @@ internal ref struct KvEncoder(Span<byte> output)
     private const byte Key = (1 << 3) | Bytes, Value = (5 << 3) | Bytes;
     private const byte CreateRevision = 2 << 3, ModRevision = 3 << 3, Version = 4 << 3, Lease = 6 << 3;
 
-    private Span<byte> _rest = output;
+    private readonly Span<byte> _output = output;
+    private int _at;
 
     /// <summary>How many bytes a version takes.</summary>
-    public static int LengthOf(in StoredKeyValue kv)
+    /// <param name="kv">The version.</param>
+    /// <param name="fieldsLength">The same without its tag and length, for <see cref="Write"/>.</param>
+    public static int LengthOf(in StoredKeyValue kv, out int fieldsLength)
     {
-        var length = FieldsLengthOf(kv);
-        return checked(1 + CodedOutputStream.ComputeLengthSize(length) + length);
+        fieldsLength = checked(
+            LengthOf(kv.Key) + LengthOf(kv.Value) + LengthOf(kv.CreateRevision.Value) + LengthOf(kv.ModRevision.Value)
+            + LengthOf(kv.Version) + LengthOf(kv.Lease));
+        return checked(1 + VarintLength(fieldsLength) + fieldsLength);
     }
 
     /// <summary>Writes a version.</summary>
-    public void Write(in StoredKeyValue kv)
+    public void Write(in StoredKeyValue kv, int fieldsLength)
     {
-        WriteNumber(Kvs, FieldsLengthOf(kv));
+        WriteNumber(Kvs, fieldsLength);
         WriteBytes(Key, kv.Key);
         WriteUnlessZero(CreateRevision, kv.CreateRevision.Value);
         WriteUnlessZero(ModRevision, kv.ModRevision.Value);
@@ -37,29 +43,31 @@ internal ref struct KvEncoder(Span<byte> output)
     }
 
     /// <summary>Writes a tag and a number, seven bits a byte, the lowest first.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public void WriteNumber(byte tag, long number)
     {
-        _rest[0] = tag;
-        var at = 1;
-        var left = (ulong)number;
+        var bytes = _output;
+        var (at, left) = (_at, (ulong)number);
+        bytes[at++] = tag;
         for (; left >= 0x80; left >>= 7)
         {
-            _rest[at++] = (byte)(left | 0x80);
+            bytes[at++] = (byte)(left | 0x80);
         }
 
-        _rest[at++] = (byte)left;
-        _rest = _rest[at..];
+        bytes[at] = (byte)left;
+        _at = at + 1;
     }
 
-    private static int FieldsLengthOf(in StoredKeyValue kv) => checked(
-        LengthOf(kv.Key) + LengthOf(kv.Value) + LengthOf(kv.CreateRevision.Value) + LengthOf(kv.ModRevision.Value)
-        + LengthOf(kv.Version) + LengthOf(kv.Lease));
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private static int VarintLength(long number) => (int)((uint)BitOperations.Log2((ulong)number) / 7) + 1;
 
-    private static int LengthOf(ReadOnlySpan<byte> bytes) =>
-        bytes.IsEmpty ? 0 : 1 + CodedOutputStream.ComputeLengthSize(bytes.Length) + bytes.Length;
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private static int LengthOf(ReadOnlySpan<byte> bytes) => LengthOf(bytes.Length) + bytes.Length;
 
-    private static int LengthOf(long number) => number == 0 ? 0 : 1 + CodedOutputStream.ComputeInt64Size(number);
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private static int LengthOf(long number) => number == 0 ? 0 : 1 + VarintLength(number);
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private void WriteUnlessZero(byte tag, long number)
     {
         if (number != 0)
@@ -68,13 +76,14 @@ internal ref struct KvEncoder(Span<byte> output)
         }
     }
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private void WriteBytes(byte tag, ReadOnlySpan<byte> bytes)
     {
         if (!bytes.IsEmpty)
         {
             WriteNumber(tag, bytes.Length);
-            bytes.CopyTo(_rest);
-            _rest = _rest[bytes.Length..];
+            bytes.CopyTo(_output[_at..]);
+            _at += bytes.Length;
         }
     }
 }

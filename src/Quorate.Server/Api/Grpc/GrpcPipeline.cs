@@ -1,0 +1,77 @@
+using System.Diagnostics;
+using Grpc.AspNetCore.Server;
+using Grpc.AspNetCore.Server.Model;
+using Grpc.Core;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Routing;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using Quorate.Server.Api.Grpc.Marshalling;
+
+namespace Quorate.Server.Api.Grpc;
+
+/// <summary>The gRPC package's own pipeline, without a host. Unknown methods get UNIMPLEMENTED.</summary>
+internal sealed class GrpcPipeline : IAsyncDisposable
+{
+    private readonly ServiceProvider _container;
+    private readonly RequestDelegate _routed;
+    private readonly Dictionary<string, RequestDelegate> _methods = new(StringComparer.Ordinal);
+    private readonly List<IMethod> _served = [];
+
+    /// <param name="wire">The methods. One instance serves all calls, or the package would make one for each.</param>
+    /// <param name="messageBytesMax">The size of the largest request.</param>
+    /// <param name="loggers">Where faults are logged.</param>
+    public GrpcPipeline(WireMethods wire, int messageBytesMax, ILoggerFactory loggers)
+    {
+        var container = new ServiceCollection();
+        container.AddSingleton(loggers);
+        container.AddSingleton(typeof(ILogger<>), typeof(Logger<>));
+        container.AddSingleton(static _ => new DiagnosticListener("Quorate.Server"));
+        container.AddRouting();
+        container.AddGrpc(grpc => (grpc.MaxReceiveMessageSize, grpc.MaxSendMessageSize) = (messageBytesMax, null));
+
+        // After the package has added its own providers, which do not bound what they decompress.
+        container.PostConfigure<GrpcServiceOptions>(
+            grpc => grpc.CompressionProviders = [new GzipRequests(messageBytesMax)]);
+        _container = container.AddSingleton(wire).AddSingleton<IServiceMethodProvider<WireMethods>>(wire)
+            .BuildServiceProvider();
+        var app = new ApplicationBuilder(_container);
+        app.UseRouting();
+        app.UseEndpoints(Map);
+        _routed = app.Build();
+    }
+
+    /// <summary>Every method that is served.</summary>
+    public IReadOnlyList<IMethod> Methods => _served;
+
+    /// <summary>Answers one call.</summary>
+    public Task HandleAsync(HttpContext http)
+    {
+        // All of them are there once: no call needs a scope of its own.
+        http.RequestServices = _container;
+
+        // Routing is left what is not simply a call of one of our methods.
+        var request = http.Request;
+        var serve = HttpMethods.IsPost(request.Method) && _methods.TryGetValue(request.Path.Value ?? "", out var method)
+            ? method
+            : _routed;
+        return request.Headers.GrpcEncoding.Count > 0 ? GzipRequests.ServeAsync(http, serve) : serve(http);
+    }
+
+    /// <inheritdoc/>
+    public ValueTask DisposeAsync() => _container.DisposeAsync();
+
+    private void Map(IEndpointRouteBuilder routes)
+    {
+        routes.MapGrpcService<WireMethods>();
+        foreach (var endpoint in routes.DataSources.SelectMany(static source => source.Endpoints))
+        {
+            if (endpoint.Metadata.GetMetadata<GrpcMethodMetadata>() is { } known)
+            {
+                _methods.Add(known.Method.FullName, endpoint.RequestDelegate!);
+                _served.Add(known.Method);
+            }
+        }
+    }
+}
