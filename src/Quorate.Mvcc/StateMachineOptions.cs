@@ -40,7 +40,7 @@ public sealed class StateMachineOptions
     internal long SharedCacheBytes { get; private set; }
 
     /// <summary>Called with new memory that is about to be filled, to map its pages in one step.</summary>
-    internal Action<nint, int>? Prefault { get; private set; }
+    internal Action<nint, nint>? Prefault { get; private set; }
 
     /// <summary>For tests: the tables that a build of a later feature level has more.</summary>
     internal IReadOnlyList<ReplicatedTable> LaterTables { get; init; } = [];
@@ -76,7 +76,7 @@ public sealed class StateMachineOptions
 
     /// <summary>A copy for a state machine that keeps its values in a record store.</summary>
     internal StateMachineOptions WithStore(
-        IRecordStore store, long valueCacheBytes, long sharedCacheBytes = 0, Action<nint, int>? prefault = null)
+        IRecordStore store, long valueCacheBytes, long sharedCacheBytes = 0, Action<nint, nint>? prefault = null)
     {
         var copy = (StateMachineOptions)MemberwiseClone();
         (copy.Store, copy.ValueCacheBytes, copy.SharedCacheBytes) = (store, valueCacheBytes, sharedCacheBytes);

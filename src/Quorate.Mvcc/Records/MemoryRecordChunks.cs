@@ -25,7 +25,7 @@ internal sealed unsafe class MemoryRecordChunks(int chunkBytes, bool poison) : I
     public long BytesAllocated { get; private set; }
 
     /// <summary>Called with the memory of each new chunk, if set.</summary>
-    public Action<nint, int>? Prefault { get; set; }
+    public Action<nint, nint>? Prefault { get; set; }
 
     public RecordChunk Open(int capacity, long bornIn)
     {

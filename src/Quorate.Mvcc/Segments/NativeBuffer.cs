@@ -3,28 +3,32 @@ using System.Runtime.InteropServices;
 namespace Quorate.Mvcc;
 
 /// <summary>A growing buffer outside the managed heap, where a few megabytes would cause a full collection.</summary>
-internal sealed unsafe class NativeBuffer : IDisposable
+internal sealed unsafe class NativeBuffer<T> : IDisposable
+    where T : unmanaged
 {
-    private byte* _bytes;
+    private T* _items;
     private int _capacity;
 
-    /// <summary>How many bytes are in use.</summary>
+    /// <summary>How many items are in use.</summary>
     public int Length { get; private set; }
 
-    /// <summary>Those bytes, valid until the buffer grows.</summary>
-    public Span<byte> Span => new(_bytes, Length);
+    /// <summary>Those items, valid until the buffer grows.</summary>
+    public Span<T> Span => new(_items, Length);
 
     /// <summary>Where they are.</summary>
-    public nint Address => (nint)_bytes;
+    public nint Address => (nint)_items;
 
-    /// <summary>Adds bytes for the caller to fill.</summary>
-    public Span<byte> Append(int count)
+    /// <summary>Adds an item.</summary>
+    public void Add(T item) => Append(1)[0] = item;
+
+    /// <summary>Adds items for the caller to fill.</summary>
+    public Span<T> Append(int count)
     {
         var end = checked(Length + count);
         if (end > _capacity)
         {
             var capacity = (int)Math.Clamp(2L * _capacity, end, int.MaxValue);
-            _bytes = (byte*)NativeMemory.Realloc(_bytes, (nuint)capacity);
+            _items = (T*)NativeMemory.Realloc(_items, (nuint)capacity * (nuint)sizeof(T));
             _capacity = capacity;
         }
 
@@ -38,8 +42,8 @@ internal sealed unsafe class NativeBuffer : IDisposable
     /// <inheritdoc/>
     public void Dispose()
     {
-        NativeMemory.Free(_bytes);
-        _bytes = null;
+        NativeMemory.Free(_items);
+        _items = null;
         (_capacity, Length) = (0, 0);
     }
 }

@@ -5,7 +5,7 @@ namespace Quorate.Mvcc;
 /// <summary>Reads the index of one segment file at a time, and walks through its entries.</summary>
 internal sealed class SegmentIndex : IDisposable
 {
-    private readonly NativeBuffer _bytes = new();
+    private readonly NativeBuffer<byte> _bytes = new();
     private int _at;
 
     /// <summary>The place of the entry that <see cref="Next"/> returns.</summary>

@@ -1,5 +1,3 @@
-using System.Runtime.InteropServices;
-
 namespace Quorate.Mvcc;
 
 /// <summary>
@@ -11,10 +9,10 @@ namespace Quorate.Mvcc;
 internal sealed class SegmentWriter(StateMachineOptions options, Action<Segment> onSealed) : IDisposable
 {
     private readonly List<ISegmentFile> _created = [];
-    private readonly NativeBuffer _values = new();
-    private readonly NativeBuffer _index = new();
-    private readonly NativeBuffer _offsets = new();
-    private readonly NativeBuffer _rows = new();
+    private readonly NativeBuffer<byte> _values = new();
+    private readonly NativeBuffer<byte> _index = new();
+    private readonly NativeBuffer<int> _offsets = new();
+    private readonly NativeBuffer<long> _rows = new();
     private ISegmentFile? _file;
     private int _valuesEnd;
     private long _firstRevision;
@@ -35,8 +33,8 @@ internal sealed class SegmentWriter(StateMachineOptions options, Action<Segment>
             (_valuesEnd, _firstRevision) = (SegmentInfo.Magic.Length, row.Version.ModRevision);
         }
 
-        MemoryMarshal.Write(_offsets.Append(sizeof(int)), _valuesEnd);
-        MemoryMarshal.Write(_rows.Append(sizeof(long)), number);
+        _offsets.Add(_valuesEnd);
+        _rows.Add(number);
         row.Write(_index.Append(row.Length));
         value.CopyTo(_values.Append(value.Length));
         _valuesEnd += value.Length;
@@ -58,7 +56,7 @@ internal sealed class SegmentWriter(StateMachineOptions options, Action<Segment>
             return;
         }
 
-        var rows = MemoryMarshal.Cast<byte, long>(_rows.Span);
+        var rows = _rows.Span;
         var info = new SegmentInfo(
             file.Id,
             rows.Length,
@@ -72,7 +70,7 @@ internal sealed class SegmentWriter(StateMachineOptions options, Action<Segment>
             _firstRevision,
             rows[0],
             rows[^1] - rows[0] == rows.Length - 1 ? null : rows.ToArray(),
-            MemoryMarshal.Cast<byte, int>(_offsets.Span).ToArray());
+            _offsets.Span.ToArray());
         Write(file, _values);
         Write(file, _index);
         _offsets.Clear();
@@ -96,7 +94,7 @@ internal sealed class SegmentWriter(StateMachineOptions options, Action<Segment>
     }
 
     // A remainder goes with the last piece, which saves a sync.
-    private void Write(ISegmentFile file, NativeBuffer buffer)
+    private void Write(ISegmentFile file, NativeBuffer<byte> buffer)
     {
         for (var rest = buffer.Span; !rest.IsEmpty;)
         {

@@ -1,5 +1,4 @@
 using System.Runtime.CompilerServices;
-using System.Runtime.InteropServices;
 
 namespace Quorate.Mvcc;
 
@@ -12,8 +11,8 @@ internal sealed unsafe class KvTable : IVersionSink, IDisposable
     private readonly IndexMemory _memory;
     private readonly List<long> _pins = [];
     private readonly MemoryRecordChunks _chunks;
-    private readonly Action<nint, int>? _prefault;
-    private readonly NativeBuffer _restored = new();
+    private readonly Action<nint, nint>? _prefault;
+    private readonly NativeBuffer<ulong> _restored = new();
     private long _writtenBytes;
     private long _outdatedBytes;
     private long _givenUpBytes;
@@ -142,17 +141,15 @@ internal sealed unsafe class KvTable : IVersionSink, IDisposable
     /// </summary>
     public void EndRestore()
     {
-        using (_restored)
+        using (var scratch = new NativeBuffer<ulong>())
         {
-            using var scratch = new NativeBuffer();
-            var heads = MemoryMarshal.Cast<byte, ulong>(scratch.Append(_restored.Length));
-            var positions = MemoryMarshal.Cast<byte, ulong>(_restored.Span);
-            _prefault?.Invoke(scratch.Address, scratch.Length);
-            new KeySort(_chunks).Sort(positions, heads);
-            scratch.Dispose();
-            Index.Build(positions[..LinkVersions(positions)]);
+            scratch.Append(_restored.Length);
+            _prefault?.Invoke(scratch.Address, (nint)scratch.Length * sizeof(ulong));
+            new KeySort(_chunks).Sort(_restored.Span, scratch.Span);
         }
 
+        Index.Build(_restored.Span[..LinkVersions(_restored.Span)]);
+        _restored.Dispose();
         _chunks.Prefault = null;
         var records = new RecordScan(Log.Sequence);
         for (var record = records.Next(); record is not null; record = records.Next())
@@ -226,7 +223,7 @@ internal sealed unsafe class KvTable : IVersionSink, IDisposable
         record->ModRevision = row.ModRevision;
         record->SubRevision = row.SubRevision;
         Log.SetLifetime(record, row.Lifetime);
-        MemoryMarshal.Write(_restored.Append(sizeof(ulong)), ValueOf(record, position));
+        _restored.Add(ValueOf(record, position));
     }
 
     // Links the versions of each key, and leaves the index's values of the newest ones in front. Returns how many.

@@ -45,7 +45,9 @@ internal sealed class EntryRecords
     public void Tick(long now)
     {
         _unchanged = _unchanged.Last == _last ? _unchanged : (_last, now);
-        if (now - _unchanged.Since >= _idleTicks)
+
+        // Reads of the uncommitted tail need its records in memory.
+        if (now - _unchanged.Since >= _idleTicks && _core.Commit >= _last)
         {
             _arena.Shrink();
         }

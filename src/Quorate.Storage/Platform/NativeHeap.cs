@@ -24,7 +24,7 @@ internal static partial class NativeHeap
     }
 
     /// <summary>Maps the whole pages of a block, at half the cost of a fault for each. Needs Linux 5.14.</summary>
-    public static void Prefault(nint address, int length)
+    public static void Prefault(nint address, nint length)
     {
         nint page = Environment.SystemPageSize;
         var (first, end) = ((address + page - 1) & -page, (address + length) & -page);
