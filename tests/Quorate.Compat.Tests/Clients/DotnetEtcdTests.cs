@@ -79,5 +79,14 @@ public sealed class DotnetEtcdTests : IAsyncLifetime
 
     private EtcdClient NewClient() => new(
         string.Join(',', _cluster.Nodes.Select(static node => node.Url)),
-        configureChannelOptions: static options => options.Credentials = ChannelCredentials.Insecure);
+        configureChannelOptions: static options =>
+        {
+            options.Credentials = ChannelCredentials.Insecure;
+
+            // This client often keeps sending every third call to the dead member, and would wait a second each time.
+            foreach (var method in options.ServiceConfig!.MethodConfigs)
+            {
+                method.RetryPolicy!.InitialBackoff = TimeSpan.FromMilliseconds(50);
+            }
+        });
 }
