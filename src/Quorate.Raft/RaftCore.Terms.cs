@@ -177,8 +177,9 @@ public sealed partial class RaftCore
                     _self, request.From, _hard.Term, ReadRound: 0, request.Sent, LogIndex.Zero, LogIndex.Zero));
                 break;
             case Message.SnapshotRequest request:
-                SendHeld(new Message.SnapshotResponse(
-                    _self, request.From, _hard.Term, request.Metadata.Last, Wanted: false));
+                // Not a SnapshotResponse: the sender may lead our term by now, and take it to mean that we need none.
+                SendNow(new Message.HeartbeatResponse(
+                    _self, request.From, _hard.Term, ReadRound: 0, LogIndex.Zero, LogIndex.Zero, LogIndex.Zero));
                 break;
         }
     }

@@ -45,6 +45,19 @@ public class TermGateTests
         Assert.Equal(NodeId.None, solo.Status.Leader);
     }
 
+    // Its sender may lead our term by the time that the response arrives.
+    [Fact]
+    public void The_response_to_a_stale_snapshot_offer_does_not_claim_its_entries()
+    {
+        var snapshot = new SnapshotMetadata(Id(9, 1), new LogIndex(1), ClusterConfig.Empty);
+
+        var solo = new Solo(term: 5).Step(new Message.SnapshotRequest(N2, N1, new Term(4), snapshot)).Persist();
+
+        Assert.Equal(
+            new Message.HeartbeatResponse(N1, N2, new Term(5), 0, LogIndex.Zero, LogIndex.Zero, LogIndex.Zero),
+            solo.Sent.Single());
+    }
+
     [Theory]
     [MemberData(nameof(ResponsesOfAHigherTerm))]
     public void A_response_of_a_higher_term_deposes(Message message)
