@@ -18,21 +18,21 @@ public sealed class IdleCollectorTests : IdleCollector.IManagedHeap
     [Fact]
     public void An_idle_node_collects_once_until_the_heap_grows_again()
     {
-        Wait(checks: 4);
+        RunChecks(count: 4);
         Assert.Equal(0, _collections);
 
-        Wait(checks: 100);
+        RunChecks(count: 100);
         Assert.Equal(1, _collections);
 
         _heap.Committed += 20 * MiB;
-        Wait(checks: 1);
+        RunChecks(count: 1);
         Assert.Equal(2, _collections);
     }
 
     [Fact]
     public void A_node_that_commits_writes_does_not_collect()
     {
-        Wait(checks: 100, () => _commit = _commit.Next);
+        RunChecks(count: 100, () => _commit = _commit.Next);
 
         Assert.Equal(0, _collections);
     }
@@ -40,7 +40,7 @@ public sealed class IdleCollectorTests : IdleCollector.IManagedHeap
     [Fact]
     public void A_node_that_is_busy_with_reads_does_not_collect()
     {
-        Wait(checks: 100, () => _heap.Allocated += 10 * MiB);
+        RunChecks(count: 100, () => _heap.Allocated += 10 * MiB);
 
         Assert.Equal(0, _collections);
     }
@@ -50,7 +50,7 @@ public sealed class IdleCollectorTests : IdleCollector.IManagedHeap
     {
         _heap = (0, 500 * MiB, 200 * MiB);
 
-        Wait(checks: 100);
+        RunChecks(count: 100);
 
         Assert.Equal(0, _collections);
     }
@@ -59,9 +59,9 @@ public sealed class IdleCollectorTests : IdleCollector.IManagedHeap
 
     void IdleCollector.IManagedHeap.Collect() => (_collections, _heap.Committed) = (_collections + 1, 20 * MiB);
 
-    private void Wait(int checks, Action? meanwhile = null)
+    private void RunChecks(int count, Action? meanwhile = null)
     {
-        for (var i = 0; i < checks; i++)
+        for (var i = 0; i < count; i++)
         {
             meanwhile?.Invoke();
             _collector.Check();

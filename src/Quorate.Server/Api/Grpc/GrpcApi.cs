@@ -16,7 +16,7 @@ internal sealed class GrpcApi : IAsyncDisposable
     // one by the transport.
     private const int OverheadBytes = 512 << 10;
 
-    // Both are built on first use. In a native executable that takes a tenth of a second, a third of a restart.
+    // Both are built on first use, because building them would delay startup by about a tenth of a second.
     private readonly Lazy<GrpcPipeline> _pipeline;
     private readonly Lazy<JsonGateway> _gateway;
     private readonly LeaderRelay _relay;

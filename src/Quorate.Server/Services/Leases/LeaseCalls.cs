@@ -18,7 +18,7 @@ internal sealed class LeaseCalls(IHostedMember member, KvCalls kv, Proposer prop
 
     private static readonly Failure NoLease = new(FailureCode.LeaseNotFound, "lease 0 does not exist");
 
-    // Ids ascend from a random start, so that new leases are neighbors in the table, which is much faster to update.
+    // Ids ascend from a random start, so that consecutive grants touch the same part of the lease table.
     private ulong _lastId = new CryptoRandom().Next();
 
     /// <summary>Grants a lease. A time to live below the minimum is raised to it.</summary>
