@@ -45,7 +45,7 @@ internal sealed class CountingWorker(EtcdClient client, string name) : IDisposab
             while (round < Rounds)
             {
                 // False when the lock was lost on the way.
-                round += await Patiently.AskAsync(() => AddOneAsync(lease, $"done/{name}/{round}")) ? 1 : 0;
+                round += await AddOneAsync(lease, $"done/{name}/{round}") ? 1 : 0;
             }
         }
         catch (RpcException e) when (e.StatusCode == StatusCode.NotFound)
@@ -67,13 +67,14 @@ internal sealed class CountingWorker(EtcdClient client, string name) : IDisposab
         }
     }
 
-    // A put whose answer was lost may have been done: the key `done` says so.
+    // Each call is retried separately. The client can keep a dead member in its round-robin, so retrying a sequence
+    // of three calls would send the same call to that member forever. The key `done` makes the Txn safe to repeat.
     private async Task<bool> AddOneAsync(long lease, string done)
     {
-        var held = await client.LockAsync("turn", lease);
-        var sum = await client.GetValAsync(Sum);
+        var held = await Patiently.AskAsync(() => client.LockAsync("turn", lease));
+        var sum = await Patiently.AskAsync(() => client.GetValAsync(Sum));
         var next = (sum.Length == 0 ? 0 : int.Parse(sum, CultureInfo.InvariantCulture)) + 1;
-        await client.TransactionAsync(new TxnRequest
+        var add = new TxnRequest
         {
             Compare =
             {
@@ -81,9 +82,10 @@ internal sealed class CountingWorker(EtcdClient client, string name) : IDisposab
                 new Compare { Key = Bytes(done), Target = Target.Version, Result = Result.Equal, Version = 0 },
             },
             Success = { Put(Sum, $"{next}"), Put(done, "") },
-        });
-        await client.UnlockAsync(new V3Lockpb.UnlockRequest { Key = held.Key });
-        return (await client.GetAsync(done)).Count > 0;
+        };
+        await Patiently.AskAsync(() => client.TransactionAsync(add));
+        await Patiently.AskAsync(() => client.UnlockAsync(new V3Lockpb.UnlockRequest { Key = held.Key }));
+        return (await Patiently.AskAsync(() => client.GetAsync(done))).Count > 0;
     }
 
     private static RequestOp Put(string key, string value) =>

@@ -40,7 +40,8 @@ public sealed class DotnetEtcdTests : IAsyncLifetime
         (await _cluster.WaitForLeaderAsync(Patience)).Kill();
         await works.WaitAsync(Patience);
 
-        Assert.Equal($"{Workers * CountingWorker.Rounds}", await first.GetValAsync(CountingWorker.Sum));
+        var sum = await Patiently.AskAsync(() => first.GetValAsync(CountingWorker.Sum));
+        Assert.Equal($"{Workers * CountingWorker.Rounds}", sum);
         await Cluster.WaitAsync("word to every watcher", Patience, async () =>
         {
             await Patiently.AskAsync(() => first.PutAsync(CountingWorker.Sum, "over"));
