@@ -33,6 +33,7 @@ internal sealed record Settings(
           --large                memory, disk use, restart, failover and a fresh member instead
           --growth               a lone node of Quorate with 10000 keys, ten times as many, and so on
           --keys N               keys in the store: 100000; with --large 1000000; with --growth up to 10000000 (5 GiB)
+          --value-cache SIZE     --value-cache-bytes for the forms, but not for the build given by --before
           --seconds N            of one turn: 2
           --rounds N             turns of each for a row: 3; with --tls or --before 5
           --load PATH            a prebuilt load generator, such as {LoadFolder}/Quorate.Load from an earlier run
@@ -66,8 +67,10 @@ internal sealed record Settings(
             ? Prebuilt(before) with { Name = "before" }
             : new Contender("etcd", Build.OfEtcd(etcd), IsNative: true) { IsEtcd = true };
         var load = arguments.Text("--load", "");
+        var cache = arguments.Text("--value-cache", "");
+        string[] flags = cache.Length > 0 ? ["--value-cache-bytes", cache] : [];
         var settings = new Settings(
-            [baseline, .. forms.Select(Packaged)],
+            [baseline, .. forms.Select(form => Packaged(form) with { Flags = flags })],
             subject,
             ReadRows(arguments, isPaired: !baseline.IsEtcd && subject == Subject.Throughput),
             Math.Max(1, arguments.Number("--seconds", 2)),
@@ -133,4 +136,7 @@ internal enum Subject
 internal sealed record Contender(string Name, Build Build, bool IsNative)
 {
     public bool IsEtcd { get; init; }
+
+    /// <summary>Flags that only its nodes get.</summary>
+    public IReadOnlyList<string> Flags { get; init; } = [];
 }

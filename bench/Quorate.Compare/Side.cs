@@ -34,7 +34,7 @@ internal sealed class Side : IAsyncDisposable
         var portBase = settings.PortBase + (100 * number) + (IsSecure ? 50 : 0);
         Cluster = new Cluster(_folder, portBase, nodes, Contender.Build, certificates)
         {
-            Flags = ["--quota-backend-bytes", $"{8L << 30}"],
+            Flags = ["--quota-backend-bytes", $"{8L << 30}", .. Contender.Flags],
         };
         Load = LoadTool.Published(
             settings.LoadExecutable ?? Path.Combine(Checkout.Root, Settings.LoadFolder, "Quorate.Load"), Cluster);
