@@ -118,8 +118,8 @@ internal sealed class WatchClient(SimCluster cluster, SimRandom random)
     private void Move(WatchStream stream)
     {
         var watchers = Watchers;
-        stream.Ask(hub => watchers.ForEach(hub.Remove));
         EndStream();
+        stream.Ask(hub => watchers.ForEach(hub.Remove));
         Connect();
     }
 

@@ -11,6 +11,7 @@ internal sealed class WatchStream(SimCluster cluster, SimRandom random, SimNode 
 {
     private const int WaitingMax = 8;
     private readonly Queue<Action> _waiting = new();
+    private readonly Queue<Action<WatchHub>> _requests = new();
     private readonly WatchRoom _room = new(WaitingMax);
     private readonly SimProcess _life = node.Process!;
     private readonly WatchHub _hub = node.Member!.Watches;
@@ -25,15 +26,12 @@ internal sealed class WatchStream(SimCluster cluster, SimRandom random, SimNode 
     /// <summary>Nothing more is read.</summary>
     public void End() => _isEnded = true;
 
-    /// <summary>Asks the machine for something, which it hears when it runs.</summary>
-    public void Ask(Action<WatchHub> ask) => node.Enter(_life, () =>
+    /// <summary>Sends a request to the node. As on a gRPC stream, it waits while the buffer is full.</summary>
+    public void Ask(Action<WatchHub> request)
     {
-        // A member that has withdrawn has closed its hub. The stream ends when that member is replaced.
-        if (node.Member!.Watches == _hub && node.Member.Corruption is null)
-        {
-            ask(_hub);
-        }
-    });
+        _requests.Enqueue(request);
+        AcceptRequests();
+    }
 
     /// <inheritdoc/>
     public void Added(Watcher watcher, Revision at) => Send(() => client.Added(watcher, at.Value));
@@ -66,6 +64,23 @@ internal sealed class WatchStream(SimCluster cluster, SimRandom random, SimNode 
         Send(client.Failed);
     }
 
+    private void AcceptRequests()
+    {
+        while (_requests.Count > 0 && (_isEnded || !_room.IsFull()))
+        {
+            CallHub(_requests.Dequeue());
+        }
+    }
+
+    private void CallHub(Action<WatchHub> call) => node.Enter(_life, () =>
+    {
+        // A member that has withdrawn has closed its hub. The stream ends when that member is replaced.
+        if (node.Member!.Watches == _hub && node.Member.Corruption is null)
+        {
+            call(_hub);
+        }
+    });
+
     private void Send(Action read)
     {
         _room.Take(1);
@@ -94,7 +109,8 @@ internal sealed class WatchStream(SimCluster cluster, SimRandom random, SimNode 
         _waiting.Dequeue();
         if (_room.Return(1))
         {
-            Ask(hub => hub.Resume(this));
+            CallHub(hub => hub.Resume(this));
+            AcceptRequests();
         }
 
         if (_waiting.Count > 0)
