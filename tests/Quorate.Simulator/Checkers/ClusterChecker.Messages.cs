@@ -34,6 +34,9 @@ internal sealed partial class ClusterChecker
                 // nobody can be voted for in the earlier one any more.
                 NoteVote(node, new HardState(given.Term, given.To));
                 break;
+            case Message.HeartbeatResponse response:
+                NoteReadRound(response);
+                break;
             case Message.PreVoteRequest asked:
                 var key = (asked.Term.Value, asked.From.Value);
                 _preVotesAsked[key] = asked.Last > _preVotesAsked.GetValueOrDefault(key)

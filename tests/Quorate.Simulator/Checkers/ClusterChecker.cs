@@ -147,6 +147,9 @@ internal sealed partial class ClusterChecker(int machines, int electionTicks, Hi
             case RaftFact.ElectionWon won:
                 Elected(node, core, won);
                 break;
+            case RaftFact.ReadRoundConfirmed confirmed:
+                CheckReadQuorum(core, before, confirmed.Round);
+                break;
             case RaftFact.LogTruncated or RaftFact.SnapshotInstalled:
                 _shadows[node].IsTruncated = true;
                 break;

@@ -1,0 +1,44 @@
+using Quorate.Raft;
+
+namespace Quorate.Simulator;
+
+/// <content>
+/// Checks the quorum of each read round. The history would show a wrong quorum only in the rare run in which it also
+/// causes a stale read.
+/// </content>
+internal sealed partial class ClusterChecker
+{
+    private readonly Dictionary<(Term Term, NodeId Follower), ulong> _readRounds = [];
+
+    private void NoteReadRound(Message.HeartbeatResponse response)
+    {
+        var key = (response.Term, response.From);
+        _readRounds[key] = Math.Max(response.ReadRound, _readRounds.GetValueOrDefault(key));
+    }
+
+    private void CheckReadQuorum(RaftCore core, RaftStatus before, ulong round)
+    {
+        var term = core.HardState.Term;
+        if (before.HardState.Term != term)
+        {
+            // The event does not say in which of the two terms the round was confirmed.
+            return;
+        }
+
+        // Any configuration that was in force during this turn may have confirmed it.
+        for (var upTo = core.Log.LastIndex; ;)
+        {
+            var (index, config) = _configs.At(core.Log, _committed, upTo);
+            if (ConfigBook.IsQuorum(config, HasResponded))
+            {
+                return;
+            }
+
+            Demand(index > before.Last.Index, "ReadQuorum",
+                $"{core.Self} confirms read round {round} of term {term} without a quorum of {config}");
+            upTo = index.Previous;
+        }
+
+        bool HasResponded(NodeId id) => id == core.Self || _readRounds.GetValueOrDefault((term, id)) >= round;
+    }
+}
