@@ -8,7 +8,8 @@
 //
 // A mutant is applied to a copy of the sources under artifacts/mutants, never to the checkout; the copy is built and
 // runs seeds, of the workload that the mutant names, until a checker objects. Without --seeds the number stands in
-// the mutant. One that no fault of the simulator's model can show names tests instead, of which one must fail.
+// the mutant. The seed that fails must pass without the mutant. A mutant that no fault of the simulator's model can
+// show names tests instead, of which one must fail.
 // Parts take turns through the list and build in copies of their own, so that several can run side by side.
 // Exit code: 0 caught (all of them), 1 one lived, 2 wrong options.
 
@@ -122,6 +123,7 @@ internal sealed record Verdict(bool IsCaught, string Text);
 internal sealed partial class SourceCopy
 {
     private readonly string _root;
+    private bool _hasUnmutatedBuild;
 
     public SourceCopy(int part)
     {
@@ -130,6 +132,10 @@ internal sealed partial class SourceCopy
     }
 
     private string Simulator => Path.Combine(_root, "tests", "Quorate.Simulator");
+
+    private string SimulatorOutput => Path.Combine(Simulator, "bin", "Release", "net10.0");
+
+    private string UnmutatedOutput => Path.Combine(_root, "unmutated");
 
     /// <summary>Applies a mutant, builds, runs seeds until a checker objects, and takes the mutant back.</summary>
     public Verdict Judge(Mutant mutant, int seeds)
@@ -142,13 +148,12 @@ internal sealed partial class SourceCopy
             return new Verdict(false, $"LIVED: its text occurs {places} times in {mutant.File}");
         }
 
+        BuildUnmutated();
         File.WriteAllText(file, original.Replace(mutant.Text, mutant.Replacement, StringComparison.Ordinal));
         try
         {
             var project = mutant.Tests.Length > 0 ? ProjectOf(mutant.Tests) : Simulator;
-            var (built, output) = Run(
-                "build", project, "-c", "Release", "--nologo", "-v", "quiet", "-p:TreatWarningsAsErrors=false",
-                "-p:EnforceCodeStyleInBuild=false", "-p:RunAnalyzers=false");
+            var (built, output) = Build(project);
             return built != 0 ? new Verdict(false, $"LIVED: it does not build: {output.Split('\n')[0]}")
                 : mutant.Tests.Length > 0 ? RunTests(mutant, project)
                 : RunSeeds(mutant, seeds);
@@ -159,21 +164,47 @@ internal sealed partial class SourceCopy
         }
     }
 
+    private void BuildUnmutated()
+    {
+        if (_hasUnmutatedBuild)
+        {
+            return;
+        }
+
+        if (Build(Simulator) is (not 0, var output))
+        {
+            throw new InvalidOperationException($"The simulator does not build: {output}");
+        }
+
+        CopyTree(SimulatorOutput, UnmutatedOutput);
+        _hasUnmutatedBuild = true;
+    }
+
+    private (int Exit, string Output) Build(string project) => Run(
+        "build", project, "-c", "Release", "--nologo", "-v", "quiet", "-p:TreatWarningsAsErrors=false",
+        "-p:EnforceCodeStyleInBuild=false", "-p:RunAnalyzers=false");
+
     private Verdict RunSeeds(Mutant mutant, int seeds)
     {
-        var program = Path.Combine(Simulator, "bin", "Release", "net10.0", "Quorate.Simulator.dll");
-        string[] workload = mutant.Workload.Length > 0 ? ["--workload", mutant.Workload] : [];
-        var (exit, output) = Run(
-            [program, "--from", "1", "--seeds", seeds.ToString(CultureInfo.InvariantCulture), .. workload]);
+        var (exit, output) = Simulate(SimulatorOutput, "1", seeds);
         var objection = Objection().Match(output);
+        var seed = objection.Groups[1].Value;
         return (exit, objection.Success) switch
         {
             (0, _) => new Verdict(false, $"LIVED {seeds} seeds"),
-            (1, true) => new Verdict(
-                true, $"caught by {objection.Groups[2].Value} at seed {objection.Groups[1].Value}"),
+            (1, true) => Simulate(UnmutatedOutput, seed, count: 1).Exit == 0
+                ? new Verdict(true, $"caught by {objection.Groups[2].Value} at seed {seed}")
+                : new Verdict(false, $"LIVED: seed {seed} also fails without the mutant"),
             (1, false) => new Verdict(false, "LIVED: the run did not cover the fault model"),
             _ => new Verdict(true, $"caught by the system: the simulator ended with {exit}"),
         };
+
+        (int Exit, string Output) Simulate(string folder, string from, int count)
+        {
+            string[] workload = mutant.Workload.Length > 0 ? ["--workload", mutant.Workload] : [];
+            var program = Path.Combine(folder, "Quorate.Simulator.dll");
+            return Run([program, "--from", from, "--seeds", count.ToString(CultureInfo.InvariantCulture), .. workload]);
+        }
     }
 
     private Verdict RunTests(Mutant mutant, string project)
