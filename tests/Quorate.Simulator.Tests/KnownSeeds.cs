@@ -17,5 +17,6 @@ internal static class KnownSeeds
         (445, "membership"),
         (317, "swarm"),
         (13, "store"),
+        (317, "rot"),
     ];
 }

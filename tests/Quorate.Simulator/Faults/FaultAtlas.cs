@@ -1,9 +1,9 @@
 namespace Quorate.Simulator;
 
 /// <summary>
-/// Sees to it that a quorum of whole copies stays of every entry and snapshot: one machine at a time may lose what its
-/// disk had held, until it has started again and holds all of that once more. Damage to a segment
-/// stays latent until it is read, so a machine is not whole while it has a rotted one.
+/// Keeps a quorum of intact copies of every entry and snapshot: only one machine at a time may lose data, until it has
+/// restarted and holds all of it again. Damage to a segment stays latent until it is read, so a machine is not whole
+/// while it has a rotted one.
 /// </summary>
 internal sealed class FaultAtlas(SimCluster cluster)
 {
@@ -26,6 +26,9 @@ internal sealed class FaultAtlas(SimCluster cluster)
         return true;
     }
 
+    // A member that cannot tell how long its lost log was assumes the worst, and does not campaign before it has an
+    // entry of a later term. A second loss until then may need an operator; see docs/raft/lost-log.md.
     private bool IsMended(SimNode node) =>
-        node.IsUp && node.Lives > _livesThen && cluster.Checker.IsWhole(node.Number) && !node.HasRottedSegment;
+        node.IsUp && node.Lives > _livesThen && cluster.Checker.IsWhole(node.Number) && !node.HasRottedSegment
+        && cluster.Checker.DiskOf(node.Number).Last >= node.Member!.Core.LastHeld;
 }
