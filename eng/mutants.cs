@@ -123,12 +123,17 @@ internal sealed record Verdict(bool IsCaught, string Text);
 internal sealed partial class SourceCopy
 {
     private readonly string _root;
-    private bool _hasUnmutatedBuild;
 
     public SourceCopy(int part)
     {
         _root = Path.Combine(Checkout.Root, "artifacts", "mutants", part.ToString(CultureInfo.InvariantCulture));
         Refresh();
+        if (Build(Simulator) is (not 0, var output))
+        {
+            throw new InvalidOperationException($"The simulator does not build: {output}");
+        }
+
+        CopyTree(SimulatorOutput, UnmutatedOutput);
     }
 
     private string Simulator => Path.Combine(_root, "tests", "Quorate.Simulator");
@@ -148,7 +153,6 @@ internal sealed partial class SourceCopy
             return new Verdict(false, $"LIVED: its text occurs {places} times in {mutant.File}");
         }
 
-        BuildUnmutated();
         File.WriteAllText(file, original.Replace(mutant.Text, mutant.Replacement, StringComparison.Ordinal));
         try
         {
@@ -162,22 +166,6 @@ internal sealed partial class SourceCopy
         {
             File.WriteAllText(file, original);
         }
-    }
-
-    private void BuildUnmutated()
-    {
-        if (_hasUnmutatedBuild)
-        {
-            return;
-        }
-
-        if (Build(Simulator) is (not 0, var output))
-        {
-            throw new InvalidOperationException($"The simulator does not build: {output}");
-        }
-
-        CopyTree(SimulatorOutput, UnmutatedOutput);
-        _hasUnmutatedBuild = true;
     }
 
     private (int Exit, string Output) Build(string project) => Run(
@@ -196,6 +184,7 @@ internal sealed partial class SourceCopy
                 ? new Verdict(true, $"caught by {objection.Groups[2].Value} at seed {seed}")
                 : new Verdict(false, $"LIVED: seed {seed} also fails without the mutant"),
             (1, false) => new Verdict(false, "LIVED: the run did not cover the fault model"),
+            (2, _) => new Verdict(false, "LIVED: the simulator rejected its options; check the mutant's workload"),
             _ => new Verdict(true, $"caught by the system: the simulator ended with {exit}"),
         };
 
