@@ -3,8 +3,7 @@ using Quorate.Raft;
 namespace Quorate.Simulator;
 
 /// <content>
-/// Checks the quorum of each read round. The history would show a wrong quorum only in the rare run in which it also
-/// causes a stale read.
+/// Checks the quorum of each read round directly, because a wrong quorum only rarely causes a stale or stalled read.
 /// </content>
 internal sealed partial class ClusterChecker
 {
