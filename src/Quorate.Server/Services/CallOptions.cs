@@ -1,3 +1,5 @@
+using Quorate.Node;
+
 namespace Quorate.Server.Services;
 
 /// <summary>The caller and the options of a call, for every API.</summary>
@@ -36,6 +38,9 @@ internal sealed record CallOptions(Deadline Deadline, Caller Caller)
 
     /// <summary>Whether the read runs on the <see cref="ReadThreads"/>.</summary>
     public bool IsExpensive { get; init; }
+
+    /// <summary>The outcome of the first attempt to confirm this read, if that has been made already.</summary>
+    public ReadOutcome? ReadIndex { get; init; }
 
     /// <summary>Says that nobody waits for the answer any more.</summary>
     public CancellationToken CallerGone { get; init; }

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Net;
 using Google.Protobuf;
 using Quorate.Protocol;
@@ -28,6 +29,63 @@ public sealed class DirectMethodTests(GrpcNode node) : IClassFixture<GrpcNode>
             Assert.Contains($"grpc-status: {status}", direct, StringComparison.Ordinal);
             Assert.Equal(await AskAsync(method, request, "application/grpc+unusual"), direct);
         }
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    [InlineData(450)]
+    [InlineData(8_100)]
+    [InlineData(8_150)]
+    [InlineData(100_000)]
+    public async Task Get_returns_the_same_bytes_as_the_package(int valueBytes)
+    {
+        await node.PutAsync("get", new string('v', valueBytes));
+        var get = new RangeRequest { Key = Bytes("get") };
+        RangeRequest[] requests =
+        [
+            get, new(get) { Key = Bytes("missing") }, new(get) { Key = ByteString.Empty },
+            new(get) { Serializable = true }, new(get) { Limit = 1 }, new(get) { KeysOnly = true },
+            new(get) { CountOnly = true }, new(get) { MinModRevision = 1_000_000 },
+            new(get) { SortOrder = RangeRequest.Types.SortOrder.Descend },
+            new(get) { SortTarget = (RangeRequest.Types.SortTarget)9 },
+        ];
+
+        foreach (var request in requests)
+        {
+            Assert.Equal(
+                await AskAsync("Range", request, "application/grpc+unusual"),
+                await AskAsync("Range", request, "application/grpc"));
+        }
+
+        Assert.Equal(valueBytes, Assert.Single((await node.Kv.RangeAsync(get)).Kvs).Value.Length);
+    }
+
+    [Theory]
+    [InlineData(10)]
+    [InlineData(100_000)]
+    public async Task Get_is_counted_once_on_either_path(int valueBytes)
+    {
+        await node.PutAsync("counted", new string('v', valueBytes));
+        var before = await ReadCountersAsync();
+
+        await node.Kv.RangeAsync(new RangeRequest { Key = Bytes("counted") });
+
+        Assert.Equal(before.Select(static count => count + 1), await ReadCountersAsync());
+    }
+
+    private async Task<long[]> ReadCountersAsync()
+    {
+        using var http = new HttpClient();
+        var lines = (await http.GetStringAsync($"{node.Node.ClientUrl}/metrics")).Split('\n');
+        string[] counters =
+        [
+            "grpc_server_started_total{grpc_method=\"Range\"", "grpc_server_msg_sent_total{grpc_method=\"Range\"",
+            "grpc_server_handled_total{grpc_code=\"OK\",grpc_method=\"Range\"", "etcd_mvcc_range_total ",
+        ];
+        return [.. counters.Select(counter => lines
+            .Where(line => line.StartsWith(counter, StringComparison.Ordinal))
+            .Sum(static line => long.Parse(line.Split(' ')[^1], CultureInfo.InvariantCulture)))];
     }
 
     private async Task<string> AskAsync(string method, IMessage request, string type)

@@ -35,10 +35,12 @@ internal sealed class GrpcApi : IAsyncDisposable
         var messageBytesMax = options.Limits.RequestBytes + OverheadBytes;
         _relay = new LeaderRelay(services, time);
         var edge = new GrpcEdge(services, _relay, time, metrics, mustStop);
-        var all = new GrpcServices(services, new GrpcCalls(services, time), _relay, time, options.Limits);
+        var calls = new GrpcCalls(services, time);
+        var all = new GrpcServices(services, calls, _relay, time, options.Limits);
         var handlers = all.BindAll(new InProcessHandlers(edge));
         InProcess = new InProcessCalls(handlers);
-        Direct = new DirectMethods(all.Kv, all.Leases, edge, loggers.CreateLogger("Quorate.Server"));
+        Direct = new DirectMethods(
+            all.Kv, all.Leases, services.Kv, calls, edge, loggers.CreateLogger("Quorate.Server"));
         Protocol.KV.BindService(Direct, all.Kv);
         Protocol.Lease.BindService(Direct, all.Leases);
         _gateway = new(() => new JsonGateway(all.BindAll(new GatewayMethods(handlers)), messageBytesMax, loggers));

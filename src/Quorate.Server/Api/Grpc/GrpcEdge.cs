@@ -26,8 +26,8 @@ internal sealed class GrpcEdge(
         where TRequest : class
         where TResponse : class
     {
-        var (tally, access) = (metrics.Of(method), RpcAccess.Of(method));
-        return (request, context) => AnswerAsync(method, tally, access, request, context, handler);
+        var rpc = RpcOf(method);
+        return (request, context) => AnswerAsync(method, rpc, request, context, handler);
     }
 
     /// <summary>The same for a stream of answers.</summary>
@@ -36,9 +36,10 @@ internal sealed class GrpcEdge(
         where TRequest : class
         where TResponse : class
     {
-        var (tally, access) = (metrics.Of(method), RpcAccess.Of(method));
-        return (request, responses, context) => StreamAsync(context, tally, access, request, () => handler(
-            request, new CountedMessages.Writer<TResponse>(responses, tally, GrpcCalls.MemoryOf(context)), context));
+        var rpc = RpcOf(method);
+        return (request, responses, context) => StreamAsync(context, rpc, request, () => handler(
+            request,
+            new CountedMessages.Writer<TResponse>(responses, rpc.Stats, GrpcCalls.MemoryOf(context)), context));
     }
 
     /// <summary>The same for a stream each way.</summary>
@@ -47,10 +48,107 @@ internal sealed class GrpcEdge(
         where TRequest : class
         where TResponse : class
     {
-        var (tally, access) = (metrics.Of(method), RpcAccess.Of(method));
-        return (requests, responses, context) => StreamAsync(context, tally, access, request: null, () => handler(
-            new CountedMessages.Reader<TRequest>(requests, tally),
-            new CountedMessages.Writer<TResponse>(responses, tally, GrpcCalls.MemoryOf(context)), context));
+        var rpc = RpcOf(method);
+        return (requests, responses, context) => StreamAsync(context, rpc, request: null, () => handler(
+            new CountedMessages.Reader<TRequest>(requests, rpc.Stats),
+            new CountedMessages.Writer<TResponse>(responses, rpc.Stats, GrpcCalls.MemoryOf(context)), context));
+    }
+
+    /// <summary>Looks up the counters and the required access of a method.</summary>
+    public Rpc RpcOf(IMethod method) => new(metrics.Of(method), RpcAccess.Of(method));
+
+    /// <summary>Starts to count and trace a call. End it with <see cref="Succeed"/> or <see cref="Fail"/>.</summary>
+    public Call Begin(ServerCallContext context, Rpc rpc, object? request)
+    {
+        rpc.Stats.Begin();
+        if (request is not null)
+        {
+            rpc.Stats.Receive(CountedMessages.SizeOf(request));
+        }
+
+        var span = ServerTraces.AreWanted
+            ? ServerTraces.Begin(context.Method[1..], context.RequestHeaders.GetValue(HeaderNames.TraceParent))
+            : null;
+        return new Call(context, rpc.Stats, RpcAccess.Of(request, rpc.Access), request, span, time.GetTimestamp());
+    }
+
+    /// <summary>Authenticates the caller, and throws unless this member may serve the call.</summary>
+    public async ValueTask AdmitAsync(Call call)
+    {
+        Validate(call.Context, call.Request);
+        var (caller, denial) = await services.Authorizer.AdmitAsync(
+            GrpcCallers.CredentialsOf(call.Context), call.Access, call.Context.CancellationToken);
+        GrpcCallers.SetCaller(call.Context, caller);
+        if (denial is not null)
+        {
+            throw GrpcErrors.Of(denial);
+        }
+    }
+
+    /// <summary>Serves a unary call. It begins and admits the call, unless the caller has done both.</summary>
+    public async Task<TResponse> AnswerAsync<TRequest, TResponse>(
+        Method<TRequest, TResponse> method, Rpc rpc, TRequest request, ServerCallContext context,
+        UnaryServerMethod<TRequest, TResponse> handler, Call? admitted = null)
+        where TRequest : class
+        where TResponse : class
+    {
+        var call = admitted ?? Begin(context, rpc, request);
+        try
+        {
+            if (admitted is null)
+            {
+                await AdmitAsync(call);
+            }
+
+            TResponse response;
+            try
+            {
+                response = await handler(request, context);
+            }
+            catch (DiskFullException own) when (LeaderRelay.Carries(method))
+            {
+                response = await relay.AskAsync(own, context, method, request);
+            }
+
+            var bytes = CountedMessages.SizeOf(response);
+            if (bytes >= SendBacklog.LargeBytes && GrpcCalls.MemoryOf(context) is { } memory
+                && !memory.TryReserve(bytes))
+            {
+                throw GrpcErrors.Of(memory.Reject(wasApplied: MayWrite(request)));
+            }
+
+            Succeed(call, bytes);
+            return response;
+        }
+        catch (Exception exception) when (IsOnlySeen(call, exception))
+        {
+            throw;
+        }
+    }
+
+    /// <summary>Records the end of a unary call with a response of the given size.</summary>
+    public void Succeed(in Call call, int bytes)
+    {
+        call.Stats.Send(bytes);
+        var elapsed = End(call, StatusCode.OK);
+        if (call.Request is RangeRequest range)
+        {
+            services.Monitor.Gathered(range.Key.Memory, bytes, elapsed);
+        }
+    }
+
+    /// <summary>Records the end of a call that has thrown.</summary>
+    public void Fail(in Call call, Exception exception)
+    {
+        if (exception is InvariantViolationException)
+        {
+            mustStop(exception);
+        }
+
+        // Most streams end because the client disconnects, which is not a server error.
+        var isGone = call.Context.CancellationToken.IsCancellationRequested || exception is IOException;
+        var code = (exception as RpcException)?.StatusCode ?? (isGone ? StatusCode.Cancelled : StatusCode.Unknown);
+        End(call, code, exception as RpcException);
     }
 
     private static RpcException Refused(StatusCode code, string words) => new(new Status(code, words));
@@ -72,61 +170,16 @@ internal sealed class GrpcEdge(
     // Our listener puts this character in place of bytes that are no UTF-8.
     private static bool IsUtf8(string? text) => text?.Contains('\uFFFD') != true;
 
-    private async Task<TResponse> AnswerAsync<TRequest, TResponse>(
-        Method<TRequest, TResponse> method, MethodStats tally, Access access, TRequest request,
-        ServerCallContext context, UnaryServerMethod<TRequest, TResponse> handler)
-        where TRequest : class
-        where TResponse : class
+    private async Task StreamAsync(ServerCallContext context, Rpc rpc, object? request, Func<Task> serve)
     {
-        var call = Begin(context, tally, access, request);
+        var call = Begin(context, rpc, request);
         try
         {
-            Judge(context, request);
-            await AdmitAsync(context, call.Access);
-            TResponse response;
-            try
-            {
-                response = await handler(request, context);
-            }
-            catch (DiskFullException own) when (LeaderRelay.Carries(method))
-            {
-                response = await relay.AskAsync(own, context, method, request);
-            }
-
-            var bytes = CountedMessages.SizeOf(response);
-            if (bytes >= SendBacklog.LargeBytes && GrpcCalls.MemoryOf(context) is { } memory
-                && !memory.TryReserve(bytes))
-            {
-                throw GrpcErrors.Of(memory.Reject(wasApplied: MayWrite(request)));
-            }
-
-            tally.Send(bytes);
-            var elapsed = End(call, context, StatusCode.OK);
-            if (request is RangeRequest range)
-            {
-                services.Monitor.Gathered(range.Key.Memory, bytes, elapsed);
-            }
-
-            return response;
-        }
-        catch (Exception exception) when (IsOnlySeen(call, context, exception))
-        {
-            throw;
-        }
-    }
-
-    private async Task StreamAsync(
-        ServerCallContext context, MethodStats tally, Access access, object? request, Func<Task> serve)
-    {
-        var call = Begin(context, tally, access, request);
-        try
-        {
-            Judge(context, request);
-            await AdmitAsync(context, call.Access);
+            await AdmitAsync(call);
             await ServeAsync(context, serve);
-            End(call, context, StatusCode.OK);
+            End(call, StatusCode.OK);
         }
-        catch (Exception exception) when (IsOnlySeen(call, context, exception))
+        catch (Exception exception) when (IsOnlySeen(call, exception))
         {
             throw;
         }
@@ -145,18 +198,7 @@ internal sealed class GrpcEdge(
         }
     }
 
-    private async ValueTask AdmitAsync(ServerCallContext context, Access access)
-    {
-        var (caller, denial) = await services.Authorizer.AdmitAsync(
-            GrpcCallers.CredentialsOf(context), access, context.CancellationToken);
-        GrpcCallers.SetCaller(context, caller);
-        if (denial is not null)
-        {
-            throw GrpcErrors.Of(denial);
-        }
-    }
-
-    private void Judge(ServerCallContext context, object? request)
+    private void Validate(ServerCallContext context, object? request)
     {
         var isForLearners = request is StatusRequest or Protocol.SnapshotRequest or RangeRequest { Serializable: true };
         if (services.IsStopping)
@@ -183,30 +225,17 @@ internal sealed class GrpcEdge(
         }
     }
 
-    private Call Begin(ServerCallContext context, MethodStats tally, Access access, object? request)
+    private TimeSpan End(in Call call, StatusCode status, RpcException? error = null)
     {
-        tally.Begin();
-        if (request is not null)
-        {
-            tally.Receive(CountedMessages.SizeOf(request));
-        }
-
-        var span = ServerTraces.AreWanted
-            ? ServerTraces.Begin(context.Method[1..], context.RequestHeaders.GetValue(HeaderNames.TraceParent))
-            : null;
-        return new Call(tally, RpcAccess.Of(request, access), request, span, time.GetTimestamp());
-    }
-
-    private TimeSpan End(in Call call, ServerCallContext context, StatusCode status, RpcException? error = null)
-    {
+        var context = call.Context;
         RpcAudit.Record(services.Audit, context, call.Access, call.Request, error?.Status ?? new Status(status, ""));
         var elapsed = time.GetElapsedTime(call.StartedAt);
-        call.Tally.End(status, elapsed);
+        call.Stats.End(status, elapsed);
         metrics.RequestAnswered(context.Method, (int)status, elapsed);
         if (call.Span is { Recorded: true } span)
         {
-            span.SetTag("rpc.system", "grpc").SetTag("rpc.service", call.Tally.Service)
-                .SetTag("rpc.method", call.Tally.Name).SetTag("rpc.grpc.status_code", (int)status)
+            span.SetTag("rpc.system", "grpc").SetTag("rpc.service", call.Stats.Service)
+                .SetTag("rpc.method", call.Stats.Name).SetTag("rpc.grpc.status_code", (int)status)
                 .SetStatus(status is StatusCode.OK or StatusCode.Cancelled ? default : ActivityStatusCode.Error);
         }
 
@@ -215,20 +244,16 @@ internal sealed class GrpcEdge(
     }
 
     // Never catches: the packages log what was not foreseen, and answer for it.
-    private bool IsOnlySeen(in Call call, ServerCallContext context, Exception exception)
+    private bool IsOnlySeen(in Call call, Exception exception)
     {
-        if (exception is InvariantViolationException)
-        {
-            mustStop(exception);
-        }
-
-        // A caller that goes is how most streams end, and no failure that anybody should be woken for.
-        var isGone = context.CancellationToken.IsCancellationRequested || exception is IOException;
-        var code = (exception as RpcException)?.StatusCode ?? (isGone ? StatusCode.Cancelled : StatusCode.Unknown);
-        End(call, context, code, exception as RpcException);
+        Fail(call, exception);
         return false;
     }
 
-    private readonly record struct Call(
-        MethodStats Tally, Access Access, object? Request, Activity? Span, long StartedAt);
+    /// <summary>The counters and the required access of a method.</summary>
+    public sealed record Rpc(MethodStats Stats, Access Access);
+
+    /// <summary>A call in progress.</summary>
+    public readonly record struct Call(
+        ServerCallContext Context, MethodStats Stats, Access Access, object? Request, Activity? Span, long StartedAt);
 }

@@ -25,14 +25,17 @@ internal sealed class KvService(ServiceLayer services, GrpcCalls calls) : KV.KVB
             context);
 
     /// <summary>Reads a range into bytes.</summary>
-    public async Task<EncodedRange> RangeEncodedAsync(RangeRequest request, ServerCallContext context)
+    public Task<EncodedRange> RangeEncodedAsync(RangeRequest request, ServerCallContext context) =>
+        RangeEncodedAsync(request, context, OptionsOfRead(context, request.Serializable));
+
+    /// <summary>The same with the options for its first attempt.</summary>
+    public async Task<EncodedRange> RangeEncodedAsync(
+        RangeRequest request, ServerCallContext context, Services.CallOptions options)
     {
         for (var attempt = 1; ; attempt++)
         {
-            var options = OptionsOfRead(context, request.Serializable);
             var answer = new EncodedRange(bytesMax: long.MaxValue, options.Memory);
-            var read = calls.Settle(await services.Kv.RangeWholeAsync(
-                KvRequests.ToQuery(request), answer, attempt == 1 ? options : options with { Unsent = null }));
+            var read = calls.Settle(await services.Kv.RangeWholeAsync(KvRequests.ToQuery(request), answer, options));
             if (answer.NeededBytes == 0)
             {
                 return End(answer, read.Revision, read.Count, read.More);
@@ -40,6 +43,7 @@ internal sealed class KvService(ServiceLayer services, GrpcCalls calls) : KV.KVB
 
             // The range may have grown by the time that its memory is reserved.
             await ReserveAsync(attempt < RangeAttemptsMax ? answer.NeededBytes : long.MaxValue, context);
+            options = OptionsOfRead(context, request.Serializable) with { Unsent = null };
         }
     }
 
@@ -96,11 +100,12 @@ internal sealed class KvService(ServiceLayer services, GrpcCalls calls) : KV.KVB
         return new CompactionResponse { Header = calls.HeaderAt(done.Revision) };
     }
 
+    /// <summary>The options of a call that reads.</summary>
+    public Services.CallOptions OptionsOfRead(ServerCallContext context, bool isSerializable) =>
+        calls.OptionsOf(context, isSerializable ? ReadLevel.Stale : ReadLevel.Default, GrpcCalls.UnsentOf(context));
+
     private ValueTask<Outcome<ApplyResult>> WriteAsync(Command command, ServerCallContext context) =>
         services.Kv.WriteAsync(command, calls.OptionsOf(context));
-
-    private Services.CallOptions OptionsOfRead(ServerCallContext context, bool isSerializable) =>
-        calls.OptionsOf(context, isSerializable ? ReadLevel.Stale : ReadLevel.Default, GrpcCalls.UnsentOf(context));
 
     private static async Task ReserveAsync(long bytes, ServerCallContext context)
     {

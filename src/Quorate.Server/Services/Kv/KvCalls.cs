@@ -251,14 +251,46 @@ internal sealed class KvCalls(
             return Failures.Of(fault);
         }
 
-        var first = options.Level == ReadLevel.Stale
-            ? AtHand
-            : await attempts.FirstAsync<ReadQuestion, ReadOutcome>(default, options);
+        var first = options.ReadIndex ?? await RequestReadIndexAsync(options);
         var refused = WhyUnconfirmed(await attempts.SettleAsync(default(ReadQuestion), first, options), options)
             ?? await auth.AuthorizeAsync(options.Caller, Privilege.Read(query))
             ?? await TurnAsync(options, query);
         options.CallerGone.ThrowIfCancellationRequested();
         return refused ?? await RangeReading.ReadWholeAsync(member, values, query, sink, options);
+    }
+
+    /// <summary>Makes the first attempt to confirm a read. A serializable read needs none.</summary>
+    public ValueTask<ReadOutcome> RequestReadIndexAsync(CallOptions options) => options.Level == ReadLevel.Stale
+        ? new(AtHand)
+        : attempts.FirstAsync<ReadQuestion, ReadOutcome>(default, options);
+
+    /// <summary>
+    /// Reads one key without waiting, after <see cref="RequestReadIndexAsync"/>. Null if the read would have to wait or
+    /// fail, or if the sink declines the value. The sink is then empty; continue with <see cref="RangeWholeAsync"/>.
+    /// </summary>
+    public RangeResult? TryGet(in RangeQuery query, IRangeSink sink, in ReadOutcome readIndex, CallOptions options)
+    {
+        if (!readIndex.Confirmed || options.CallerGone.IsCancellationRequested)
+        {
+            return null;
+        }
+
+        try
+        {
+            using var view = member.OpenView();
+            if (Authorizer.Check(options.Caller, Privilege.Read(query), view) is not null
+                || ResidentGet.TryRead(view, query, sink) is not { More: false } result)
+            {
+                return null;
+            }
+
+            RecordRead(readIndex, options);
+            return result;
+        }
+        catch (MemberRestartingException)
+        {
+            return null;
+        }
     }
 
     /// <summary>
@@ -396,13 +428,18 @@ internal sealed class KvCalls(
 
     private Failure? WhyUnconfirmed(in ReadOutcome outcome, CallOptions options)
     {
+        RecordRead(outcome, options);
+        return Failures.Of(outcome) is { } refused ? causes.Note(refused, options.Deadline.Elapsed) : null;
+    }
+
+    private void RecordRead(in ReadOutcome outcome, CallOptions options)
+    {
         if (outcome.Confirmed && options.Level != ReadLevel.Stale)
         {
             Freshness.OnProved(options.Deadline);
         }
 
         monitor.Confirmed(outcome, options);
-        return Failures.Of(outcome) is { } refused ? causes.Note(refused, options.Deadline.Elapsed) : null;
     }
 
     private async ValueTask<Outcome<Found>> LookAsync(byte[] key, CallOptions options)

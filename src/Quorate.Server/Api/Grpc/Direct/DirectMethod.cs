@@ -13,14 +13,14 @@ namespace Quorate.Server.Api.Grpc.Direct;
 /// <param name="handler">Answers them.</param>
 /// <param name="marshaller">Writes answers, each behind its length.</param>
 /// <param name="logger">Where faults of the handler are logged.</param>
-internal sealed class DirectMethod<TRequest, TResponse>(
+internal class DirectMethod<TRequest, TResponse>(
     MessageParser<TRequest> parser, Func<TRequest, bool> isBrief, UnaryServerMethod<TRequest, TResponse> handler,
     Marshaller<TResponse> marshaller, ILogger logger) : IDirectMethod
     where TRequest : class, IMessage<TRequest>
     where TResponse : class
 {
-    // Whether a message is compressed, and its length.
-    private const int HeadBytes = 5;
+    /// <summary>The size of a message's prefix: whether it is compressed, and its length.</summary>
+    protected const int HeadBytes = 5;
 
     /// <inheritdoc/>
     public byte[] ExpiredHeaders { get; } = GrpcStatusHeaders.Encode(OwnContext.TooLate, []);
@@ -43,18 +43,48 @@ internal sealed class DirectMethod<TRequest, TResponse>(
         var call = new DirectContext(client, stream);
         if (isBrief(request))
         {
-            _ = AnswerAsync(request, call);
+            Start(request, call);
         }
         else
         {
-            AnswerInTurn(client, request, call);
+            StartInTurn(client, request, call);
         }
 
         return true;
     }
 
-    private void AnswerInTurn(Http2Client client, TRequest request, DirectContext call) =>
-        client.Work.Add(() => _ = AnswerAsync(request, call));
+    /// <summary>Writes the prefix of a message.</summary>
+    protected static void WriteHead(Span<byte> head, int messageLength)
+    {
+        head[0] = 0;
+        BinaryPrimitives.WriteInt32BigEndian(head[1..], messageLength);
+    }
+
+    /// <summary>Serves a call that the client still waits for, and sends the response or the error.</summary>
+    protected virtual Task ServeAsync(TRequest request, DirectContext call) => ServeAsync(request, call, handler);
+
+    /// <summary>The same with the given handler.</summary>
+    protected async Task ServeAsync(TRequest request, DirectContext call, UnaryServerMethod<TRequest, TResponse> serve)
+    {
+        var answer = new Answer();
+        try
+        {
+            marshaller.ContextualSerializer(await serve(request, call), answer);
+        }
+        catch (Exception fault)
+        {
+            Fail(call, fault);
+            return;
+        }
+
+        call.Answer(answer.Bytes);
+    }
+
+    /// <summary>Ends a call with an error.</summary>
+    protected void Fail(DirectContext call, Exception fault) => call.Fail(fault, logger);
+
+    private void StartInTurn(Http2Client client, TRequest request, DirectContext call) =>
+        client.Work.Add(() => Start(request, call));
 
     private TRequest? Parse(ReadOnlySpan<byte> body)
     {
@@ -71,29 +101,16 @@ internal sealed class DirectMethod<TRequest, TResponse>(
         }
     }
 
-    private async Task AnswerAsync(TRequest request, DirectContext call)
+    private void Start(TRequest request, DirectContext call)
     {
-        if (call.IsExpired)
+        if (call.IsExpired || call.IsGivenUp)
         {
             call.Refuse(new RpcException(OwnContext.TooLate));
-            return;
         }
-
-        var answer = new Answer();
-        try
+        else
         {
-            if (!call.IsGivenUp)
-            {
-                marshaller.ContextualSerializer(await handler(request, call), answer);
-            }
+            _ = ServeAsync(request, call);
         }
-        catch (Exception fault)
-        {
-            call.Fail(fault, logger);
-            return;
-        }
-
-        call.Answer(answer.Bytes);
     }
 
     private sealed class Answer : SerializationContext
@@ -102,9 +119,7 @@ internal sealed class DirectMethod<TRequest, TResponse>(
 
         public override void SetPayloadLength(int payloadLength)
         {
-            var head = Bytes.GetSpan(HeadBytes);
-            head[0] = 0;
-            BinaryPrimitives.WriteInt32BigEndian(head[1..], payloadLength);
+            WriteHead(Bytes.GetSpan(HeadBytes), payloadLength);
             Bytes.Advance(HeadBytes);
         }
 

@@ -3,6 +3,7 @@ using Grpc.Core;
 using Microsoft.Extensions.Logging;
 using Quorate.Protocol;
 using Quorate.Server.Api.Grpc.Marshalling;
+using Quorate.Server.Services;
 using Quorate.Server.Transport.Http2;
 
 namespace Quorate.Server.Api.Grpc.Direct;
@@ -11,7 +12,8 @@ namespace Quorate.Server.Api.Grpc.Direct;
 /// Put, Range, Txn, LeaseGrant and LeaseKeepAlive without the gRPC package, where a call is small and nothing about it
 /// is unusual. They use the same handlers and the same edge. The package serves all other calls, and broken unary ones.
 /// </summary>
-internal sealed class DirectMethods(KvService kv, LeaseService leases, GrpcEdge edge, ILogger logger)
+internal sealed class DirectMethods(
+    KvService kv, LeaseService leases, KvCalls store, GrpcCalls calls, GrpcEdge edge, ILogger logger)
     : ServiceBinderBase
 {
     private const int BriefTxnPartsMax = 4;
@@ -35,7 +37,7 @@ internal sealed class DirectMethods(KvService kv, LeaseService leases, GrpcEdge 
                 Add(put, kv.Put, PutRequest.Parser, isBrief: static request => !request.PrevKv);
                 break;
             case Method<RangeRequest, RangeResponse> range:
-                Add(WireMethods.Encoded(range), kv.RangeEncodedAsync, RangeRequest.Parser, IsBrief);
+                _byPath[range.FullName] = new DirectRange(WireMethods.Encoded(range), kv, store, calls, edge, logger);
                 break;
             case Method<TxnRequest, TxnResponse> txn:
                 Add(txn, kv.Txn, TxnRequest.Parser, IsBrief);
@@ -63,8 +65,6 @@ internal sealed class DirectMethods(KvService kv, LeaseService leases, GrpcEdge 
         }
     }
 
-    private static bool IsBrief(RangeRequest request) => request is { RangeEnd.IsEmpty: true, Revision: 0 };
-
     // A few operations on single keys, as in every write of Kubernetes.
     private static bool IsBrief(TxnRequest request) =>
         request.Compare.Count + request.Success.Count + request.Failure.Count <= BriefTxnPartsMax
@@ -72,7 +72,7 @@ internal sealed class DirectMethods(KvService kv, LeaseService leases, GrpcEdge 
         && request.Success.All(IsBrief) && request.Failure.All(IsBrief);
 
     private static bool IsBrief(RequestOp operation) => operation.RequestRange is { } range
-        ? IsBrief(range)
+        ? DirectRange.IsBrief(range)
         : operation is { RequestPut.PrevKv: false }
             or { RequestDeleteRange: { RangeEnd.IsEmpty: true, PrevKv: false } };
 

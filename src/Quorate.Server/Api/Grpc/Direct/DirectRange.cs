@@ -1,0 +1,108 @@
+using Google.Protobuf;
+using Grpc.Core;
+using Microsoft.Extensions.Logging;
+using Quorate.Mvcc;
+using Quorate.Node;
+using Quorate.Protocol;
+using Quorate.Server.Api.Grpc.Marshalling;
+using Quorate.Server.Services;
+using Quorate.Server.Transport.Http2;
+using CallOptions = Quorate.Server.Services.CallOptions;
+
+
+namespace Quorate.Server.Api.Grpc.Direct;
+
+/// <summary>
+/// Range, with a fast path for the most frequent request: the current value of one key. That path waits in a single
+/// async method and encodes the value straight into the response. If the value is large or on disk, or the read fails,
+/// the call continues in the general handler, which reuses its read index.
+/// </summary>
+internal sealed class DirectRange(
+    Method<RangeRequest, EncodedRange> method, KvService kv, KvCalls store, GrpcCalls calls, GrpcEdge edge,
+    ILogger logger)
+    : DirectMethod<RangeRequest, EncodedRange>(
+        RangeRequest.Parser, IsBrief, edge.Around(method, kv.RangeEncodedAsync), method.ResponseMarshaller, logger)
+{
+    private readonly GrpcEdge.Rpc _rpc = edge.RpcOf(method);
+
+    /// <summary>Whether a request reads the current version of one key.</summary>
+    public static bool IsBrief(RangeRequest request) => request is { RangeEnd.IsEmpty: true, Revision: 0 };
+
+    /// <summary>Takes the fast path for a request that is certainly valid.</summary>
+    protected override Task ServeAsync(RangeRequest request, DirectContext call) =>
+        IsBrief(request) && request is { Key.IsEmpty: false, SortOrder: 0, SortTarget: 0 }
+            ? GetAsync(request, call)
+            : base.ServeAsync(request, call);
+
+    private async Task GetAsync(RangeRequest request, DirectContext context)
+    {
+        var call = edge.Begin(context, _rpc, request);
+        CallOptions options;
+        ReadOutcome readIndex;
+        ByteChain? response;
+        try
+        {
+            await edge.AdmitAsync(call);
+            options = kv.OptionsOfRead(context, request.Serializable);
+            readIndex = await store.RequestReadIndexAsync(options);
+            var encoder = new ResponseEncoder();
+            response = store.TryGet(KvRequests.ToQuery(request), encoder, readIndex, options) is { } got
+                ? encoder.Finish(new RangeResponse { Header = calls.HeaderAt(got.Revision), Count = got.Count })
+                : null;
+        }
+        catch (Exception fault)
+        {
+            edge.Fail(call, fault);
+            Fail(context, fault);
+            return;
+        }
+
+        if (response is null)
+        {
+            _ = ContinueAsync(request, context, call, options with { ReadIndex = readIndex });
+            return;
+        }
+
+        edge.Succeed(call, (int)response.Length - HeadBytes);
+        context.Answer(response);
+    }
+
+    private Task ContinueAsync(RangeRequest request, DirectContext context, GrpcEdge.Call call, CallOptions options) =>
+        ServeAsync(request, context, (_, _) => edge.AnswerAsync(
+            method, _rpc, request, context, (_, _) => kv.RangeEncodedAsync(request, context, options), call));
+
+    // The other fields are known only after the read, so the key-value is written after a gap that is left for them.
+    private sealed class ResponseEncoder : IRangeSink
+    {
+        // The header's four numbers take up to 11 bytes each. Its tag and length take 2, and so does a count of 1.
+        private const int GapBytes = HeadBytes + (4 * 11) + 2 + 2;
+
+        private readonly ByteChain _bytes = new();
+        private int _end = GapBytes;
+
+        public bool TryTake(in StoredKeyValue kv)
+        {
+            // A large response must be charged to the memory budget, which the general handler does.
+            var length = KvEncoder.LengthOf(kv, out var fieldsLength);
+            if (GapBytes + length >= SendBacklog.LargeBytes)
+            {
+                return false;
+            }
+
+            _end += length;
+            new KvEncoder(_bytes.GetSpan(_end)[GapBytes..]).Write(kv, fieldsLength);
+            return true;
+        }
+
+        public ByteChain Finish(RangeResponse otherFields)
+        {
+            var buffer = _bytes.GetSpan(_end);
+            var start = GapBytes - otherFields.CalculateSize();
+            otherFields.WriteTo(buffer[start..GapBytes]);
+            WriteHead(buffer[(start - HeadBytes)..], _end - start);
+            _bytes.Advance(_end);
+            _bytes.Skip(start - HeadBytes);
+            return _bytes;
+        }
+    }
+}
