@@ -132,9 +132,15 @@ public sealed class Cluster : IAsyncDisposable
         return leader!;
     }
 
-    /// <summary>Waits until every node says that it is healthy: etcd's nodes do too.</summary>
+    /// <summary>Waits until every node reports that it is healthy. Fails at once if one has exited.</summary>
     public Task WaitForHealthAsync(TimeSpan limit) => WaitAsync("health", limit, async () =>
     {
+        if (Nodes.FirstOrDefault(node => !node.IsRunning) is { } exited)
+        {
+            var log = string.Join('\n', exited.ReadLog().TakeLast(3));
+            throw new InvalidOperationException($"{exited.Name} has exited. Its log ends with:\n{log}");
+        }
+
         foreach (var node in Nodes)
         {
             if (!await Client.IsHealthyAsync(node.Url))
