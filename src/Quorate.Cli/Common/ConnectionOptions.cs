@@ -43,6 +43,9 @@ internal sealed record ConnectionOptions
     /// <summary>Whether calls stay with the first endpoint that answers, instead of moving to the leader's.</summary>
     public bool StaysWithEndpoint { get; init; }
 
+    /// <summary>Whether the command keeps a lease or a watch alive, and so must leave a stalled node early.</summary>
+    public bool IsLongRunning { get; init; }
+
     /// <summary>
     /// The same for the client library. It asks each endpoint once: how long to try again is decided here, by what went
     /// wrong.
@@ -53,7 +56,7 @@ internal sealed record ConnectionOptions
 
         // A node that hangs must not use up the time of the others; alone it has all of it.
         var silence = limit / ((2 * Endpoints.Count) - 1);
-        return new QuorateClientOptions
+        var options = new QuorateClientOptions
         {
             Endpoints = Endpoints,
             Tls = Tls,
@@ -65,6 +68,9 @@ internal sealed record ConnectionOptions
             ConnectTimeout = DialTimeout,
             SilenceMax = silence > LeastSilence ? silence : LeastSilence,
         };
+
+        // Leaving a node makes the outcome of a pending write unknown, so a longer timeout also delays that.
+        return IsLongRunning || silence <= options.StallTimeout ? options : options with { StallTimeout = silence };
     }
 
     /// <summary>Parses a list of endpoints, or of a member's client URLs, for a client with these options.</summary>

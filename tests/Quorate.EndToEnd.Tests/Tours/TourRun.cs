@@ -39,6 +39,7 @@ internal sealed class TourRun : IDisposable
             ip link set lo up
             mount --bind '{PathOf("hosts")}' /etc/hosts
             export PATH='{PathOf("bin")}':"$PATH" QUORATE=quorate BALSA_ROOM='{PathOf("balsa")}'
+            export ETCDCTL_COMMAND_TIMEOUT=1m
             export HOME='{work}' TMPDIR='{temporary}' {TourWindows.Room}='{windows}'
             export {TourWindows.AreTerminals}={(hasTerminals ? "yes" : "no")}
             cd '{work}'

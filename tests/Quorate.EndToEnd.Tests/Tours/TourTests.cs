@@ -27,7 +27,7 @@ public sealed class TourTests
     public Task The_guide_to_securing_a_cluster_works() => RunAsync(
         "../operations/secure.md",
         hasTerminals: false,
-        new TourCommand(Line: 0, "export ETCDCTL_DIAL_TIMEOUT=1m ETCDCTL_COMMAND_TIMEOUT=1m", Answer: null));
+        new TourCommand(Line: 0, "export ETCDCTL_DIAL_TIMEOUT=1m", Answer: null));
 
     private static async Task RunAsync(string name, bool hasTerminals, params TourCommand[] setup)
     {

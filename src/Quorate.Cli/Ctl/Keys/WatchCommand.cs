@@ -10,7 +10,8 @@ internal static class WatchCommand
 
     public static Command Create(CliContext context)
     {
-        var (words, options) = (new WatchArguments(context.Environment), new ClientOptions(context));
+        var words = new WatchArguments(context.Environment);
+        var options = new ClientOptions(context) { IsLongRunning = true };
         var reads = new Option<bool>("--interactive", "-i")
         {
             Description = "Read `watch KEY ...` lines from standard input and start a watch for each.",

@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 
-namespace Quorate.Client.Tests.Nodes;
+namespace Shared;
 
 /// <summary>Forwards to a node. While frozen, it accepts connections and data but passes nothing on.</summary>
 internal sealed class FreezingProxy : IDisposable
