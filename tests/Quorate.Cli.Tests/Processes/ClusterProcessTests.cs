@@ -29,12 +29,12 @@ public sealed class ClusterProcessTests : IDisposable
         await OkAsync(a, "raft-add", "b", b.Peer);
         await OkAsync(a, "member", "add", "c", "--peer-urls", c.Peer, "--catch-up", "2m");
         await AwaitVotersAsync(b, 3);
-        await ExpectAsync(1, b, "member", "remove", "nobody");
+        await ExpectAsync(1, b, ["member", "remove", "nobody", .. Patient]);
 
         await OkAsync(b, "leader", "transfer", "b");
         await AwaitAsync(c, output => output == "b\n", "leader");
         await AwaitAsync(c, output => output.Contains(b.Client, StringComparison.Ordinal), "member", "list");
-        await ExpectAsync(1, c, "raft-step-down");
+        await ExpectAsync(1, c, ["raft-step-down", .. Patient]);
 
         await OkAsync(a, "member", "replace", "c", "--peer-urls", d.Peer, "--catch-up", "2m");
         Assert.DoesNotContain(", started, c, ", await OkAsync(a, "member", "list"));
@@ -43,7 +43,7 @@ public sealed class ClusterProcessTests : IDisposable
 
         await OkAsync(a, "member", "remove", "d");
         Assert.Equal("Removed \"a\"\n", await OkAsync(b, "raft-remove", "a"));
-        await ExpectAsync(1, b, "raft-remove", "b");
+        await ExpectAsync(1, b, ["raft-remove", "b", .. Patient]);
         await AwaitVotersAsync(b, 1);
         Assert.Equal("color\ngreen\n", await OkAsync(b, "get", "color"));
     }
@@ -89,8 +89,10 @@ public sealed class ClusterProcessTests : IDisposable
     private Node Start(string name)
     {
         var node = new Node($"127.0.0.1:{FreePorts.Take()}", $"127.0.0.1:{FreePorts.Take()}");
+
+        // Only the commands may change the leader.
         var process = QuorateProcess.Start(
-            "serve", "--name", name, "--data-dir", Path.Combine(_directory, name),
+            "serve", "--name", name, "--data-dir", Path.Combine(_directory, name), "--election-timeout", "20000",
             "--initial-cluster", $"{name}=http://{node.Peer}", "--initial-cluster-state", "existing",
             "--listen-client-urls", $"http://{node.Client}", "--advertise-client-urls", $"http://{node.Client}",
             "--listen-peer-urls", $"http://{node.Peer}", "--initial-advertise-peer-urls", $"http://{node.Peer}");

@@ -52,15 +52,7 @@ public sealed partial class DevProcessTests : IDisposable
         using var dev = StartDev("--tls");
         var (put, curl) = (dev.AwaitLine("  ./quorate put "), dev.AwaitLine("  curl "));
         dev.AwaitLine("ready: n");
-        TestRun written;
-        var attempts = 0;
-        do
-        {
-            // An election on a slow machine can leave the outcome unknown.
-            written = await TestRun.OfAsync([.. put.Trim().Split(' ')[1..], "--dial-timeout", "30s"]);
-        }
-        while (written.ExitCode == ExitCodes.Timeout && ++attempts < 10);
-
+        var written = await TestRun.WithRetriesAsync(put.Trim().Split(' ')[1..]);
         using var read = QuorateProcess.StartScript("-c", [], $"{curl} --retry 30");
 
         Assert.Equal(new TestRun(0, "OK\n", ""), written);
@@ -189,5 +181,5 @@ public sealed partial class DevProcessTests : IDisposable
 
     private async Task Say(string expected, int node, params string[] args) => Assert.Equal(
         new TestRun(0, expected, ""),
-        await TestRun.OfAsync([.. args, "--wait", "30s", "--endpoints", $"127.0.0.1:{_base + (10 * node)}"]));
+        await TestRun.WithRetriesAsync([.. args, "--endpoints", $"127.0.0.1:{_base + (10 * node)}"]));
 }

@@ -30,10 +30,10 @@ public sealed class RecoverProcessTests : IDisposable
         Assert.Contains("lost quorum", third.AwaitLine("This cluster was recovered after"));
         for (var at = 0; at < 10; at++)
         {
-            Assert.Equal($"k{at}\nv{at}\n", (await Call(2, "get", $"k{at}", "--wait", "60s")).Out);
+            Assert.Equal($"k{at}\nv{at}\n", (await CallWithRetries(2, "get", $"k{at}")).Out);
         }
 
-        Assert.Equal("OK\n", (await Call(2, "put", "after", "recovery")).Out);
+        Assert.Equal("OK\n", (await CallWithRetries(2, "put", "after", "recovery")).Out);
         var status = await StatusAsync(2);
         Assert.Equal(2, status.GetProperty("recovered").GetProperty("doubts").EnumerateArray()
             .Count(doubt => doubt.GetString()!.EndsWith("was not surveyed", StringComparison.Ordinal)));
@@ -52,7 +52,7 @@ public sealed class RecoverProcessTests : IDisposable
         using var second = Serve(1);
         using (var third = Serve(2))
         {
-            Assert.Equal("OK\n", (await Call(0, "put", "k", "v", "--wait", "60s")).Out);
+            Assert.Equal("OK\n", (await CallWithRetries(0, "put", "k", "v")).Out);
             third.Signal(Posix.Sigkill);
             await third.AwaitExitAsync();
         }
@@ -62,13 +62,13 @@ public sealed class RecoverProcessTests : IDisposable
 
         Assert.Contains("\"n3\"", emptied.AwaitLine("rejoin as a new member"));
         Assert.Contains("\"n3\"", first.AwaitLine("rejoin as a new member"));
-        Assert.Equal("k\nv\n", (await Call(1, "get", "k", "--wait", "60s")).Out);
+        Assert.Equal("k\nv\n", (await CallWithRetries(1, "get", "k")).Out);
         Assert.Equal(0, (await StatusAsync(2)).GetProperty("revision").GetInt64() - 1);
 
         var advised = $"member replace n3 --peer-urls http://127.0.0.1:{_peers[2]}";
         Assert.Contains($"`quorate {advised}`", (await Call(2, "put", "k", "w")).Error, StringComparison.Ordinal);
-        Assert.Equal(0, (await Call(0, advised.Split(' '))).ExitCode);
-        Assert.Equal("k\nv\n", (await Call(2, "get", "k", "--wait", "60s")).Out);
+        Assert.Equal(0, (await CallWithRetries(0, advised.Split(' '))).ExitCode);
+        Assert.Equal("k\nv\n", (await CallWithRetries(2, "get", "k")).Out);
     }
 
     [Fact]
@@ -113,7 +113,7 @@ public sealed class RecoverProcessTests : IDisposable
         {
             for (var at = 0; at < 10; at++)
             {
-                Assert.Equal("OK\n", (await Call(0, "put", $"k{at}", $"v{at}", "--wait", "60s")).Out);
+                Assert.Equal("OK\n", (await CallWithRetries(0, "put", $"k{at}", $"v{at}")).Out);
             }
 
             await AwaitAppliedAsync();
@@ -175,4 +175,7 @@ public sealed class RecoverProcessTests : IDisposable
 
     private Task<TestRun> Call(int at, params string[] args) =>
         TestRun.OfAsync([.. args, "--endpoints", $"127.0.0.1:{_clients[at]}"]);
+
+    private Task<TestRun> CallWithRetries(int at, params string[] args) =>
+        TestRun.WithRetriesAsync([.. args, "--endpoints", $"127.0.0.1:{_clients[at]}"]);
 }

@@ -81,7 +81,7 @@ internal sealed class StoredNodes : IAsyncDisposable, ILoggerFactory, ILogger
     /// <summary>Runs a client command that must succeed, and returns its output.</summary>
     public static async Task<string> RunAsync(string name, params string[] words)
     {
-        var run = await TestRun.OfAsync(["--endpoints", ClientUrl(name), "--wait", "1m", .. words]);
+        var run = await TestRun.WithRetriesAsync(["--endpoints", ClientUrl(name), .. words]);
         Assert.True(run.ExitCode == 0, run.Error);
         return run.Out;
     }
@@ -89,12 +89,22 @@ internal sealed class StoredNodes : IAsyncDisposable, ILoggerFactory, ILogger
     public Task<JsonElement> GetAsync(string name, string path) =>
         _http.GetFromJsonAsync<JsonElement>(ClientUrl(name) + path);
 
-    /// <summary>Calls etcd's API as JSON.</summary>
+    /// <summary>Calls etcd's API as JSON, and again while an election makes the node unavailable.</summary>
     public async Task<JsonElement> CallAsync(string name, string path, object request)
     {
-        using var content = new StringContent(JsonSerializer.Serialize(request));
-        using var response = await _http.PostAsync(new Uri(ClientUrl(name) + path), content);
-        return await response.Content.ReadFromJsonAsync<JsonElement>();
+        using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(1));
+        using var pause = new PeriodicTimer(TimeSpan.FromMilliseconds(50));
+        while (true)
+        {
+            using var content = new StringContent(JsonSerializer.Serialize(request));
+            using var response = await _http.PostAsync(new Uri(ClientUrl(name) + path), content);
+            if (response.StatusCode != HttpStatusCode.ServiceUnavailable)
+            {
+                return await response.Content.ReadFromJsonAsync<JsonElement>();
+            }
+
+            await pause.WaitForNextTickAsync(limit.Token);
+        }
     }
 
     public async ValueTask DisposeAsync()

@@ -9,7 +9,6 @@ using Quorate.Server.Services;
 using Quorate.Server.Transport.Http2;
 using CallOptions = Quorate.Server.Services.CallOptions;
 
-
 namespace Quorate.Server.Api.Grpc.Direct;
 
 /// <summary>
