@@ -28,8 +28,12 @@ public sealed partial class DevProcessTests : IDisposable
 
         dev.AwaitLine($"n{leader + 1} (pid {nodes[leader]}) exited");
 
-        // Before the others have a leader a write may come to nothing, with its outcome unknown.
-        dev.AwaitLine("ready: n");
+        // An election before the kill may have replaced the leader already.
+        while (LeaderOf().Matches(dev.Output)[^1].Value == $"n{leader + 1}")
+        {
+            dev.AwaitLine("ready: n");
+        }
+
         await Say("OK\n", other, "put", "color", "red");
         await Say("color\nred\n", other, "get", "color");
         await PauseAsync(dev, $"n{other + 1}");
@@ -172,6 +176,9 @@ public sealed partial class DevProcessTests : IDisposable
 
     [GeneratedRegex(@"(?<=pid )\d+")]
     private static partial Regex PidOf();
+
+    [GeneratedRegex(@"(?<=ready: )n\d")]
+    private static partial Regex LeaderOf();
 
     [GeneratedRegex(@"(?<=dashboard: )http://127\.0\.0\.1:\d+/ui/")]
     private static partial Regex DashboardOf();
