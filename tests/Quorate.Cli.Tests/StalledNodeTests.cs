@@ -10,14 +10,14 @@ public sealed class StalledNodeTests(RealNode node) : IClassFixture<RealNode>, I
     public void Dispose() => _stalled.Dispose();
 
     [Fact]
-    public async Task Write_with_a_long_timeout_outlasts_the_failover_of_a_lock()
+    public async Task Write_with_a_long_timeout_outlasts_the_failover_of_a_lock_and_a_read()
     {
         await node.RunAsync("put", "ready", "1");
         _stalled.Freeze();
 
         var put = RunAsync("put", "patient", "1");
         var first = await RunAsync("lock", "door", "--", "true").WaitAsync(TimeSpan.FromMinutes(1));
-        var second = await RunAsync("lock", "door", "--", "true").WaitAsync(TimeSpan.FromMinutes(1));
+        var second = await RunAsync("get", "ready").WaitAsync(TimeSpan.FromMinutes(1));
         _stalled.Thaw();
 
         Assert.Equal((0, 0), (first.ExitCode, second.ExitCode));

@@ -43,8 +43,11 @@ internal sealed record ConnectionOptions
     /// <summary>Whether calls stay with the first endpoint that answers, instead of moving to the leader's.</summary>
     public bool StaysWithEndpoint { get; init; }
 
-    /// <summary>Whether the command keeps a lease or a watch alive, and so must leave a stalled node early.</summary>
-    public bool IsLongRunning { get; init; }
+    /// <summary>
+    /// Whether the command leaves a stalled node early even with a long timeout, because it only reads or must keep a
+    /// lease or a watch alive.
+    /// </summary>
+    public bool FailsOverEarly { get; init; }
 
     /// <summary>
     /// The same for the client library. It asks each endpoint once: how long to try again is decided here, by what went
@@ -70,7 +73,7 @@ internal sealed record ConnectionOptions
         };
 
         // Leaving a node makes the outcome of a pending write unknown, so a longer timeout also delays that.
-        return IsLongRunning || silence <= options.StallTimeout ? options : options with { StallTimeout = silence };
+        return FailsOverEarly || silence <= options.StallTimeout ? options : options with { StallTimeout = silence };
     }
 
     /// <summary>Parses a list of endpoints, or of a member's client URLs, for a client with these options.</summary>

@@ -80,8 +80,8 @@ internal sealed class ClientOptions
     /// <summary>Whether the command can print fields although it prints no keys.</summary>
     public bool HasFields { get; init; }
 
-    /// <inheritdoc cref="ConnectionOptions.IsLongRunning"/>
-    public bool IsLongRunning { get; init; }
+    /// <inheritdoc cref="ConnectionOptions.FailsOverEarly"/>
+    public bool FailsOverEarly { get; init; }
 
     /// <summary>
     /// The names of these options, and whether a word belongs to each: they may stand before the command too.
@@ -202,7 +202,7 @@ internal sealed class ClientOptions
             Timeout = timeout,
             Wait = wait,
             DialTimeout = dial,
-            IsLongRunning = IsLongRunning,
+            FailsOverEarly = FailsOverEarly,
         };
     }
 

@@ -46,7 +46,7 @@ internal sealed class ShellCommand
     private ShellCommand(CliContext context)
     {
         _context = context;
-        _client = new ClientOptions(context) { IsLongRunning = true };
+        _client = new ClientOptions(context) { FailsOverEarly = true };
     }
 
     public static Command Create(CliContext context) => new ShellCommand(context).Create();

@@ -59,7 +59,7 @@ internal static class CheckCommand
         var compact = new Option<bool>("--auto-compact") { Description = "Compact all history afterwards." };
         var defrag = new Option<bool>("--auto-defrag") { Description = "Defragment the endpoints afterwards." };
         Array.ForEach<Option>([size, under, compact, defrag], command.Options.Add);
-        var options = new ClientOptions(context, usualTimeout: "30s");
+        var options = new ClientOptions(context, usualTimeout: "30s") { FailsOverEarly = true };
         options.AddConnectionTo(command);
         ClientCommand.SetBody(command, options, context, async (parsed, call, cancellationToken) =>
         {

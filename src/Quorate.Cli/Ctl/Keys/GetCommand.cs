@@ -17,7 +17,7 @@ internal static class GetCommand
     public static Command Create(CliContext context)
     {
         var reads = new ReadOptions();
-        var (shown, options) = (new DisplayOptions(reads), new ClientOptions(context));
+        var (shown, options) = (new DisplayOptions(reads), new ClientOptions(context) { FailsOverEarly = true });
         var failMissing = new Option<bool>("--fail-missing") { Description = "Exit with code 3 if no key is found." };
         var command = new Command(Name, "Get a key or a range of keys. Use --prefix '' to list all keys.");
         reads.AddTo(command);

@@ -11,7 +11,7 @@ internal static class WatchCommand
     public static Command Create(CliContext context)
     {
         var words = new WatchArguments(context.Environment);
-        var options = new ClientOptions(context) { IsLongRunning = true };
+        var options = new ClientOptions(context) { FailsOverEarly = true };
         var reads = new Option<bool>("--interactive", "-i")
         {
             Description = "Read `watch KEY ...` lines from standard input and start a watch for each.",

@@ -83,7 +83,7 @@ internal static class LeaseCommand
         var named = LeaseIdText.Argument();
         var once = new Option<bool>("--once") { Description = "Renew the lease once and exit." };
         var command = new Command("keep-alive", "Keep renewing a lease until Ctrl-C.") { named, once };
-        return WithBody(command, context, isLongRunning: true, body: async (parsed, call, cancellationToken) =>
+        return WithBody(command, context, failsOverEarly: true, body: async (parsed, call, cancellationToken) =>
         {
             using var interruption = new Interruption(context, cancellationToken);
             try
@@ -129,9 +129,9 @@ internal static class LeaseCommand
 
     private static Command WithBody(
         Command command, CliContext context, Func<ParseResult, ClientCall, CancellationToken, Task> body,
-        bool isLongRunning = false)
+        bool failsOverEarly = false)
     {
-        var options = new ClientOptions(context) { IsLongRunning = isLongRunning };
+        var options = new ClientOptions(context) { FailsOverEarly = failsOverEarly };
         options.AddTo(command, printsKeys: true);
         ClientCommand.SetBody(command, options, context, async (parsed, call, cancellationToken) =>
         {

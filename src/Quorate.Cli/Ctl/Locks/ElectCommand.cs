@@ -19,7 +19,7 @@ internal static class ElectCommand
             Arity = ArgumentArity.ZeroOrOne,
         };
         var listens = new Option<bool>("--listen", "-l") { Description = "Print each new leader; do not campaign." };
-        var options = new ClientOptions(context) { IsLongRunning = true };
+        var options = new ClientOptions(context) { FailsOverEarly = true };
         var command = new Command("elect", "Campaign in an election and remain the leader until Ctrl-C.")
         {
             name, value, listens,

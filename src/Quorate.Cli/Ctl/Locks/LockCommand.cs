@@ -24,7 +24,7 @@ internal static class LockCommand
         var seconds = Duration.TtlOption(
             "--ttl", "How long the lock is kept if this process dies: seconds, or a duration such as 1m.",
             TimeToLiveSeconds, maxSeconds: int.MaxValue);
-        var options = new ClientOptions(context) { IsLongRunning = true };
+        var options = new ClientOptions(context) { FailsOverEarly = true };
         var command = new Command("lock", "Acquire a lock and hold it until Ctrl-C, or while a command runs.")
         {
             name, words, seconds,

@@ -21,7 +21,7 @@ internal static class SaveCommand
 
     public static Command Create(CliContext context)
     {
-        var (file, options) = (FileArgument(), new ClientOptions(context, UsualTimeout));
+        var (file, options) = (FileArgument(), new ClientOptions(context, UsualTimeout) { FailsOverEarly = true });
         var command = new Command("save", "Save a snapshot from one running member to a file.") { file };
         options.AddTo(command);
         ClientCommand.SetBody(command, options, context, async (parsed, call, cancellationToken) =>

@@ -38,7 +38,7 @@ internal sealed class MirrorCommand(CliContext context)
     public static Command Create(CliContext context)
     {
         var own = new MirrorCommand(context);
-        var options = new ClientOptions(context, usualTimeout: "1m") { IsLongRunning = true };
+        var options = new ClientOptions(context, usualTimeout: "1m") { FailsOverEarly = true };
         var command = new Command("make-mirror", "Copy keys to another cluster and keep them in sync until Ctrl-C.")
         {
             own._destination, own._prefix, own._newPrefix, own._noPrefix, own._revision, own._operations,
