@@ -20,16 +20,17 @@ public sealed partial class DevProcessTests : IDisposable
     {
         using var dev = StartDev();
         var nodes = ReadPids(dev);
-        var leader = dev.AwaitLine("ready: n")["ready: n".Length] - '1';
+        dev.AwaitLine("ready: n");
         await Say("OK\n", node: 0, "put", "color", "green");
 
+        var leader = LatestLeader(dev);
         Posix.Signal(nodes[leader], Posix.Sigkill);
         var other = (leader + 1) % nodes.Length;
 
         dev.AwaitLine($"n{leader + 1} (pid {nodes[leader]}) exited");
 
         // An election before the kill may have replaced the leader already.
-        while (LeaderOf().Matches(dev.Output)[^1].Value == $"n{leader + 1}")
+        while (LatestLeader(dev) == leader)
         {
             dev.AwaitLine("ready: n");
         }
@@ -149,6 +150,8 @@ public sealed partial class DevProcessTests : IDisposable
     private static int[] ReadPids(QuorateProcess dev) =>
         [.. Enumerable.Range(1, 3).Select(i => int.Parse(PidOf().Match(dev.AwaitLine($"n{i}: pid ")).Value))];
 
+    private static int LatestLeader(QuorateProcess dev) => int.Parse(LeaderOf().Matches(dev.Output)[^1].Value) - 1;
+
     private static async Task PauseAsync(QuorateProcess dev, string node)
     {
         var dashboard = new Uri(DashboardOf().Match(dev.Output).Value);
@@ -177,7 +180,7 @@ public sealed partial class DevProcessTests : IDisposable
     [GeneratedRegex(@"(?<=pid )\d+")]
     private static partial Regex PidOf();
 
-    [GeneratedRegex(@"(?<=ready: )n\d")]
+    [GeneratedRegex(@"(?<=ready: n)\d")]
     private static partial Regex LeaderOf();
 
     [GeneratedRegex(@"(?<=dashboard: )http://127\.0\.0\.1:\d+/ui/")]
