@@ -1,18 +1,14 @@
 namespace Quorate.Architecture.Tests;
 
 /// <summary>What <c>./quorate</c> does before it becomes the executable, with a dotnet that keeps count.</summary>
+[Trait("Tier", "System")]
 public sealed class LauncherTests : IDisposable
 {
     private readonly LauncherRoom _room = new();
 
-    [Fact]
+    [FactNeeding(Needs.Unix)]
     public async Task It_builds_once_and_passes_the_arguments_on()
     {
-        if (OperatingSystem.IsWindows())
-        {
-            return;
-        }
-
         var first = await _room.StartAsync("dev", "two words");
         var second = await _room.StartAsync("status");
 
@@ -21,14 +17,9 @@ public sealed class LauncherTests : IDisposable
         Assert.Equal(1, _room.Builds);
     }
 
-    [Fact]
+    [FactNeeding(Needs.Unix)]
     public async Task It_builds_again_when_a_source_was_changed_added_or_deleted()
     {
-        if (OperatingSystem.IsWindows())
-        {
-            return;
-        }
-
         await _room.StartAsync();
         _room.Write("src/Quorate.Cli/Program.cs", "// other");
         await _room.StartAsync();
@@ -41,14 +32,9 @@ public sealed class LauncherTests : IDisposable
         Assert.Equal(3, _room.Builds);
     }
 
-    [Fact]
+    [FactNeeding(Needs.Unix)]
     public async Task What_is_built_is_not_a_source()
     {
-        if (OperatingSystem.IsWindows())
-        {
-            return;
-        }
-
         await _room.StartAsync();
         _room.Write("src/Quorate.Cli/obj/made.cs", "// made");
         await _room.StartAsync();
@@ -56,28 +42,18 @@ public sealed class LauncherTests : IDisposable
         Assert.Equal(1, _room.Builds);
     }
 
-    [Fact]
+    [FactNeeding(Needs.Unix)]
     public async Task Starts_beside_each_other_share_one_build()
     {
-        if (OperatingSystem.IsWindows())
-        {
-            return;
-        }
-
         var runs = await Task.WhenAll(Enumerable.Range(0, 5).Select(_ => _room.StartAsync("x")));
 
         Assert.All(runs, run => Assert.Equal((0, "ran x|"), (run.ExitCode, run.Output)));
         Assert.Equal(1, _room.Builds);
     }
 
-    [Fact]
+    [FactNeeding(Needs.Unix)]
     public async Task A_failed_build_is_shown_and_tried_again()
     {
-        if (OperatingSystem.IsWindows())
-        {
-            return;
-        }
-
         _room.Write("fail", "error CS1002: ; expected");
         var failed = await _room.StartAsync();
         File.Delete(Path.Combine(_room.Folder, "fail"));
@@ -89,14 +65,9 @@ public sealed class LauncherTests : IDisposable
         Assert.Equal(0, worked.ExitCode);
     }
 
-    [Fact]
+    [FactNeeding(Needs.Unix)]
     public async Task An_sdk_that_is_too_old_is_named()
     {
-        if (OperatingSystem.IsWindows())
-        {
-            return;
-        }
-
         _room.Write("old", "A compatible .NET SDK was not found.");
         var run = await _room.StartAsync();
 
@@ -105,14 +76,9 @@ public sealed class LauncherTests : IDisposable
         Assert.Contains("A compatible .NET SDK was not found.", run.Errors);
     }
 
-    [Fact]
+    [FactNeeding(Needs.Unix)]
     public async Task Without_dotnet_it_says_what_is_missing()
     {
-        if (OperatingSystem.IsWindows())
-        {
-            return;
-        }
-
         _room.RemoveDotnet();
         var run = await _room.StartAsync();
 
@@ -120,17 +86,12 @@ public sealed class LauncherTests : IDisposable
         Assert.Contains("no 'dotnet' in PATH", run.Errors);
     }
 
-    [Theory]
+    [TheoryNeeding(Needs.Unix)]
     [InlineData(null)]
     [InlineData("")]
     [InlineData("/nowhere")]
     public async Task Without_a_home_it_keeps_to_the_checkout(string? home)
     {
-        if (OperatingSystem.IsWindows())
-        {
-            return;
-        }
-
         _room.Home = home;
         var run = await _room.StartAsync();
 
@@ -138,14 +99,9 @@ public sealed class LauncherTests : IDisposable
         Assert.Equal(Path.Combine(_room.Folder, "artifacts/home"), _room.Read("home").Trim());
     }
 
-    [Fact]
+    [FactNeeding(Needs.Unix)]
     public async Task It_is_found_through_a_symbolic_link_from_anywhere()
     {
-        if (OperatingSystem.IsWindows())
-        {
-            return;
-        }
-
         var link = Path.Combine(_room.Folder, "somewhere");
         File.CreateSymbolicLink(link, "./quorate");
         var run = await _room.StartThroughAsync(link, Path.GetTempPath(), "x");

@@ -1,3 +1,4 @@
+using System.Runtime.Versioning;
 using System.Text.RegularExpressions;
 
 namespace Quorate.Architecture.Tests;
@@ -21,7 +22,7 @@ public sealed class SourceRulesTests
     [InlineData("FIX" + "ME", "src tests bench eng", "do it or leave it out")]
     [InlineData("Not" + "ImplementedException", "src tests bench eng", "a stub is not a part")]
     [InlineData("Thread" + ".Sleep", "src tests bench", "wait for what you wait for")]
-    [InlineData("Skip" + " =", "tests", "a skipped test tests nothing")]
+    [InlineData("Skip" + " =", "tests", "use FactNeeding, which skips only where the test cannot run")]
     [InlineData("#pragma warning" + " disable", "src", "say it to the analyzer once, in .editorconfig")]
     public void Banned_words_do_not_occur(string word, string folders, string because)
     {
@@ -29,6 +30,12 @@ public sealed class SourceRulesTests
             Repository.FilesUnder(".cs", folders.Split(' ')),
             line => ContainsWord(line, word) ? $"'{word.Trim()}': {because}" : null));
     }
+
+    [Fact]
+    public void No_test_returns_early_on_a_platform_where_it_cannot_run() => Finding.AssertNone(
+        from file in Repository.FilesUnder("Tests.cs", "tests")
+        where Regex.IsMatch(Repository.Read(file), @"if \(.*(OperatingSystem\.|IsPrivileged).*\s*\{\s*return;")
+        select new Finding(file, 1, "passes without running; use FactNeeding"));
 
     // That class throws unless it runs on a hashing thread.
     [Fact]
@@ -101,14 +108,10 @@ public sealed class SourceRulesTests
             select new Finding(file, 1, $"'{line}' is not of {project}"));
     }
 
-    [Fact]
-    public void What_is_started_by_hand_can_be_started()
+    [FactNeeding(Needs.Unix)]
+    [UnsupportedOSPlatform("windows")]
+    public void Scripts_are_executable()
     {
-        if (OperatingSystem.IsWindows())
-        {
-            return;
-        }
-
         foreach (var script in (string[])["quorate", ".ci/run", ".ci/packages", "deploy/debian/build.sh"])
         {
             var mode = File.GetUnixFileMode(Path.Combine(Repository.Root, script));

@@ -9,7 +9,7 @@ public sealed class StalledNodeTests(RealNode node) : IClassFixture<RealNode>, I
 
     public void Dispose() => _stalled.Dispose();
 
-    [Fact]
+    [FactNeeding("true")]
     public async Task Write_with_a_long_timeout_outlasts_the_failover_of_a_lock_and_a_read()
     {
         await node.RunAsync("put", "ready", "1");

@@ -52,7 +52,7 @@ public sealed class LockCommandTests(RealNode node) : IClassFixture<RealNode>
         Assert.Contains("Every key under \"users/\" counts as a holder", (await waiting.StopAsync()).Error);
     }
 
-    [Fact]
+    [FactNeeding(Needs.Unix, "sh")]
     public async Task Command_runs_while_the_lock_is_held()
     {
         var file = Path.GetTempFileName();
@@ -67,7 +67,7 @@ public sealed class LockCommandTests(RealNode node) : IClassFixture<RealNode>
         await AwaitKeysAsync("job/", 0);
     }
 
-    [Fact]
+    [FactNeeding(Needs.Unix, "sleep")]
     public async Task Command_is_told_to_end_when_the_lock_is_lost()
     {
         using var held = LongRun.Start(node, "lock", "lost", "--", "sleep", "600");
@@ -117,7 +117,7 @@ public sealed class LockCommandTests(RealNode node) : IClassFixture<RealNode>
     public async Task Command_without_a_name_cannot_be_run() =>
         Assert.Contains("cannot run ''", (await node.RunAsync("lock", "empty", "--", "")).Error);
 
-    [Fact]
+    [FactNeeding(Needs.Unix, "sh")]
     public async Task What_the_command_has_started_is_told_to_end_too()
     {
         // The outer shell outlives the signal, and ends when its child does.

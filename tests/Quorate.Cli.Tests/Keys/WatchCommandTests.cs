@@ -61,7 +61,7 @@ public sealed class WatchCommandTests : IAsyncLifetime
         Assert.Contains("\n       3  DELETE  a    -\n", run.Out);
     }
 
-    [Fact]
+    [FactNeeding(Needs.Unix, "sh")]
     public async Task Command_is_run_for_each_change()
     {
         var file = Path.GetTempFileName();

@@ -70,7 +70,7 @@ public sealed class TextStaysTextTests(RealNode node) : IClassFixture<RealNode>
         Assert.Contains("x\\x1b[2J", run.Error);
     }
 
-    [Theory]
+    [TheoryNeeding(Needs.Unix, "sh")]
     [InlineData("$(echo a)")]
     [InlineData("a\"; echo \"b")]
     [InlineData("it's `echo a` \\ $HOME!")]

@@ -35,15 +35,10 @@ public sealed class ReloadTests : IDisposable
             ["Cannot", "Cannot", "Cannot", "Reloaded"], server.Log.Lines.Select(static line => line.Split(' ')[0]));
     }
 
-    [Fact]
+    [FactNeeding(Needs.Unix)]
     public async Task Swapped_symbolic_link_reloads_the_CA_bundle()
     {
-        // Creating symbolic links needs a privilege there.
-        if (OperatingSystem.IsWindows())
-        {
-            return;
-        }
-
+        // Creating symbolic links needs a privilege on Windows.
         using var other = new TestCertificates("Other CA");
         var (data, bundle) = (Path.Join(_ca.Directory, "..data"), Path.Join(_ca.Directory, "ca.crt"));
         Mount("v1", _ca.CaFile);

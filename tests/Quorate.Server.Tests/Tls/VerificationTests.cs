@@ -157,15 +157,10 @@ public sealed class VerificationTests : IDisposable
         Assert.Equal((null, null), await server.AcceptAsync(client));
     }
 
-    [Fact]
+    [FactNeeding(Needs.Linux)]
     public async Task Versions_and_cipher_suites_must_overlap()
     {
         // Windows has no cipher suite policy, and macOS no TLS 1.3.
-        if (!OperatingSystem.IsLinux())
-        {
-            return;
-        }
-
         var any = TlsEnd.Options(_ca.Node(), _ca);
         var old = any with { MaxVersion = SslProtocols.Tls12 };
         var aes = new TlsEnd(any with { CipherSuites = ["TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256"] });

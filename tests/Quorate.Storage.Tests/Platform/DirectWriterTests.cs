@@ -60,19 +60,16 @@ public sealed class DirectWriterTests : IDisposable
         Assert.Equal(0, RandomAccess.GetLength(handle));
     }
 
-    [Fact]
+    [FactNeeding(Needs.Linux)]
     public void File_that_rejects_direct_io_at_open_falls_back_with_a_reason()
     {
         // Like a file system without direct I/O, a character device fails the open with EINVAL.
-        if (OperatingSystem.IsLinux())
-        {
-            using var file = (RealFile)new RealFileSystem().Open("/dev/null", writable: true);
+        using var file = (RealFile)new RealFileSystem().Open("/dev/null", writable: true);
 
-            file.Write(0, [new byte[Page]]);
+        file.Write(0, [new byte[Page]]);
 
-            Assert.Equal("opening it with O_DIRECT failed: Invalid argument", file.DirectIoFallback);
-            Assert.False(file.TryReadUncached(0, new byte[Page]));
-        }
+        Assert.Equal("opening it with O_DIRECT failed: Invalid argument", file.DirectIoFallback);
+        Assert.False(file.TryReadUncached(0, new byte[Page]));
     }
 
     private SafeFileHandle Create() =>

@@ -109,15 +109,11 @@ public sealed class RealFileSystemTests : IDisposable
         Assert.NotNull(again);
     }
 
-    [Fact]
-    public void Full_device_is_told_as_such()
+    [FactNeeding(Needs.Linux)]
+    public void Write_to_a_full_device_throws_DiskFullException()
     {
-        // Linux has a device that is always full; elsewhere the mapping alone is tested.
-        if (OperatingSystem.IsLinux())
-        {
-            using var full = _files.Open("/dev/full", writable: true);
-            Assert.Throws<DiskFullException>(() => full.Write(0, new byte[10]));
-        }
+        using var full = _files.Open("/dev/full", writable: true);
+        Assert.Throws<DiskFullException>(() => full.Write(0, new byte[10]));
     }
 
     [Fact]
