@@ -12,6 +12,7 @@ public sealed class MemberOptions
 
     private volatile IReadOnlyList<string> _clientUrls = [];
     private readonly bool _hasQuota;
+    private readonly bool _hasHistory;
     private bool _derivesClientUrls;
 
     /// <summary>This member's name; with a start list, the line of the list that is this member.</summary>
@@ -186,8 +187,14 @@ public sealed class MemberOptions
     /// <summary>How often one process repairs a corrupt state. Each time costs the cluster an election.</summary>
     public int RepairsMax { get; init; } = 3;
 
-    /// <summary>How much history stays before it is compacted by itself.</summary>
-    public HistoryKept History { get; init; } = new(TimeSpan.FromHours(1));
+    /// <summary>
+    /// How much history is kept before it is compacted automatically. Unless it is set, that is one hour, or less when
+    /// memory runs low.
+    /// </summary>
+    public HistoryKept History { get; init => (field, _hasHistory) = (value, true); } = new(TimeSpan.FromHours(1));
+
+    /// <summary>Whether the operator has left <see cref="History"/> unset, so that it may be shortened.</summary>
+    internal bool HasDefaultHistory { get => field || !_hasHistory; init; }
 
     /// <summary>Snapshots that stay. In memory one is enough: the older ones are there for damage of a disk.</summary>
     internal int SnapshotsRetained => InMemory ? 1 : SnapshotsKept;
