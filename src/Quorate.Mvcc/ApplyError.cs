@@ -110,4 +110,7 @@ public enum ApplyError : byte
 
     /// <summary>The change would exceed a limit on users, roles or permissions.</summary>
     AuthTableFull = 42,
+
+    /// <summary>The principal's password has changed since its credentials were checked.</summary>
+    CredentialsRevoked = 43,
 }

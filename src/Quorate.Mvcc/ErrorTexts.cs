@@ -29,6 +29,7 @@ public static class ErrorTexts
         ApplyError.TooManyClaims => "quorate: too many claims",
         ApplyError.PermissionDenied => "etcdserver: permission denied",
         ApplyError.UserNameEmpty => "etcdserver: user name is empty",
+        ApplyError.CredentialsRevoked => "etcdserver: invalid auth token",
         ApplyError.RoleNameEmpty => "etcdserver: role name is empty",
         ApplyError.UserExists => "etcdserver: user name already exists",
         ApplyError.UserNotFound => "etcdserver: user name not found",

@@ -128,7 +128,7 @@ public sealed class FixtureTests
         next.Apply(new FeatureLevelCommand(NextLevelTable.NextLevel));
         next.Gather(CommittedKind.Command, NextLevelTable.Add(5));
         next.Flush();
-        HexFile.Demand("next-level-state", "a state at feature level 6", SnapshotOf(next.State), Sources());
+        HexFile.Demand("next-level-state", "a state at feature level 7", SnapshotOf(next.State), Sources());
         HexFile.Demand("next-level-command", "a command of kind 200", NextLevelTable.Add(5), Sources());
 
         using var store = new StoreDriver();
@@ -136,7 +136,7 @@ public sealed class FixtureTests
 
         Assert.Contains("kind 200", Assert.Throws<UnknownCommandException>(store.Flush).Message);
         Assert.Contains(
-            "feature level 6",
+            "feature level 7",
             Assert.Throws<StateFormatException>(() => Load(HexFile.Read("next-level-state"))).Message);
     }
 

@@ -8,6 +8,9 @@ namespace Quorate.Mvcc;
 /// </summary>
 internal static class CommandPolicy
 {
+    /// <summary>The feature level from which apply rejects credentials that predate a password change.</summary>
+    public const uint PasswordCheckLevel = 6;
+
     /// <summary>Whether a principal may propose a command while authentication is enabled.</summary>
     /// <param name="user">The principal's permissions.</param>
     /// <param name="command">The command.</param>
@@ -48,6 +51,12 @@ internal static class CommandPolicy
         Span<char> name = stackalloc char[principal.Length];
         name = name[..Encoding.UTF8.GetChars(principal, name)];
         var user = batch.Tables.Auth.PermissionsOf(name, head.AuthRevision);
+        if (batch.FeatureLevel >= PasswordCheckLevel && user.IsKnown
+            && batch.Tables.Auth.Users.Find(name)?.PasswordRevision > head.AuthRevision)
+        {
+            return ApplyError.CredentialsRevoked;
+        }
+
         return Allows(user, kind, payload[headBytes..], batch) switch
         {
             null => ApplyError.Malformed,

@@ -153,6 +153,7 @@ internal static class Failures
         ApplyError.NoSpace => OfSize,
         ApplyError.PermissionDenied => AuthFailures.Denied,
         ApplyError.UserNameEmpty => AuthFailures.Anonymous,
+        ApplyError.CredentialsRevoked => AuthFailures.InvalidToken,
         ApplyError.Corrupt => new(
             FailureCode.Corrupt,
             $"{ErrorTexts.Of(ApplyError.Corrupt)}; find the member that differs with `quorate endpoint hashkv "

@@ -69,7 +69,7 @@ internal sealed class AuthChecker(FaultTable table)
         + $"tokens {string.Concat(tokens)}";
 
     private bool IsPermitted(CommandHead head, Command command) => !_isEnabled || command is AuthCommand.IssueToken
-        || (_users.TryGetValue(head.Principal ?? "", out var user) && user.Created <= head.AuthRevision
+        || (_users.TryGetValue(head.Principal ?? "", out var user) && user.Password <= head.AuthRevision
             && user.Roles.Any(role => role == "root" || (command is PutCommand put
                 && _roles[role].Contains(Text(put.Key)))));
 

@@ -1,0 +1,28 @@
+using static Quorate.Mvcc.Tests.StoreDriver;
+
+namespace Quorate.Mvcc.Tests;
+
+/// <summary>A password changes between the authentication of a write and its apply.</summary>
+public sealed class ChangedPasswordTests
+{
+    [Theory]
+    [InlineData(5, "root", ApplyError.None)]
+    [InlineData(6, "root", ApplyError.CredentialsRevoked)]
+    [InlineData(6, "alice", ApplyError.None)]
+    public void Write_fails_from_level_6_if_its_own_password_has_changed(uint level, string changed, ApplyError error)
+    {
+        using var store = new StoreDriver();
+        store.Apply(new FeatureLevelCommand(level));
+        store.Administer(
+            new AuthCommand.AddUser("root", Bytes("old")), new AuthCommand.GrantRole("root", "root"),
+            new AuthCommand.AddUser("alice", Bytes("old")), new AuthCommand.Enable());
+        var (login, put) = (new CommandHead("root", store.Auth().Revision), new PutCommand(Bytes("k"), Bytes("v")));
+        var certificate = login with { AuthRevision = ulong.MaxValue };
+
+        store.Administer(new AuthCommand.ChangePassword(changed, Bytes("new")));
+
+        Assert.Equal(error, store.Apply(login, put).Error);
+        Assert.Equal(error == ApplyError.None, store.Get("k") is not null);
+        Assert.Equal((ApplyError.None, ApplyError.None), (store.As("root", put), store.Apply(certificate, put).Error));
+    }
+}
