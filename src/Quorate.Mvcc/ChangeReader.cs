@@ -85,6 +85,24 @@ internal sealed unsafe class ChangeReader : IDisposable
         return new ChangeReader(view, view.CompactRevision.Value, found);
     }
 
+    /// <summary>Like <see cref="OfRange"/>, for several ranges. It visits no key between them.</summary>
+    public static ChangeReader? OfRanges(ReadView view, SpanSet ranges, long from, int budget)
+    {
+        List<nint> found = [];
+        foreach (var range in ranges.Ranges)
+        {
+            using var part = OfRange(view, range.Key.Span, range.RangeEnd.Span, from, ref budget);
+            if (part is null)
+            {
+                return null;
+            }
+
+            found.AddRange(part._found!);
+        }
+
+        return new ChangeReader(view, view.CompactRevision.Value, [.. found.OrderBy(OrderOf)]);
+    }
+
     /// <summary>Moves to the next change; false after the last one.</summary>
     public bool MoveNext()
     {
@@ -115,6 +133,7 @@ internal sealed unsafe class ChangeReader : IDisposable
     // What stood before the compact revision may be gone, and is no answer any more.
     private StoredChange Change(Record* record, bool withBefore)
     {
+        StoreInvariant.Holds(_view.Shows(Record.Key(record)), "a change is authorized before it is read");
         var before = withBefore ? record : null;
         while (before is not null && before->ModRevision == record->ModRevision)
         {

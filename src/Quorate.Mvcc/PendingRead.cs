@@ -10,6 +10,9 @@ namespace Quorate.Mvcc;
 internal sealed class PendingRead(RangeQuery query, ReadPosition at, Func<RangeResult, OperationResult> toResult)
     : OperationResult
 {
+    /// <summary>What it reads.</summary>
+    public RangeQuery Query => query;
+
     /// <summary>A range operation.</summary>
     public static PendingRead OfRange(in RangeQuery query, ReadPosition at) => new(
         query with { Key = query.Key.ToArray(), RangeEnd = query.RangeEnd.ToArray() }, at,

@@ -31,6 +31,9 @@ internal sealed class PendingResult(OperationResult plan) : IDisposable
         return probe.IsCold;
     }
 
+    /// <summary>Whether it visits many keys or copies many bytes; see <see cref="RangeCost"/>.</summary>
+    public bool IsExpensive() => AddRanges(plan, ranges: null) is { } ranges && RangeCost.IsHigh(_view!, [.. ranges]);
+
     /// <summary>The complete result, read from the attached view.</summary>
     public ApplyResult Complete(in ApplyResult result) => Complete(result, Reader);
 
@@ -51,6 +54,22 @@ internal sealed class PendingResult(OperationResult plan) : IDisposable
         TxnResult txn => new TxnResult(txn.Succeeded, [.. txn.Responses.Select(response => Read(response, reader))]),
         _ => part,
     };
+
+    // Most results read single keys only, and need no list.
+    private static List<RangeQuery>? AddRanges(OperationResult part, List<RangeQuery>? ranges)
+    {
+        if (part is PendingRead { Query.RangeEnd.IsEmpty: false } read)
+        {
+            (ranges ??= []).Add(read.Query);
+        }
+
+        for (var i = 0; part is TxnResult txn && i < txn.Responses.Count; i++)
+        {
+            ranges = AddRanges(txn.Responses[i], ranges);
+        }
+
+        return ranges;
+    }
 
     private void Probe(OperationResult part, ColdProbe probe)
     {

@@ -69,7 +69,22 @@ public sealed class ReadView : IDisposable
 
     internal IRecordChunks Chunks => _board.Log.Chunks;
 
-    internal KvReader Reader => new(_board.Index, Root.IndexRoot, Root.Segments);
+    /// <summary>The permissions that the view is restricted to; null if it shows all keys.</summary>
+    internal UserPermissions? Scope { get; private set; }
+
+    internal KvReader Reader => new(_board.Index, Root.IndexRoot, Root.Segments, Scope);
+
+    /// <summary>Ignores <see cref="Scope"/>. What it reads must not reach the caller.</summary>
+    internal KvReader UnrestrictedReader => new(_board.Index, Root.IndexRoot, Root.Segments);
+
+    /// <summary>
+    /// Hides the keys that a user may not read. Such a key does not exist for a lookup, and a read of a range or of the
+    /// whole store that could include one throws, whatever the store holds.
+    /// </summary>
+    internal void RestrictTo(UserPermissions? user) => Scope ??= user is { IsRoot: false } ? user : null;
+
+    /// <summary>Whether a key is within <see cref="Scope"/>.</summary>
+    internal bool Shows(ReadOnlySpan<byte> key) => Scope is null || Scope.CanRead(key, []);
 
     /// <summary>Reads one key at the view's revision.</summary>
     public unsafe bool TryGet(ReadOnlySpan<byte> key, out KeyValue kv)
@@ -170,6 +185,7 @@ public sealed class ReadView : IDisposable
     public IReadOnlyList<byte[]> FindLeased(IEnumerable<long> leases)
     {
         List<byte[]> found = [.. leases.Distinct().SelectMany(Root.Leased.Of).Select(static key => key.ToArray())];
+        found.RemoveAll(key => !Shows(key));
         found.Sort(static (one, other) => one.AsSpan().SequenceCompareTo(other));
         return found;
     }
@@ -182,7 +198,7 @@ public sealed class ReadView : IDisposable
     public ReadError ReadChanges(long from, IChangeSink sink, out long next)
     {
         ArgumentNullException.ThrowIfNull(sink);
-        var root = Root;
+        var root = WholeRoot();
         next = from;
         if (from < root.CompactRevision.Value)
         {
@@ -209,7 +225,7 @@ public sealed class ReadView : IDisposable
     /// <returns>Null when the revision cannot be read; <paramref name="error"/> says why.</returns>
     public KvHashScan? BeginHash(long revision, out ReadError error)
     {
-        var root = Root;
+        var root = WholeRoot();
         error = RangeReader.Judge(revision, root.Revision, root.CompactRevision);
         return error == ReadError.None
             ? new KvHashScan(this, revision == 0 ? root.Revision.Value : revision)
@@ -219,7 +235,7 @@ public sealed class ReadView : IDisposable
     /// <summary>Copies of all versions that compaction has not given up, oldest first.</summary>
     public IEnumerable<KeyVersion> ReadVersions()
     {
-        var scan = new RecordScan(Root.Records);
+        var scan = new RecordScan(WholeRoot().Records);
         using var values = ValueReader.ForScan(Root.Segments);
         while (NextKept(ref scan, values) is var (version, _))
         {
@@ -230,11 +246,17 @@ public sealed class ReadView : IDisposable
     /// <summary>The same versions with the lengths of their values instead of the values. It reads no file.</summary>
     internal IEnumerable<(KeyVersion Version, int ValueLength)> ReadVersionLengths()
     {
-        var scan = new RecordScan(Root.Records);
+        var scan = new RecordScan(WholeRoot().Records);
         while (NextKept(ref scan, values: null) is { } version)
         {
             yield return version;
         }
+    }
+
+    private StoreRoot WholeRoot()
+    {
+        StoreInvariant.Holds(Scope is null, "only an unrestricted view reads the whole store");
+        return Root;
     }
 
     private unsafe (KeyVersion, int)? NextKept(ref RecordScan scan, ValueReader? values)

@@ -78,7 +78,7 @@ public sealed class ServerLayersTests
             @"member\.Watches\b|\bWatchHub\b",
             AllBut("Services/Watch/WatchCalls.cs", "Services/Watch/WatchSession.cs"));
         AssertNone(@"\.OpenView\(", AllBut(
-            "Auth/Authorizer.cs", "Services/Kv/KvCalls.cs", "Services/Kv/RangeReading.cs", "Services/Kv/StoreQuota.cs",
+            "Auth/Authorizer.cs", "Services/Kv/ReadPipeline.cs", "Services/Kv/StoreQuota.cs",
             "Services/Maintenance/HealthCalls.cs"));
     }
 

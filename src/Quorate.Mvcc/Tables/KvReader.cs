@@ -7,10 +7,12 @@ namespace Quorate.Mvcc;
 /// <param name="index">The key index.</param>
 /// <param name="root">The root.</param>
 /// <param name="segments">Where the root's values are.</param>
+/// <param name="scope">See <see cref="ReadView.RestrictTo"/>; null for all keys.</param>
 /// <param name="endRevision">The revision of the first change that is hidden.</param>
 /// <param name="endSubRevision">The sub-revision of that change.</param>
 internal readonly unsafe struct KvReader(
-    KeyIndex index, nint root, SegmentSet? segments, long endRevision = KvReader.Newest, uint endSubRevision = 0)
+    KeyIndex index, nint root, SegmentSet? segments, UserPermissions? scope = null, long endRevision = KvReader.Newest,
+    uint endSubRevision = 0)
 {
     /// <summary>Reads whatever the root has, unpublished changes of the writer included.</summary>
     public const long Newest = long.MaxValue;
@@ -19,18 +21,19 @@ internal readonly unsafe struct KvReader(
     public SegmentSet? Segments => segments;
 
     /// <summary>The same root with every change after a position hidden.</summary>
-    public KvReader At(ReadPosition position) => new(index, root, segments, position.Base.Value + 1, position.Changes);
+    public KvReader At(ReadPosition position) =>
+        new(index, root, segments, scope, position.Base.Value + 1, position.Changes);
 
     /// <summary>The version of a key at a revision, or null when it does not exist there.</summary>
     public Record* Find(ReadOnlySpan<byte> key, long revision)
     {
-        var value = index.Find(root, key);
+        var value = FindInScope(key);
         return value == 0 ? null : VersionAt(value, revision);
     }
 
     /// <summary>The latest change of a key, a tombstone too; null if the index does not have the key.</summary>
     public Record* FindLatest(ReadOnlySpan<byte> key) =>
-        index.Find(root, key) is var value and not 0 ? index.RecordOf(value) : null;
+        FindInScope(key) is var value and not 0 ? index.RecordOf(value) : null;
 
     /// <summary>The latest change of the key that a leaf's value leads to, a tombstone too.</summary>
     public Record* LatestAt(ulong value) => index.RecordOf(value);
@@ -61,17 +64,14 @@ internal readonly unsafe struct KvReader(
     /// <summary>The first place of a range and the place behind its last; equal when it is empty.</summary>
     public (KeyCursor From, KeyCursor To) Seek(ReadOnlySpan<byte> key, ReadOnlySpan<byte> rangeEnd)
     {
-        if (KeyRange.IsFromKey(rangeEnd))
-        {
-            return (KeyCursor.Seek(index, root, key), default);
-        }
-
-        if (rangeEnd.SequenceCompareTo(key) <= 0)
+        var isFromKey = KeyRange.IsFromKey(rangeEnd);
+        if (!isFromKey && rangeEnd.SequenceCompareTo(key) <= 0)
         {
             return default;
         }
 
-        return (KeyCursor.Seek(index, root, key), KeyCursor.Seek(index, root, rangeEnd));
+        StoreInvariant.Holds(scope is null || scope.CanRead(key, rangeEnd), "a range is authorized before it is read");
+        return (KeyCursor.Seek(index, root, key), isFromKey ? default : KeyCursor.Seek(index, root, rangeEnd));
     }
 
     /// <summary>The range of all keys. It includes the empty key, which existing data can hold.</summary>
@@ -81,6 +81,9 @@ internal readonly unsafe struct KvReader(
     public KeyCursor SeekLast(ReadOnlySpan<byte> rangeEnd) => KeyRange.IsFromKey(rangeEnd)
         ? KeyCursor.SeekLast(root)
         : KeyCursor.SeekBelow(index, root, rangeEnd);
+
+    private ulong FindInScope(ReadOnlySpan<byte> key) =>
+        scope is null || scope.CanRead(key, []) ? index.Find(root, key) : 0;
 
     private bool IsHidden(Record* record) => record->ModRevision > endRevision
         || (record->ModRevision == endRevision && record->SubRevision >= endSubRevision);

@@ -10,10 +10,24 @@ internal static unsafe class ResidentGet
 {
     private const int ValueBytesMax = 8 << 10;
 
+    /// <summary>Why a read was not served.</summary>
+    public enum Miss
+    {
+        /// <summary>It is another kind of query.</summary>
+        OtherQuery,
+
+        /// <summary>The value is in a file, and larger than 8 KiB.</summary>
+        Large,
+
+        /// <summary>The value is in no cache.</summary>
+        Cold,
+    }
+
     /// <summary>Like <see cref="RangeReader"/>. Null, with the sink untouched, for any other read.</summary>
     [SkipLocalsInit]
-    public static RangeResult? TryRead(ReadView view, in RangeQuery query, IRangeSink sink)
+    public static RangeResult? TryRead(ReadView view, in RangeQuery query, IRangeSink sink, out Miss miss)
     {
+        miss = Miss.OtherQuery;
         if (query is not { RangeEnd.IsEmpty: true, Revision: <= 0, KeysOnly: false, CountOnly: false, Filters: false }
             || query.Order == SortOrder.Descend || sink.Values != ValueUse.Bytes)
         {
@@ -33,6 +47,7 @@ internal static unsafe class ResidentGet
             Span<byte> copy = stackalloc byte[Math.Min(record->ValueLength, ValueBytesMax)];
             if (copy.Length < record->ValueLength || !ValueReader.TryReadResident(reader.Segments!, record, copy))
             {
+                miss = copy.Length < record->ValueLength ? Miss.Large : Miss.Cold;
                 return null;
             }
 

@@ -55,6 +55,7 @@ public sealed unsafe class TailView : IDisposable
     public RangePage Read(in RangeQuery query)
     {
         using var copy = _copy.OpenView();
+        copy.RestrictTo(_view.Scope);
         var newest = query with { Revision = 0 };
         var inside = RangePage.Read(copy, newest);
         var outside = new RangePage(query.Limit, _touched).Fill(_view, newest);
@@ -91,7 +92,7 @@ public sealed unsafe class TailView : IDisposable
             }
         }
 
-        var leased = view.FindLeased(leases);
+        var leased = leases.Distinct().SelectMany(view.Root.Leased.Of);
         return new SpanSet(commands.SelectMany(SpansOf).Concat(leased.Select(static key => new KeySpan(key))));
     }
 
@@ -131,7 +132,7 @@ public sealed unsafe class TailView : IDisposable
     // The latest version of each key is all that apply looks at; tombstones are needed for conflicts.
     private bool TryCopy()
     {
-        var (reader, bytes) = (_view.Reader, 0L);
+        var (reader, bytes) = (_view.UnrestrictedReader, 0L);
         var found = new List<(long Revision, uint Sub, nint Record)>();
         foreach (var range in _touched.Ranges)
         {

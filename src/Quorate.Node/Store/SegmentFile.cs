@@ -47,6 +47,11 @@ internal sealed class SegmentFile(SegmentStore store, ulong id, IFile file) : IS
     /// <inheritdoc/>
     public int Read(long offset, Span<byte> target)
     {
+        if (BlockingReads.AreForbidden)
+        {
+            return TryReadResident(offset, target) ? target.Length : throw new BlockingReadException();
+        }
+
         try
         {
             return file.Read(offset, target);

@@ -78,6 +78,12 @@ internal static partial class ServerLog
         + "{Cause}")]
     public static partial void ValueNotRead(this ILogger logger, string cause);
 
+    [LoggerMessage(
+        2091, LogLevel.Warning,
+        "The response to {Caller} is too large for the memory budget ({BudgetBytes} bytes) or for one message, and "
+        + "was not sent. The client should read in pages. Logged at most every 10 seconds.")]
+    public static partial void ResponseTooLarge(this ILogger logger, string caller, long budgetBytes);
+
     [LoggerMessage(2006, LogLevel.Critical, "Fatal error; the node must stop.")]
     public static partial void MustStop(this ILogger logger, Exception exception);
 

@@ -8,7 +8,7 @@ namespace Quorate.Server;
 /// brings thousands of pieces at once holds up another client by a millisecond, or by one piece.
 /// </summary>
 /// <param name="isPaused">While this holds nothing is begun; <see cref="Resume"/> follows when it has ended.</param>
-/// <param name="isForReads">Runs on the <see cref="ReadThreads"/> instead of the thread pool.</param>
+/// <param name="isForReads">Runs on <see cref="ThreadScheduler.Reads"/> instead of the thread pool.</param>
 internal sealed class WorkQueue(Func<bool>? isPaused = null, bool isForReads = false) : IThreadPoolWorkItem
 {
     // A short piece may leave much for the pool to do.
@@ -92,7 +92,7 @@ internal sealed class WorkQueue(Func<bool>? isPaused = null, bool isForReads = f
             _isQueued = true;
             if (isForReads)
             {
-                ReadThreads.Queue(((IThreadPoolWorkItem)this).Execute);
+                ThreadScheduler.Reads.Queue(((IThreadPoolWorkItem)this).Execute);
             }
             else
             {

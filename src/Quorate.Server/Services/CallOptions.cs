@@ -1,5 +1,3 @@
-using Quorate.Node;
-
 namespace Quorate.Server.Services;
 
 /// <summary>The caller and the options of a call, for every API.</summary>
@@ -36,11 +34,14 @@ internal sealed record CallOptions(Deadline Deadline, Caller Caller)
     /// </summary>
     public MemoryReservation? Memory { get; init; }
 
-    /// <summary>Whether the read runs on the <see cref="ReadThreads"/>.</summary>
+    /// <summary>Whether the call came from the network, and not from this process.</summary>
+    public bool IsFromNetwork => Memory is not null;
+
+    /// <summary>Whether the read runs as <see cref="WorkKind.Read"/> or <see cref="WorkKind.Scan"/> work.</summary>
     public bool IsExpensive { get; init; }
 
-    /// <summary>The outcome of the first attempt to confirm this read, if that has been made already.</summary>
-    public ReadOutcome? ReadIndex { get; init; }
+    /// <summary>Whether an earlier read of the same call has confirmed that this member is fresh enough.</summary>
+    public bool IsConfirmed { get; init; }
 
     /// <summary>Says that nobody waits for the answer any more.</summary>
     public CancellationToken CallerGone { get; init; }

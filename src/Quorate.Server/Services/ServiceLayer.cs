@@ -22,9 +22,11 @@ internal sealed class ServiceLayer : IDisposable
     /// <param name="jwtKeys">The keys of <see cref="AuthOptions.Jwt"/>; null for simple tokens.</param>
     /// <param name="backups">The directory of <see cref="BackupOptions"/>; null for no scheduled backups.</param>
     /// <param name="connections">The limit that the listeners already use; null to create one.</param>
+    /// <param name="scheduler">Decides where work runs; null for threads.</param>
     public ServiceLayer(
         IHostedMember member, ServerOptions options, MemberOptions settings, TimeProvider time, INodeControl node,
-        ILogger logger, JwtKeys? jwtKeys = null, BackupDirectory? backups = null, ConnectionLimit? connections = null)
+        ILogger logger, JwtKeys? jwtKeys = null, BackupDirectory? backups = null, ConnectionLimit? connections = null,
+        WorkScheduler? scheduler = null)
     {
         UsualTimeout = options.RequestTimeout ?? TimeSpan.FromSeconds(5) + 2 * settings.ElectionTimeout;
         Connections = connections
@@ -44,8 +46,9 @@ internal sealed class ServiceLayer : IDisposable
         var causes = new TimeoutCauses(member, settings);
         var backlog = new Backlog(member, options.Limits.Unapplied);
         var proposer = new Proposer(member, Authorizer, attempts, causes, backlog, Monitor);
-        var values = new ValueReads(time, logger);
-        Kv = new KvCalls(member, Authorizer, attempts, causes, bounds, Monitor, proposer, values);
+        var values = new ValueReads(scheduler ?? new ThreadScheduler(), time, logger);
+        var reads = new ReadPipeline(member, Authorizer, attempts, causes, Monitor, proposer.Freshness, values);
+        Kv = new KvCalls(member, Authorizer, attempts, bounds, proposer, reads);
         Alarms = new AlarmCalls(Kv);
         Users = new AuthCalls(member, Kv, passwords, jwt, time);
         Leases = new LeaseCalls(member, Kv, proposer, (long)Math.Ceiling(1.5 * settings.ElectionTimeout.TotalSeconds));

@@ -32,7 +32,7 @@ public sealed class ResidentGetTests : IDisposable
             var query = new RangeQuery(StoreDriver.Bytes(key)) { NoCount = noCount };
             var (fast, general) = (new Sink(accepts), new Sink(accepts));
 
-            var got = Assert.IsType<RangeResult>(ResidentGet.TryRead(view, query, fast));
+            var got = Assert.IsType<RangeResult>(ResidentGet.TryRead(view, query, fast, out _));
 
             Assert.Equal(Describe(view.Range(query, general), general), Describe(got, fast));
         }
@@ -48,7 +48,7 @@ public sealed class ResidentGetTests : IDisposable
         _files.IsResident = !isCold;
         _files.Files[0].Bytes[_files.Files[0].Bytes.AsSpan().IndexOf("new"u8)] ^= isCold ? (byte)0 : (byte)1;
 
-        Assert.Null(ResidentGet.TryRead(view, new RangeQuery(StoreDriver.Bytes("in a file")), sink));
+        Assert.Null(ResidentGet.TryRead(view, new RangeQuery(StoreDriver.Bytes("in a file")), sink, out _));
 
         Assert.Empty(sink.Seen);
     }

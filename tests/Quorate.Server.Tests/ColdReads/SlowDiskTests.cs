@@ -48,9 +48,9 @@ public sealed class SlowDiskTests(ColdCluster.OfThree cluster) : IClassFixture<C
     public async Task Cold_reads_beyond_the_thread_limit_are_queued_and_can_be_cancelled()
     {
         var get = new RangeRequest { Key = Bytes("cold") };
-        var gets = Enumerable.Range(0, 2 * ValueReads.LookupThreads)
+        var gets = Enumerable.Range(0, 2 * ThreadScheduler.LookupThreads)
             .Select(_ => cluster.Kv.RangeAsync(get).ResponseAsync).ToList();
-        await Eventually.HoldsAsync(() => Task.FromResult(cluster.Disk.Blocked >= ValueReads.LookupThreads));
+        await Eventually.HoldsAsync(() => Task.FromResult(cluster.Disk.Blocked >= ThreadScheduler.LookupThreads));
 
         await AssertOthersAreServedAsync();
         using var gone = new CancellationTokenSource();
@@ -59,7 +59,7 @@ public sealed class SlowDiskTests(ColdCluster.OfThree cluster) : IClassFixture<C
         await gone.CancelAsync();
 
         Assert.Equal(StatusCode.Cancelled, (await RefusalOfAsync(queued)).Code);
-        Assert.Equal(ValueReads.LookupThreads, cluster.Disk.Blocked);
+        Assert.Equal(ThreadScheduler.LookupThreads, cluster.Disk.Blocked);
         cluster.Disk.Release();
         Assert.All(await Task.WhenAll(gets), static got => Assert.Equal(Bytes("on disk"), got.Kvs[0].Value));
     }

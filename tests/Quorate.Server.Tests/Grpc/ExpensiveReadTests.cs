@@ -29,7 +29,7 @@ public sealed class ExpensiveReadTests(GrpcNode node) : IClassFixture<GrpcNode>
         var busy = new TaskCompletionSource();
         for (var i = 0; i < Environment.ProcessorCount; i++)
         {
-            ReadThreads.Queue(busy.Task.Wait);
+            ThreadScheduler.Reads.Queue(busy.Task.Wait);
         }
 
         var range = node.Kv.RangeAsync(all).ResponseAsync;

@@ -117,7 +117,8 @@ public sealed class RangeTests
         var viewsOfLong = views;
         var page = await api.SendAsync(HttpMethod.Head, "/range?limit=2");
 
-        Assert.Equal((HttpStatusCode.OK, 0, 2), (whole.Status, whole.Bytes.Length, viewsOfLong));
+        // One view estimates the cost, one chooses the revision, and one reads the first piece.
+        Assert.Equal((HttpStatusCode.OK, 0, 3), (whole.Status, whole.Bytes.Length, viewsOfLong));
         Assert.Equal(
             $"{(await api.GetAsync("/range?limit=2")).Bytes.Length}", page.Header("Content-Length"));
     }
@@ -147,7 +148,7 @@ public sealed class RangeTests
         var views = 0;
         api.Member.ViewOpened = () =>
         {
-            if (++views == 3)
+            if (++views == 4)
             {
                 api.Member.Store("later"u8.ToArray(), []);
                 api.Member.Apply(new CompactCommand());
@@ -173,7 +174,7 @@ public sealed class RangeTests
         var views = 0;
         api.Member.ViewOpened = () =>
         {
-            if (++views == 2)
+            if (++views == 3)
             {
                 api.Services.BeginStop();
             }
@@ -198,8 +199,8 @@ public sealed class RangeTests
 
         await api.Api.HandleAsync(http);
 
-        // One settles the revision, one is the first piece.
-        Assert.Equal(2, views);
+        // No piece is read.
+        Assert.Equal(1, views);
     }
 
     [Fact]

@@ -26,6 +26,7 @@ public sealed class MemoryLimitTests(MemoryLimitTests.SmallNode node) : IClassFi
 
     [Theory]
     [InlineData("Range", 100)]
+    [InlineData("large Range", 100)]
     [InlineData("RangeStream", 100)]
     [InlineData("watch events", 100)]
     [InlineData("HTTP API", 100)]
@@ -40,6 +41,7 @@ public sealed class MemoryLimitTests(MemoryLimitTests.SmallNode node) : IClassFi
         var (headers, body, ends) = kind switch
         {
             "Range" or "RangeStream" => (HeadersOf($"/etcdserverpb.KV/{kind}"), Message(One.ToByteArray()), true),
+            "large Range" => (HeadersOf("/etcdserverpb.KV/Range"), Message(All.ToByteArray()), true),
             "watch events" => (HeadersOf("/etcdserverpb.Watch/Watch"), Message(watch.ToByteArray()), false),
             "HTTP API" => (PlainHeadersOf("GET", "/key/large/00"), [], true),
             "HTTP range" => (PlainHeadersOf("GET", "/range?prefix=large/"), [], true),
@@ -94,15 +96,14 @@ public sealed class MemoryLimitTests(MemoryLimitTests.SmallNode node) : IClassFi
     }
 
     [Fact]
-    public async Task Range_that_can_never_fit_is_rejected_and_can_still_be_streamed()
+    public async Task Json_range_that_can_never_fit_is_rejected_and_grpc_still_serves_it()
     {
         await node.WaitUntilIdleAsync();
 
-        Assert.Equal((StatusCode.ResourceExhausted, Exceeded), await RefusalOfAsync(node.Kv.RangeAsync(All)));
         var json = await node.Node.PostAsync("/v3/kv/range", $"{new RangeRequest(All) { Limit = 10 }}");
         Assert.Equal((HttpStatusCode.TooManyRequests, Exceeded), (json.Status, $"{json.Json.GetProperty("message")}"));
 
-        Assert.Equal(20, (await node.Kv.RangeAsync(new RangeRequest(All) { Limit = 20 })).Kvs.Count);
+        Assert.Equal(Values, (await node.Kv.RangeAsync(All)).Kvs.Count);
         using var stream = node.Kv.RangeStream(All);
         Assert.Equal(
             Values, await stream.ResponseStream.ReadAllAsync().SelectMany(p => p.RangeResponse.Kvs).CountAsync());

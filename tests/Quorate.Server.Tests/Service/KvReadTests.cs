@@ -34,7 +34,7 @@ public sealed class KvReadTests
         var page = new Page();
         while (!reading.IsOver)
         {
-            Assert.Null(await reading.ReadNextAsync(page, CancellationToken.None));
+            Assert.Null(await reading.ReadNextAsync(page));
         }
 
         Assert.Equal(keys, string.Join(' ', page.Keys));

@@ -1,6 +1,7 @@
 using Grpc.Core;
 using Quorate.Mvcc;
 using Quorate.Protocol;
+using Quorate.Server.Api.Grpc.Direct;
 using Quorate.Server.Api.Grpc.Marshalling;
 using Quorate.Server.Services;
 
@@ -32,18 +33,33 @@ internal sealed class KvService(ServiceLayer services, GrpcCalls calls) : KV.KVB
     public async Task<EncodedRange> RangeEncodedAsync(
         RangeRequest request, ServerCallContext context, Services.CallOptions options)
     {
+        // Only our own transport can send a message before all of it exists.
+        var direct = request.RangeEnd.IsEmpty ? null : context as DirectContext;
         for (var attempt = 1; ; attempt++)
         {
-            var answer = new EncodedRange(bytesMax: long.MaxValue, options.Memory);
+            var answer = new EncodedRange(
+                direct is null ? long.MaxValue : LargeRange.BufferedBytesMax(direct.Memory), options.Memory);
             var read = calls.Settle(await services.Kv.RangeWholeAsync(KvRequests.ToQuery(request), answer, options));
-            if (answer.NeededBytes == 0)
+            if (!answer.IsFull)
             {
                 return End(answer, read.Revision, read.Count, read.More);
             }
 
+            options = options with { Unsent = null, IsConfirmed = true };
+            if (direct is not null)
+            {
+                answer.Clear();
+                direct.Memory.Resize(0);
+                var sent = await new LargeRange(services.Kv, calls, direct, options)
+                    .SendAsync(KvRequests.ToQuery(request));
+                direct.Memory.Dispose();
+                return new EncodedRange(bytesMax: 0) { SentBytes = sent };
+            }
+
             // The range may have grown by the time that its memory is reserved.
-            await ReserveAsync(attempt < RangeAttemptsMax ? answer.NeededBytes : long.MaxValue, context);
-            options = OptionsOfRead(context, request.Serializable) with { Unsent = null };
+            await (attempt < RangeAttemptsMax
+                ? ReserveAsync(answer.NeededBytes, options)
+                : throw GrpcErrors.Of(options.Memory!.Reject()));
         }
     }
 
@@ -58,14 +74,12 @@ internal sealed class KvService(ServiceLayer services, GrpcCalls calls) : KV.KVB
             throw new RpcException(new Status(StatusCode.Unimplemented, why));
         }
 
-        var reading = calls.Settle(
-            await services.Kv.CheckedRangeAsync(
-                KvRequests.ToQuery(request), OptionsOfRead(context, request.Serializable)));
-        var memory = GrpcCalls.MemoryOf(context);
+        var options = OptionsOfRead(context, request.Serializable);
+        var reading = calls.Settle(await services.Kv.CheckedRangeAsync(KvRequests.ToQuery(request), options));
         do
         {
-            var piece = await ReadPieceAsync(reading, memory, context.CancellationToken);
-            await (piece.NeededBytes == 0 ? writeAsync(piece) : ReserveAsync(piece.NeededBytes, context));
+            var piece = await ReadPieceAsync(reading, options.Memory);
+            await (piece.NeededBytes == 0 ? writeAsync(piece) : ReserveAsync(piece.NeededBytes, options));
         }
         while (!reading.IsOver);
     }
@@ -107,20 +121,18 @@ internal sealed class KvService(ServiceLayer services, GrpcCalls calls) : KV.KVB
     private ValueTask<Outcome<ApplyResult>> WriteAsync(Command command, ServerCallContext context) =>
         services.Kv.WriteAsync(command, calls.OptionsOf(context));
 
-    private static async Task ReserveAsync(long bytes, ServerCallContext context)
+    private async Task ReserveAsync(long bytes, Services.CallOptions options)
     {
-        var memory = GrpcCalls.MemoryOf(context)!;
-        if (!await memory.ReserveAsync(bytes, context.CancellationToken))
+        if (await services.Kv.Values.ReserveAsync(bytes, options) is { } rejection)
         {
-            throw GrpcErrors.Of(memory.Reject());
+            throw GrpcErrors.Of(rejection);
         }
     }
 
-    private async ValueTask<EncodedRange> ReadPieceAsync(
-        RangeReading reading, MemoryReservation? memory, CancellationToken callerGone)
+    private async ValueTask<EncodedRange> ReadPieceAsync(RangeReading reading, MemoryReservation? memory)
     {
         var piece = new EncodedRange(CommandLimits.BytesMax, memory);
-        if (!reading.IsOver && await reading.ReadNextAsync(piece, callerGone) is { } refused)
+        if (!reading.IsOver && await reading.ReadNextAsync(piece) is { } refused)
         {
             throw GrpcErrors.Of(refused);
         }

@@ -15,7 +15,7 @@ internal sealed class RangeReads(KvCalls kv, ClusterCalls cluster, Responder res
             return;
         }
 
-        var outcome = await kv.RangeAsync(query, options);
+        var outcome = await kv.RangeAsync(query, options with { CallerGone = http.RequestAborted });
         if (!outcome.TryGet(out var range, out var refused))
         {
             await redirects.RefuseAsync(http, refused);
@@ -55,7 +55,7 @@ internal sealed class RangeReads(KvCalls kv, ClusterCalls cluster, Responder res
                 break;
             }
 
-            var refused = await range.ReadNextAsync(body, http.RequestAborted);
+            var refused = await range.ReadNextAsync(body);
             fault = refused is null ? body.Fault : ApiError.Of(refused);
         }
 

@@ -18,9 +18,11 @@ internal static partial class HashingThreads
     private const int Niceness = 10;
 
     private static readonly TimeSpan RestMax = TimeSpan.FromMilliseconds(250);
-    private static readonly object Gate = new();
+    private static readonly Lock Gate = new();
     private static readonly FairQueue<Job> Waiting = new(WaitingMax);
-    private static bool _isStarted;
+
+    // It has one call of RunNext queued for each waiting job.
+    private static readonly WorkerPool Pool = new("quorate-hash", Math.Max(1, Environment.ProcessorCount / 2));
 
     [ThreadStatic]
     private static bool _isCurrent;
@@ -42,9 +44,14 @@ internal static partial class HashingThreads
         var job = new Job(work, isLowPriority);
         lock (Gate)
         {
-            StartOnce();
-            Waiting.Add(SourceOf(address), user, job)?.SetResult(false);
-            Monitor.Pulse(Gate);
+            if (Waiting.Add(SourceOf(address), user, job) is { } dropped)
+            {
+                dropped.SetResult(false);
+            }
+            else
+            {
+                Pool.Queue(RunNext);
+            }
         }
 
         using var registration = cancellationToken.Register(() =>
@@ -53,6 +60,7 @@ internal static partial class HashingThreads
             {
                 if (Waiting.Remove(job))
                 {
+                    Pool.RemoveOne(RunNext);
                     job.SetCanceled(cancellationToken);
                 }
             }
@@ -69,41 +77,15 @@ internal static partial class HashingThreads
         _ => address,
     };
 
-    private static void StartOnce()
-    {
-        for (var i = 0; !_isStarted && i < Math.Max(1, Environment.ProcessorCount / 2); i++)
-        {
-            new Thread(Serve) { Name = "quorate-hash", IsBackground = true }.UnsafeStart();
-        }
-
-        _isStarted = true;
-    }
-
-    private static void Serve()
-    {
-        using var rested = new ManualResetEventSlim();
-        using var timer = TimeProvider.System.CreateTimer(
-            _ => rested.Set(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
-        while (true)
-        {
-            if (RunNext() is { Ticks: > 0 } rest)
-            {
-                rested.Reset();
-                timer.Change(rest, Timeout.InfiniteTimeSpan);
-                rested.Wait();
-            }
-        }
-    }
-
-    // A method of its own, so that an idle thread keeps no password alive. Returns how long the thread is to rest.
-    private static TimeSpan RunNext()
+    private static void RunNext()
     {
         Job job;
         lock (Gate)
         {
-            while (Waiting.Count == 0)
+            // The job may have been cancelled after this call left the pool's queue.
+            if (Waiting.Count == 0)
             {
-                Monitor.Wait(Gate);
+                return;
             }
 
             job = Waiting.Take();
@@ -113,7 +95,7 @@ internal static partial class HashingThreads
         {
             job.Run();
             job.Complete();
-            return TimeSpan.Zero;
+            return;
         }
 
         // On Linux a thread cannot raise its priority again, and threads that it starts inherit it. Completing the job
@@ -132,7 +114,8 @@ internal static partial class HashingThreads
         // Even at a low priority, a running hash keeps its core until its time slice ends. Resting leaves the core free
         // most of the time, and slows down guessing.
         var rest = 2 * Stopwatch.GetElapsedTime(startedAt);
-        return rest < RestMax ? rest : RestMax;
+        using var rested = new CancellationTokenSource(rest < RestMax ? rest : RestMax);
+        rested.Token.WaitHandle.WaitOne();
     }
 
     private static void LowerPriority()

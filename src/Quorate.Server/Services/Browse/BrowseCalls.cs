@@ -76,7 +76,8 @@ internal sealed class BrowseCalls(IHostedMember member, KvCalls kv)
     private async ValueTask<Outcome<T>> ReadAsync<T>(
         Privilege needed, CallOptions options, Func<ReadView, UserPermissions, T> read, bool readsValues = true)
     {
-        if (!(await kv.ViewAsync(needed, options with { IsExpensive = true })).TryGet(out var view, out var error))
+        options = options with { IsExpensive = true };
+        if (!(await kv.ViewAsync(needed, options)).TryGet(out var view, out var error))
         {
             return error;
         }
@@ -86,7 +87,7 @@ internal sealed class BrowseCalls(IHostedMember member, KvCalls kv)
             options.CallerGone.ThrowIfCancellationRequested();
             return await kv.Values.RunAsync(
                 readsValues && ValueReads.MayBeCold(view), Authorizer.PermissionsIn(view, options.Caller),
-                Outcome<T> (user) => read(view, user), options.CallerGone);
+                Outcome<T> (user) => read(view, user), options);
         }
     }
 }

@@ -45,7 +45,7 @@ internal sealed class KeySearch : IRangeSink
 
         if (++_keys % 1024 == 0)
         {
-            ReadThreads.Yield();
+            ReadPacing.Yield();
         }
 
         return true;

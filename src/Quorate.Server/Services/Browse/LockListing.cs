@@ -73,7 +73,7 @@ internal sealed class LockListing : IRangeSink
         var queue = new LockListing();
         var isWhole = new KeyScanner(view, readable, QueueEntriesMax)
             .Scan(new KeySpan(prefix, KeyRange.PrefixEnd(prefix.Span)), queue) is null;
-        ReadThreads.Yield();
+        ReadPacing.Yield();
         var contenders = queue._oldest.Select(kv => new Contender(
             KeySummary.Read(view, kv.Key.Span),
             view.Leases.TryGet(kv.Lease, out var lease) ? timeOf(lease, view) : null));

@@ -33,7 +33,7 @@ internal static class RecentChanges
         }
 
         // The index finds the changes of a small range, however much was written elsewhere.
-        var reader = OfIndex(view, scope, from);
+        var reader = ChangeReader.OfRanges(view, scope, from, IndexEntriesMax);
         if (reader is null)
         {
             from = Math.Max(from, now - (RecordsMax / 2));
@@ -46,14 +46,6 @@ internal static class RecentChanges
 
     private static ChangeReader OfLog(ReadView view, long from) =>
         ChangeReader.OfLog(view, from, Math.Max(view.CompactRevision.Value, view.HistoryStart));
-
-    private static ChangeReader? OfIndex(ReadView view, SpanSet scope, long from)
-    {
-        var budget = IndexEntriesMax;
-        return scope.Ranges is [var first, ..] and [.., var last]
-            ? ChangeReader.OfRange(view, first.Key.Span, last.RangeEnd.Span, from, ref budget)
-            : null;
-    }
 
     private static ChangePage Collect(ReadView view, SpanSet scope, ChangeReader reader)
     {

@@ -1,155 +1,96 @@
 using Quorate.Mvcc;
 using Quorate.Node;
-using Quorate.Raft;
 using Quorate.Storage;
 
 namespace Quorate.Server.Services;
 
 /// <summary>
-/// A range that is read piece by piece, all of it at one revision. Each piece has a view of its own, so that a caller
-/// who takes its time holds none of the store's memory; the price is that a compaction can pass the revision between
-/// two pieces, and is told as a refusal.
+/// A range that is read in pieces, all at one revision. Unless it is pinned, each piece is authorized again and has its
+/// own view, so a slow client holds none of the store's memory. A compaction between two pieces can then fail the read.
 /// </summary>
 internal sealed class RangeReading
 {
-    // Out of key order each piece looks at every key of the range, and keeps this many of them in mind.
+    // Unless the order is by key, each piece visits every key of the range, and keeps this many of them.
     private const int SortedPieceKeysMax = 64 * 1024;
 
-    private readonly IHostedMember _member;
-    private readonly ValueReads _values;
-    private readonly CancellationToken _stopping;
-    private readonly bool _isExpensive = ReadThreads.IsCurrent;
+    private readonly ReadPipeline _pipeline;
+    private readonly CallOptions _options;
+    private ReadView? _pinned;
     private RangeQuery _rest;
 
-    private RangeReading(
-        IHostedMember member, ValueReads values, in RangeQuery query, ReadPoint at, CancellationToken stopping)
+    private RangeReading(in ReadContext context, in RangeQuery query)
     {
-        _member = member;
-        _values = values;
-        _stopping = stopping;
-        At = at;
-        IsOver = query.CountOnly;
+        (_pipeline, _options, At, IsOver) = (context.Pipeline, context.Options, context.At, query.CountOnly);
         _rest = query with
         {
-            Revision = query.Revision > 0 ? query.Revision : at.Revision.Value,
+            Revision = query.Revision > 0 ? query.Revision : At.Revision.Value,
             Limit = query.Limit > 0 ? query.Limit : long.MaxValue,
             NoCount = true,
             Order = query.Order == SortOrder.None ? SortOrder.Ascend : query.Order,
         };
     }
 
-    /// <summary>What the store had taken in when the read began.</summary>
+    /// <summary>The position of the store when the read began.</summary>
     public ReadPoint At { get; }
 
     /// <summary>The revision that is read.</summary>
     public long Revision => _rest.Revision;
 
-    /// <summary>How many keys the range holds; null where that was not asked for.</summary>
+    /// <summary>How many keys the range holds; null if no count was requested.</summary>
     public long? Count { get; private init; }
 
-    /// <summary>Whether the range, or the caller's limit, is at its end.</summary>
+    /// <summary>Whether the end of the range or the caller's limit is reached.</summary>
     public bool IsOver { get; private set; }
 
-    /// <summary>Whether keys are left behind what was read.</summary>
+    /// <summary>Whether more keys follow those that were read.</summary>
     public bool More { get; private set; }
 
-    /// <summary>Leads on to them, in this reading and in a later one of the same query at the same revision.</summary>
+    /// <summary>Where they start, in this read or in a later one of the same query at the same revision.</summary>
     public ReadOnlyMemory<byte> Cursor => _rest.Cursor;
 
-    /// <summary>Settles the revision, and counts where that is wanted.</summary>
-    public static Outcome<RangeReading> Begin(
-        IHostedMember member, ValueReads values, in RangeQuery query, CallOptions options, CancellationToken stopping)
+    private RangeQuery NextPiece =>
+        _rest.OrderBy == SortTarget.Key ? _rest : _rest with { Limit = Math.Min(_rest.Limit, SortedPieceKeysMax) };
+
+    /// <summary>Passes all keys that will be read to a sink that needs no values. It must still be pinned.</summary>
+    public ValueTask<Outcome<RangeResult>> MeasureAsync(IResponseSink sink)
     {
-        var level = options.Level;
-        var age = ReadPoint.AgeOf(member, level);
-        try
-        {
-            using var view = member.OpenView();
-            if (Authorizer.Check(options.Caller, Privilege.Read(query), view) is { } denial)
-            {
-                return denial;
-            }
-
-            var at = new ReadPoint(view.Revision, view.Applied.Index, level, age);
-            if (query is { NoCount: true, CountOnly: false })
-            {
-                return new RangeReading(member, values, Cut(view, query), at, stopping);
-            }
-
-            var counted = view.Range(query with { CountOnly = true });
-            return Failures.Of(counted, query.Revision, view.CompactRevision) is { } refused
-                ? refused
-                : new RangeReading(member, values, Cut(view, query), at, stopping) { Count = counted.Count };
-        }
-        catch (MemberRestartingException restarting)
-        {
-            return Failures.Of(restarting);
-        }
+        // The order matters only if a limit leaves keys out.
+        var query = _rest.Limit >= Count ? _rest with { OrderBy = SortTarget.Key } : _rest;
+        return _pipeline.Values.RunAsync(
+            query.OrderBy == SortTarget.Value && ValueReads.MayBeCold(_pinned!), (_pinned!, query, sink),
+            static read => RangeRead.Fill(read), _options);
     }
 
-    /// <summary>Counts and reads a range without pieces.</summary>
-    public static async ValueTask<Outcome<RangeResult>> ReadWholeAsync(
-        IHostedMember member, ValueReads values, RangeQuery query, IRangeSink sink, CallOptions options)
+    /// <summary>Reads until the sink is full. Returns null, or why the next key could not be read.</summary>
+    public async ValueTask<Failure?> ReadNextAsync(IRangeSink sink)
     {
-        try
+        if (_options.IsExpensive)
         {
-            using var view = member.OpenView();
-            if (Authorizer.Check(options.Caller, Privilege.Read(query), view) is { } denial)
-            {
-                return denial;
-            }
+            await _pipeline.Values.Scheduler.SwitchToAsync(WorkKind.Read);
+        }
 
-            return ResidentGet.TryRead(view, query, sink) is { } got
-                ? got
-                : await values.RunAsync(
-                    ValueReads.IsCold(view, query),
-                    (view, query, sink),
-                    static of => Read(of.view, of.query, of.sink),
-                    options.CallerGone);
-        }
-        catch (MemberRestartingException restarting)
+        var (view, error) = (_pinned, _pipeline.StopError);
+        if (error is not null
+            || (view is null && !_pipeline.Open(Privilege.Read(_rest), _options.Caller).TryGet(out view, out error)))
         {
-            return Failures.Of(restarting);
+            return error;
         }
+
+        using var owned = view == _pinned ? null : view;
+        var piece = await _pipeline.Values.RunAsync(
+            ValueReads.IsCold(view, NextPiece, _options), view, view => ReadPiece(view, sink), _options);
+        return piece.Refused;
     }
 
-    /// <summary>Whether an answer to them would be less than <see cref="SendBacklog.LargeBytes"/> now.</summary>
-    public static bool IsSmall(IHostedMember member, params ReadOnlySpan<RangeQuery> queries)
+    /// <summary>Releases the view of a pinned read, which can still continue. No piece may be in progress.</summary>
+    public void Unpin()
     {
-        var weighed = new Weighed();
-        try
-        {
-            using var view = member.OpenView();
-            foreach (var query in queries)
-            {
-                if (query.OrderBy != SortTarget.Key)
-                {
-                    // That is known only when all of its work is done.
-                    return false;
-                }
-
-                if (!query.CountOnly)
-                {
-                    view.Range(query with { NoCount = true }, weighed);
-                }
-            }
-        }
-        catch (MemberRestartingException)
-        {
-            // The read fails in the same way, and reports it.
-        }
-
-        return weighed.IsSmall;
+        _pinned?.Dispose();
+        _pinned = null;
     }
 
-    private static Outcome<RangeResult> Read(ReadView view, in RangeQuery query, IRangeSink sink)
-    {
-        var read = view.Range(query, sink);
-        return Failures.Of(read, query.Revision, view.CompactRevision) is { } refused ? refused : read;
-    }
-
-    // An order that is left open cuts first and sorts then, and there is no way on behind such a cut. So the range is
-    // made as short as the cut makes it, and read in order.
+    // Without an explicit order, etcd applies the limit before it sorts, and no cursor can continue such a read. So the
+    // range is shortened to the keys within the limit, and then read in order.
     private static RangeQuery Cut(ReadView view, in RangeQuery query)
     {
         if (!query.CutsBeforeSorting)
@@ -159,44 +100,16 @@ internal sealed class RangeReading
 
         var kept = Math.Min(query.Limit, long.MaxValue - 1) + 1;
         var first = view.Range(
-            query with { OrderBy = SortTarget.Key, Limit = kept, NoCount = true, CountOnly = false }, new Counted());
+            query with { OrderBy = SortTarget.Key, Limit = kept, NoCount = true, CountOnly = false }, new NullSink());
         return first.More ? query with { RangeEnd = first.Cursor } : query;
     }
 
-    /// <summary>Reads until the sink is full. Returns null, or why the next key could not be read.</summary>
-    public async ValueTask<Failure?> ReadNextAsync(IRangeSink sink, CancellationToken callerGone)
-    {
-        if (_isExpensive)
-        {
-            await ReadThreads.EnterAsync();
-        }
-
-        if (_stopping.IsCancellationRequested)
-        {
-            return Failures.Of(RefusalReason.ShuttingDown);
-        }
-
-        var most = _rest.OrderBy == SortTarget.Key ? _rest.Limit : Math.Min(_rest.Limit, SortedPieceKeysMax);
-        try
-        {
-            using var view = _member.OpenView();
-            var query = _rest with { Limit = most };
-            var piece = await _values.RunAsync(
-                ValueReads.IsCold(view, query), query, query => ReadPiece(view, query, sink), callerGone);
-            return piece.Refused;
-        }
-        catch (MemberRestartingException restarting)
-        {
-            return Failures.Of(restarting);
-        }
-    }
-
-    private Outcome<RangeResult> ReadPiece(ReadView view, in RangeQuery query, IRangeSink sink)
+    private Outcome<RangeResult> ReadPiece(ReadView view, IRangeSink sink)
     {
         var tally = new Tally(sink);
         try
         {
-            var outcome = Read(view, query, tally);
+            var outcome = RangeRead.Read(view, NextPiece, tally);
             if (outcome.TryGet(out var piece, out _))
             {
                 Advance(piece);
@@ -204,10 +117,19 @@ internal sealed class RangeReading
 
             return outcome;
         }
-        catch (StorageException) when (tally.Taken > 0)
+        catch (Exception fault) when (fault is StorageException or BlockingReadException && tally.Taken > 0)
         {
-            // The sink keeps the keys before the unreadable one, so the cursor must move past them.
-            Advance(view.Range(query with { Limit = tally.Taken }, new Counted()));
+            // The sink keeps the keys before the unreadable one, so the cursor must move past them. If that fails too,
+            // the piece must not be repeated: the sink would get them twice.
+            try
+            {
+                Advance(view.Range(_rest with { Limit = tally.Taken }, new NullSink()));
+            }
+            catch (StorageException again)
+            {
+                return _pipeline.Values.Report(again);
+            }
+
             throw;
         }
     }
@@ -217,6 +139,53 @@ internal sealed class RangeReading
         _rest = _rest with { Cursor = piece.Cursor, Limit = _rest.Limit - piece.Taken };
         More = piece.More;
         IsOver = !More || _rest.Limit == 0;
+    }
+
+    /// <summary>Chooses the revision, and counts the keys if that is requested.</summary>
+    /// <param name="query">What to read.</param>
+    /// <param name="isPinned">Keeps the view open until <see cref="Unpin"/>.</param>
+    public readonly struct Start(RangeQuery query, bool isPinned) : IRead<RangeReading>
+    {
+        /// <inheritdoc/>
+        public static bool OwnsView => true;
+
+        /// <inheritdoc/>
+        public static bool ReportsAge => true;
+
+        /// <inheritdoc/>
+        public Privilege Needed => Privilege.Read(query);
+
+        /// <inheritdoc/>
+        public ReadCost EstimateCost(ReadView view, CallOptions options) => ReadCosts.Of(view, options, query);
+
+        /// <inheritdoc/>
+        public ValueTask<Outcome<RangeReading>> RunAsync(ReadContext context)
+        {
+            var view = context.View;
+            try
+            {
+                context.Options.CallerGone.ThrowIfCancellationRequested();
+                var counted = query is { NoCount: true, CountOnly: false }
+                    ? null
+                    : view.Range(query with { CountOnly = true });
+                if (counted is not null && Failures.Of(counted, query.Revision, view.CompactRevision) is { } error)
+                {
+                    return new(error);
+                }
+
+                var reading = new RangeReading(context, Cut(view, query)) { Count = counted?.Count };
+                if (isPinned)
+                {
+                    (reading._pinned, view) = (view, null);
+                }
+
+                return new(reading);
+            }
+            finally
+            {
+                view?.Dispose();
+            }
+        }
     }
 
     private sealed class Tally(IRangeSink sink) : IRangeSink
@@ -233,24 +202,7 @@ internal sealed class RangeReading
         }
     }
 
-    private sealed class Weighed : IRangeSink
-    {
-        private const int FixedBytesPerKey = 32;
-        private long _bytes;
-
-        public bool IsSmall => _bytes < SendBacklog.LargeBytes;
-
-        ValueUse IRangeSink.Values => ValueUse.Length;
-
-        public bool TryTake(in StoredKeyValue kv)
-        {
-            _bytes += FixedBytesPerKey + kv.Key.Length + kv.UnreadLength;
-            return IsSmall;
-        }
-    }
-
-    // Takes everything and keeps nothing.
-    private sealed class Counted : IRangeSink
+    private sealed class NullSink : IRangeSink
     {
         ValueUse IRangeSink.Values => ValueUse.None;
 

@@ -9,54 +9,98 @@ namespace Quorate.Server.Services;
 /// Runs every read of stored values. A request may be on an I/O thread or inside the node loop, so a read stays there
 /// only if its values are in memory. A value that cannot be read becomes a <see cref="Failure"/>.
 /// </summary>
+/// <param name="scheduler">Runs the reads that cannot run inline.</param>
 /// <param name="time">Limits how often errors are logged.</param>
 /// <param name="logger">Receives the I/O errors. The member logs damage itself.</param>
-internal sealed class ValueReads(TimeProvider time, ILogger logger)
+internal sealed class ValueReads(WorkScheduler scheduler, TimeProvider time, ILogger logger)
 {
-    /// <summary>How many small reads may wait for the disk at once: enough to keep an SSD's queue busy.</summary>
-    public const int LookupThreads = 32;
-
-    private const int ScanThreadsMin = 4, SampleKeys = 64;
+    private const int SampleKeys = 64;
     private static readonly TimeSpan LogInterval = TimeSpan.FromSeconds(10);
 
-    // Two sets, so that a get never waits behind long ranges.
-    private readonly DiskThreads _lookups = new(LookupThreads, isForScans: false);
-    private readonly DiskThreads _scans = new(Math.Max(ScanThreadsMin, Environment.ProcessorCount), isForScans: true);
-    private long _loggedAt;
+    private long _errorLoggedAt;
+    private long _sizeLoggedAt;
 
-    // In a burst, a read thread may be running the node loop.
-    private static bool IsExpensiveRead => ReadThreads.IsCurrent && !Burst.IsOpen;
+    /// <summary>Decides where reads run.</summary>
+    public WorkScheduler Scheduler => scheduler;
 
     /// <summary>Whether a query may wait for the disk. This call never does.</summary>
     /// <remarks>
-    /// An expensive read checks only its first keys. A full check would double its cost, and a wrong guess blocks only
-    /// one of the <see cref="ReadThreads"/>.
+    /// An expensive read checks only its first keys. A full check would double its cost, and a wrong guess delays only
+    /// other expensive reads.
     /// </remarks>
-    public static bool IsCold(ReadView view, in RangeQuery query) => query.RangeEnd.IsEmpty || !IsExpensiveRead
-        ? view.IsCold(query)
-        : view.IsCold(query with
-        {
-            Limit = query.Limit is > 0 and < SampleKeys ? query.Limit : SampleKeys,
-            OrderBy = SortTarget.Key,
-            KeysOnly = query.KeysOnly && query.OrderBy != SortTarget.Value,
-        });
+    public static bool IsCold(ReadView view, in RangeQuery query, CallOptions options) =>
+        query.RangeEnd.IsEmpty || !options.IsExpensive
+            ? view.IsCold(query)
+            : view.IsCold(query with
+            {
+                Limit = query.Limit is > 0 and < SampleKeys ? query.Limit : SampleKeys,
+                OrderBy = SortTarget.Key,
+                KeysOnly = query.KeysOnly && query.OrderBy != SortTarget.Value,
+            });
 
     /// <summary>Whether any value is on disk; for reads that cannot say in advance which ones they need.</summary>
     public static bool MayBeCold(ReadView view) => view.Root.Segments is { Files.Length: > 0 };
 
+    /// <summary>Reserves the memory for a response, and waits briefly for it. Returns null, or the rejection.</summary>
+    /// <param name="bytes">The size of the response.</param>
+    /// <param name="options">The options of the call.</param>
+    /// <param name="wasApplied">Whether it is the response to a write that took effect.</param>
+    public async ValueTask<Failure?> ReserveAsync(long bytes, CallOptions options, bool wasApplied = false)
+    {
+        if (options.Memory is not { } memory || await memory.ReserveAsync(bytes, options.CallerGone))
+        {
+            return null;
+        }
+
+        var (rejection, budget) = (memory.Reject(wasApplied), memory.Account.Budget.Limit);
+        if (bytes > memory.MaxBytes && IsLogDue(ref _sizeLoggedAt))
+        {
+            logger.ResponseTooLarge(options.Caller.ToString(), budget);
+        }
+
+        return bytes <= memory.MaxBytes || wasApplied ? rejection : rejection with
+        {
+            Message = $"the response is too large for the memory budget of this member ({budget} bytes, "
+                + "--memory-budget-bytes) or for one message; read it in pages with a limit, or use RangeStream",
+        };
+    }
+
     /// <summary>Runs a read inline, or on a disk thread if it is cold. Its view must stay open until then.</summary>
-    /// <param name="isCold">Whether it may wait for the disk.</param>
+    /// <param name="isCold">Whether it is expected to wait for the disk.</param>
     /// <param name="state">Passed to <paramref name="read"/>, so that an inline read allocates nothing.</param>
-    /// <param name="read">Reads the values.</param>
-    /// <param name="callerGone">Cancels a read that has not started.</param>
+    /// <param name="read">Reads the values. It must be safe to call again after it has thrown.</param>
+    /// <param name="options">The options of the call. A read that has not started can be cancelled.</param>
     public ValueTask<Outcome<T>> RunAsync<TState, T>(
-        bool isCold, TState state, Func<TState, Outcome<T>> read, CancellationToken callerGone) =>
-        isCold ? RunColdAsync(state, read, callerGone) : new(Run(state, read));
+        bool isCold, TState state, Func<TState, Outcome<T>> read, CallOptions options)
+    {
+        try
+        {
+            if (!isCold)
+            {
+                return new(options.IsExpensive ? read(state) : RunWithoutBlocking(state, read));
+            }
+        }
+        catch (Exception fault) when (fault is BlockingReadException or StorageException)
+        {
+            // A value has left the caches since it was probed, or it is unreadable.
+        }
+
+        return RunColdAsync(state, read, options);
+    }
 
     /// <summary>Runs one step of a scan of the whole store on a disk thread.</summary>
     /// <returns>What the step returns: whether there is more to read.</returns>
-    public Task<Outcome<bool>> ScanAsync(Func<bool> step, CancellationToken callerGone) =>
-        _scans.RunAsync(() => Run<Func<bool>, bool>(step, static step => step()), callerGone);
+    public async Task<Outcome<bool>> ScanAsync(Func<bool> step, CancellationToken callerGone)
+    {
+        try
+        {
+            return await scheduler.RunAsync(WorkKind.Scan, step, callerGone);
+        }
+        catch (StorageException fault)
+        {
+            return Report(fault);
+        }
+    }
 
     /// <summary>Logs a failed read, and returns the error for the client, which names no file.</summary>
     public Failure Report(Exception fault)
@@ -66,9 +110,7 @@ internal sealed class ValueReads(TimeProvider time, ILogger logger)
             return Failures.DamagedValue;
         }
 
-        var last = Volatile.Read(ref _loggedAt);
-        if ((last == 0 || time.GetElapsedTime(last) >= LogInterval)
-            && Interlocked.CompareExchange(ref _loggedAt, time.GetTimestamp(), last) == last)
+        if (IsLogDue(ref _errorLoggedAt))
         {
             logger.ValueNotRead((fault.InnerException as StorageException ?? fault).Message);
         }
@@ -76,11 +118,27 @@ internal sealed class ValueReads(TimeProvider time, ILogger logger)
         return Failures.DiskError;
     }
 
-    private Outcome<T> Run<TState, T>(TState state, Func<TState, Outcome<T>> read)
+    private static Outcome<T> RunWithoutBlocking<TState, T>(TState state, Func<TState, Outcome<T>> read)
+    {
+        using var scope = BlockingReads.Forbid();
+        return read(state);
+    }
+
+    // Every read that meets an unreadable value ends up here.
+    private async ValueTask<Outcome<T>> RunColdAsync<TState, T>(
+        TState state, Func<TState, Outcome<T>> read, CallOptions options)
     {
         try
         {
-            return read(state);
+            var kind = options.IsExpensive ? WorkKind.Scan : WorkKind.Lookup;
+            var outcome = await scheduler.RunAsync(kind, () => read(state), options.CallerGone);
+            if (options.IsExpensive)
+            {
+                // Serializing its response is expensive too.
+                await scheduler.SwitchToAsync(WorkKind.Read);
+            }
+
+            return outcome;
         }
         catch (StorageException fault)
         {
@@ -88,17 +146,7 @@ internal sealed class ValueReads(TimeProvider time, ILogger logger)
         }
     }
 
-    private async ValueTask<Outcome<T>> RunColdAsync<TState, T>(
-        TState state, Func<TState, Outcome<T>> read, CancellationToken callerGone)
-    {
-        var isExpensive = IsExpensiveRead;
-        var outcome = await (isExpensive ? _scans : _lookups).RunAsync(() => Run(state, read), callerGone);
-        if (isExpensive)
-        {
-            // Serializing its response is expensive too.
-            await ReadThreads.EnterAsync();
-        }
-
-        return outcome;
-    }
+    private bool IsLogDue(ref long loggedAt) =>
+        Volatile.Read(ref loggedAt) is var last && (last == 0 || time.GetElapsedTime(last) >= LogInterval)
+        && Interlocked.CompareExchange(ref loggedAt, time.GetTimestamp(), last) == last;
 }

@@ -41,7 +41,7 @@ internal sealed class LeaseCalls(IHostedMember member, KvCalls kv, Proposer prop
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     public async ValueTask<Outcome<LeaseFound>> RenewAsync(long id, CallOptions options)
     {
-        ReadThreads.Renewals.Enter();
+        ReadPacing.Renewals.Enter();
         try
         {
             return id == 0 ? NoLease
@@ -50,7 +50,7 @@ internal sealed class LeaseCalls(IHostedMember member, KvCalls kv, Proposer prop
         }
         finally
         {
-            ReadThreads.Renewals.Exit();
+            ReadPacing.Renewals.Exit();
         }
     }
 
@@ -100,9 +100,9 @@ internal sealed class LeaseCalls(IHostedMember member, KvCalls kv, Proposer prop
         using (view)
         {
             (leases, at) = (view.Leases.Leases, view.Revision);
-            if (leases.Count > CheapLeasesMax && options.Memory is not null)
+            if (leases.Count > CheapLeasesMax && options.IsFromNetwork)
             {
-                await ReadThreads.EnterAsync();
+                await kv.Values.Scheduler.SwitchToAsync(WorkKind.Read);
             }
 
             if (Authorizer.CheckLeases(options.Caller, leases.Select(static lease => lease.Id), view) is { } denial)

@@ -137,7 +137,7 @@ internal sealed class HolderCalls(
         using (view)
         {
             var first = LockTicket.QueueOf(name) with { Order = SortOrder.Ascend };
-            return await kv.Values.RunAsync(ValueReads.IsCold(view, first), first, Read, options.CallerGone);
+            return await kv.Values.RunAsync(ValueReads.IsCold(view, first, options), first, Read, options);
         }
 
         Outcome<(KeyValue Kv, Revision At)> Read(RangeQuery first) => view.Range(first).Kvs is [var holder, ..]

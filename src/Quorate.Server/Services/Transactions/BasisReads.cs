@@ -65,8 +65,8 @@ internal sealed class BasisReads(IHostedMember member, KvCalls kv, Attempts atte
 
         // A page reads one key more than its limit, to find out whether the range continues.
         ValueTask<Outcome<RangePage>> ReadCommittedAsync(ReadView view) => kv.Values.RunAsync(
-            ValueReads.IsCold(view, query with { Limit = query.Limit > 0 ? query.Limit + 1 : 0 }), view, ReadCommitted,
-            options.CallerGone);
+            ValueReads.IsCold(view, query with { Limit = query.Limit > 0 ? query.Limit + 1 : 0 }, options), view,
+            ReadCommitted, options);
 
         Outcome<RangePage> ReadCommitted(ReadView view)
         {
@@ -91,7 +91,7 @@ internal sealed class BasisReads(IHostedMember member, KvCalls kv, Attempts atte
     private async ValueTask<T?> WithTailAsync<T>(
         ReadView view, CommittedEntry[] tail, Func<TailView, T> read, CallOptions options)
     {
-        var outcome = await kv.Values.RunAsync(ValueReads.MayBeCold(view), tail, Read, options.CallerGone);
+        var outcome = await kv.Values.RunAsync(ValueReads.MayBeCold(view), tail, Read, options);
         return outcome.TryGet(out var result, out _) ? result : default;
 
         Outcome<T?> Read(CommittedEntry[] entries)

@@ -6,24 +6,20 @@ using Quorate.Raft;
 namespace Quorate.Server;
 
 /// <summary>
-/// The threads that run handshakes, started on first use. A handshake takes milliseconds of CPU time, so on an I/O
+/// Runs handshakes on a worker pool. A handshake takes milliseconds of CPU time, so on an I/O
 /// thread it would delay Raft, and a flood of them would fill the thread pool. Remote addresses take turns.
 /// </summary>
 internal sealed class HandshakeThreads(string name, int count)
 {
-    [ThreadStatic]
-    private static HandshakeThreads? _current;
-
     // Bounded by PendingHandshakes: a handshake has at most one step in the queue.
     private readonly Dictionary<IPAddress, LinkedList<Action>> _steps = [];
     private readonly Queue<IPAddress> _turns = [];
-    private readonly SemaphoreSlim _queued = new(0);
+    private readonly WorkerPool _pool = new(name, count);
     private readonly Lock _gate = new();
-    private bool _isStarted;
 
     /// <summary>Checks that the caller may do slow work. Socket threads are not thread pool threads.</summary>
     public static void CheckNotInline() => Invariant.Holds(
-        !Burst.IsOpen && (_current is not null || Thread.CurrentThread.IsThreadPoolThread),
+        !Burst.IsOpen && (WorkerPool.Current is not null || Thread.CurrentThread.IsThreadPoolThread),
         "a TLS handshake never runs on a socket thread or in a burst");
 
     /// <summary>Continues the awaiting method on one of the threads, until it next has to wait.</summary>
@@ -44,29 +40,11 @@ internal sealed class HandshakeThreads(string name, int count)
             }
 
             _ = isUnderway ? steps.AddFirst(step) : steps.AddLast(step);
-            for (var i = 0; !_isStarted && i < count; i++)
-            {
-                new Thread(Run) { Name = name, IsBackground = true }.UnsafeStart();
-            }
-
-            _isStarted = true;
         }
 
-        _queued.Release();
+        _pool.Queue(RunNext);
     }
 
-    private void Run()
-    {
-        _current = this;
-        while (true)
-        {
-            _queued.Wait();
-            RunNext();
-        }
-    }
-
-    // A method of its own, so that an idle thread keeps no connection alive.
-    [MethodImpl(MethodImplOptions.NoInlining)]
     private void RunNext()
     {
         Action step;
@@ -93,7 +71,7 @@ internal sealed class HandshakeThreads(string name, int count)
     public readonly struct Switch(HandshakeThreads threads, IPAddress address, bool isUnderway) : INotifyCompletion
     {
         /// <summary>Whether there is no need to switch.</summary>
-        public bool IsCompleted => isUnderway && _current == threads;
+        public bool IsCompleted => isUnderway && WorkerPool.Current == threads._pool;
 
         /// <summary>It is its own awaiter.</summary>
         public Switch GetAwaiter() => this;

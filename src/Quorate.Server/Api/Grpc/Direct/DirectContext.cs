@@ -54,6 +54,9 @@ internal sealed class DirectContext(Http2Client client, Http2Stream stream) : Ow
     /// <summary>Ends the call with a message.</summary>
     public void Answer(ByteChain message) => client.Sender.Finish(stream, UnsentHeaders, message, Ok);
 
+    /// <summary>Aborts the stream. The handler must still end the call.</summary>
+    public void Reset(Http2Error error) => client.Sender.Reset(stream, error);
+
     /// <summary>Ends the call with what its handler threw. An unexpected exception is logged, and not sent.</summary>
     public void Fail(Exception fault, ILogger logger)
     {

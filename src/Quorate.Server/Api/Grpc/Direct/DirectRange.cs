@@ -12,9 +12,9 @@ using CallOptions = Quorate.Server.Services.CallOptions;
 namespace Quorate.Server.Api.Grpc.Direct;
 
 /// <summary>
-/// Range, with a fast path for the most frequent request: the current value of one key. That path waits in a single
-/// async method and encodes the value straight into the response. If the value is large or on disk, or the read fails,
-/// the call continues in the general handler, which reuses its read index.
+/// Range, with a cheaper encoding for the most frequent request: the current value of one key. That request waits in a
+/// single async method, and the read pipeline writes the value straight into the response. If the value is large or the
+/// read fails, the call continues in the general handler.
 /// </summary>
 internal sealed class DirectRange(
     Method<RangeRequest, EncodedRange> method, KvService kv, KvCalls store, GrpcCalls calls, GrpcEdge edge,
@@ -36,18 +36,37 @@ internal sealed class DirectRange(
     private async Task GetAsync(RangeRequest request, DirectContext context)
     {
         var call = edge.Begin(context, _rpc, request);
-        CallOptions options;
-        ReadOutcome readIndex;
-        ByteChain? response;
         try
         {
             await edge.AdmitAsync(call);
-            options = kv.OptionsOfRead(context, request.Serializable);
-            readIndex = await store.RequestReadIndexAsync(options);
+            var options = kv.OptionsOfRead(context, request.Serializable);
+            var readIndex = await store.Reads.RequestReadIndexAsync(options);
+            _ = RespondAsync(request, context, call, readIndex, options);
+        }
+        catch (Exception fault)
+        {
+            edge.Fail(call, fault);
+            Fail(context, fault);
+        }
+    }
+
+    // A separate method, because it usually completes synchronously and then allocates no state.
+    private async Task RespondAsync(
+        RangeRequest request, DirectContext context, GrpcEdge.Call call, ReadOutcome readIndex, CallOptions options)
+    {
+        ByteChain response;
+        try
+        {
             var encoder = new ResponseEncoder();
-            response = store.TryGet(KvRequests.ToQuery(request), encoder, readIndex, options) is { } got
-                ? encoder.Finish(new RangeResponse { Header = calls.HeaderAt(got.Revision), Count = got.Count })
-                : null;
+            var outcome = await store.Reads.ContinueAsync<RangeRead, RangeResult>(
+                new(KvRequests.ToQuery(request), encoder), readIndex, options);
+            if (!outcome.TryGet(out var got, out var error) || got.More)
+            {
+                _ = ContinueAsync(request, context, call, error, options);
+                return;
+            }
+
+            response = encoder.Finish(new RangeResponse { Header = calls.HeaderAt(got.Revision), Count = got.Count });
         }
         catch (Exception fault)
         {
@@ -56,28 +75,33 @@ internal sealed class DirectRange(
             return;
         }
 
-        if (response is null)
-        {
-            _ = ContinueAsync(request, context, call, options with { ReadIndex = readIndex });
-            return;
-        }
-
         edge.Succeed(call, (int)response.Length - HeadBytes);
         context.Answer(response);
     }
 
-    private Task ContinueAsync(RangeRequest request, DirectContext context, GrpcEdge.Call call, CallOptions options) =>
-        ServeAsync(request, context, (_, _) => edge.AnswerAsync(
-            method, _rpc, request, context, (_, _) => kv.RangeEncodedAsync(request, context, options), call));
+    // An error passes through the edge too, which may relay the call to the leader.
+    private Task ContinueAsync(
+        RangeRequest request, DirectContext context, GrpcEdge.Call call, Failure? error, CallOptions options)
+    {
+        return ServeAsync(request, context, (_, _) => edge.AnswerAsync(method, _rpc, request, context, Handle, call));
+
+        Task<EncodedRange> Handle(RangeRequest range, ServerCallContext of) => error is null
+            ? kv.RangeEncodedAsync(range, of, options with { IsConfirmed = true })
+            : Task.FromResult(calls.Settle<EncodedRange>(error));
+    }
 
     // The other fields are known only after the read, so the key-value is written after a gap that is left for them.
-    private sealed class ResponseEncoder : IRangeSink
+    private sealed class ResponseEncoder : IResponseSink
     {
         // The header's four numbers take up to 11 bytes each. Its tag and length take 2, and so does a count of 1.
         private const int GapBytes = HeadBytes + (4 * 11) + 2 + 2;
 
         private readonly ByteChain _bytes = new();
         private int _end = GapBytes;
+
+        public bool IsSmall => true;
+
+        public void Clear() => _end = GapBytes;
 
         public bool TryTake(in StoredKeyValue kv)
         {

@@ -15,16 +15,16 @@ namespace Quorate.Server.Api.Grpc.Marshalling;
 /// </summary>
 /// <param name="bytesMax">After so many bytes it takes no more keys.</param>
 /// <param name="memory">Where it reserves what it holds; null for no limit.</param>
-internal sealed class EncodedRange(long bytesMax, MemoryReservation? memory = null) : IRangeSink
+internal sealed class EncodedRange(long bytesMax, MemoryReservation? memory = null) : IResponseSink
 {
+    /// <summary>The most bytes of keys and values in one message, which has at most 2 GiB.</summary>
+    public const long MessageBytesMax = int.MaxValue - PieceBytes;
+
     private const int PieceBytes = 32 * 1024;
     private const int FullBytes = PieceBytes * 7 / 8;
 
     // Beyond this, large values get arrays of their own: the pool would round them up, and keep them afterwards.
     private const int PooledBytesMax = 4 << 20;
-
-    // A message has at most 2 GiB.
-    private const long MessageBytesMax = int.MaxValue - PieceBytes;
 
     // Before the weight: the gateway makes objects and field names for each key.
     private const int JsonBytesPerKey = 48;
@@ -44,17 +44,27 @@ internal sealed class EncodedRange(long bytesMax, MemoryReservation? memory = nu
     /// </summary>
     public long NeededBytes { get; private set; }
 
+    /// <summary>Whether it has declined a key.</summary>
+    public bool IsFull { get; private set; }
+
+    /// <summary>If not 0, it stands for a message of this length that has been sent already.</summary>
+    public int SentBytes { get; init; }
+
     /// <summary>All of the answer but its keys.</summary>
     public RangeResponse Rest { get; } = new();
 
     /// <summary>Its size as a RangeResponse.</summary>
-    public int MessageLength => checked((int)(Rest.CalculateSize() + _length));
+    public int MessageLength => checked((int)(Rest.CalculateSize() + _length + SentBytes));
 
     /// <summary>Sends it as a RangeResponse. It is empty afterwards.</summary>
     public static void Serialize(EncodedRange range, SerializationContext context)
     {
-        context.SetPayloadLength(range.MessageLength);
-        range.Write(context.GetBufferWriter());
+        if (range.SentBytes == 0)
+        {
+            context.SetPayloadLength(range.MessageLength);
+            range.WriteTo(context.GetBufferWriter());
+        }
+
         context.Complete();
     }
 
@@ -75,7 +85,7 @@ internal sealed class EncodedRange(long bytesMax, MemoryReservation? memory = nu
         var output = context.GetBufferWriter();
         new KvEncoder(output.GetSpan(headLength)).WriteNumber(StreamedTag, length);
         output.Advance(headLength);
-        range.Write(output);
+        range.WriteTo(output);
         context.Complete();
     }
 
@@ -97,17 +107,26 @@ internal sealed class EncodedRange(long bytesMax, MemoryReservation? memory = nu
         var length = KvEncoder.LengthOf(kv, out var fieldsLength);
         if (_length > 0 && _length + length > bytesMax)
         {
+            IsFull = true;
             return false;
         }
 
         _charge += length + (memory is { Weight: > 1 } ? JsonBytesPerKey : 0);
         if (memory is not null && (NeededBytes > 0 || (!HasRoomFor(length) && !TryReserve(memory))))
         {
+            IsFull = true;
             return Measure(memory);
         }
 
         new KvEncoder(Take(length)).Write(kv, fieldsLength);
         return true;
+    }
+
+    /// <inheritdoc/>
+    public void Clear()
+    {
+        GiveBack();
+        (_charge, NeededBytes, IsFull) = (0, 0, false);
     }
 
     private bool TryReserve(MemoryReservation reservation) =>
@@ -148,8 +167,8 @@ internal sealed class EncodedRange(long bytesMax, MemoryReservation? memory = nu
         (_length, _free) = (0, -1);
     }
 
-    // A message has at most 2 GiB, in this package as in etcd's.
-    private void Write(IBufferWriter<byte> output)
+    /// <summary>Writes its fields, without a length. It is empty afterwards.</summary>
+    public void WriteTo(IBufferWriter<byte> output)
     {
         Rest.WriteTo(output);
         var keys = new GatheringWriter(output);
@@ -178,7 +197,7 @@ internal sealed class EncodedRange(long bytesMax, MemoryReservation? memory = nu
         _length += count;
         if (!HasRoomFor(count))
         {
-            ReadThreads.Yield();
+            ReadPacing.Yield();
             var size = _pieces.Count == 0 ? count : Math.Max(count, PieceBytes);
             _pieces.Add(size == PieceBytes || _length <= PooledBytesMax
                 ? (ArrayPool<byte>.Shared.Rent(size), 0, true)

@@ -19,14 +19,15 @@ internal ref struct KvEncoder(Span<byte> output)
     private readonly Span<byte> _output = output;
     private int _at;
 
-    /// <summary>How many bytes a version takes.</summary>
+    /// <summary>How many bytes a version takes, whether or not its value has been read.</summary>
     /// <param name="kv">The version.</param>
     /// <param name="fieldsLength">The same without its tag and length, for <see cref="Write"/>.</param>
     public static int LengthOf(in StoredKeyValue kv, out int fieldsLength)
     {
+        var valueLength = kv.Value.Length + kv.UnreadLength;
         fieldsLength = checked(
-            LengthOf(kv.Key) + LengthOf(kv.Value) + LengthOf(kv.CreateRevision.Value) + LengthOf(kv.ModRevision.Value)
-            + LengthOf(kv.Version) + LengthOf(kv.Lease));
+            LengthOf(kv.Key) + LengthOf(valueLength) + valueLength + LengthOf(kv.CreateRevision.Value)
+            + LengthOf(kv.ModRevision.Value) + LengthOf(kv.Version) + LengthOf(kv.Lease));
         return checked(1 + VarintLength(fieldsLength) + fieldsLength);
     }
 

@@ -1,0 +1,39 @@
+namespace Quorate.Node;
+
+/// <summary>Keeps reads that wait for the disk off the I/O threads, the node loop and the watch thread.</summary>
+internal static class BlockingReads
+{
+    [ThreadStatic]
+    private static bool _isForbidden;
+
+    /// <summary>
+    /// Whether every blocking read in a <see cref="Burst"/> or in one of the loops fails. Tests turn this on. It is
+    /// off otherwise, because an application that embeds a member may read a view in an inline continuation.
+    /// </summary>
+    public static bool IsStrict { get; set; }
+
+    /// <summary>Whether a read that would wait for the disk must throw a <see cref="BlockingReadException"/>.</summary>
+    public static bool AreForbidden => _isForbidden || (IsStrict && Burst.IsOpen);
+
+    /// <summary>Forbids them on this thread until the result is disposed. The caller handles the exception.</summary>
+    public static Scope Forbid() => new(forbids: true);
+
+    /// <summary>Marks a turn of a loop that must never wait for the disk; see <see cref="IsStrict"/>.</summary>
+    public static Scope ForbidIfStrict() => new(forbids: IsStrict);
+
+    /// <summary>Restores the previous rule when it is disposed.</summary>
+    public readonly ref struct Scope : IDisposable
+    {
+        private readonly bool _wasForbidden = _isForbidden;
+
+        /// <summary>Starts the scope.</summary>
+        public Scope(bool forbids) => _isForbidden |= forbids;
+
+        /// <inheritdoc/>
+        public void Dispose() => _isForbidden = _wasForbidden;
+    }
+}
+
+/// <summary>A read would have waited for the disk where that is forbidden. It can be repeated elsewhere.</summary>
+internal sealed class BlockingReadException()
+    : InvalidOperationException($"Thread \"{Thread.CurrentThread.Name}\" must not wait for the disk.");

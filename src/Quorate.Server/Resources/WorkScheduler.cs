@@ -1,0 +1,87 @@
+using System.Runtime.CompilerServices;
+
+namespace Quorate.Server;
+
+/// <summary>The kinds of work that must not wait behind each other.</summary>
+internal enum WorkKind
+{
+    /// <summary>Short work that never blocks.</summary>
+    Brief,
+
+    /// <summary>
+    /// An expensive read of memory. Only for requests from the network: the request continues on the same thread, which
+    /// a caller in this process might block.
+    /// </summary>
+    Read,
+
+    /// <summary>A small read that may wait for the disk.</summary>
+    Lookup,
+
+    /// <summary>An expensive read that may wait for the disk.</summary>
+    Scan,
+}
+
+/// <summary>Decides where and when the work of the service layer runs. A simulator can replace the threads.</summary>
+internal abstract class WorkScheduler
+{
+    /// <summary>Queues work, which must not throw. It never runs within this call.</summary>
+    public abstract void Queue(WorkKind kind, Action work);
+
+    /// <summary>Continues the awaiting method as this kind of work, until it next has to wait.</summary>
+    public Switch SwitchToAsync(WorkKind kind) => new(this, kind);
+
+    /// <summary>Runs a function, and then continues the caller as <see cref="WorkKind.Brief"/> work.</summary>
+    /// <remarks>It can be cancelled only until it starts, so it never outlives the task.</remarks>
+    public async Task<T> RunAsync<T>(WorkKind kind, Func<T> work, CancellationToken cancellationToken)
+    {
+        var done = new TaskCompletionSource<T>();
+        var tryRemove = QueueRemovable(kind, () =>
+        {
+            try
+            {
+                var result = work();
+                Queue(WorkKind.Brief, () => done.SetResult(result));
+            }
+            catch (Exception fault)
+            {
+                Queue(WorkKind.Brief, () => done.SetException(fault));
+            }
+        });
+        using var cancellation = cancellationToken.Register(() =>
+        {
+            if (tryRemove())
+            {
+                Queue(WorkKind.Brief, () => done.SetCanceled(cancellationToken));
+            }
+        });
+        return await done.Task;
+    }
+
+    /// <summary>Whether the caller already runs as this kind of work.</summary>
+    protected virtual bool IsCurrent(WorkKind kind) => false;
+
+    /// <summary>Queues work, and returns a function that tries to remove it before it starts.</summary>
+    protected virtual Func<bool> QueueRemovable(WorkKind kind, Action work)
+    {
+        Queue(kind, work);
+        return static () => false;
+    }
+
+    /// <summary>The awaitable of <see cref="SwitchToAsync"/>.</summary>
+    public readonly struct Switch(WorkScheduler scheduler, WorkKind kind) : INotifyCompletion
+    {
+        /// <summary>Whether there is no need to switch.</summary>
+        public bool IsCompleted => scheduler.IsCurrent(kind);
+
+        /// <summary>It is its own awaiter.</summary>
+        public Switch GetAwaiter() => this;
+
+        /// <inheritdoc/>
+        public void OnCompleted(Action continuation) => scheduler.Queue(kind, continuation);
+
+        /// <summary>There is no result.</summary>
+        public void GetResult()
+        {
+        }
+    }
+}

@@ -1,0 +1,99 @@
+using System.Runtime.CompilerServices;
+
+namespace Quorate.Server;
+
+/// <summary>
+/// A bounded set of threads for work that is too slow for the .NET thread pool. Work starts in the order in which it
+/// was queued. Threads start on demand and exit when idle. Thread-safe.
+/// </summary>
+/// <param name="name">The name of its threads.</param>
+/// <param name="threadsMax">How many items may run at once.</param>
+internal sealed class WorkerPool(string name, int threadsMax)
+{
+    private static readonly TimeSpan IdleTimeout = TimeSpan.FromSeconds(20);
+
+    [ThreadStatic]
+    private static WorkerPool? _current;
+
+    // Each item belongs to an admitted request or connection, so their limits bound it. It is also the lock.
+    private readonly LinkedList<Action> _queue = [];
+    private int _threads;
+    private int _idle;
+
+    /// <summary>The pool that the calling thread belongs to, if any.</summary>
+    public static WorkerPool? Current => _current;
+
+    /// <summary>Whether its work pauses in <see cref="ReadPacing.Yield"/>.</summary>
+    public bool IsPaced { get; init; }
+
+    /// <summary>Queues work, which must not throw, and returns its place in the queue.</summary>
+    public LinkedListNode<Action> Queue(Action work)
+    {
+        lock (_queue)
+        {
+            if (_queue.Count >= _idle && _threads < threadsMax)
+            {
+                new Thread(Run) { Name = name, IsBackground = true }.UnsafeStart();
+                _threads++;
+            }
+
+            Monitor.Pulse(_queue);
+            return _queue.AddLast(work);
+        }
+    }
+
+    /// <summary>Removes work from the queue; false if it has started.</summary>
+    public bool TryRemove(LinkedListNode<Action> place)
+    {
+        lock (_queue)
+        {
+            var isQueued = place.List is not null;
+            place.List?.Remove(place);
+            return isQueued;
+        }
+    }
+
+    /// <summary>Removes the first occurrence of work that may be queued several times.</summary>
+    public void RemoveOne(Action work)
+    {
+        lock (_queue)
+        {
+            _queue.Remove(work);
+        }
+    }
+
+    private void Run()
+    {
+        _current = this;
+        while (TryRunNext())
+        {
+        }
+    }
+
+    // A method of its own, so that an idle thread keeps no finished request alive.
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private bool TryRunNext()
+    {
+        Action work;
+        lock (_queue)
+        {
+            while (_queue.Count == 0)
+            {
+                _idle++;
+                var wasWoken = Monitor.Wait(_queue, IdleTimeout);
+                _idle--;
+                if (!wasWoken && _queue.Count == 0)
+                {
+                    _threads--;
+                    return false;
+                }
+            }
+
+            work = _queue.First!.Value;
+            _queue.RemoveFirst();
+        }
+
+        work();
+        return true;
+    }
+}

@@ -1,0 +1,54 @@
+using Quorate.Mvcc;
+
+namespace Quorate.Server.Services;
+
+/// <summary>A sink that builds one response.</summary>
+internal interface IResponseSink : IRangeSink
+{
+    /// <summary>Whether it declines values that are larger than <see cref="SendBacklog.LargeBytes"/>.</summary>
+    bool IsSmall => false;
+
+    /// <summary>Discards its contents, so that an interrupted read can start again.</summary>
+    void Clear();
+}
+
+/// <summary>Counts a range and reads it into a sink, in one view.</summary>
+internal readonly struct RangeRead(RangeQuery query, IResponseSink sink) : IRead<RangeResult>
+{
+    private static readonly RangeResult Declined = new() { More = true };
+
+    /// <inheritdoc/>
+    public Privilege Needed => Privilege.Read(query);
+
+    /// <summary>Reads a range, and converts its error.</summary>
+    public static Outcome<RangeResult> Read(ReadView view, in RangeQuery query, IRangeSink sink)
+    {
+        var read = view.Range(query, sink);
+        return Failures.Of(read, query.Revision, view.CompactRevision) is { } error ? error : read;
+    }
+
+    /// <summary>Like <see cref="Read"/>, but it clears the sink first, so it can be repeated.</summary>
+    public static Outcome<RangeResult> Fill((ReadView View, RangeQuery Query, IResponseSink Sink) read)
+    {
+        read.Sink.Clear();
+        return Read(read.View, read.Query, read.Sink);
+    }
+
+    /// <inheritdoc/>
+    public ReadCost EstimateCost(ReadView view, CallOptions options) =>
+        sink.IsSmall ? ReadCost.Low : ReadCosts.Of(view, options, query);
+
+    /// <inheritdoc/>
+    public ValueTask<Outcome<RangeResult>> RunAsync(ReadContext context)
+    {
+        context.Options.CallerGone.ThrowIfCancellationRequested();
+        return ResidentGet.TryRead(context.View, query, sink, out var miss) is { } got ? new(got)
+            : miss == ResidentGet.Miss.Large && sink.IsSmall ? new(Declined)
+            : FillAsync(context, isKnownCold: miss == ResidentGet.Miss.Cold);
+    }
+
+    private ValueTask<Outcome<RangeResult>> FillAsync(in ReadContext context, bool isKnownCold) =>
+        context.Values.RunAsync(
+            isKnownCold || ValueReads.IsCold(context.View, query, context.Options), (context.View, query, sink),
+            static read => Fill(read), context.Options);
+}

@@ -1,0 +1,62 @@
+using Quorate.Mvcc;
+
+namespace Quorate.Server.Services;
+
+/// <summary>Decides when and where a read runs.</summary>
+internal enum ReadCost
+{
+    /// <summary>It runs at once.</summary>
+    Low,
+
+    /// <summary>Its response may be large, so it waits while its connection has many unsent responses.</summary>
+    Large,
+
+    /// <summary>It takes turns with other connections, as <see cref="WorkKind.Read"/> work.</summary>
+    Expensive,
+}
+
+/// <summary>Estimates a <see cref="ReadCost"/> in microseconds, without reading any value.</summary>
+internal static class ReadCosts
+{
+    /// <summary>The cost of running all these queries.</summary>
+    public static ReadCost Of(ReadView view, CallOptions options, params ReadOnlySpan<RangeQuery> queries) =>
+        options.IsFromNetwork && RangeCost.IsHigh(view, queries) ? ReadCost.Expensive
+        : options.Unsent is { AreMany: true } && !IsSmall(view, queries) ? ReadCost.Large
+        : ReadCost.Low;
+
+    private static bool IsSmall(ReadView view, ReadOnlySpan<RangeQuery> queries)
+    {
+        var size = new SizeCounter();
+        foreach (var query in queries)
+        {
+            if (query.OrderBy != SortTarget.Key)
+            {
+                // Its size is known only after sorting.
+                return false;
+            }
+
+            if (!query.CountOnly)
+            {
+                view.Range(query with { NoCount = true }, size);
+            }
+        }
+
+        return size.IsSmall;
+    }
+
+    private sealed class SizeCounter : IRangeSink
+    {
+        private const int FixedBytesPerKey = 32;
+        private long _bytes;
+
+        public bool IsSmall => _bytes < SendBacklog.LargeBytes;
+
+        ValueUse IRangeSink.Values => ValueUse.Length;
+
+        public bool TryTake(in StoredKeyValue kv)
+        {
+            _bytes += FixedBytesPerKey + kv.Key.Length + kv.UnreadLength;
+            return IsSmall;
+        }
+    }
+}

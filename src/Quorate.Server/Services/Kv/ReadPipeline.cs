@@ -1,0 +1,178 @@
+using System.Runtime.CompilerServices;
+using Quorate.Mvcc;
+using Quorate.Node;
+using Quorate.Raft;
+
+namespace Quorate.Server.Services;
+
+/// <summary>
+/// The only path from a client's request to a view of the store: confirm freshness, open a view, authorize against it,
+/// restrict it to the caller's keys, schedule, read. See docs/adr/0039-one-read-pipeline.md.
+/// </summary>
+/// <param name="member">The local member.</param>
+/// <param name="auth">Authorizes reads.</param>
+/// <param name="attempts">Waits for a leader and retries.</param>
+/// <param name="causes">Explains timeouts.</param>
+/// <param name="monitor">Records how confirmations ended.</param>
+/// <param name="freshness">Records that a confirmation has proved the local state current.</param>
+/// <param name="values">Reads stored values.</param>
+internal sealed class ReadPipeline(
+    IHostedMember member, Authorizer auth, Attempts attempts, TimeoutCauses causes, RequestMonitor monitor,
+    Freshness freshness, ValueReads values)
+{
+    private static readonly ReadOutcome Confirmed = new(Confirmed: true, Refused: null, LogIndex.Zero);
+
+    /// <summary>Runs the last step: reserves memory, and reads values inline or on a disk thread.</summary>
+    public ValueReads Values => values;
+
+    /// <summary>The error that ends a long read because the node is stopping; null while it is not.</summary>
+    public Failure? StopError =>
+        attempts.Stopping.IsCancellationRequested ? Failures.Of(RefusalReason.ShuttingDown) : null;
+
+    /// <summary>Runs a read through all steps.</summary>
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    public async ValueTask<Outcome<T>> ReadAsync<TRead, T>(TRead read, CallOptions options)
+        where TRead : struct, IRead<T>
+    {
+        var readIndex = await RequestReadIndexAsync(options);
+        return await ContinueAsync<TRead, T>(read, readIndex, options);
+    }
+
+    /// <summary>Runs all steps before the read itself. Dispose the view.</summary>
+    public ValueTask<Outcome<ReadView>> OpenAsync(Privilege needed, CallOptions options) =>
+        ReadAsync<ViewRead, ReadView>(new(needed), options);
+
+    /// <summary>The first half of <see cref="ReadAsync"/>, and usually its only wait.</summary>
+    public ValueTask<ReadOutcome> RequestReadIndexAsync(CallOptions options) =>
+        options.Level == ReadLevel.Stale || options.IsConfirmed
+            ? new(Confirmed)
+            : attempts.FirstAsync<ReadIndexRequest, ReadOutcome>(default, options);
+
+    /// <summary>The second half. It completes synchronously for a small read of values that are in memory.</summary>
+    public async ValueTask<Outcome<T>> ContinueAsync<TRead, T>(TRead read, ReadOutcome readIndex, CallOptions options)
+        where TRead : struct, IRead<T>
+    {
+        if (!readIndex.Confirmed)
+        {
+            readIndex = await attempts.SettleAsync(default(ReadIndexRequest), readIndex, options);
+        }
+
+        // No view stays open while the read waits. A later view is just as fresh.
+        var error = options.IsConfirmed ? null : RecordConfirmation(readIndex, options);
+        for (bool hasCaughtUp = false, hasTurn = false; error is null;)
+        {
+            var age = TRead.ReportsAge ? ReadPoint.AgeOf(member, options.Level) : null;
+            if (!Open(read.Needed, options.Caller).TryGet(out var view, out error))
+            {
+                // A follower catches up with the leader before it denies a permission.
+                error = hasCaughtUp ? error : await auth.AuthorizeAsync(options.Caller, read.Needed);
+                hasCaughtUp = true;
+            }
+            else if (!hasTurn && CloseIfQueued<TRead, T>(read, view, ref options))
+            {
+                error = await WaitForTurnAsync(options);
+                hasTurn = true;
+            }
+            else
+            {
+                using var owned = TRead.OwnsView ? null : view;
+                return await read.RunAsync(new ReadContext(this, view, options, age));
+            }
+        }
+
+        return error;
+    }
+
+    /// <summary>Opens a view of the local state, authorizes the caller against it, and restricts it.</summary>
+    public Outcome<ReadView> Open(in Privilege needed, Caller caller)
+    {
+        ReadView view;
+        try
+        {
+            view = member.OpenView();
+        }
+        catch (MemberRestartingException restarting)
+        {
+            return Failures.Of(restarting);
+        }
+
+        if (Authorizer.Check(caller, needed, view) is { } denial)
+        {
+            view.Dispose();
+            return denial;
+        }
+
+        view.RestrictTo(Authorizer.PermissionsIn(view, caller));
+        return view;
+    }
+
+    // Returns whether the read has to wait for its turn.
+    private static bool CloseIfQueued<TRead, T>(TRead read, ReadView view, ref CallOptions options)
+        where TRead : struct, IRead<T>
+    {
+        var isQueued = true;
+        try
+        {
+            var cost = read.EstimateCost(view, options);
+            options = cost == ReadCost.Expensive ? options with { IsExpensive = true } : options;
+            isQueued = options.IsExpensive || (cost == ReadCost.Large && options.Unsent is { AreMany: true });
+            return isQueued;
+        }
+        finally
+        {
+            if (isQueued)
+            {
+                view.Dispose();
+            }
+        }
+    }
+
+    private Failure? RecordConfirmation(in ReadOutcome outcome, CallOptions options)
+    {
+        if (outcome.Confirmed && options.Level != ReadLevel.Stale)
+        {
+            freshness.OnProved(options.Deadline);
+        }
+
+        monitor.Confirmed(outcome, options);
+        return Failures.Of(outcome) is { } error ? causes.Note(error, options.Deadline.Elapsed) : null;
+    }
+
+    private async ValueTask<Failure?> WaitForTurnAsync(CallOptions options)
+    {
+        if (options.Unsent is { } unsent)
+        {
+            await attempts.UnlessStoppedAsync(unsent.TurnAsync, options.CallerGone);
+        }
+
+        if (options.IsExpensive)
+        {
+            await values.Scheduler.SwitchToAsync(WorkKind.Read);
+        }
+
+        return StopError;
+    }
+
+    private readonly struct ViewRead(Privilege needed) : IRead<ReadView>
+    {
+        public static bool OwnsView => true;
+
+        public Privilege Needed => needed;
+
+        public ReadCost EstimateCost(ReadView view, CallOptions options) => ReadCost.Large;
+
+        public ValueTask<Outcome<ReadView>> RunAsync(ReadContext context) => new(context.View);
+    }
+
+    private readonly struct ReadIndexRequest : IAttempt<ReadOutcome>
+    {
+        public ValueTask<ReadOutcome> OnceAsync(IHostedMember member, TimeSpan timeout) =>
+            member.ReadIndexAsync(timeout);
+
+        public bool WasRefused(in ReadOutcome outcome, out RefusalReason? why)
+        {
+            why = outcome.Refused;
+            return why is not null;
+        }
+    }
+}

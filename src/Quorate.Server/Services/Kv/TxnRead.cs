@@ -1,0 +1,85 @@
+using Quorate.Mvcc;
+
+namespace Quorate.Server.Services;
+
+/// <summary>Runs a transaction that only reads, without a log entry.</summary>
+internal readonly struct TxnRead(TxnCommand txn) : IRead<ApplyResult>
+{
+    /// <inheritdoc/>
+    public Privilege Needed => Privilege.Run(txn);
+
+    /// <summary>Copies the key-values of a response out of the store, once the memory for them is reserved.</summary>
+    /// <param name="values">Reads the values.</param>
+    /// <param name="result">Has a <see cref="ApplyResult.Pending"/> part, which this call disposes.</param>
+    /// <param name="wasApplied">Whether it is the result of a write.</param>
+    /// <param name="options">The options of the call.</param>
+    public static async ValueTask<Outcome<ApplyResult>> CompleteAsync(
+        ValueReads values, ApplyResult result, bool wasApplied, CallOptions options)
+    {
+        using var pending = result.Pending!;
+        if (wasApplied && options.IsFromNetwork && pending.IsExpensive())
+        {
+            options = options with { IsExpensive = true };
+            await values.Scheduler.SwitchToAsync(WorkKind.Read);
+        }
+
+        var isCold = pending.IsCold();
+        if (options.Memory is { } memory)
+        {
+            // Measuring reads values only to sort by them.
+            var measured = await values.RunAsync(
+                isCold, (pending, memory), static Outcome<long> (of) => of.pending.Measure(of.memory.MaxBytes / 2),
+                options);
+            if (!measured.TryGet(out var bytes, out var unreadable))
+            {
+                return wasApplied ? Failures.ResultUnreadable : unreadable;
+            }
+
+            // The copies and the serialized response exist at the same time. The wait for memory is short, so a
+            // client that does not read cannot keep the view pinned.
+            if (await values.ReserveAsync(2 * bytes, options, wasApplied) is { } rejection)
+            {
+                return rejection;
+            }
+        }
+
+        var outcome = await values.RunAsync(
+            isCold, (pending, result), static Outcome<ApplyResult> (of) => of.pending.Complete(of.result), options);
+        return wasApplied && outcome.Refused is not null ? Failures.ResultUnreadable : outcome;
+    }
+
+    /// <inheritdoc/>
+    public ReadCost EstimateCost(ReadView view, CallOptions options)
+    {
+        // Most transactions read single keys only.
+        if (options.Unsent is not { AreMany: true } && txn.Compares.All(static compare => compare.RangeEnd.IsEmpty)
+            && txn.Success.All(ReadsOneKey) && txn.Failure.All(ReadsOneKey))
+        {
+            return ReadCost.Low;
+        }
+
+        var compares = txn.Compares.Select(static of => new RangeQuery(of.Key, of.RangeEnd) { CountOnly = true });
+        var ranges = txn.Success.Concat(txn.Failure).Cast<TxnOperation.Range>().Select(static read => read.Query);
+        return ReadCosts.Of(view, options, [.. compares, .. ranges]);
+    }
+
+    /// <inheritdoc/>
+    public async ValueTask<Outcome<ApplyResult>> RunAsync(ReadContext context)
+    {
+        var (view, options) = (context.View, context.Options);
+        var isCold = txn.Compares.Any(compare => compare.Target == CompareTarget.Value
+            && ValueReads.IsCold(view, new(compare.Key, compare.RangeEnd), options));
+        var planned = await context.Values.RunAsync(
+            isCold, (view, txn), static Outcome<ApplyResult> (of) => of.view.Plan(of.txn), options);
+        if (!planned.TryGet(out var result, out var error) || result.Pending is not { } pending)
+        {
+            return error ?? Failures.Of(result)!;
+        }
+
+        pending.Attach(view);
+        return await CompleteAsync(context.Values, result, wasApplied: false, options);
+    }
+
+    private static bool ReadsOneKey(TxnOperation operation) =>
+        operation is TxnOperation.Range { Query.RangeEnd.IsEmpty: true };
+}

@@ -1,0 +1,62 @@
+using System.Runtime.CompilerServices;
+using System.Text;
+using Microsoft.Extensions.Logging.Abstractions;
+using Quorate.Node;
+using Quorate.Server.Services;
+
+namespace Quorate.Server.Tests.ColdReads;
+
+/// <summary>A read that would block an I/O thread or the node loop fails, and a request repeats it elsewhere.</summary>
+public sealed class BlockingReadTests(ColdCluster.OfOne cluster) : IClassFixture<ColdCluster.OfOne>
+{
+    [Fact]
+    public void Cold_read_in_a_burst_fails()
+    {
+        using var view = cluster.Node.Server.Member.OpenView();
+        using var burst = Burst.Begin();
+
+        Assert.Throws<BlockingReadException>(() => view.TryGet("page/20"u8, out _));
+    }
+
+    [Fact]
+    public async Task Read_that_turns_out_to_be_cold_runs_only_when_the_scheduler_runs_it()
+    {
+        var scheduler = new ManualScheduler();
+        var values = new ValueReads(scheduler, TimeProvider.System, NullLogger.Instance);
+        var options = new CallOptions(Deadline.After(TimeProvider.System, TimeSpan.FromMinutes(1)), Caller.Node);
+        using var view = cluster.Node.Server.Member.OpenView();
+
+        var reading = values.RunAsync(
+            isCold: false, view,
+            static Outcome<string> (of) =>
+                of.TryGet("cold"u8, out var kv) ? Encoding.UTF8.GetString(kv.Value.Span) : "",
+            options);
+
+        Assert.False(reading.IsCompleted);
+        Assert.Equal([WorkKind.Lookup, WorkKind.Brief], scheduler.RunAll());
+        Assert.Equal("on disk", (await reading).Value);
+    }
+
+    /// <summary>Turns the check on for every node of this test project.</summary>
+    [ModuleInitializer]
+    internal static void EnableCheck() => BlockingReads.IsStrict = true;
+
+    private sealed class ManualScheduler : WorkScheduler
+    {
+        private readonly Queue<(WorkKind Kind, Action Work)> _queue = [];
+
+        public override void Queue(WorkKind kind, Action work) => _queue.Enqueue((kind, work));
+
+        public List<WorkKind> RunAll()
+        {
+            List<WorkKind> kinds = [];
+            while (_queue.TryDequeue(out var next))
+            {
+                kinds.Add(next.Kind);
+                next.Work();
+            }
+
+            return kinds;
+        }
+    }
+}
