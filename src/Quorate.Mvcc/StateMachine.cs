@@ -160,6 +160,18 @@ public sealed class StateMachine : IDisposable
     }
 
     /// <summary>
+    /// Recovers from an <see cref="Apply"/> that could not read a stored value. It publishes the entries before the one
+    /// that failed, which can be applied again later.
+    /// </summary>
+    internal void RollBackEntry()
+    {
+        _batch.RollBackEntry();
+        _marks = _marks.With(_batch.Applied.Index, _batch.Hash);
+        _isBroken = false;
+        Publish();
+    }
+
+    /// <summary>
     /// Whether the feature level in force allows a command: every member knows its kind. Any thread. What is allowed
     /// here is allowed everywhere, since the entry that raised the level stands before it in every log.
     /// </summary>

@@ -8,11 +8,12 @@ internal sealed class TxnEvaluator(WriteBatch batch, bool wantsResult)
 {
     // The branches taken, in the order in which the path meets the transactions.
     private readonly List<bool> _taken = [];
+    private Queue<byte[]>? _storedValues;
     private int _at;
     private bool _hasPendingReads;
 
     // Nothing is written before all of it is judged.
-    private TxnJudge Before => new(batch.Reader, batch.Revision, batch.CompactRevision);
+    private TxnJudge Before => new(batch.Reader, batch.Revision, batch.CompactRevision, usesChecksums: true);
 
     public ApplyResult Evaluate(TxnCommand txn)
     {
@@ -22,6 +23,8 @@ internal sealed class TxnEvaluator(WriteBatch batch, bool wantsResult)
             return new ApplyResult { Error = error };
         }
 
+        _at = 0;
+        ReadStoredValues(txn);
         _at = 0;
         var result = Run(txn);
         return _hasPendingReads ? new ApplyResult { Pending = new(result!) } : new ApplyResult { Txn = result };
@@ -73,6 +76,23 @@ internal sealed class TxnEvaluator(WriteBatch batch, bool wantsResult)
         return ApplyError.None;
     }
 
+    // A read may fail, and the entry can be rolled back only while it has written nothing.
+    private void ReadStoredValues(TxnCommand txn)
+    {
+        var operations = Branch(txn, _taken[_at++]);
+        for (var i = 0; i < operations.Count; i++)
+        {
+            if (operations[i] is TxnOperation.Put { Command: { IgnoreValue: true } put })
+            {
+                (_storedValues ??= new()).Enqueue(PutApplier.ReadStored(batch, put.Key.Span));
+            }
+            else if (operations[i] is TxnOperation.Txn nested)
+            {
+                ReadStoredValues(nested.Command);
+            }
+        }
+    }
+
     private bool IsReserved(TxnOperation operation) => operation switch
     {
         TxnOperation.Put { Command: var put } => batch.Tables.Claims.IsReserved(put.Key.Span, []),
@@ -105,7 +125,8 @@ internal sealed class TxnEvaluator(WriteBatch batch, bool wantsResult)
         switch (operation)
         {
             case TxnOperation.Put { Command: var put }:
-                OperationResult? previous = PutApplier.Put(batch, PutReader.Of(put), wantsResult);
+                var stored = put.IgnoreValue ? _storedValues!.Dequeue() : null;
+                OperationResult? previous = PutApplier.Put(batch, PutReader.Of(put), wantsResult, stored);
                 return wantsResult ? previous ?? new PutOperationResult([]) : null;
             case TxnOperation.DeleteRange { Command: var delete }:
                 var deleted = batch.DeleteRange(delete.Key.Span, delete.RangeEnd.Span);

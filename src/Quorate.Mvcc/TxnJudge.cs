@@ -4,7 +4,9 @@ namespace Quorate.Mvcc;
 /// <param name="reader">That state.</param>
 /// <param name="current">Its revision.</param>
 /// <param name="compact">Its compact revision.</param>
-internal readonly unsafe struct TxnJudge(KvReader reader, Revision current, Revision compact)
+/// <param name="usesChecksums">Whether checksums may decide a test for equality. Apply cannot fail instead.</param>
+internal readonly unsafe struct TxnJudge(
+    KvReader reader, Revision current, Revision compact, bool usesChecksums = false)
 {
     /// <summary>Whether all compares hold.</summary>
     public bool Holds(IReadOnlyList<TxnCompare> compares)
@@ -43,9 +45,7 @@ internal readonly unsafe struct TxnJudge(KvReader reader, Revision current, Revi
     {
         if (compare.Target == CompareTarget.Value)
         {
-            using var values = new ValueReader(reader.Segments);
-            return record is not null
-                && Holds(compare.Relation, values.Read(record).SequenceCompareTo(compare.Value.Span));
+            return record is not null && Holds(compare.Relation, CompareValue(compare, record));
         }
 
         var number = record is null ? 0 : compare.Target switch
@@ -56,6 +56,29 @@ internal readonly unsafe struct TxnJudge(KvReader reader, Revision current, Revi
             _ => record->Lease,
         };
         return Holds(compare.Relation, number.CompareTo(compare.Number));
+    }
+
+    private int CompareValue(TxnCompare compare, Record* record)
+    {
+        if (usesChecksums && compare.Relation is not (CompareRelation.Greater or CompareRelation.Less)
+            && !ValueReader.TryReadFromMemory(reader.Segments, record, out _))
+        {
+            var stored = ValueId.Of(SegmentRow.Of(record));
+            if (!stored.Matches(compare.Value.Span))
+            {
+                return 1;
+            }
+
+            // The operand passes the check that a copy would have to pass, and no member has one to compare it with.
+            var (segment, offset) = reader.Segments!.Locate(record->Row);
+            if (segment.File.IsLost(offset, stored))
+            {
+                return 0;
+            }
+        }
+
+        using var values = new ValueReader(reader.Segments);
+        return values.Read(record).SequenceCompareTo(compare.Value.Span);
     }
 
     private static bool Holds(CompareRelation relation, int order) => relation switch

@@ -81,6 +81,18 @@ internal sealed class MemberProcess : IDisposable
     /// <summary>What takes long.</summary>
     public BackgroundLoop Background { get; }
 
+    /// <summary>Deletes the files that were set aside as damaged, if a leader's snapshot needs their space.</summary>
+    public void FreeSpaceFor(long snapshotBytes)
+    {
+        // The new state must also be able to grow and to be rewritten.
+        if (Seams.MeasureDisk?.Invoke() is { } disk
+            && (disk.FreeBytes - disk.Reserve(Options.DiskReserveBytes)) / 2 < snapshotBytes
+            && _directory.RemoveDamaged())
+        {
+            Logger.DamagedFilesDeleted(_directory.Path);
+        }
+    }
+
     /// <summary>Ends the log's disk after the write under way, and closes files.</summary>
     public void Dispose()
     {

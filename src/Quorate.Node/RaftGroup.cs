@@ -51,13 +51,20 @@ internal sealed class RaftGroup : IDisposable
         Log = process.Log.Open(id, sender, _context.Inbox, options.Ticks(IdleTime));
         var ranges = new LogRanges(Log.Log.Store);
         var snapshots = new SnapshotCoordinator(
-            _context, start.Checkpoints, state, sender, process.Facts, process.Background.Wake);
+            _context, start.Checkpoints, state, sender, process.Facts, process.Background.Wake, process.FreeSpaceFor);
         _snapshots = snapshots;
         _scrubber = new Scrubber(
             process.Options, process.Seams.MeasureDisk, process.Logger, _context.Clock, state, start, snapshots.Want);
-        var background = new GroupBackground(process.Background, ranges, snapshots, _scrubber, _context.Inbox);
+        var values = new ValueExchange(state, link, process.Background.Wake);
+        Repairer = new ValueRepairer(_context, state, start.Checkpoints.Segments, values, link, process.Logger)
+        {
+            Config = () => Status.Raft.Config,
+            WantCheckpoint = snapshots.Want,
+        };
+        var background = new GroupBackground(
+            process.Background, ranges, snapshots, _scrubber, Repairer, _context.Inbox);
         process.Background.Open(background);
-        Receiver = new PeerReceiver(_context.Inbox, process.Notes, snapshots, background);
+        Receiver = new PeerReceiver(_context.Inbox, process.Notes, snapshots, background, values);
         hub.Open(id, Receiver, new EntryId(core.Term, core.Last.Index));
 
         // Those who wait, and apply, which tells them.
@@ -69,6 +76,7 @@ internal sealed class RaftGroup : IDisposable
         Leases = new GroupLeases(_context, view, Status, state, time);
         var checkpoints = new CheckpointDriver(options, state, start.Snapshot, snapshots, process.Seams.TrimMemory);
         Apply = new ApplyLoop(_context, waiters, state, checkpoints, snapshots, ranges, Watches) { Leases = Leases };
+        Repairer.Progressed = Apply.Retry;
 
         // The loop's owners, each made of those before it, and the loop. Members of a list may have moved before they
         // met.
@@ -83,7 +91,8 @@ internal sealed class RaftGroup : IDisposable
         var requests = new RequestRouter(_context, view, waiters, Membership, state, Log, link);
         _ready = new ReadyExecutor(
             _context, view, entries, requests, Membership, Log, link, Apply, snapshots, background);
-        HealthMonitor = new HealthMonitor(_context, view, state, _scrubber, link, start.LastHeld, process.Logger)
+        HealthMonitor = new HealthMonitor(
+            _context, view, state, _scrubber, Repairer, link, start.LastHeld, process.Logger)
         {
             QuotaBytes = process.QuotaBytes,
             Memory = new MemoryMonitor(options, process.Seams.MemoryLimitBytes, process.Logger),
@@ -139,6 +148,9 @@ internal sealed class RaftGroup : IDisposable
 
     /// <inheritdoc cref="Scrubber.IsShortOfRoom"/>
     public bool IsShortOfRoom => _scrubber.IsShortOfRoom;
+
+    /// <summary>Repairs its damaged values.</summary>
+    public ValueRepairer Repairer { get; }
 
     /// <summary>Where the hub delivers.</summary>
     public PeerReceiver Receiver { get; }

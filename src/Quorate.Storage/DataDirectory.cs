@@ -184,6 +184,9 @@ public sealed class DataDirectory : IDisposable
             damage.Path, $"{damage.What}; this member restarts with an empty log and catches up from the leader"));
     }
 
+    /// <summary>Deletes what <see cref="BeginAgain"/> has kept. Returns whether there was anything.</summary>
+    internal bool RemoveDamaged() => Inventory.RemoveDamaged(_content.Life);
+
     /// <summary>
     /// Takes the node into a cluster under a new id and name, with an empty log; see <see cref="Begin"/>.
     /// </summary>

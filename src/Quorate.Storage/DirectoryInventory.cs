@@ -107,6 +107,23 @@ internal sealed class DirectoryInventory(IFileSystem files, string path, FactLis
         }
     }
 
+    /// <summary>Removes the files that were kept after damage, and returns whether it removed any.</summary>
+    public bool RemoveDamaged(DirectoryLife current)
+    {
+        try
+        {
+            var kept = Kept();
+            ForgetDamaged();
+            var damaged = kept.Except([current, .. Kept()]).ToList();
+            damaged.ForEach(Remove);
+            return damaged.Count > 0;
+        }
+        catch (StorageException fault)
+        {
+            facts.Add(new StorageFact.LeftoverStays(fault.Path, fault.Message));
+            return false;
+        }
+    }
 
     /// <summary>Removes what was said of the members of the identity before.</summary>
     public void ForgetAddresses()

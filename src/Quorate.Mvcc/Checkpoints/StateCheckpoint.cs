@@ -24,6 +24,7 @@ internal sealed unsafe class StateCheckpoint : IDisposable
     private RecordScan _records;
     private long _lastRow;
     private bool _isCopying;
+    private Segment? _withDamagedIndex;
 
     /// <param name="owner">The state machine.</param>
     /// <param name="tailEnd">The end of its tail; see <see cref="SegmentTable.TailEnd"/>.</param>
@@ -152,6 +153,8 @@ internal sealed unsafe class StateCheckpoint : IDisposable
             _result.Add(_marked[_at]);
         }
 
+        _withDamagedIndex =
+            _at < _marked.Length && _marked[_at].File.Damage == SegmentDamage.Index ? _marked[_at] : null;
         if (_at < _marked.Length)
         {
             var segment = _marked[_at];
@@ -180,7 +183,8 @@ internal sealed unsafe class StateCheckpoint : IDisposable
             var bytes = SegmentRow.BytesOf(record->KeyLength, record->ValueLength);
             if (Record.IsKept(record, Compact))
             {
-                _writer.Add(SegmentRow.Of(record), ReadVerified(record), record->Row);
+                var value = ReadLost(record) is { } remains ? remains : ReadVerified(record);
+                _writer.Add(SegmentRow.Of(record), value, record->Row);
                 WrittenBytes += bytes;
                 read += bytes;
             }
@@ -190,6 +194,12 @@ internal sealed unsafe class StateCheckpoint : IDisposable
             }
         }
     }
+
+    // The next startup needs the index, so a lost value must not prevent its rewrite. The value keeps its original
+    // checksum, and so stays detectably damaged.
+    private byte[]? ReadLost(Record* record) => _withDamagedIndex is { } segment
+        ? segment.File.ReadLost(segment.Offsets[segment.OrdinalOf(record->Row)], record->ValueLength)
+        : null;
 
     // The log still has a good copy of a value in the tail, and would be trimmed after this checkpoint.
     private ReadOnlySpan<byte> ReadVerified(Record* record)

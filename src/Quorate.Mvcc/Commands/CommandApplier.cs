@@ -166,8 +166,9 @@ internal sealed class CommandApplier(WriteBatch batch)
             return new ApplyResult { Error = ApplyError.NoSpace };
         }
 
+        var result = new TxnEvaluator(batch, wantsResult).Evaluate(txn);
         batch.Work.Txns++;
-        return new TxnEvaluator(batch, wantsResult).Evaluate(txn);
+        return result;
     }
 
     private ApplyError Compact(CompactCommand compact)

@@ -14,16 +14,24 @@ internal static unsafe class PutApplier
     public static ApplyError JudgeInTxn(WriteBatch batch, in PutReader put) =>
         JudgeKey(batch, put) is var error and not ApplyError.None ? error : JudgeLease(batch, put);
 
-    /// <summary>Applies a put that has passed its checks.</summary>
+    /// <summary>Reads the value that a put with ignore_value keeps. The key must exist.</summary>
+    public static byte[] ReadStored(WriteBatch batch, ReadOnlySpan<byte> key)
+    {
+        using var values = new ValueReader(batch.Reader.Segments);
+        return values.Read(batch.Find(key)).ToArray();
+    }
+
+    /// <summary>Applies a put that has passed its checks, with the result of <see cref="ReadStored"/> if any.</summary>
     /// <returns>The read of the previous key-value, if the put asks for it and a caller waits for it here.</returns>
-    public static PendingRead? Put(WriteBatch batch, in PutReader put, bool wantsResult)
+    public static PendingRead? Put(WriteBatch batch, in PutReader put, bool wantsResult, byte[]? stored = null)
     {
         var previous = put.PrevKv && wantsResult ? PendingRead.OfPut(put.Key, batch.Position) : null;
         var record = put.IgnoreValue || put.IgnoreLease ? batch.Find(put.Key) : null;
 
         // An earlier operation of the same transaction may have deleted the key since it was judged.
-        using var stored = put.IgnoreValue && record is not null ? new ValueReader(batch.Reader.Segments) : null;
-        var value = stored is null ? put.Value : stored.Read(record);
+        var value = put.IgnoreValue && record is not null
+            ? stored is not null && record->ModRevision <= batch.Revision.Value ? stored : ReadStored(batch, put.Key)
+            : put.Value;
         var lease = put.IgnoreLease && record is not null ? record->Lease : put.Lease;
         batch.Put(put.Key, value, lease);
         return previous;

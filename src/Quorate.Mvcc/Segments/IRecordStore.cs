@@ -26,20 +26,33 @@ internal interface ISegmentFile : IDisposable
     /// <summary>Its length in bytes.</summary>
     long Length { get; }
 
-    /// <summary>The worst damage that <see cref="Damaged"/> has recorded.</summary>
+    /// <summary>The worst damage that is known.</summary>
     SegmentDamage Damage { get; }
 
     /// <summary>Appends bytes, makes them durable and verifies them.</summary>
     void Append(ReadOnlySpan<byte> bytes);
 
-    /// <summary>Reads at an offset, and returns how many bytes there were. It may wait for the disk.</summary>
+    /// <summary>Reads at an offset. It may wait for the disk.</summary>
+    /// <returns>How many bytes there were before the end of the file or an unreadable block.</returns>
     int Read(long offset, Span<byte> target);
 
     /// <summary>Fills <paramref name="target"/> if that is possible without waiting for the disk.</summary>
     bool TryReadResident(long offset, Span<byte> target);
 
-    /// <summary>Records that the file is damaged, and returns the exception to throw.</summary>
-    Exception Damaged(SegmentDamage damage, long offset, string what);
+    /// <summary>Records that the index cannot be loaded from the file, and returns the exception to throw.</summary>
+    Exception IndexDamaged(long offset, string what);
+
+    /// <summary>The verified copy that stands in for the damaged value at an offset; null if there is none.</summary>
+    byte[]? FindCopy(int offset) => null;
+
+    /// <summary>Records that a value is damaged. Returns a verified copy, or throws.</summary>
+    byte[] Recover(int offset, in SegmentRow row);
+
+    /// <summary>Whether the value at an offset is damaged, and no member has a copy.</summary>
+    bool IsLost(int offset, ValueId value) => false;
+
+    /// <summary>The remaining bytes of a lost value, unverified. Null if it is not lost, or may return.</summary>
+    byte[]? ReadLost(int offset, int length) => null;
 }
 
 /// <summary>Which part of a segment file is damaged.</summary>
@@ -47,6 +60,9 @@ internal enum SegmentDamage
 {
     /// <summary>None is known to be.</summary>
     None,
+
+    /// <summary>Only values that are compacted or have a copy in memory. The file can be rewritten.</summary>
+    Recovered,
 
     /// <summary>Its index. A running state machine has a copy in memory, so it can rewrite the file.</summary>
     Index,

@@ -46,5 +46,6 @@ internal static class RewritePlan
     // Rewriting at one third dead keeps the files within 1.5 times their live bytes, and copies at most two bytes for
     // each one that it frees.
     private static bool NeedsRewrite(Segment segment) =>
-        segment.Info.LiveBytes * 3 <= segment.Info.FileBytes * 2 || segment.File.Damage == SegmentDamage.Index;
+        segment.Info.LiveBytes * 3 <= segment.Info.FileBytes * 2
+        || segment.File.Damage is SegmentDamage.Index or SegmentDamage.Recovered;
 }

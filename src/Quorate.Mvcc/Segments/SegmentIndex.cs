@@ -32,13 +32,20 @@ internal sealed class SegmentIndex : IDisposable
         Require(file, info, checksum);
     }
 
-    /// <summary>Reads an index, and moves to its first entry. Throws if it is damaged.</summary>
+    /// <summary>Reads an index, and moves to its first entry. Throws if more than one bit is damaged.</summary>
     public void Load(ISegmentFile file, SegmentInfo info)
     {
         _bytes.Clear();
         var read = file.Read(info.IndexOffset, _bytes.Append(info.IndexBytes));
         _at = _bytes.Length;
-        Require(file, info, StateFormat.Checksum(0, _bytes.Span[..read]));
+        var checksum = StateFormat.Checksum(0, _bytes.Span[..read]);
+        if (checksum != info.IndexChecksum && IndexCorrection.TryCorrect(info, _bytes.Span[..read]))
+        {
+            _ = file.IndexDamaged(info.IndexOffset, "one flipped bit in its index was corrected");
+            checksum = info.IndexChecksum;
+        }
+
+        Require(file, info, checksum);
         (_at, Ordinal, ValueOffset) = (0, 0, SegmentInfo.Magic.Length);
     }
 
@@ -58,12 +65,12 @@ internal sealed class SegmentIndex : IDisposable
     {
         if (file.Length is var length && length != info.FileBytes)
         {
-            throw file.Damaged(SegmentDamage.Index, 0, $"the file has {length} bytes instead of {info.FileBytes}");
+            throw file.IndexDamaged(0, $"the file has {length} bytes instead of {info.FileBytes}");
         }
 
         if (checksum != info.IndexChecksum)
         {
-            throw file.Damaged(SegmentDamage.Index, info.IndexOffset, "checksum mismatch in the segment's index");
+            throw file.IndexDamaged(info.IndexOffset, "checksum mismatch in the segment's index");
         }
     }
 }

@@ -15,6 +15,10 @@ internal struct SegmentReader(int readAheadBytes) : IDisposable
     private byte[]? _buffer;
     private (ISegmentFile? File, int Start, int Length) _loaded;
 
+    /// <summary>Names a value for a log message.</summary>
+    public static string Describe(in SegmentRow row) =>
+        $"the value of key \"{Escape(row.Version.Key)}\" at revision {row.Version.ModRevision}";
+
     /// <summary>The buffer, for the caller's own use until the next read.</summary>
     public Span<byte> Borrow(int length)
     {
@@ -40,6 +44,11 @@ internal struct SegmentReader(int readAheadBytes) : IDisposable
             return [];
         }
 
+        if (file.FindCopy(offset) is { } copy)
+        {
+            return copy;
+        }
+
         if (_loaded.File != file || offset < _loaded.Start || offset + length > _loaded.Start + _loaded.Length)
         {
             var read = file.Read(offset, Borrow(Math.Max(length, readAheadBytes)));
@@ -49,11 +58,7 @@ internal struct SegmentReader(int readAheadBytes) : IDisposable
         var value = _buffer.AsSpan(offset - _loaded.Start, Math.Min(length, _loaded.Length));
         if (value.Length != length || StateFormat.Checksum(0, value) != row.Checksum)
         {
-            throw file.Damaged(
-                SegmentDamage.Value,
-                offset,
-                $"checksum mismatch in the value of key \"{Escape(row.Version.Key)}\" at revision "
-                + $"{row.Version.ModRevision}");
+            return file.Recover(offset, row);
         }
 
         return value;

@@ -11,6 +11,7 @@ internal sealed unsafe class WriteBatch(KvTable table, StateMachineOptions optio
 
     private uint _changes;
     private StateHash _hash;
+    private StateHash _hashBeforeEntry;
 
     public AppliedId Applied { get; set; }
 
@@ -99,9 +100,17 @@ internal sealed unsafe class WriteBatch(KvTable table, StateMachineOptions optio
     public void BeginEntry(in CommittedEntry entry)
     {
         _changes = 0;
+        _hashBeforeEntry = _hash;
         _hash.Add(entry.Id.Term);
         _hash.Add(entry.Id.Index);
         _hash.Add((ulong)entry.Kind);
+    }
+
+    /// <summary>Undoes the current entry, which has failed to read a stored value.</summary>
+    public void RollBackEntry()
+    {
+        StoreInvariant.Holds(_changes == 0, "an entry reads all stored values before it writes");
+        _hash = _hashBeforeEntry;
     }
 
     public void EndEntry(in CommittedEntry entry)

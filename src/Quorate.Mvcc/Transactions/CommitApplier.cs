@@ -31,7 +31,8 @@ internal sealed unsafe class CommitApplier(WriteBatch batch, CommitCommand commi
 
     private ApplyError Prepare()
     {
-        if (!new TxnJudge(batch.Reader, batch.Revision, batch.CompactRevision).Holds(commit.Conditions))
+        var before = new TxnJudge(batch.Reader, batch.Revision, batch.CompactRevision, usesChecksums: true);
+        if (!before.Holds(commit.Conditions))
         {
             return ApplyError.ConditionFailed;
         }

@@ -65,8 +65,11 @@ internal sealed class ClusterVitals(ClusterConfig config, IReadOnlyList<Vitals> 
     public bool IsSound(NodeId member) =>
         Of(member) is { IsCorrupt: false, Entries.Newest: > 0 } vitals && !DifferencesOf(vitals).Any();
 
+    /// <summary>Whether a member is sound and can read all its values, as far as it knows.</summary>
+    public bool IsIntact(NodeId member) => IsSound(member) && Of(member) is { IsMissingValues: false };
+
     /// <summary>Whether the cluster can continue without a member.</summary>
-    public bool IsSoundWithout(NodeId member) => IsQuorum(id => id != member && IsSound(id));
+    public bool IsSoundWithout(NodeId member) => IsQuorum(id => id != member && IsIntact(id));
 
     /// <summary>Whether a quorum of others allows us to give up a log that ends here, and needs none of it.</summary>
     public bool AllowsRepair(EntryId last) =>

@@ -3,11 +3,11 @@ using Quorate.Raft;
 namespace Quorate.Node;
 
 /// <summary>
-/// Decides when a member with a damaged value withdraws, to be repaired like a corrupt one. Its state is only partly
-/// unreadable, not wrong, so it keeps voting and serving other keys for as long as the cluster needs it. Owned by the
-/// node loop; see docs/raft/corruption.md.
+/// Decides when a member withdraws to copy the whole state, the last resort for a value that its peers cannot send. Its
+/// state is incomplete, not wrong, so it keeps voting until the others have an intact quorum. Owned by the node loop;
+/// see docs/raft/corruption.md.
 /// </summary>
-internal sealed class DamagePolicy(GroupContext context, CoreView core, StateInUse state, Scrubber scrubber)
+internal sealed class DamagePolicy(GroupContext context, CoreView core, ValueRepairer repairer)
 {
     // Members wait in the order of their ids, so that two damaged ones do not withdraw at the same time.
     private const int RoundsPerRank = 4;
@@ -19,7 +19,7 @@ internal sealed class DamagePolicy(GroupContext context, CoreView core, StateInU
     /// <summary>Does one round of the health check. Returns the damage if the member must withdraw now.</summary>
     public string? Check(ClusterVitals cluster)
     {
-        var damage = scrubber.ValueDamage;
+        var damage = repairer.FullCopyReason;
         _dispensableRounds = damage is not null && cluster.IsSoundWithout(context.Self) ? _dispensableRounds + 1 : 0;
         if (damage is null)
         {
@@ -27,7 +27,7 @@ internal sealed class DamagePolicy(GroupContext context, CoreView core, StateInU
         }
 
         var voters = core.Config.Config.Voters.ToArray();
-        if (state.IsStuck || _dispensableRounds > RoundsPerRank * Math.Max(0, Array.IndexOf(voters, context.Self)))
+        if (_dispensableRounds > RoundsPerRank * (1 + Math.Max(0, Array.IndexOf(voters, context.Self))))
         {
             return damage;
         }
@@ -35,7 +35,7 @@ internal sealed class DamagePolicy(GroupContext context, CoreView core, StateInU
         // This member cannot send a snapshot, so it lets another one lead while a peer may need that.
         if (_dispensableRounds == 0 && core.Leader == context.Self && context.Clock.Now >= _nextTransferTick
             && cluster.All.Any(vitals => !cluster.IsSound(vitals.Member))
-            && Array.FindIndex(voters, voter => voter != context.Self && cluster.IsSound(voter)) is >= 0 and var at)
+            && Array.FindIndex(voters, voter => voter != context.Self && cluster.IsIntact(voter)) is >= 0 and var at)
         {
             _nextTransferTick = context.Clock.Now + (TransferElections * context.Options.ElectionTicks);
             context.Inbox.Post(new NodeInput.TransferWanted(voters[at]));

@@ -16,18 +16,19 @@ namespace Quorate.Node;
 /// <param name="core">The core as it can be seen.</param>
 /// <param name="state">The state that is compared.</param>
 /// <param name="scrubber">What is known of records and disk.</param>
+/// <param name="repairer">Repairs damaged values.</param>
 /// <param name="link">The way to the peers.</param>
 /// <param name="lastHeld">The last entry that this member held before it lost or gave up its log, if it did.</param>
 /// <param name="logger">Where findings are told.</param>
 internal sealed class HealthMonitor(
-    GroupContext context, CoreView core, StateInUse state, Scrubber scrubber, GroupLink link, EntryId lastHeld,
-    ILogger logger)
+    GroupContext context, CoreView core, StateInUse state, Scrubber scrubber, ValueRepairer repairer, GroupLink link,
+    EntryId lastHeld, ILogger logger)
 {
     private const int RoundsRemembered = 6;
     private readonly int _roundTicks = Math.Max(1, context.Options.ElectionTicks / 2);
     private readonly List<(Vitals Vitals, long Tick)> _heard = [];
     private readonly AlarmController _alarms = new(logger);
-    private readonly DamagePolicy _damage = new(context, core, state, scrubber);
+    private readonly DamagePolicy _damage = new(context, core, repairer);
     private IReadOnlyList<Alarm> _toldAlarms = [];
     private long _nextTick;
     private bool _isRepairAsked;
@@ -107,6 +108,7 @@ internal sealed class HealthMonitor(
             IsCorrupt = _corruption is not null,
             IsShortOfRoom = scrubber.IsShortOfRoom,
             IsShortOfMemory = Memory.IsShort,
+            IsMissingValues = repairer.MissingValues > 0,
             QuotaBytes = QuotaBytes ?? long.MaxValue,
         };
         var audit = scrubber.Audit;
@@ -123,7 +125,8 @@ internal sealed class HealthMonitor(
     {
         foreach (var peer in context.Facts.Members.Where(member => member.Id != context.Self && link.IsUp(member.Id)))
         {
-            var allows = !own.IsCorrupt && !alarms.StopsWrites && cluster.Of(peer.Id) is { IsCorrupt: true }
+            var allows = !own.IsCorrupt && !own.IsMissingValues && !alarms.StopsWrites
+                && cluster.Of(peer.Id) is { IsCorrupt: true }
                 && alarms.ClearsItself(new Alarm(peer.Id.Value, AlarmKind.Corrupt));
             link.SendVitals(peer.Id, own with { AllowsRepair = allows });
         }

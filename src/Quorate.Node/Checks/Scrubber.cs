@@ -78,9 +78,6 @@ internal sealed class Scrubber : IDisposable
     public string? Change =>
         _hasFoundChange ? "records in memory have changed since they were last verified" : _segments.MemoryDamage;
 
-    /// <inheritdoc cref="SegmentStore.ValueDamage"/>
-    public string? ValueDamage => _segments.ValueDamage;
-
     /// <summary>Whether the disk has less room than is to stay free.</summary>
     public bool IsShortOfRoom => _isShortOfRoom;
 

@@ -24,6 +24,9 @@ internal sealed record Vitals
     /// <summary>Its store uses so much memory that puts must stop.</summary>
     public bool IsShortOfMemory { get; init; }
 
+    /// <summary>It has damaged values that are not repaired, so it cannot send a snapshot.</summary>
+    public bool IsMissingValues { get; init; }
+
     /// <summary>The size of the state from which on it takes no puts.</summary>
     public long QuotaBytes { get; init; } = long.MaxValue;
 

@@ -12,7 +12,7 @@ internal sealed class StateInUse(StateMachine machine) : IDisposable
     private StateMachine _machine = machine;
     private volatile bool _isStuck;
 
-    /// <summary>Whether apply has stopped for good, because an entry needs a value that is damaged.</summary>
+    /// <summary>Whether apply is waiting, because the next entry needs a value that is damaged.</summary>
     public bool IsStuck
     {
         get => _isStuck;

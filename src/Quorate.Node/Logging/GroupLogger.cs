@@ -148,6 +148,10 @@ internal sealed class GroupLogger(ILogger logger, NodeMetrics metrics, IReadOnly
         }
     }
 
+    /// <summary>An entry has waited for a damaged value for some time.</summary>
+    public void ApplyWaits(LogIndex index, DamageException damage) =>
+        logger.ApplyWaitsForValue(index, damage.Path, damage.What);
+
     public void SnapshotHadNoRoom(DiskFullException full) => logger.SnapshotHadNoRoom(full.Message);
 
     /// <summary>This node is about to become a member of another cluster.</summary>

@@ -133,10 +133,36 @@ internal static partial class NodeLog
 
     [LoggerMessage(
         1132, LogLevel.Error,
-        "Segment {Path} is damaged: {Because}. Reads of that value fail. This member will copy the data from its peers "
-        + "once they have a healthy quorum. If it has no peers, restore a backup, or overwrite the key and compact. "
-        + "Check the disk.")]
+        "Segment {Path} is damaged: {Because}. This member is looking for an intact copy. Check the disk.")]
     public static partial void SegmentValueDamaged(this ILogger logger, string path, string because);
+
+    [LoggerMessage(
+        1170, LogLevel.Information, "Recovered {Count} damaged value(s) of segment {Path}, which will be rewritten.")]
+    public static partial void ValuesRecovered(this ILogger logger, int count, string path);
+
+    [LoggerMessage(
+        1171, LogLevel.Warning,
+        "Cannot repair {Value} in segment {Path} yet: the members that may have a copy are unreachable, behind, or "
+        + "run an older release. Retrying.")]
+    public static partial void ValueUnavailable(this ILogger logger, string value, string path);
+
+    [LoggerMessage(
+        1172, LogLevel.Error,
+        "No member has an intact copy of {Value}, which is damaged in segment {Path}. Requests that need it fail; "
+        + "other keys are not affected. To clear the error, put or delete the key if that is its current version, "
+        + "and compact.")]
+    public static partial void ValueLost(this ILogger logger, string value, string path);
+
+    [LoggerMessage(
+        1173, LogLevel.Error,
+        "Log entry {Index} and all later ones are waiting for a damaged value in {Path}: {Because}. If no member has "
+        + "a copy, stop this node and run `quorate db salvage`, which does not change the data directory.")]
+    public static partial void ApplyWaitsForValue(this ILogger logger, LogIndex index, string path, string because);
+
+    [LoggerMessage(
+        1174, LogLevel.Warning,
+        "Deleted the damaged files that were set aside in {Path}, to free space for the leader's snapshot.")]
+    public static partial void DamagedFilesDeleted(this ILogger logger, string path);
 
     [LoggerMessage(1133, LogLevel.Information, "Converting the snapshot at log index {Last} to segment files.")]
     public static partial void ConvertingSnapshot(this ILogger logger, LogIndex last);

@@ -16,6 +16,7 @@ internal sealed class ApplyLoop : IApplySink, IDisposable
 {
     // A chunk is rewritten when a quarter of it can go: to free as much as is written, this much more is looked at.
     private const int LookedAtPerWritten = 4;
+    private const int StallElectionsUnlogged = 3;
 
     private readonly Lock _gate = new();
     private readonly Queue<ApplyWork> _queue = new();
@@ -37,6 +38,11 @@ internal sealed class ApplyLoop : IApplySink, IDisposable
     private long _queuedBytes;
     private long _uncompactedBytes;
     private bool _compacting;
+
+    // The rest of a batch whose next entry needs a damaged value. It comes before the queue.
+    private ApplyBatch? _stalled;
+    private long _logStallTick;
+    private volatile bool _isRetryDue;
 
     /// <param name="context">What the owners of the group share.</param>
     /// <param name="waiters">Whom it answers.</param>
@@ -94,8 +100,8 @@ internal sealed class ApplyLoop : IApplySink, IDisposable
         {
             lock (_gate)
             {
-                return !_state.IsStuck && (_installer is not null || _compacting || _checkpoints.HasWork
-                    || (_queue.Count > 0 && !_checkpoints.IsThrottling));
+                return _installer is not null || _compacting || _checkpoints.HasWork
+                    || ((_state.IsStuck ? _isRetryDue : _queue.Count > 0) && !_checkpoints.IsThrottling);
             }
         }
     }
@@ -137,15 +143,22 @@ internal sealed class ApplyLoop : IApplySink, IDisposable
         if (_context.Clock.Now % _context.Options.ElectionTicks == 0)
         {
             _checkpoints.Check();
-            Signal?.Invoke();
+            Retry();
         }
+    }
+
+    /// <summary>Tries again to apply an entry that is waiting for a damaged value, if there is one.</summary>
+    public void Retry()
+    {
+        _isRetryDue = true;
+        Signal?.Invoke();
     }
 
     /// <summary>Does up to <paramref name="max"/> units of work and returns how many it did.</summary>
     public int Pump(int max)
     {
         var done = 0;
-        while (done < max && !_state.IsStuck && PumpOne())
+        while (done < max && PumpOne())
         {
             done++;
         }
@@ -234,7 +247,21 @@ internal sealed class ApplyLoop : IApplySink, IDisposable
     {
         lock (_gate)
         {
-            return _queue.TryDequeue(out work);
+            if (_stalled is null)
+            {
+                return _queue.TryDequeue(out work);
+            }
+
+            work = new ApplyWork(_stalled, null);
+            if (!_isRetryDue)
+            {
+                return false;
+            }
+
+            // A snapshot in the queue replaces the entries before it.
+            _passedOver = _queue.Any(static later => later.Snapshot is not null) ? _stalled.Range.Last : _passedOver;
+            _isRetryDue = false;
+            return true;
         }
     }
 
@@ -261,18 +288,24 @@ internal sealed class ApplyLoop : IApplySink, IDisposable
 
         Resize(records.Count);
         Decode(batch.Range, records);
-        var compactedBefore = _state.Machine.CompactRevision;
+        var (compactedBefore, range) = (_state.Machine.CompactRevision, batch.Range);
         try
         {
             _state.Machine.Apply(_entries.AsSpan(0, records.Count), this, defersReads: true);
         }
-        catch (DamageException damage) when (!damage.MayPass)
+        catch (DamageException damage)
         {
-            // An entry depends on a damaged value. A restart would only replay it, so the health monitor takes over.
-            _state.IsStuck = true;
-            return;
+            _state.Machine.RollBackEntry();
+            records = Stall(batch, records, damage);
+            if (records.Count == 0)
+            {
+                return;
+            }
+
+            range = new EntryRange(range.First, batch.Range.First.Previous);
         }
 
+        CountApplied(records);
         if (_state.Machine.CompactRevision != compactedBefore)
         {
             _watches.Compacted();
@@ -283,11 +316,11 @@ internal sealed class ApplyLoop : IApplySink, IDisposable
         _uncompactedBytes = _compacting ? _uncompactedBytes : 0;
 
         // Before the waiters are told: they look for their entries on the timeline.
-        var times = new ApplyTimes(batch.Range, batch.QueuedAt, began, _context.Metrics.Now);
+        var times = new ApplyTimes(range, batch.QueuedAt, began, _context.Metrics.Now);
         _context.Facts.Applied(records, times, _context.Options.SlowApply);
 
-        var applied = batch.Range.Last;
-        var headers = CollectionsMarshal.AsSpan(_headers);
+        var applied = range.Last;
+        var headers = CollectionsMarshal.AsSpan(_headers)[..records.Count];
         _waiters.Proposals.CompleteBatch(headers, _results.AsSpan(0, headers.Length), _state, _completions);
         _waiters.Reads.Applied(applied, _completions);
         _completions.Tell();
@@ -295,13 +328,57 @@ internal sealed class ApplyLoop : IApplySink, IDisposable
         Array.Clear(_results, 0, headers.Length);
         Array.Clear(_entries, 0, headers.Length);
 
-        var number = batch.Number;
-        Recycle(batch);
+        var number = 0UL;
+        if (applied == batch.Range.Last)
+        {
+            number = batch.Number;
+            Recycle(batch);
+        }
 
         // Told first: a small snapshot may be complete before this thread runs on.
         _context.Inbox.PostApplied(applied, number);
         _checkpoints.BeginIfDue();
     }
+
+    // Keeps the entries that are not applied for a retry, and returns the records of those that are.
+    private List<ReadOnlyMemory<byte>> Stall(
+        ApplyBatch batch, List<ReadOnlyMemory<byte>> records, DamageException damage)
+    {
+        var next = new LogIndex(_state.Machine.Applied.Index).Next;
+        var applied = records.GetRange(0, (int)(next - batch.Range.First));
+        if (_stalled is null || applied.Count > 0)
+        {
+            _logStallTick = _context.Clock.Now + (StallElectionsUnlogged * _context.Options.ElectionTicks);
+        }
+        else if (_context.Clock.Now >= _logStallTick)
+        {
+            _logStallTick = long.MaxValue;
+            _context.Facts.ApplyWaits(next, damage);
+        }
+
+        records.RemoveRange(0, applied.Count);
+        batch.Range = new EntryRange(next, batch.Range.Last);
+        (_stalled, _state.IsStuck) = (batch, true);
+        return applied;
+    }
+
+    private void CountApplied(List<ReadOnlyMemory<byte>> records)
+    {
+        for (var i = 0; i < records.Count; i++)
+        {
+            var header = _headers[i];
+            _uncompactedBytes += records[i].Length;
+            _checkpoints.Count(header.Length);
+            if (header.Kind == EntryKind.ConfigChange)
+            {
+                var config = CommittedEntries.ReadConfig(PayloadOf(records[i]).Span);
+                _checkpoints.Config = new ConfigEntry(header.Id.Index, config);
+            }
+        }
+    }
+
+    private static ReadOnlyMemory<byte> PayloadOf(ReadOnlyMemory<byte> record) =>
+        record[EntryRecord.PayloadOffset..^(EntryRecord.Overhead - EntryRecord.PayloadOffset)];
 
     // Null when they are gone, or stand behind such: a snapshot that holds what they do is on its way to this loop.
     private List<ReadOnlyMemory<byte>>? FindRecords(ApplyBatch batch)
@@ -336,15 +413,8 @@ internal sealed class ApplyLoop : IApplySink, IDisposable
             var whole = EntryRecord.TryRead(records[i].Span, out var header, out _);
             Invariant.Holds(whole, "a committed record is whole and its checksum right");
             Invariant.Holds(header.Id.Index == range.First + i, "entries are applied in order, without a gap");
-            _uncompactedBytes += records[i].Length;
-            var payload = records[i][EntryRecord.PayloadOffset..^(EntryRecord.Overhead - EntryRecord.PayloadOffset)];
-            if (header.Kind == EntryKind.ConfigChange)
-            {
-                _checkpoints.Config = new ConfigEntry(header.Id.Index, CommittedEntries.ReadConfig(payload.Span));
-            }
-
+            var payload = PayloadOf(records[i]);
             _headers.Add(header);
-            _checkpoints.Count(header.Length);
             _entries[i] = CommittedEntries.Of(
                 header.Id, header.Kind, payload, wantsResult: _waiters.Proposals.IsOurs(header.Proposal));
         }
@@ -381,6 +451,11 @@ internal sealed class ApplyLoop : IApplySink, IDisposable
 
     private void Recycle(ApplyBatch batch)
     {
+        if (batch == _stalled)
+        {
+            (_stalled, _state.IsStuck) = (null, false);
+        }
+
         Interlocked.Add(ref _queuedBytes, -batch.Bytes);
         batch.Records.Clear();
         lock (_gate)

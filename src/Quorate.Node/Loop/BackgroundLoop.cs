@@ -43,7 +43,7 @@ internal sealed class BackgroundLoop(
     {
         _groups = [.. _groups, group];
         _kinds = (_kinds ?? new RoundRobin(StepNote, StepPreparing))
-            .With(group.StepRange, group.StepSnapshots, group.StepScrubber);
+            .With(group.StepRange, group.StepSnapshots, group.StepScrubber, group.StepRepair);
     }
 
     /// <summary>There may be something to do.</summary>

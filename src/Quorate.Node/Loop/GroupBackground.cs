@@ -8,7 +8,8 @@ namespace Quorate.Node;
 /// Asked by the group's loops, stepped by the <see cref="BackgroundLoop"/> of the process.
 /// </summary>
 internal sealed class GroupBackground(
-    BackgroundLoop loop, LogRanges log, SnapshotCoordinator snapshots, Scrubber scrubber, Inbox inbox)
+    BackgroundLoop loop, LogRanges log, SnapshotCoordinator snapshots, Scrubber scrubber, ValueRepairer repairer,
+    Inbox inbox)
 {
     private const int RangeBytesMax = 1024 * 1024;
     private readonly Lock _gate = new();
@@ -73,6 +74,9 @@ internal sealed class GroupBackground(
 
     /// <summary>One step of the scrubber; false when none is due. Every tick wakes the loop for it.</summary>
     public bool StepScrubber() => scrubber.Step();
+
+    /// <inheritdoc cref="ValueRepairer.Step"/>
+    public bool StepRepair() => repairer.Step();
 
     private NodeInput Read(AppendToSend append)
     {

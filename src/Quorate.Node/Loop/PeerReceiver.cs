@@ -5,9 +5,20 @@ namespace Quorate.Node;
 
 /// <summary>Hands what the hub delivers to the loop that it concerns.</summary>
 internal sealed class PeerReceiver(
-    Inbox inbox, PeerNotes notes, SnapshotCoordinator snapshots, GroupBackground background) : IPeerSink, IGroupSink
+    Inbox inbox, PeerNotes notes, SnapshotCoordinator snapshots, GroupBackground background, ValueExchange values)
+    : IPeerSink, IGroupSink
 {
-    public bool TryPostFrame(NodeId from, ReadOnlySpan<byte> body) => inbox.TryPostFrame(from, body);
+    public bool TryPostFrame(NodeId from, ReadOnlySpan<byte> body)
+    {
+        if (PeerFrame.KindOf(body) is PeerFrameKind.ValueRequest or PeerFrameKind.ValueResponse
+            && PeerCodec.TryReadValues(body, out var message))
+        {
+            values.OnMessage(from, message);
+            return true;
+        }
+
+        return inbox.TryPostFrame(from, body);
+    }
 
     public void LinkUp(NodeId peer, PeerHello hello)
     {

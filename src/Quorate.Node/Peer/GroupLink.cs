@@ -106,6 +106,13 @@ public sealed class GroupLink
     internal bool SendVitals(NodeId to, Vitals vitals) =>
         _hub.OutputOf(to) is { } output && output.AddVitals(_group, to, vitals);
 
+    /// <summary>Sends a request for values, or the response to one, at once.</summary>
+    internal bool SendValues(NodeId to, ValueMessage message) =>
+        _hub.OutputOf(to) is { } output && output.SendValues(_group, _self, to, message);
+
+    /// <inheritdoc cref="PeerHub.FeatureLevelOf"/>
+    internal uint FeatureLevelOf(NodeId peer) => _hub.FeatureLevelOf(peer);
+
     private bool Observe(Message message, bool isSent)
     {
         Observer?.OnSend(message, isSent);

@@ -13,6 +13,7 @@ namespace Quorate.Node;
 public static partial class PeerCodec
 {
     private const byte ShortOfMemoryFlag = 1;
+    private const byte MissingValuesFlag = 2;
 
     internal static bool TryWriteVitals(PeerBuffer target, NodeId to, Vitals vitals)
     {
@@ -26,9 +27,10 @@ public static partial class PeerCodec
         WriteMarks(target, vitals.Entries);
         target.U64((ulong)vitals.CompactRevision.Value);
         WriteMarks(target, vitals.Records);
-        if (vitals.IsShortOfMemory)
+        var flags = (vitals.IsShortOfMemory ? ShortOfMemoryFlag : 0) | (vitals.IsMissingValues ? MissingValuesFlag : 0);
+        if (flags != 0)
         {
-            target.U8(ShortOfMemoryFlag);
+            target.U8((byte)flags);
         }
 
         return PeerFrame.End(target, start);
@@ -49,7 +51,12 @@ public static partial class PeerCodec
             Entries = ReadMarks(ref reader),
             CompactRevision = new Revision((long)reader.U64()),
             Records = ReadMarks(ref reader),
-            IsShortOfMemory = reader.Left > 0 && (reader.U8() & ShortOfMemoryFlag) != 0,
+        };
+        var flags = reader.Left > 0 ? reader.U8() : 0;
+        vitals = vitals with
+        {
+            IsShortOfMemory = (flags & ShortOfMemoryFlag) != 0,
+            IsMissingValues = (flags & MissingValuesFlag) != 0,
         };
         return !reader.Failed;
     }

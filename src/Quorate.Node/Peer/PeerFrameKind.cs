@@ -15,6 +15,8 @@ internal enum PeerFrameKind : byte
     TwinSeen = 10,
     Vitals = 11,
     AddressHint = 12,
+    ValueRequest = 13,
+    ValueResponse = 14,
     VoteRequest = 16,
     VoteResponse = 17,
     PreVoteRequest = 18,

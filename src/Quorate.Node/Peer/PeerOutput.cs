@@ -126,6 +126,14 @@ internal sealed class PeerOutput(int turnBytesMax, PeerFigures metrics)
         }
     }
 
+    public bool SendValues(GroupId group, NodeId from, NodeId to, ValueMessage message)
+    {
+        lock (_gate)
+        {
+            return SendNow(PeerCodec.TryWriteValues(NowOf(group), from, to, message));
+        }
+    }
+
     private PeerBuffer TurnOf(GroupId group)
     {
         _turn.Group = group;

@@ -39,9 +39,10 @@ internal sealed class SnapshotCoordinator : IDisposable
     /// <param name="link">How pieces leave.</param>
     /// <param name="facts">Where log lines are made of what happens to files.</param>
     /// <param name="wake">Called when there is something to step.</param>
+    /// <param name="freeSpace">Called with the size of a snapshot before it is received.</param>
     public SnapshotCoordinator(
         GroupContext context, CheckpointStore store, StateInUse state, ISnapshotLink link,
-        StorageLogger facts, Action wake)
+        StorageLogger facts, Action wake, Action<long> freeSpace)
     {
         _store = store;
         _options = context.Options;
@@ -49,7 +50,7 @@ internal sealed class SnapshotCoordinator : IDisposable
         _wake = wake;
         _taker = new SnapshotTaker(store, state, context.Options, context.Inbox, context.Facts);
         _sender = new SnapshotSender(store, context.Options, link, context.Inbox, _taker.Want);
-        _receiver = new SnapshotReceiver(store, context.Options, link, context.Inbox, context.Facts);
+        _receiver = new SnapshotReceiver(store, context.Options, link, context.Inbox, context.Facts, freeSpace);
         _kinds = new RoundRobin(
             () => StepIf(_taker.HasWork, StepTaker),
             () => StepIf(_sender.HasWork, _sender.Step),

@@ -18,7 +18,8 @@ internal sealed class SnapshotReceiver(
     MemberOptions options,
     ISnapshotLink link,
     Inbox inbox,
-    GroupLogger facts) : IDisposable
+    GroupLogger facts,
+    Action<long>? freeSpace = null) : IDisposable
 {
     private const int WaitingMax = 64;
     private const int GiveUpElections = 10;
@@ -130,6 +131,7 @@ internal sealed class SnapshotReceiver(
         }
 
         Drop();
+        freeSpace?.Invoke(chunk.Total);
         _import = new CheckpointImport(store.StateOptions);
         _metadata = metadata;
         _current = chunk.Transfer;

@@ -1,3 +1,4 @@
+using Quorate.Mvcc;
 using Quorate.Raft;
 using Quorate.Storage;
 
@@ -87,7 +88,12 @@ internal sealed class SnapshotSender(
             }
 
             End(transfer, succeeded: false);
-            damaged();
+
+            // The repairer requests a checkpoint for a damaged segment, once that can help.
+            if (!store.Segments.Damaged.Any(file => file.Path == fault.Path))
+            {
+                damaged();
+            }
         }
     }
 
@@ -96,6 +102,13 @@ internal sealed class SnapshotSender(
 
     private void SendNext(Transfer transfer)
     {
+        if (transfer.Source is null && store.Segments.Damaged.Any(static file => file.Damage == SegmentDamage.Value))
+        {
+            // The transfer would fail at the damaged value, so it waits for the repair.
+            transfer.Blocked = true;
+            return;
+        }
+
         transfer.Source ??= store.Open(transfer.Id.Last) is { } stored ? new(stored, options.SnapshotStepBytes) : null;
         if (transfer.Source is not { } source)
         {

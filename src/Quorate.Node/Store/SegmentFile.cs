@@ -5,21 +5,30 @@ using Quorate.Storage;
 namespace Quorate.Node;
 
 /// <summary>An open segment file, shared by all its users. The <see cref="SegmentStore"/> counts them.</summary>
-internal sealed class SegmentFile(SegmentStore store, ulong id, IFile file) : ISegmentFile
+internal sealed partial class SegmentFile(SegmentStore store, ulong id, IFile file) : ISegmentFile
 {
     private const int VerifyBytes = 64 * 1024;
 
     private long _written;
-    private volatile SegmentDamage _damage;
 
     /// <inheritdoc/>
     public ulong Id => id;
 
     /// <inheritdoc/>
-    public long Length => file.Length;
-
-    /// <inheritdoc/>
-    public SegmentDamage Damage => _damage;
+    public long Length
+    {
+        get
+        {
+            try
+            {
+                return file.Length;
+            }
+            catch (StorageException fault)
+            {
+                throw new DamageException(file.Path, 0, $"it cannot be opened ({fault.Message})", fault);
+            }
+        }
+    }
 
     /// <summary>How often it is open. Guarded by the store's lock.</summary>
     public int Users { get; set; } = 1;
@@ -58,25 +67,13 @@ internal sealed class SegmentFile(SegmentStore store, ulong id, IFile file) : IS
         }
         catch (StorageException fault) when (fault is not DamageException)
         {
-            throw new DamageException(file.Path, offset, $"it cannot be read ({fault.Message})", fault);
+            return ReadUpToBadBlock(file, offset, target);
         }
     }
 
     /// <inheritdoc/>
     public bool TryReadResident(long offset, Span<byte> target) =>
         file is IResidentFile resident && resident.TryReadResident(offset, target);
-
-    /// <inheritdoc/>
-    public Exception Damaged(SegmentDamage damage, long offset, string what)
-    {
-        if (damage > _damage)
-        {
-            _damage = damage;
-            store.Report(this, new StorageFact.SegmentDamaged(file.Path, what, damage == SegmentDamage.Value));
-        }
-
-        return new DamageException(file.Path, offset, what);
-    }
 
     /// <summary>Ends one use. The last one closes the file.</summary>
     public void Dispose()

@@ -13,7 +13,8 @@ internal sealed class SegmentStore : IRecordStore
     private readonly SnapshotDirectory _directory;
     private readonly Lock _gate = new();
     private readonly SortedDictionary<ulong, SegmentFile> _open = [];
-    private readonly List<(SegmentFile File, string Finding)> _valueDamage = [];
+    private volatile SegmentFaults[] _damaged = [];
+    private long _damageChanges;
     private volatile string? _memoryDamage;
     private ulong _lastId;
     private long _closed;
@@ -27,17 +28,14 @@ internal sealed class SegmentStore : IRecordStore
     /// <summary>How many files have been closed so far. Each may have become garbage.</summary>
     public long Closed => Interlocked.Read(ref _closed);
 
-    /// <summary>Describes a damaged value in a file that is still in use; null if none has been found.</summary>
-    public string? ValueDamage
-    {
-        get
-        {
-            lock (_gate)
-            {
-                return _valueDamage.Find(static damage => damage.File.Users > 0).Finding;
-            }
-        }
-    }
+    /// <summary>The damaged files that are still in use, in the order in which they were found.</summary>
+    public IReadOnlyList<SegmentFaults> Damaged => _damaged;
+
+    /// <summary>Increases when damage is found, or a damaged file is closed.</summary>
+    public long DamageChanges => Interlocked.Read(ref _damageChanges);
+
+    /// <summary>Whether every damaged value counts as lost. Offline tools have no repairer.</summary>
+    public bool HasNoPeers { get; set; }
 
     /// <summary>Describes a value that changed in memory before it was written; null if none has.</summary>
     public string? MemoryDamage => _memoryDamage;
@@ -93,7 +91,7 @@ internal sealed class SegmentStore : IRecordStore
     {
         if (!_directory.Files.FileExists(PathOf(file.Id)))
         {
-            _ = file.Damaged(SegmentDamage.Index, 0, "the file is missing");
+            _ = file.IndexDamaged(0, "the file is missing");
         }
     }
 
@@ -134,23 +132,30 @@ internal sealed class SegmentStore : IRecordStore
                 return false;
             }
 
+            if (file.Faults is { } faults)
+            {
+                _damaged = [.. _damaged.Except([faults])];
+                Interlocked.Increment(ref _damageChanges);
+            }
+
             _open.Remove(file.Id);
             Interlocked.Increment(ref _closed);
             return true;
         }
     }
 
-    /// <summary>Records that a file is damaged.</summary>
-    public void Report(SegmentFile file, StorageFact.SegmentDamaged damage)
+    /// <summary>Records new damage in a file, and logs the fact if there is one.</summary>
+    public void Report(SegmentFaults file, StorageFact.SegmentDamaged? fact)
     {
-        _directory.Report(damage);
+        if (fact is not null)
+        {
+            _directory.Report(fact);
+        }
+
         lock (_gate)
         {
-            _valueDamage.RemoveAll(static known => known.File.Users == 0);
-            if (damage.IsValue)
-            {
-                _valueDamage.Add((file, $"{damage}"));
-            }
+            _damaged = _damaged.Contains(file) ? _damaged : [.. _damaged, file];
+            Interlocked.Increment(ref _damageChanges);
         }
     }
 

@@ -20,6 +20,11 @@ internal sealed class DecodingSink : IPeerSink, IGroupSink
             return true;
         }
 
+        if (kind is PeerFrameKind.ValueRequest or PeerFrameKind.ValueResponse && PeerCodec.TryReadValues(body, out _))
+        {
+            return true;
+        }
+
         var isDecoded = PeerCodec.TryDecode(body.ToArray(), out var decoded);
         HasDropped |= !isDecoded;
         if (kind == PeerFrameKind.ForwardedProposals)

@@ -54,9 +54,15 @@ internal sealed class MemoryRecordStore : IRecordStore
         public bool TryReadResident(long offset, Span<byte> target) =>
             store.IsResident && Read(offset, target) == target.Length;
 
-        public Exception Damaged(SegmentDamage damage, long offset, string what)
+        public byte[] Recover(int offset, in SegmentRow row)
         {
-            Damage = damage;
+            Damage = SegmentDamage.Value;
+            throw new InvalidDataException($"checksum mismatch in {SegmentReader.Describe(row)}");
+        }
+
+        public Exception IndexDamaged(long offset, string what)
+        {
+            Damage = SegmentDamage.Index;
             return new InvalidDataException(what);
         }
 

@@ -16,6 +16,9 @@ internal sealed class FullDisk
     /// <summary>The end of the names of files that cannot be read; null for none.</summary>
     public string? Unreadable { get; set; }
 
+    /// <summary>The only 4 KiB block of those files that cannot be read; null for all blocks.</summary>
+    public long? BadBlock { get; set; }
+
     /// <summary>A part of the name of a file whose next write is lost, and nobody says so; null for none.</summary>
     public string? Forgets { get; set; }
 
@@ -65,6 +68,7 @@ internal sealed class FullDisk
 
         public int Read(long offset, Span<byte> target) =>
             disk.Unreadable is { } end && Path.EndsWith(end, StringComparison.Ordinal)
+                && (disk.BadBlock is not { } bad || (offset >> 12 <= bad && (offset + target.Length - 1) >> 12 >= bad))
                 ? throw new StorageException(Path, "Input/output error", inner: null)
                 : file.Read(offset, target);
 

@@ -66,6 +66,8 @@ public sealed class PeerFixtureTests
             ["twin-seen"] = Samples.Written(new TwinSeen(77, "10.0.0.3:2380").Write),
             ["sighting"] = Samples.Written(new AddressHint(Samples.Other, ["http://10.0.0.9:2380"]).Write),
             ["vitals"] = Good(to => PeerCodec.TryWriteVitals(to, Samples.Self, Checks.VitalsTests.Sample)),
+            ["value-request"] = ValueMessageTests.Request,
+            ["value-response"] = ValueMessageTests.Response,
             ["append-request"] = Good(
                 to => PeerCodec.TryWriteAppend(to, Samples.Other, Samples.Append(), Samples.Records)),
             ["forwarded-proposals"] = Good(
@@ -120,6 +122,9 @@ public sealed class PeerFixtureTests
         PeerFrameKind.AddressHint => AddressHint.TryRead(body, out var sighting) ? Samples.Written(sighting.Write) : [],
         PeerFrameKind.Vitals => Good(to => PeerCodec.TryReadVitals(body, out var vitals)
             && PeerCodec.TryWriteVitals(to, Samples.Self, vitals)),
+        PeerFrameKind.ValueRequest or PeerFrameKind.ValueResponse => Good(to =>
+            PeerCodec.TryReadValues(body, out var values)
+            && PeerCodec.TryWriteValues(to, Samples.Other, Samples.Self, values)),
         PeerFrameKind.KeepAlive => Bare(PeerFrameKind.KeepAlive),
         _ => Good(to => PeerCodec.TryDecode(body, out var read) && TryWriteAgain(to, PeerFrame.GroupOf(body), read)),
     };

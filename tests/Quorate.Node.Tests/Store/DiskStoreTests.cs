@@ -1,16 +1,13 @@
-using System.Text;
 using Quorate.Mvcc;
 using Quorate.Node.Tests.Members;
 using Quorate.Storage;
+using static Quorate.Node.Tests.Store.StoreSteps;
 
 namespace Quorate.Node.Tests.Store;
 
 /// <summary>Members whose values are in segment files.</summary>
 public sealed class DiskStoreTests
 {
-    private const int SegmentBytes = 8192;
-    private const int Minute = 6000;
-
     [Fact]
     public void An_idle_member_saves_its_values_so_that_a_restart_replays_nothing()
     {
@@ -93,47 +90,6 @@ public sealed class DiskStoreTests
     }
 
     [Fact]
-    public void A_damaged_value_is_repaired_from_the_peers()
-    {
-        using var cluster = Start(3);
-        var victim = cluster.Follower;
-        Fill(cluster, keys: 40);
-
-        Damage(victim, key: 3);
-        cluster.Until(() => victim.StepsTaken > 0, Minute);
-        cluster.Until(() => cluster.Running.All(node => node.Host.Status.Alarms.Count == 0));
-        cluster.UntilSettled();
-
-        Assert.Equal(ValueOf(3), Get(victim, 3));
-    }
-
-    [Fact]
-    public void Two_damaged_members_are_repaired_one_after_the_other()
-    {
-        using var cluster = Start(3);
-        Fill(cluster, keys: 40);
-        var (healthy, victims) = (cluster.Leader, cluster.Others(cluster.Leader).ToArray());
-        healthy.Stop();
-        cluster.Until(() => victims.Any(victim => victim.Leads));
-        cluster.Tick(400);
-        foreach (var victim in victims)
-        {
-            Damage(victim, key: victim.Number);
-            Assert.Throws<DamageException>(() => Get(victim, victim.Number));
-        }
-
-        // The cluster needs both of them.
-        cluster.Tick(1000);
-        cluster.Write(cluster.Leader, "still writable");
-        healthy.Start();
-        cluster.Until(() => victims.All(victim => victim.StepsTaken > 0), Minute);
-        cluster.Until(() => cluster.Running.All(node => node.Host.Status.Alarms.Count == 0));
-        cluster.UntilSettled();
-
-        Assert.All(victims, victim => Assert.Equal(ValueOf(victim.Number), Get(victim, victim.Number)));
-    }
-
-    [Fact]
     public void A_lone_member_with_a_damaged_value_serves_its_other_keys()
     {
         using var cluster = Start(1);
@@ -148,22 +104,6 @@ public sealed class DiskStoreTests
         Assert.Equal(ValueOf(4), Get(node, 4));
         Run(cluster, PutOf(3));
         Assert.Equal(ValueOf(3), Get(node, 3));
-    }
-
-    [Fact]
-    public void A_member_that_cannot_apply_an_entry_for_a_damaged_value_is_repaired()
-    {
-        using var cluster = Start(3);
-        var victim = cluster.Follower;
-        Fill(cluster, keys: 40);
-        Damage(victim, key: 3);
-
-        Run(cluster, new PutCommand("key3"u8.ToArray(), default) { IgnoreValue = true });
-        cluster.Until(() => victim.StepsTaken > 0, Minute);
-        cluster.Until(() => cluster.Running.All(node => node.Host.Status.Alarms.Count == 0));
-        cluster.UntilSettled();
-
-        Assert.Equal(ValueOf(3), Get(victim, 3));
     }
 
     [Fact]
@@ -193,52 +133,4 @@ public sealed class DiskStoreTests
         Assert.InRange(rejected, 2, int.MaxValue);
         Assert.Equal(ValueOf(119), Get(laggard, 119));
     }
-
-    private static TestCluster Start(int members, int snapshotCount = 100_000)
-    {
-        var cluster = TestCluster.OfList(members, snapshotCount);
-        foreach (var node in cluster.Running.ToArray())
-        {
-            node.Stop();
-            node.Build = new StateMachineOptions { SegmentBytes = SegmentBytes };
-            node.Start();
-        }
-
-        cluster.UntilLed();
-        cluster.Tick(100);
-        return cluster;
-    }
-
-    private static string ValueOf(int key, int bytes = 500) => $"<{key}>".PadRight(bytes, '.');
-
-    private static PutCommand PutOf(int key, int bytes = 500) =>
-        new(Encoding.ASCII.GetBytes($"key{key}"), Encoding.ASCII.GetBytes(ValueOf(key, bytes)));
-
-    private static void Fill(TestCluster cluster, int keys)
-    {
-        for (var key = 0; key < keys; key++)
-        {
-            Run(cluster, PutOf(key));
-        }
-    }
-
-    private static void Run(TestCluster cluster, Command command)
-    {
-        var put = cluster.Leader.Propose(CommandCodec.ToBytes(command));
-        cluster.Until(() => put.IsTold);
-        Assert.Equal((true, ApplyError.None), (put.Outcome.IsDone, put.Outcome.Result.Error));
-        cluster.Tick();
-    }
-
-    private static string Get(TestNode node, int key)
-    {
-        using var view = node.Member.OpenView();
-        Assert.True(view.TryGet(Encoding.ASCII.GetBytes($"key{key}"), out var kv));
-        return Encoding.ASCII.GetString(kv.Value.Span);
-    }
-
-    private static string[] Segments(TestNode node) => Rot.FilesOf(node, "snapshots", ".seg");
-
-    private static void Damage(TestNode node, int key) =>
-        Assert.Contains(Segments(node), path => Rot.FlipFirst(node.Files, path, Encoding.ASCII.GetBytes($"<{key}>")));
 }

@@ -51,7 +51,7 @@ internal sealed class Corrupter(SimCluster cluster, SimRandom random)
             return;
         }
 
-        if (node.IsRottedSegmentIn(finding))
+        if (node.IsRottedSegmentIn(finding) && !cluster.Plan.Has(FaultKind.SeveralDamaged))
         {
             _isDamageFound = true;
             return;

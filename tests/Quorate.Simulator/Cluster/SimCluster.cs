@@ -25,6 +25,7 @@ internal sealed class SimCluster : IDisposable
     private readonly AuthClients _auth;
     private readonly RebuildChecker _rebuilds;
     private readonly SegmentChecker _segments;
+    private readonly SpreadDamage _damage;
     private readonly AwakeClock _awake;
     private readonly List<SimClient> _clients = [];
     private ulong _hash = 14695981039346656037UL;
@@ -70,6 +71,7 @@ internal sealed class SimCluster : IDisposable
         _abandonedLeases = new AbandonedLeases(this, _random.Fork("abandoned leases"));
         _rebuilds = new RebuildChecker(this, _random.Fork("rebuilds"));
         _segments = new SegmentChecker(this);
+        _damage = new SpreadDamage(this, _random.Fork("spread damage"));
         Traps = new StoreTraps(this, _random.Fork("store traps"), options.Workload);
         Watches = new WatchClients(this, _random.Fork("watches"));
         Transactions = new TxnClients(this, options.Workload.TransactionClients, _random.Fork("transactions"));
@@ -166,6 +168,7 @@ internal sealed class SimCluster : IDisposable
             _lateLeader.Begin();
             _logLoss.Begin();
             Corrupter.Begin();
+            _damage.Begin();
             Watches.Begin();
             _rebuilds.Begin();
             _clients.ForEach(client => client.Resume());
@@ -188,6 +191,7 @@ internal sealed class SimCluster : IDisposable
             _segments.RequireNoLeak(MembersAmong(core));
         }
 
+        _damage.RequireExactLoss();
         History.Finish();
         Checker.Changes.Judge();
     }

@@ -84,7 +84,8 @@ internal sealed partial class SimNode
         }
     }
 
-    private void NoteRot(FaultKind kind)
+    /// <summary>A file on its disk has just been damaged.</summary>
+    public void NoteRot(FaultKind kind)
     {
         _cluster.Table.Count(kind);
         _rotted.UnionWith(Disk.RottedFiles());

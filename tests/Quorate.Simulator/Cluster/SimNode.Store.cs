@@ -138,5 +138,9 @@ internal sealed partial class SimNode
         {
             _cluster.Table.Count(FaultKind.SnapshotSendLimited);
         }
+        else if (pump == Pump.Background && probe.Store.Segments.Damaged is [{ Values: [{ Copy: not null }, ..] }, ..])
+        {
+            _cluster.Table.Count(FaultKind.DamageRepaired);
+        }
     }
 }

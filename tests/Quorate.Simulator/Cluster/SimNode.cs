@@ -298,7 +298,8 @@ internal sealed partial class SimNode : ISimHost, ISimLogDiskOwner, IDisposable
     private void MemberStarts(Member member)
     {
         NoteCluster(member);
-        Watched?.Started(Number, member.Core, isFirst: !_hasStarted, mayLoseLog: _isDamaged || _hasBegunRepair);
+        var mayLoseLog = (_isDamaged && !_cluster.Plan.Has(FaultKind.SeveralDamaged)) || _hasBegunRepair;
+        Watched?.Started(Number, member.Core, isFirst: !_hasStarted, mayLoseLog);
         _cluster.DemandSynced(this);
         _hasStarted |= !IsForeign;
         member.FactHappened = fact => FactHappened(member, fact);

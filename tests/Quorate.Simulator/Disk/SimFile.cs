@@ -28,7 +28,8 @@ internal sealed class SimFile(
     public int Read(long offset, Span<byte> target)
     {
         Touch(StoreCall.Read);
-        if (!process.IsInspected && faults.Strikes(faults.ReadErrorChance, FaultKind.ReadError))
+        if (inode.IsUnreadable(offset, target.Length)
+            || (!process.IsInspected && faults.Strikes(faults.ReadErrorChance, FaultKind.ReadError)))
         {
             throw faults.Thrown(
                 new StorageException(path, $"Reading {path} at {offset} failed (simulated).", inner: null));

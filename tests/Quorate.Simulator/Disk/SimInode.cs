@@ -15,6 +15,7 @@ internal sealed class SimInode
     private byte[] _cached = [];
     private byte[] _durable = [];
     private int _cachedLength;
+    private (int Start, int End) _unreadable;
     private int _durableLength;
 
     public int Length => _cachedLength;
@@ -60,6 +61,13 @@ internal sealed class SimInode
         Cut(ref _cached, ref _cachedLength, length);
         _unsynced.Add(new UnsyncedWrite(length, null));
     }
+
+    /// <summary>From now on, every read that touches these bytes fails.</summary>
+    public void MakeUnreadable(int start, int end) => (IsRotted, _unreadable) = (true, (start, end));
+
+    /// <summary>Whether a read of these bytes fails.</summary>
+    public bool IsUnreadable(long offset, long length) =>
+        length > 0 && offset < _unreadable.End && offset + length > _unreadable.Start;
 
     /// <summary>The medium changes behind everyone's back, and no cache hides it.</summary>
     public void Rot(int offset, ReadOnlySpan<byte> bytes)

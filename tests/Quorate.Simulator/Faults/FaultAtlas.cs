@@ -10,8 +10,8 @@ internal sealed class FaultAtlas(SimCluster cluster)
     private SimNode? _harmed;
     private int _livesThen;
 
-    /// <summary>Whether every machine is whole.</summary>
-    public bool IsWhole => _harmed is null || IsMended(_harmed);
+    /// <summary>Whether every machine is whole. <see cref="SpreadDamage"/> keeps its own account.</summary>
+    public bool IsWhole => !cluster.Plan.Has(FaultKind.SeveralDamaged) && (_harmed is null || IsMended(_harmed));
 
     /// <summary>Asks whether a machine may lose something now. If so it does, and no other one may.</summary>
     public bool TryHarm(SimNode node)

@@ -139,4 +139,7 @@ internal enum FaultKind
     AuthChanged,
     AuthDenied,
     AuthUnnoticed,
+    SeveralDamaged,
+    BlockUnreadable,
+    ValueLost,
 }

@@ -46,25 +46,31 @@ internal static class StoreRot
     public static bool MayBeDamaged(SimDisk disk, Member member)
     {
         var probe = new StoreProbe(member);
-        return probe.IsReceiving || probe.Store.Segments.ValueDamage is not null
+        return probe.IsReceiving || probe.Store.Segments.Damaged.Count > 0
             || probe.Store.Snapshots.List().Any(root => root.Last.Index.Value > member.Machine.Applied.Index)
             || probe.Segments.Select(static segment => segment.Info)
                 .Any(info => FileOf(disk, probe, info) is { IsRotted: true } file && IsDamaged(file, info));
     }
 
-    private static SimInode FileOf(SimDisk disk, StoreProbe probe, SegmentInfo info) =>
+    public static SimInode FileOf(SimDisk disk, StoreProbe probe, SegmentInfo info) =>
         disk.Find($"{probe.Store.Snapshots.Location}/{SnapshotFormat.SegmentNameOf(info.Id)}")
         ?? throw new CheckerException("Segments", $"segment {info.Id} is in use, but its file is gone");
+
+    public static bool IsIntact(SimInode file, int offset, ValueId id) =>
+        !file.IsUnreadable(offset, id.Length) && id.Matches(file.Cached.Slice(offset, id.Length));
+
+    public static bool IsIndexIntact(SimInode file, SegmentInfo info) =>
+        !file.IsUnreadable(info.IndexOffset, info.IndexBytes)
+        && StateFormat.Checksum(0, file.Cached[info.IndexOffset..]) == info.IndexChecksum;
 
     private static bool IsDamaged(SimInode file, SegmentInfo info)
     {
         var index = file.Cached[info.IndexOffset..];
-        var isDamaged = StateFormat.Checksum(0, index) != info.IndexChecksum;
+        var isDamaged = !IsIndexIntact(file, info);
         for (var (ordinal, offset) = (0, SegmentInfo.Magic.Length); ordinal < info.Rows && !isDamaged; ordinal++)
         {
             var row = SegmentRow.Read(index);
-            isDamaged = !info.IsDead(ordinal)
-                && StateFormat.Checksum(0, file.Cached.Slice(offset, row.ValueLength)) != row.Checksum;
+            isDamaged = !info.IsDead(ordinal) && !IsIntact(file, offset, ValueId.Of(row));
             index = index[row.Length..];
             offset += row.ValueLength;
         }

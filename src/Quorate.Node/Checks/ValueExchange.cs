@@ -1,0 +1,92 @@
+using Quorate.Mvcc;
+using Quorate.Raft;
+using Quorate.Storage;
+
+namespace Quorate.Node;
+
+/// <summary>
+/// Exchanges copies of values with the peers, with one request in flight in each direction. Transport threads deliver
+/// messages; everything else runs on the background loop.
+/// </summary>
+/// <remarks>Terms and roles do not matter, because an applied version is the same on every member.</remarks>
+internal sealed class ValueExchange(StateInUse state, GroupLink link, Action wake)
+{
+    private readonly Lock _gate = new();
+    private readonly List<(NodeId From, ValueId[] Ids)> _requests = [];
+    private (NodeId To, ValueId[] Ids) _sent = (NodeId.None, []);
+    private volatile ValueCopy[]? _response;
+
+    /// <summary>The response to the last request, unverified; null until it arrives.</summary>
+    public ValueCopy[]? Response => _response;
+
+    /// <summary>A request or a response has arrived.</summary>
+    public void OnMessage(NodeId from, ValueMessage message)
+    {
+        lock (_gate)
+        {
+            if (message.Copies is null)
+            {
+                _requests.RemoveAll(request => request.From == from);
+                _requests.Add((from, message.Ids));
+            }
+            else if (from == _sent.To && message.Ids.AsSpan().SequenceEqual(_sent.Ids))
+            {
+                _response = message.Copies;
+            }
+        }
+
+        wake();
+    }
+
+    /// <summary>Asks a peer for values. Returns false if it is unreachable or too old.</summary>
+    public bool Request(NodeId to, ValueId[] ids)
+    {
+        lock (_gate)
+        {
+            (_sent, _response) = ((to, ids), null);
+        }
+
+        return link.FeatureLevelOf(to) >= ValueMessage.Level && link.SendValues(to, new ValueMessage(ids));
+    }
+
+    /// <summary>Responds to one request. Returns false if there is none.</summary>
+    public bool Step()
+    {
+        (NodeId From, ValueId[] Ids) request;
+        lock (_gate)
+        {
+            if (_requests.Count == 0)
+            {
+                return false;
+            }
+
+            request = _requests[0];
+            _requests.RemoveAt(0);
+        }
+
+        link.SendValues(request.From, new ValueMessage(request.Ids, Array.ConvertAll(request.Ids, ReadLocal)));
+        return true;
+    }
+
+    /// <summary>Reads a value from this member's state.</summary>
+    public ValueCopy ReadLocal(ValueId id)
+    {
+        using var view = state.OpenView();
+        if (view.Root.IsUnloaded || id.Revision > view.Revision.Value)
+        {
+            return new ValueCopy(CopyStatus.Unknown, []);
+        }
+
+        using var versions = new VersionCursor(view, id.Revision, isScan: false);
+        try
+        {
+            return versions.MoveTo(id) ? new ValueCopy(CopyStatus.Intact, versions.Read().ToArray())
+                : id.Revision <= view.CompactRevision.Value ? new ValueCopy(CopyStatus.Compacted, [])
+                : new ValueCopy(CopyStatus.Unknown, []);
+        }
+        catch (StorageException)
+        {
+            return new ValueCopy(CopyStatus.Damaged, []);
+        }
+    }
+}

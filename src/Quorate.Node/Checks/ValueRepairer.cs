@@ -1,0 +1,296 @@
+using Microsoft.Extensions.Logging;
+using Quorate.Mvcc;
+using Quorate.Raft;
+using Quorate.Storage;
+
+namespace Quorate.Node;
+
+/// <summary>
+/// Repairs damaged segment files: it finds all damaged values of a file, fetches copies, and requests the checkpoint
+/// that rewrites the file. Stepped by the background loop; see docs/adr/0043-value-repair.md.
+/// </summary>
+/// <remarks>Its iterators yield true after a bounded step, and false while they wait for a peer.</remarks>
+internal sealed class ValueRepairer(
+    GroupContext context, StateInUse state, SegmentStore segments, ValueExchange exchange, GroupLink link,
+    ILogger logger)
+{
+    private const int ScanStepBytes = 256 * 1024;
+
+    // Further files wait while the earlier ones hold this much memory, until a checkpoint has rewritten them.
+    private const long MemoryBytesMax = 32 * 1024 * 1024;
+    private const int BytesPerValue = 256;
+
+    // A response may take one election timeout, and another for each of these.
+    private const int BytesPerTimeout = 1024 * 1024;
+    private const int LoggedPerPassMax = 100;
+    private const int RetryDoublingsMax = 5;
+
+    private IEnumerator<bool>? _pass;
+    private (long Findings, int Links, bool IsStuck, Revision Compact) _conditions;
+    private long _retryTick;
+    private int _retries;
+    private int _logged;
+    private NodeId _lastSource;
+    private volatile string? _fullCopyReason;
+    private volatile int _missingValues;
+
+    /// <summary>Returns the current configuration.</summary>
+    public required Func<ClusterConfig> Config { get; init; }
+
+    /// <summary>Requests a checkpoint.</summary>
+    public required Action WantCheckpoint { get; init; }
+
+    /// <summary>Called when an entry that needs a damaged value should be tried again.</summary>
+    public Action? Progressed { get; set; }
+
+    /// <summary>How many values were still missing after the last attempt to repair them. Any thread.</summary>
+    public int MissingValues => _missingValues;
+
+    /// <summary>Describes damage that only a copy of the whole state can repair, if any. Any thread.</summary>
+    public string? FullCopyReason => _fullCopyReason;
+
+    /// <summary>Does one bounded step. Returns false if there was nothing to do.</summary>
+    public bool Step()
+    {
+        var hasResponded = exchange.Step();
+        _pass ??= IsPassDue() ? RepairAll().GetEnumerator() : null;
+        if (_pass?.MoveNext() == false)
+        {
+            _pass = null;
+            _retryTick = context.Clock.Now + ((long)context.Options.ElectionTicks << _retries);
+            _retries = Math.Min(_retries + 1, RetryDoublingsMax);
+        }
+
+        return hasResponded || _pass is { Current: true };
+    }
+
+    private static IEnumerable<DamagedValue[]> SplitIntoRequests(IEnumerable<DamagedValue> values)
+    {
+        var (batch, bytes) = (new List<DamagedValue>(), 0L);
+        foreach (var value in values)
+        {
+            bytes += value.Id.Length;
+            if (batch.Count == ValueMessage.ValuesMax || (batch.Count > 0 && bytes > ValueMessage.BytesMax))
+            {
+                yield return [.. batch];
+                (batch, bytes) = ([], value.Id.Length);
+            }
+
+            batch.Add(value);
+        }
+
+        if (batch.Count > 0)
+        {
+            yield return [.. batch];
+        }
+    }
+
+    // Retries back off until something changes that could give another result.
+    private bool IsPassDue()
+    {
+        if (segments.Damaged.Count == 0)
+        {
+            (_missingValues, _fullCopyReason) = (0, null);
+            return false;
+        }
+
+        var conditions = (segments.DamageChanges, ListPeers().Count(link.IsUp), state.IsStuck, state.Revisions.Compact);
+        if (conditions != _conditions)
+        {
+            (_conditions, _retries, _retryTick) = (conditions, 0, 0);
+        }
+
+        return context.Clock.Now >= _retryTick;
+    }
+
+    private NodeId[] ListPeers()
+    {
+        var config = Config();
+        NodeId[] members = [.. config.Voters, .. config.OutgoingVoters, .. config.Learners];
+        return [.. members.Distinct().Where(id => id != context.Self).OrderBy(id => id != _lastSource)];
+    }
+
+    private IEnumerable<bool> RepairAll()
+    {
+        var memoryBytes = 0L;
+        _logged = 0;
+        foreach (var file in segments.Damaged)
+        {
+            // Apply must get its value even if no checkpoint can free memory.
+            if (memoryBytes < MemoryBytesMax || state.IsStuck)
+            {
+                foreach (var hasWorked in Repair(file, mayScan: memoryBytes < MemoryBytesMax))
+                {
+                    yield return hasWorked;
+                }
+            }
+
+            memoryBytes += file.Values.Sum(static value => (long)BytesPerValue + (value.Copy?.Length ?? 0));
+        }
+
+        var missing = segments.Damaged
+            .SelectMany(static file => file.Values, static (file, value) => (file.Path, Value: value))
+            .Where(static one => one.Value.IsMissing).ToList();
+        _missingValues = missing.Count;
+        _fullCopyReason = missing.Where(static one => one.Value.NeedsFullCopy)
+            .Select(static one => $"segment {one.Path} is damaged, and no peer can send {one.Value.Name}")
+            .FirstOrDefault();
+        if (Array.Exists(
+            state.Root.Segments!.Files,
+            static segment => segment.File.Damage is SegmentDamage.Recovered or SegmentDamage.Index))
+        {
+            WantCheckpoint();
+        }
+    }
+
+    private IEnumerable<bool> Repair(SegmentFaults file, bool mayScan)
+    {
+        if (file.NeedsScan && mayScan)
+        {
+            file.BeginScan();
+            for (var next = (Revision: 0L, Row: 0L); Scan(file.Id, ref next);)
+            {
+                yield return true;
+            }
+
+            file.EndScan();
+        }
+
+        var missing = Array.FindAll(file.Values, static value => value.IsMissing);
+        foreach (var hasWorked in SplitIntoRequests(missing).SelectMany(batch => Fetch(file, batch)))
+        {
+            yield return hasWorked;
+        }
+
+        if (missing.Count(static value => value.Copy is not null) is > 0 and var recovered)
+        {
+            logger.ValuesRecovered(recovered, file.Path);
+        }
+    }
+
+    // Verifies the next values of a file, and returns whether there are more. A failed read records its own damage.
+    private bool Scan(ulong file, ref (long Revision, long Row) next)
+    {
+        using var view = state.OpenView();
+        if (Array.Find(view.Root.Segments!.Files, segment => segment.Info.Id == file) is not { } found)
+        {
+            return false;
+        }
+
+        using var versions = new VersionCursor(view, Math.Max(next.Revision, found.FirstRevision), isScan: true);
+        for (var read = 0L; versions.MoveNext() && versions.Row <= found.LastRow;)
+        {
+            if (versions.Row < Math.Max(next.Row, found.FirstRow))
+            {
+                continue;
+            }
+
+            next = (versions.Id.Revision, versions.Row + 1);
+            try
+            {
+                read += Record.HeadBytes + versions.Read().Length;
+            }
+            catch (StorageException)
+            {
+                // A failing disk may have taken long.
+                return true;
+            }
+
+            if (read >= ScanStepBytes)
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
+    private IEnumerable<bool> Fetch(SegmentFaults file, DamagedValue[] values)
+    {
+        // The value may be cached or in a newer file, and a read error may have passed.
+        var searches = Array.ConvertAll(values, static value => new Search(value));
+        foreach (var search in searches)
+        {
+            search.OnCopy(exchange.ReadLocal(search.Value.Id), isLocal: true);
+            yield return true;
+        }
+
+        foreach (var hasWorked in ListPeers().SelectMany(peer => Ask(peer, searches)))
+        {
+            yield return hasWorked;
+        }
+
+        var hasOldPeer = ListPeers().Any(peer => link.FeatureLevelOf(peer) is > 0 and < ValueMessage.Level);
+        foreach (var search in searches.Where(static search => search.Value.IsMissing))
+        {
+            search.Value.NeedsFullCopy = hasOldPeer || (search.IsCompactedOnPeer && state.IsStuck);
+            GiveUp(file, search);
+        }
+
+        Progressed?.Invoke();
+    }
+
+    private IEnumerable<bool> Ask(NodeId peer, Search[] all)
+    {
+        var searches = Array.FindAll(all, static search => search.Value.IsMissing);
+        var ids = Array.ConvertAll(searches, static search => search.Value.Id);
+        var timeouts = 1 + (ids.Sum(static id => id.Length) / BytesPerTimeout);
+        var deadline = context.Clock.Now + (timeouts * context.Options.ElectionTicks);
+        var isSent = ids.Length > 0 && exchange.Request(peer, ids);
+        while (isSent && exchange.Response is null && context.Clock.Now < deadline && link.IsUp(peer))
+        {
+            yield return false;
+        }
+
+        var copies = exchange.Response;
+        for (var i = 0; i < searches.Length; i++)
+        {
+            searches[i].OnCopy(copies?[i] ?? new ValueCopy(CopyStatus.Unknown, []), isLocal: false);
+            _lastSource = searches[i].Value.IsMissing ? _lastSource : peer;
+        }
+    }
+
+    private void GiveUp(SegmentFaults file, Search search)
+    {
+        var (value, result) = (search.Value, search.MayExist ? RepairState.Unavailable : RepairState.Lost);
+
+        // This member is about to apply the peer's compaction too, so nothing is lost then.
+        if (result != value.State && !search.IsCompactedOnPeer && _logged++ < LoggedPerPassMax)
+        {
+            if (search.MayExist)
+            {
+                logger.ValueUnavailable(value.Name, file.Path);
+            }
+            else
+            {
+                logger.ValueLost(value.Name, file.Path);
+            }
+        }
+
+        value.Become(result);
+    }
+
+    /// <summary>One attempt to find a copy of a value.</summary>
+    private sealed class Search(DamagedValue value)
+    {
+        public DamagedValue Value => value;
+
+        public bool MayExist { get; private set; }
+
+        public bool IsCompactedOnPeer { get; private set; }
+
+        public void OnCopy(ValueCopy copy, bool isLocal)
+        {
+            MayExist |= copy.Status == CopyStatus.Unknown;
+            IsCompactedOnPeer |= copy.Status == CopyStatus.Compacted && !isLocal;
+            if (copy.Status == CopyStatus.Intact && value.Id.Matches(copy.Bytes))
+            {
+                value.Become(RepairState.Recovered, copy.Bytes);
+            }
+            else if (copy.Status == CopyStatus.Compacted && isLocal)
+            {
+                value.Become(RepairState.Compacted);
+            }
+        }
+    }
+}

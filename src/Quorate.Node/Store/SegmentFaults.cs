@@ -1,0 +1,105 @@
+using Quorate.Mvcc;
+
+namespace Quorate.Node;
+
+/// <summary>The damage that is known in one open segment file. Any thread may call.</summary>
+/// <remarks>Nothing here is persisted. After a restart, reads and the scrubber find the damage again.</remarks>
+internal sealed class SegmentFaults(ulong id, string path)
+{
+    // Limits the memory for files that wait for the repairer. Its scan finds the rest.
+    private const int ValuesBeforeScanMax = 64;
+
+    private readonly Lock _gate = new();
+    private readonly SortedDictionary<int, DamagedValue> _values = [];
+    private bool _isIndexDamaged;
+    private bool _hasScanBegun;
+    private volatile bool _needsScan;
+
+    /// <summary>The id of the file.</summary>
+    public ulong Id => id;
+
+    /// <summary>The path of the file.</summary>
+    public string Path => path;
+
+    /// <summary>Whether damage has been found since all values of the file were last verified.</summary>
+    public bool NeedsScan => _needsScan;
+
+    /// <summary>The damaged values, in file order.</summary>
+    public DamagedValue[] Values
+    {
+        get
+        {
+            lock (_gate)
+            {
+                return [.. _values.Values];
+            }
+        }
+    }
+
+    /// <summary>A missing value prevents a rewrite, unless it is lost and the index needs one.</summary>
+    public SegmentDamage Damage
+    {
+        get
+        {
+            lock (_gate)
+            {
+                return _values.Values.Any(PreventsRewrite) ? SegmentDamage.Value
+                    : _isIndexDamaged ? SegmentDamage.Index
+                    : SegmentDamage.Recovered;
+            }
+        }
+    }
+
+    /// <summary>The damaged value at an offset, if any.</summary>
+    public DamagedValue? Find(int offset)
+    {
+        lock (_gate)
+        {
+            return _values.GetValueOrDefault(offset);
+        }
+    }
+
+    /// <summary>Records a damaged value, and returns whether it is the first.</summary>
+    public bool AddValue(int offset, DamagedValue value)
+    {
+        lock (_gate)
+        {
+            var isNew = (_hasScanBegun || _values.Count < ValuesBeforeScanMax) && _values.TryAdd(offset, value);
+            _needsScan |= isNew;
+            return isNew && _values.Count == 1;
+        }
+    }
+
+    /// <summary>Records that the index is damaged, and returns whether that is new.</summary>
+    public bool AddIndex()
+    {
+        lock (_gate)
+        {
+            var isNew = !_isIndexDamaged;
+            _isIndexDamaged = true;
+            _needsScan |= isNew;
+            return isNew;
+        }
+    }
+
+    /// <summary>The repairer begins to verify all values of the file.</summary>
+    public void BeginScan()
+    {
+        lock (_gate)
+        {
+            _hasScanBegun = true;
+        }
+    }
+
+    /// <summary>The repairer has verified all values of the file.</summary>
+    public void EndScan()
+    {
+        lock (_gate)
+        {
+            _needsScan = false;
+        }
+    }
+
+    private bool PreventsRewrite(DamagedValue value) =>
+        value.IsMissing && !(_isIndexDamaged && value.State == RepairState.Lost);
+}

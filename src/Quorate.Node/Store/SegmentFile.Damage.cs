@@ -1,0 +1,125 @@
+using Quorate.Mvcc;
+using Quorate.Storage;
+
+namespace Quorate.Node;
+
+/// <content>Read errors, damage, and the copies that stand in for damaged values.</content>
+internal sealed partial class SegmentFile
+{
+    private const int BlockBytes = 4096;
+
+    [ThreadStatic]
+    private static bool _waitsForRepair;
+
+    private SegmentFaults? _faults;
+    private volatile BadBlock? _badBlock;
+
+    /// <summary>The damage that is known; null if there is none.</summary>
+    public SegmentFaults? Faults => Volatile.Read(ref _faults);
+
+    /// <inheritdoc/>
+    public SegmentDamage Damage => Faults?.Damage ?? SegmentDamage.None;
+
+    /// <summary>Makes reads on this thread wait for a repair. Only for threads that exist to run slow reads.</summary>
+    public static void WaitForRepairsOnThisThread() => _waitsForRepair = true;
+
+    /// <inheritdoc/>
+    public byte[]? FindCopy(int offset) => Faults?.Find(offset)?.Copy;
+
+    /// <inheritdoc/>
+    public bool IsLost(int offset, ValueId value)
+    {
+        if (!store.HasNoPeers)
+        {
+            return Faults?.Find(offset)?.State == RepairState.Lost;
+        }
+
+        var bytes = new byte[value.Length];
+        return !value.Matches(bytes.AsSpan(0, Read(offset, bytes)));
+    }
+
+    /// <inheritdoc/>
+    public byte[] Recover(int offset, in SegmentRow row)
+    {
+        var (name, error) = (SegmentReader.Describe(row), FindReadError(offset, offset + row.ValueLength));
+        var what = error is null ? $"checksum mismatch in {name}" : $"{name} cannot be read ({error.Message})";
+        var faults = EnsureFaults();
+        if (faults.Find(offset) is null)
+        {
+            var isFirst = faults.AddValue(offset, new DamagedValue(ValueId.Of(row), name));
+            store.Report(faults, isFirst ? new StorageFact.SegmentDamaged(faults.Path, what, IsValue: true) : null);
+        }
+
+        // In a burst, this thread may be running the node loop.
+        if (_waitsForRepair && !Burst.IsOpen)
+        {
+            faults.Find(offset)?.WaitForRepair();
+        }
+
+        return FindCopy(offset) ?? throw new DamageException(faults.Path, offset, what, error);
+    }
+
+    /// <inheritdoc/>
+    public byte[]? ReadLost(int offset, int length)
+    {
+        if (Faults?.Find(offset)?.State != RepairState.Lost)
+        {
+            return null;
+        }
+
+        var bytes = new byte[length];
+        var end = offset + Read(offset, bytes);
+        return end == offset + length || end >= Length || IsBadBlock(end) ? bytes : null;
+    }
+
+    /// <inheritdoc/>
+    public Exception IndexDamaged(long offset, string what)
+    {
+        var (faults, bad) = (EnsureFaults(), _badBlock);
+        var error = FindReadError(offset, long.MaxValue);
+        what = error is null ? what : $"its index cannot be read ({error.Message})";
+        if (faults.AddIndex())
+        {
+            store.Report(faults, new StorageFact.SegmentDamaged(faults.Path, what, IsValue: false));
+        }
+
+        return new DamageException(faults.Path, offset, what, bad is not null && IsBadBlock(bad.Offset) ? null : error);
+    }
+
+    private SegmentFaults EnsureFaults() =>
+        LazyInitializer.EnsureInitialized(ref _faults, () => new SegmentFaults(id, file.Path));
+
+    // Reads again block by block after an error, so that a bad block costs only the values that are in it.
+    private int ReadUpToBadBlock(IFile source, long offset, Span<byte> target)
+    {
+        var done = 0;
+        try
+        {
+            for (var read = -1; read != 0 && done < target.Length; done += read)
+            {
+                var length = Math.Min(target.Length - done, BlockBytes - (int)((offset + done) % BlockBytes));
+                read = source.Read(offset + done, target.Slice(done, length));
+            }
+        }
+        catch (StorageException fault)
+        {
+            _badBlock = new BadBlock((offset + done) & -BlockBytes, fault);
+        }
+
+        return done;
+    }
+
+    private StorageException? FindReadError(long start, long end) =>
+        _badBlock is { } bad && bad.Offset < end && bad.Offset + BlockBytes > start ? bad.Error : null;
+
+    // A whole disk may be away for a moment, so data is given up only if the rest of the file is readable meanwhile.
+    private bool IsBadBlock(long offset)
+    {
+        var other = offset < BlockBytes ? Length - 1 : 0;
+        return CanRead(other) && !CanRead(offset) && CanRead(other);
+
+        bool CanRead(long at) => Read(at, stackalloc byte[1]) == 1;
+    }
+
+    private sealed record BadBlock(long Offset, StorageException Error);
+}

@@ -1,0 +1,46 @@
+namespace Quorate.Mvcc.Tests;
+
+/// <summary>One flipped bit in a segment's index is corrected, and wider damage is not.</summary>
+public sealed class IndexCorrectionTests
+{
+    private readonly byte[] _index = new byte[2 * SegmentRow.BytesOf(keyLength: 3, valueLength: 0)];
+    private readonly SegmentInfo _info;
+
+    public IndexCorrectionTests()
+    {
+        for (var i = 0; i < 2; i++)
+        {
+            var version = new KvRow { Key = "key"u8, CreateRevision = 2, ModRevision = 2 + i, Version = 1 + i };
+            new SegmentRow { Version = version, ValueLength = 10 }.Write(_index.AsSpan(i * _index.Length / 2));
+        }
+
+        _info = new SegmentInfo(1, Rows: 2, IndexOffset: 28, _index.Length, StateFormat.Checksum(0, _index), 0);
+    }
+
+    [Fact]
+    public void Every_single_bit_is_corrected_and_no_pair_with_the_first_bit()
+    {
+        for (var bit = 0; bit < 8 * _index.Length; bit++)
+        {
+            var one = _index.ToArray();
+            one[bit / 8] ^= (byte)(1 << (bit % 8));
+            byte[] two = [(byte)(one[0] ^ 1), .. one[1..]];
+
+            Assert.True(IndexCorrection.TryCorrect(_info, one));
+            Assert.Equal(_index, one);
+            Assert.False(IndexCorrection.TryCorrect(_info, two));
+        }
+    }
+
+    [Theory]
+    [InlineData(0x00)]
+    [InlineData(0xFF)]
+    public void Garbage_with_the_checksum_of_a_single_flip_is_rejected(byte garbage)
+    {
+        _index.AsSpan(40, 40).Fill(garbage);
+        var info = _info with { IndexChecksum = StateFormat.Checksum(0, _index) };
+        _index[^1] ^= 1;
+
+        Assert.False(IndexCorrection.TryCorrect(info, _index));
+    }
+}

@@ -1,0 +1,60 @@
+using System.Text;
+using Quorate.Mvcc;
+using Quorate.Node.Tests.Members;
+
+namespace Quorate.Node.Tests.Store;
+
+/// <summary>Fills, reads and damages clusters with small segment files.</summary>
+internal static class StoreSteps
+{
+    public const int SegmentBytes = 8192;
+    public const int Minute = 6000;
+
+    public static TestCluster Start(int members, int snapshotCount = 100_000)
+    {
+        var cluster = TestCluster.OfList(members, snapshotCount);
+        foreach (var node in cluster.Running.ToArray())
+        {
+            node.Stop();
+            node.Build = new StateMachineOptions { SegmentBytes = SegmentBytes };
+            node.Start();
+        }
+
+        cluster.UntilLed();
+        cluster.Tick(100);
+        return cluster;
+    }
+
+    public static string ValueOf(int key, int bytes = 500) => $"<{key}>".PadRight(bytes, '.');
+
+    public static PutCommand PutOf(int key, int bytes = 500) =>
+        new(Encoding.ASCII.GetBytes($"key{key}"), Encoding.ASCII.GetBytes(ValueOf(key, bytes)));
+
+    public static void Fill(TestCluster cluster, int keys)
+    {
+        for (var key = 0; key < keys; key++)
+        {
+            Run(cluster, PutOf(key));
+        }
+    }
+
+    public static void Run(TestCluster cluster, Command command)
+    {
+        var put = cluster.Leader.Propose(CommandCodec.ToBytes(command));
+        cluster.Until(() => put.IsTold);
+        Assert.Equal((true, ApplyError.None), (put.Outcome.IsDone, put.Outcome.Result.Error));
+        cluster.Tick();
+    }
+
+    public static string Get(TestNode node, int key)
+    {
+        using var view = node.Member.OpenView();
+        Assert.True(view.TryGet(Encoding.ASCII.GetBytes($"key{key}"), out var kv));
+        return Encoding.ASCII.GetString(kv.Value.Span);
+    }
+
+    public static string[] Segments(TestNode node) => Rot.FilesOf(node, "snapshots", ".seg");
+
+    public static void Damage(TestNode node, int key) =>
+        Assert.Contains(Segments(node), path => Rot.FlipFirst(node.Files, path, Encoding.ASCII.GetBytes($"<{key}>")));
+}

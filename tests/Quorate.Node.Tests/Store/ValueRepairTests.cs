@@ -1,0 +1,232 @@
+using System.Text;
+using Quorate.Mvcc;
+using Quorate.Node.Tests.Members;
+using Quorate.Storage;
+using static Quorate.Node.Tests.Store.StoreSteps;
+
+namespace Quorate.Node.Tests.Store;
+
+/// <summary>Members repair single values from their peers, and a lone member loses only what is damaged.</summary>
+public sealed class ValueRepairTests
+{
+    private const int Keys = 40;
+
+    private static PutCommand KeepValue => PutOf(3) with { Value = default, IgnoreValue = true };
+
+    [Fact]
+    public void All_members_are_repaired_at_once_from_the_only_intact_copies()
+    {
+        using var cluster = Filled(3);
+        var damaged = cluster.Running.ToDictionary(node => node, node => Segments(node)[0]);
+        foreach (var node in cluster.Running)
+        {
+            Assert.All(cluster.Others(node), other => Damage(other, key: node.Number));
+        }
+
+        cluster.Until(() => damaged.All(one => !one.Key.Files.FileExists(one.Value)), Minute);
+
+        Assert.All(cluster.Running, node => Assert.Equal(0, node.StepsTaken));
+        Assert.All(damaged.Keys, node => AssertHasAll(Restart(node)));
+    }
+
+    [Fact]
+    public void Apply_waits_in_the_middle_of_a_batch_and_of_a_transaction()
+    {
+        using var cluster = Filled(3);
+        var (leader, victim) = (cluster.Leader, cluster.Follower);
+        Damage(victim, key: 3);
+        victim.IsBackgroundPaused = true;
+        var txn = new TxnCommand([], [new TxnOperation.Put(PutOf(51)), new TxnOperation.Put(KeepValue)], []);
+
+        var writes = Array.ConvertAll<Command, ToldPut>(
+            [PutOf(50), txn, PutOf(52)], command => victim.Propose(CommandCodec.ToBytes(command)));
+        cluster.Tick(20);
+        Assert.Equal([1, 0, 0], writes.Select(write => write.Times));
+        Assert.False(victim.Holds("key51"));
+        victim.IsBackgroundPaused = false;
+        cluster.Tick(20);
+
+        Assert.All(writes, write => Assert.True(write.Outcome.IsDone));
+        Assert.Equal((leader.Member.Machine.Hash, 0), (victim.Member.Machine.Hash, victim.StepsTaken));
+        AssertHasAll(victim);
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(2)]
+    public void A_leader_with_a_bad_block_repairs_it_and_sends_its_snapshot(int block)
+    {
+        var disk = new FullDisk();
+        using var cluster = Start(3, snapshotCount: 20);
+        Array.ForEach([.. cluster.Running], node => Restart(node, disk));
+        var (leader, laggard) = (cluster.UntilLed(), cluster.Follower);
+        Restart(cluster.Others(leader).Single(node => node != laggard), new FullDisk());
+        laggard.Stop();
+        Fill(cluster, keys: 120);
+        cluster.Tick(300);
+        (disk.Unreadable, disk.BadBlock) = (Segments(leader).First(path => LengthOf(leader, path) > 8192), block);
+
+        laggard.Seen = files => files;
+        laggard.Start();
+        cluster.UntilSettled();
+
+        Assert.Equal((true, 0), (leader.Leads, leader.StepsTaken));
+        Assert.NotNull(leader.Host.Status.Damage);
+        AssertHasAll(laggard);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void The_whole_state_is_copied_if_the_peers_have_compacted_what_an_entry_needs(bool hasSpace)
+    {
+        using var cluster = Filled(3, snapshotCount: 20);
+        Fill(cluster, keys: 120);
+        Run(cluster, PutOf(200));
+        cluster.Tick(300);
+        var victim = cluster.Follower;
+        var (old, disk) = (Segments(victim)[^1], new DiskRoom(FreeBytes: 1L << 40, TotalBytes: 1L << 40));
+        victim.Room = hasSpace ? disk : disk with { FreeBytes = MemberOptions.UsualDiskReserveBytes + 1000 };
+        Damage(victim, key: 200);
+        victim.IsBackgroundPaused = true;
+        Run(cluster, KeepValue with { Key = PutOf(200).Key });
+        Run(cluster, new CompactCommand());
+
+        victim.IsBackgroundPaused = false;
+        cluster.Until(() => victim.StepsTaken > 0, Minute);
+        cluster.Until(() => cluster.Running.All(node => node.Host.Status.Alarms.Count == 0));
+        cluster.UntilSettled();
+
+        Assert.Equal(ValueOf(200), Get(victim, 200));
+        Assert.Equal(hasSpace, victim.Files.FileExists(old));
+    }
+
+    [Fact]
+    public void The_whole_state_is_copied_from_peers_of_an_older_release()
+    {
+        using var cluster = TestCluster.OfList(3);
+        foreach (var node in cluster.Running.ToArray())
+        {
+            var level = node.Number == 1 ? FeatureLevels.Latest : ValueMessage.Level - 1;
+            node.Build = new StateMachineOptions { SegmentBytes = SegmentBytes, FeatureLevel = level };
+            Restart(node);
+        }
+
+        cluster.UntilLed();
+        Fill(cluster, Keys);
+
+        Damage(cluster[1], key: 3);
+        cluster.Until(() => cluster[1].StepsTaken > 0, Minute);
+        cluster.Until(() => cluster.Running.All(node => node.Host.Status.Alarms.Count == 0));
+        cluster.UntilSettled();
+
+        AssertHasAll(cluster[1]);
+    }
+
+    [Theory]
+    [InlineData(1, 3)]
+    [InlineData(1, 4)]
+    [InlineData(3, 3)]
+    public void A_compare_with_a_lost_value_has_the_right_result_also_after_a_restart(int members, int operand)
+    {
+        using var cluster = Filled(members);
+        Assert.All(cluster.Running, node => Damage(node, key: 3));
+        var compare = new TxnCompare(PutOf(3).Key, default, CompareTarget.Value, CompareRelation.Equal)
+        {
+            Value = Encoding.ASCII.GetBytes(ValueOf(operand)),
+        };
+
+        Run(cluster, new TxnCommand([compare], [new TxnOperation.Put(PutOf(50, bytes: 1))], []));
+        Array.ForEach([.. cluster.Running], node => Restart(node));
+        cluster.Write(cluster.UntilLed(), "later");
+        cluster.UntilSettled();
+
+        Assert.All(cluster.Running, node => Assert.Equal((operand == 3, 0), (node.Holds("key50"), node.StepsTaken)));
+        AssertHasAll(cluster.Leader, except: 3);
+    }
+
+    [Theory]
+    [InlineData(0x10, false)]
+    [InlineData(0xFF, true)]
+    public void A_lone_member_survives_a_damaged_index_beside_a_lost_value(byte bits, bool isRunning)
+    {
+        using var cluster = Filled(1);
+        var node = cluster.Leader;
+        var path = Segments(node)[0];
+        Damage(node, key: 3);
+        using (var file = node.Files.Open(path, writable: true))
+        {
+            var last = new byte[1];
+            file.Read(file.Length - 1, last);
+            file.Write(file.Length - 1, [(byte)(last[0] ^ bits)]);
+        }
+
+        _ = isRunning ? node : Restart(node);
+        cluster.Until(() => !node.Files.FileExists(path), Minute);
+
+        AssertHasAll(Restart(node), except: 3);
+    }
+
+    [Fact]
+    public void A_lone_member_gives_up_nothing_while_a_whole_file_is_unreadable()
+    {
+        using var cluster = Filled(1);
+        var disk = new FullDisk();
+        var node = Restart(cluster.Leader, disk);
+
+        disk.Unreadable = Segments(node)[0];
+        cluster.Tick(Minute);
+        Assert.Throws<DamageException>(() => Get(node, 3));
+        disk.Unreadable = null;
+
+        AssertHasAll(Restart(node));
+    }
+
+    [Fact]
+    public void A_damaged_value_that_is_compacted_frees_its_file()
+    {
+        using var cluster = Filled(1);
+        var node = cluster.Leader;
+        var path = Segments(node)[0];
+        Damage(node, key: 3);
+        Assert.Throws<DamageException>(() => Get(node, 3));
+
+        Run(cluster, PutOf(3));
+        Run(cluster, new CompactCommand());
+        cluster.Until(() => !node.Files.FileExists(path));
+
+        AssertHasAll(node);
+    }
+
+    private static TestCluster Filled(int members, int snapshotCount = 100_000)
+    {
+        var cluster = Start(members, snapshotCount);
+        Fill(cluster, Keys);
+        cluster.Tick(300);
+        return cluster;
+    }
+
+    private static TestNode Restart(TestNode node, FullDisk? disk = null)
+    {
+        node.Stop();
+        node.Seen = disk is null ? node.Seen : disk.Over;
+        node.Start();
+        return node;
+    }
+
+    private static long LengthOf(TestNode node, string path)
+    {
+        using var file = node.Files.Open(path, writable: false);
+        return file.Length;
+    }
+
+    private static void AssertHasAll(TestNode node, int? except = null)
+    {
+        Assert.All(
+            Enumerable.Range(0, Keys).Where(key => key != except), key => Assert.Equal(ValueOf(key), Get(node, key)));
+        if (except is { } lost)
+        {
+            Assert.Throws<DamageException>(() => Get(node, lost));
+        }
+    }
+}

@@ -1,0 +1,222 @@
+using Quorate.Mvcc;
+using Quorate.Node;
+
+namespace Quorate.Simulator;
+
+/// <summary>
+/// Damages the segments of all members at once, with flipped bits and unreadable blocks. Invariant: every live version
+/// with one intact copy is repaired on all members, exactly the others are reported as lost, and no member withdraws.
+/// </summary>
+internal sealed class SpreadDamage(SimCluster cluster, SimRandom random)
+{
+    private const int BlockBytes = 4096;
+    private const int RevisionsPerKeeper = 200;
+    private const long MeanPauseUs = 200_000;
+    private const long RepairUs = 180_000_000;
+
+    /// <summary>Strikes while clients and other faults run, and leaves one copy of each version.</summary>
+    /// <remarks>A compaction could remove that copy before the others have applied an entry that reads it.</remarks>
+    public void Begin()
+    {
+        if (cluster.Plan.Has(FaultKind.SeveralDamaged) && !cluster.Plan.Has(FaultKind.Compaction))
+        {
+            cluster.Events.After(random.Exponential(MeanPauseUs), () =>
+            {
+                if (cluster.IsFaulty)
+                {
+                    var node = random.Pick(cluster.Nodes);
+                    Strike(node, mayLoseIndex: false, id => IsKeptElsewhere(node, id));
+                    Begin();
+                }
+            });
+        }
+    }
+
+    /// <summary>Strikes an idle cluster without sparing any copy, and checks the invariant.</summary>
+    public void RequireExactLoss()
+    {
+        if (!cluster.Plan.Has(FaultKind.SeveralDamaged))
+        {
+            return;
+        }
+
+        cluster.RunUntil(() => cluster.Nodes.TrueForAll(TryCheckpoint), RepairUs, "checkpoint on every member");
+
+        // A cached value is a copy too, so only members without a cache keep running.
+        var keepsRunning = cluster.Plan.ValueCacheBytes == 0;
+        var lost = StrikeAll(mayLoseIndex: keepsRunning);
+        if (keepsRunning)
+        {
+            RequireRepairExcept(lost);
+        }
+
+        cluster.Nodes.ForEach(static node => node.Kill(withPower: true));
+        cluster.Nodes.ForEach(static node => node.Start());
+        RequireRepairExcept(lost);
+    }
+
+    private static bool TryCheckpoint(SimNode node)
+    {
+        var (probe, machine) = (new StoreProbe(node.Member!), node.Member!.Machine);
+        var isDone = probe.Checkpoint is null && probe.Store.Snapshots.List() is [var newest, ..]
+            && newest.Last.Index.Value == machine.Applied.Index && machine.Stats.UnflushedBytes == 0;
+        if (!isDone && probe.Checkpoint is null)
+        {
+            node.Enter(node.Process!, probe.Apply.WantSnapshot);
+        }
+
+        return isDone && !probe.Apply.HasWork && !probe.Apply.IsReclaimingDisk;
+    }
+
+    private static List<Stored> ListValues(SimNode node)
+    {
+        using var view = node.Member!.OpenView();
+        using var versions = new VersionCursor(view, revision: 0, isScan: true);
+        var (values, segments) = (new List<Stored>(), view.Root.Segments!);
+        while (versions.MoveNext() && versions.Row < segments.TailStart)
+        {
+            var (segment, offset) = segments.Locate(versions.Row);
+            var file = values is [.., var last] && last.Segment == segment.Info.Id ? last.File : FileOf(node, segment);
+            values.Add(new Stored(versions.Id, segment.Info.Id, file, offset));
+        }
+
+        return values.FindAll(static value => value.Id.Length > 0);
+    }
+
+    private static SimInode FileOf(SimNode node, Segment segment) =>
+        StoreRot.FileOf(node.Disk, new StoreProbe(node.Member!), segment.Info);
+
+    private static string? FindViolation(SimNode node, HashSet<ValueId> lost)
+    {
+        if (!node.IsUp)
+        {
+            return "is down";
+        }
+
+        var (probe, values) = (new StoreProbe(node.Member!), ListValues(node));
+        var known = probe.Store.Segments.Damaged.SelectMany(static file => file.Values).ToList();
+        var reported = known.Where(static value => value.State == RepairState.Lost).Select(static value => value.Id);
+        if (!lost.SetEquals(reported))
+        {
+            return $"reports {reported.Count()} values as lost, but {lost.Count} have no copy";
+        }
+
+        // A file with a lost value is not rewritten, so the copies of its other values stay in memory.
+        var blocked = values.Where(value => lost.Contains(value.Id)).Select(static value => value.Segment).ToHashSet();
+        var unrepaired = values.Find(value => !value.IsIntact && !lost.Contains(value.Id)
+            && !(blocked.Contains(value.Segment) && known.Exists(one => one.Id == value.Id && one.Copy is not null)));
+        return unrepaired is not null ? $"has not repaired {unrepaired.Id} in segment {unrepaired.Segment}"
+            : Array.Find(probe.Segments, segment => !StoreRot.IsIndexIntact(FileOf(node, segment), segment.Info))
+                is { } damaged ? $"has not rewritten the index of segment {damaged.Info.Id}"
+            : null;
+    }
+
+    private static void RequireReads(SimNode node, HashSet<ValueId> lost)
+    {
+        using var view = node.Member!.OpenView();
+        using var versions = new VersionCursor(view, revision: 0, isScan: true);
+        while (versions.MoveNext())
+        {
+            var isCorrect = false;
+            var isRead = node.TryRead(view.Root, () => isCorrect = versions.Id.Matches(versions.Read()));
+            if (lost.Contains(versions.Id) ? isRead : !isCorrect)
+            {
+                throw new CheckerException(
+                    "Repair", $"node {node.Number} {(isRead ? "misreads" : "cannot read")} {versions.Id}");
+            }
+        }
+    }
+
+    private bool IsKeptElsewhere(SimNode node, ValueId id) =>
+        cluster.Nodes[(int)(id.Revision / RevisionsPerKeeper % cluster.Nodes.Count)] is { IsUp: true } keeper
+        && keeper != node && keeper.Member!.Machine.CurrentRevision.Value >= id.Revision;
+
+    // Returns the values that have no intact copy left.
+    private HashSet<ValueId> StrikeAll(bool mayLoseIndex)
+    {
+        for (var left = random.Between(1, 6 * cluster.Nodes.Count); left > 0; left--)
+        {
+            Strike(random.Pick(cluster.Nodes), mayLoseIndex, static _ => true);
+        }
+
+        // Independent strikes rarely hit the same version, so these aim at all its copies, or all but one.
+        var copies = cluster.Nodes.ConvertAll(ListValues);
+        for (var left = copies[0].Count == 0 ? 0 : random.Below(5); left > 0; left--)
+        {
+            var (id, spared) = (random.Pick(copies[0]).Id, random.Below(2 * copies.Count));
+            foreach (var node in cluster.Nodes.Where(node => node.Number != spared))
+            {
+                if (copies[node.Number].Find(value => value.Id == id) is { } value)
+                {
+                    Flip(value.File, value.Offset + random.Below(id.Length));
+                    node.NoteRot(FaultKind.SeveralDamaged);
+                }
+            }
+        }
+
+        var lost = copies.SelectMany(static values => values).Where(static value => !value.IsIntact)
+            .CountBy(static value => value.Id).Where(damaged => damaged.Value == copies.Count)
+            .Select(static damaged => damaged.Key).ToList();
+        lost.ForEach(_ => cluster.Table.Count(FaultKind.ValueLost));
+        return [.. lost];
+    }
+
+    // Startup can correct only one bit of an index, so an index is struck once, and is lost only on a running member.
+    private void Strike(SimNode node, bool mayLoseIndex, Func<ValueId, bool> mayHit)
+    {
+        if (!node.IsUp || new StoreProbe(node.Member!).Segments is not [_, ..] segments)
+        {
+            return;
+        }
+
+        var segment = random.Pick(segments);
+        var file = FileOf(node, segment);
+        var at = random.Below(random.Chance(0.8) ? segment.Info.IndexOffset : file.Length);
+        var isBlock = !file.IsRotted && file.Length > BlockBytes && random.Chance(0.5);
+        var (start, end) = isBlock ? (at & -BlockBytes, (at & -BlockBytes) + BlockBytes) : (at, at + 1);
+        var hitsIndex = end > segment.Info.IndexOffset;
+        if ((hitsIndex && !mayLoseIndex && (isBlock || file.IsRotted)) || ListValues(node).Exists(value =>
+            value.File == file && value.Offset < end && value.Offset + value.Id.Length > start && !mayHit(value.Id)))
+        {
+            return;
+        }
+
+        cluster.Trace(node, $"has bytes {start} to {end} of segment {segment.Info.Id} damaged");
+        if (isBlock)
+        {
+            file.MakeUnreadable(start, end);
+        }
+        else
+        {
+            Flip(file, at);
+        }
+
+        node.NoteRot(isBlock ? FaultKind.BlockUnreadable : hitsIndex ? FaultKind.IndexRotted : FaultKind.ValueRotted);
+    }
+
+    private void Flip(SimInode file, int at) => file.Rot(at, [(byte)(file.Cached[at] ^ (1 << random.Below(8)))]);
+
+    private void RequireRepairExcept(HashSet<ValueId> lost)
+    {
+        var untilUs = cluster.Events.Now + RepairUs;
+        foreach (var node in cluster.Nodes)
+        {
+            while (FindViolation(node, lost) is { } violation)
+            {
+                if (cluster.Events.Now >= untilUs)
+                {
+                    throw new CheckerException("Repair", $"node {node.Number} {violation}");
+                }
+
+                cluster.RunFor(1_000_000);
+            }
+
+            RequireReads(node, lost);
+        }
+    }
+
+    private sealed record Stored(ValueId Id, ulong Segment, SimInode File, int Offset)
+    {
+        public bool IsIntact => StoreRot.IsIntact(File, Offset, Id);
+    }
+}
