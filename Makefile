@@ -40,14 +40,6 @@ nightly:
 	COMPAT_SEEDS=1-100 dotnet test tests/Quorate.Compat.Tests --filter RandomCalls
 	$(MAKE) mutants
 	dotnet run eng/fuzz.cs
-	dotnet run eng/kill-all.cs
-	dotnet run eng/kill-leader.cs
-	dotnet run eng/kill-leader.cs -- --in-order
-	dotnet run eng/grow-and-shrink.cs
-	dotnet build src/Quorate.Cli -c Release
-	dotnet run eng/crowds.cs
-	dotnet run eng/leases.cs
-	dotnet run eng/locks.cs
-	dotnet run eng/security.cs
+	dotnet run --project eng/Quorate.Checks -- all
 	tests/compat/run
 	$(MAKE) bench

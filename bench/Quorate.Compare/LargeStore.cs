@@ -11,7 +11,7 @@ internal sealed class LargeStore(Settings settings, Report report)
     private const string AfterGets = "anonymous memory after random gets, MB";
     private const string Restart = "restart until a linearizable read, s";
     private const string Disk = "disk without the WAL after compaction, times the live data";
-    private const double MegabytesMax = 200, DiskRatioMax = 2, RestartShareMax = 0.1;
+    private const double MegabytesMax = 200, DiskRatioMax = 2, RestartShareMax = 0.1, RestartSecondsMax = 1.5;
     private const int BytesPerKey = 16 + 256;
 
     private static readonly TimeSpan ProbeInterval = TimeSpan.FromMilliseconds(25);
@@ -65,9 +65,9 @@ internal sealed class LargeStore(Settings settings, Report report)
     private async Task PauseLeaderAsync(Side side)
     {
         var leader = await side.FindLeaderAsync();
-        await leader.PauseAsync();
+        leader.Pause();
         await TimeFailoverAsync("writes again after SIGSTOP of the leader, s", side, leader);
-        await leader.ContinueAsync();
+        leader.Continue();
         await side.StartAsync();
     }
 
@@ -137,10 +137,14 @@ internal sealed class LargeStore(Settings settings, Report report)
         {
             limits.Add((Restart, Median(Restart, etcd) * RestartShareMax));
         }
+        else if (settings.IsAlone)
+        {
+            limits = [(Restart, RestartSecondsMax)];
+        }
 
         report.Line();
         var areMet = true;
-        foreach (var who in settings.Contenders.Skip(1).Where(who => who.IsNative))
+        foreach (var who in settings.Forms.Where(who => who.IsNative || settings.IsAlone))
         {
             foreach (var (what, max) in limits)
             {

@@ -36,7 +36,14 @@ var (page, title, nodes) = settings.Subject switch
 };
 var baseline = settings.Contenders[0];
 var etcd = baseline.IsEtcd ? ", " + await Checkout.RunAsync(baseline.Build.Command[0], "--version") : "";
-if (!baseline.IsEtcd)
+if (settings.IsAlone)
+{
+    nodes = "Three nodes";
+    (page, title) = settings.Subject == Subject.LargeStore
+        ? ("restart", $"Restart with {settings.Keys:N0} keys")
+        : ("table", "Throughput and latency");
+}
+else if (!baseline.IsEtcd)
 {
     (page, title) = (page.Replace("etcd", "before"), title.Replace("etcd", "an earlier build"));
 }

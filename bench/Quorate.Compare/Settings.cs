@@ -25,6 +25,7 @@ internal sealed record Settings(
           --etcd PATH            etcd's executable; /usr/bin/etcd, or the one that `dotnet test` has unpacked
           --forms NAMES          folders in artifacts/package, or paths of prebuilt executables: aot,server
           --before PATH          compare with this build of Quorate instead of etcd; selects {PairedRows}
+          --alone                measure the forms without etcd; not with --tls or --growth
           --all                  all rows but the sustained one, instead of the main ones
           --sustained            add the row of sustained puts with periodic compaction
           --sustained-seconds N  its duration for each contender: 600
@@ -47,10 +48,16 @@ internal sealed record Settings(
           --before  every row keeps 90 % of its rate
           --tls     TLS keeps 80 % of the plaintext rate
           --large   aot, or an executable given by path, uses at most 200 MB of anonymous memory and twice the live data
-                    on disk, and restarts in a tenth of etcd's time
+                    on disk, and restarts in a tenth of etcd's time; with --alone, each form restarts within 1.5 s
         """;
 
     private const string PairedRows = "get-64,range-16,put-64";
+
+    /// <summary>Whether there is no baseline. Ratios are then to the first form.</summary>
+    public bool IsAlone { get; private init; }
+
+    /// <summary>The contenders other than the baseline.</summary>
+    public IReadOnlyList<Contender> Forms => [.. Contenders.Skip(IsAlone ? 0 : 1)];
 
     /// <exception cref="ArgumentException">An option is wrong, or names what is not there.</exception>
     public static Settings Read(Arguments arguments)
@@ -63,25 +70,30 @@ internal sealed record Settings(
             : arguments.Switch("--growth") ? (Subject.Growth, 10_000_000)
             : arguments.Switch("--tls") ? (Subject.TlsCost, 100_000)
             : (Subject.Throughput, 100_000);
-        var baseline = before.Length > 0
-            ? Prebuilt(before) with { Name = "before" }
-            : new Contender("etcd", Build.OfEtcd(etcd), IsNative: true) { IsEtcd = true };
+        var isPaired = before.Length > 0;
+        var isAlone = !isPaired && subject is Subject.Throughput or Subject.LargeStore && arguments.Switch("--alone");
+        Contender[] baseline = isAlone ? []
+            : isPaired ? [Prebuilt(before) with { Name = "before" }]
+            : [new Contender("etcd", Build.OfEtcd(etcd), IsNative: true) { IsEtcd = true }];
         var load = arguments.Text("--load", "");
         var cache = arguments.Text("--value-cache", "");
         string[] flags = cache.Length > 0 ? ["--value-cache-bytes", cache] : [];
         var settings = new Settings(
-            [baseline, .. forms.Select(form => Packaged(form) with { Flags = flags })],
+            [.. baseline, .. forms.Select(form => Packaged(form) with { Flags = flags })],
             subject,
-            ReadRows(arguments, isPaired: !baseline.IsEtcd && subject == Subject.Throughput),
+            ReadRows(arguments, isPaired && subject == Subject.Throughput),
             Math.Max(1, arguments.Number("--seconds", 2)),
             Math.Max(6, arguments.Number("--sustained-seconds", 600)),
-            Math.Max(1, arguments.Number("--rounds", subject == Subject.TlsCost || !baseline.IsEtcd ? 5 : 3)),
+            Math.Max(1, arguments.Number("--rounds", subject == Subject.TlsCost || isPaired ? 5 : 3)),
             Math.Max(1000, arguments.Number("--keys", keys)),
             arguments.Number("--port-base", 25_500),
             load.Length == 0 ? null
             : File.Exists(load) ? Path.GetFullPath(load)
             : throw new ArgumentException($"there is no load generator at {load}"),
-            arguments.Switch("--keep"));
+            arguments.Switch("--keep"))
+        {
+            IsAlone = isAlone,
+        };
         arguments.RefuseOthers();
         return subject != Subject.TlsCost || settings.Rows.Any(row => row.IsSecure)
             ? settings

@@ -43,7 +43,7 @@ internal sealed class Throughput(Settings settings, Report report)
     {
         var folder = Checkout.NewFolder("compare-certificates");
         var certificates = series[0].IsSecure
-            ? await new Certificates(settings.Contenders[1].Build, folder).IssueAsync()
+            ? await new Certificates(settings.Forms[0].Build, folder).IssueAsync()
             : null;
         Side[] sides = [.. settings.Contenders.Select((_, number) => new Side(settings, number, 3, certificates))];
         try
@@ -156,7 +156,7 @@ internal sealed class Throughput(Settings settings, Report report)
 
     private bool CheckPairedRatios()
     {
-        if (settings.Contenders[0].IsEtcd)
+        if (settings.IsAlone || settings.Contenders[0].IsEtcd)
         {
             return true;
         }

@@ -3,32 +3,21 @@ using System.Globalization;
 namespace Quorate.Eng;
 
 /// <summary>The options of a script: <c>--name value</c>, or <c>--name</c> alone for a switch.</summary>
-public sealed class Arguments
+public class Arguments
 {
     private readonly List<string> _left;
+    private readonly List<string> _known = [];
 
     public Arguments(IEnumerable<string> arguments) => _left = [.. arguments];
 
-    /// <summary>Reads all options of a script; false when one is wrong, which is told on standard error.</summary>
-    public static bool TryRead<T>(string[] words, string script, Func<Arguments, T> read, out T options)
-        where T : struct
-    {
-        try
-        {
-            var arguments = new Arguments(words);
-            options = read(arguments);
-            arguments.RefuseOthers();
-            return true;
-        }
-        catch (ArgumentException e)
-        {
-            Console.Error.WriteLine($"{script}: {e.Message}");
-            options = default;
-            return false;
-        }
-    }
+    /// <summary>The options that have been read, with their defaults.</summary>
+    public string Usage => string.Join('\n', _known.Select(option => $"  {option}"));
 
-    public bool Switch(string name) => _left.Remove(name);
+    public bool Switch(string name)
+    {
+        _known.Add(name);
+        return _left.Remove(name);
+    }
 
     public int Number(string name, int otherwise)
     {
@@ -40,6 +29,7 @@ public sealed class Arguments
 
     public string Text(string name, string otherwise)
     {
+        _known.Add($"{name} {(otherwise.Length > 0 ? otherwise : "...")}");
         var at = _left.IndexOf(name);
         if (at < 0)
         {

@@ -1,12 +1,23 @@
 namespace Quorate.Eng;
 
-/// <summary>An executable that nodes are started from: the words that their start line begins with.</summary>
+/// <summary>An executable that nodes are started from: the first words of their command line.</summary>
 public sealed record Build(IReadOnlyList<string> Command)
 {
     private const string InCheckout = "src/Quorate.Cli/bin/Release/net10.0";
 
-    /// <summary>The launcher of this checkout, which builds what is not built.</summary>
-    public static Build OfThisCheckout() => Serving(Path.Combine(Checkout.Root, "quorate"));
+    /// <summary>The Release build of this checkout, which may not exist yet.</summary>
+    public static Build Release => Serving("dotnet", Path.Combine(Checkout.Root, InCheckout, "quorate.dll"));
+
+    /// <summary>
+    /// What tests run: the executable in the variable QUORATE, which may be relative to the checkout, or else the build
+    /// next to the test assembly.
+    /// </summary>
+    public static Build UnderTest => Environment.GetEnvironmentVariable("QUORATE") is { Length: > 0 } path
+        ? At(Path.Combine(Checkout.Root, path))
+        : In(AppContext.BaseDirectory);
+
+    /// <summary>The path of Quorate's executable or assembly.</summary>
+    public string Executable => Command[^2];
 
     /// <summary>etcd, whose nodes take the same flags.</summary>
     public static Build OfEtcd(string path) => File.Exists(path)
@@ -41,18 +52,6 @@ public sealed record Build(IReadOnlyList<string> Command)
     public static Build At(string path) => !File.Exists(path) ? In(path)
         : path.EndsWith(".dll", StringComparison.Ordinal) ? Serving("dotnet", Path.GetFullPath(path))
         : Serving(Path.GetFullPath(path));
-
-    /// <summary>As <see cref="At"/>. Without a path, it builds this checkout and returns its launcher.</summary>
-    public static async Task<Build> AtOrOfThisCheckoutAsync(string path)
-    {
-        if (path.Length > 0)
-        {
-            return At(path);
-        }
-
-        await Checkout.RunAsync("./quorate", "--version");
-        return OfThisCheckout();
-    }
 
     /// <summary>The command line of another <c>quorate</c> command than <c>serve</c>.</summary>
     public string[] CommandLine(params string[] arguments) => [.. Command.SkipLast(1), .. arguments];

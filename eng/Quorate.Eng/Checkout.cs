@@ -33,6 +33,18 @@ public static class Checkout
             : throw new InvalidOperationException($"{program} ended with {process.ExitCode}:\n{output}");
     }
 
+    /// <summary>Runs a command in the root with this process's console, and returns whether it succeeded.</summary>
+    public static async Task<bool> RunAttachedAsync(string[] command)
+    {
+        using var process = Process.Start(new ProcessStartInfo(command[0], command[1..]) { WorkingDirectory = Root })!;
+        await process.WaitForExitAsync();
+        return process.ExitCode == 0;
+    }
+
+    /// <summary>Makes the Release build of a project.</summary>
+    public static Task BuildAsync(string project, params string[] options) =>
+        RunAsync("dotnet", ["build", project, "-c", "Release", "-v", "quiet", "--nologo", .. options]);
+
     private static string FindRoot()
     {
         for (var at = new DirectoryInfo(Environment.CurrentDirectory); at is not null; at = at.Parent)

@@ -4,7 +4,7 @@ using Grpc.Net.Client;
 
 namespace Quorate.Eng;
 
-/// <summary>Real nodes on loopback, three at first. Disposing it ends what is still running.</summary>
+/// <summary>Real nodes on loopback. Disposing it kills those that are still running.</summary>
 public sealed class Cluster : IAsyncDisposable
 {
     private readonly string _folder;
@@ -12,21 +12,14 @@ public sealed class Cluster : IAsyncDisposable
     private readonly Build _build;
     private readonly string _initialCluster;
     private volatile IReadOnlyList<ClusterNode> _nodes;
-    private readonly List<ClusterNode> _spares = [];
-    private int _made;
+    private readonly List<ClusterNode> _made = [];
 
-    /// <summary>Of this checkout, as its launcher builds it.</summary>
-    public Cluster(string folder, int portBase, int nodes = 3)
-        : this(folder, portBase, nodes, Build.OfThisCheckout())
-    {
-    }
-
-    /// <summary>Of some build. With certificates, clients and peers use mutual TLS.</summary>
+    /// <summary>Each node takes ten ports. With certificates, clients and peers use mutual TLS.</summary>
     public Cluster(string folder, int portBase, int nodes, Build build, Certificates? certificates = null)
     {
         (_folder, _portBase, _build, Certificates) = (folder, portBase, build, certificates);
         Client = new Client(TimeSpan.FromSeconds(15), certificates?.ClientOptions());
-        _nodes = [.. Enumerable.Range(0, nodes).Select(_ => Make())];
+        _nodes = [.. Enumerable.Range(0, nodes).Select(_ => MakeSpare())];
         _initialCluster = string.Join(',', Nodes.Select(node => $"{node.Name}={node.PeerUrl}"));
         AppDomain.CurrentDomain.ProcessExit += (_, _) => KillAll();
     }
@@ -48,7 +41,7 @@ public sealed class Cluster : IAsyncDisposable
     /// <summary>Processor time of all nodes so far.</summary>
     public TimeSpan ProcessorTime => Nodes.Aggregate(TimeSpan.Zero, (sum, node) => sum + node.ProcessorTime);
 
-    public void Start(ClusterNode node) =>
+    public ChildProcess Start(ClusterNode node) =>
         node.Start(["--initial-cluster", _initialCluster, .. Certificates?.FlagsFor(node.Name) ?? [], .. Flags]);
 
     /// <summary>A gRPC channel to one node, with a connection of its own.</summary>
@@ -66,8 +59,9 @@ public sealed class Cluster : IAsyncDisposable
     /// <summary>One more node, not started yet. It ends with the cluster.</summary>
     public ClusterNode MakeSpare()
     {
-        _spares.Add(Make());
-        return _spares[^1];
+        var (port, scheme) = (_portBase + (10 * _made.Count), Certificates is null ? "http" : "https");
+        _made.Add(new ClusterNode($"n{_made.Count + 1}", port, port + 1, _folder, _build, scheme));
+        return _made[^1];
     }
 
     /// <summary>Starts one more node, which belongs to no cluster until it is added.</summary>
@@ -81,11 +75,8 @@ public sealed class Cluster : IAsyncDisposable
     }
 
     /// <summary>A node that was started as a spare belongs to the cluster now, and one may have left it.</summary>
-    public void Replace(ClusterNode? gone, ClusterNode? come)
-    {
+    public void Replace(ClusterNode? gone, ClusterNode? come) =>
         _nodes = [.. _nodes.Where(node => node != gone), .. come is null ? Array.Empty<ClusterNode>() : [come]];
-        _spares.RemoveAll(node => node == come);
-    }
 
     /// <summary>Starts all nodes that are not running and waits until one leads.</summary>
     public async Task<ClusterNode> StartAllAsync()
@@ -103,12 +94,13 @@ public sealed class Cluster : IAsyncDisposable
         (await Task.WhenAll(Nodes.Select(node => node.StopAsync()))).All(well => well);
 
     /// <summary>kill -9 of all, within microseconds.</summary>
-    public void KillAll()
+    public void KillAll() => _made.ForEach(node => node.Kill());
+
+    /// <summary>Kills all nodes and waits until they have exited.</summary>
+    public Task KillAllAsync()
     {
-        foreach (var node in Nodes.Concat(_spares).Where(node => node.IsRunning))
-        {
-            node.Kill();
-        }
+        KillAll();
+        return Task.WhenAll(_made.Select(node => node.WaitForEndAsync()));
     }
 
     /// <summary>The node that leads, once it can take a write.</summary>
@@ -137,6 +129,7 @@ public sealed class Cluster : IAsyncDisposable
     {
         if (Nodes.FirstOrDefault(node => !node.IsRunning) is { } exited)
         {
+            await exited.WaitForEndAsync();
             var log = string.Join('\n', exited.ReadLog().TakeLast(3));
             throw new InvalidOperationException($"{exited.Name} has exited. Its log ends with:\n{log}");
         }
@@ -193,10 +186,14 @@ public sealed class Cluster : IAsyncDisposable
         return statuses.All(status => status!.Hash == statuses[0]!.Hash);
     }
 
-    /// <summary>Asks again and again until it is so; throws when the time is over.</summary>
-    public static async Task WaitAsync(string what, TimeSpan limit, Func<Task<bool>> isSo)
+    /// <summary>Polls a condition until it holds, or throws after the limit.</summary>
+    public static Task WaitAsync(string what, TimeSpan limit, Func<bool> holds) =>
+        WaitAsync(what, limit, () => Task.FromResult(holds()));
+
+    /// <summary>The same for an asynchronous condition.</summary>
+    public static async Task WaitAsync(string what, TimeSpan limit, Func<Task<bool>> holds)
     {
-        for (var clock = Stopwatch.StartNew(); !await isSo();)
+        for (var clock = Stopwatch.StartNew(); !await holds();)
         {
             if (clock.Elapsed > limit)
             {
@@ -209,15 +206,8 @@ public sealed class Cluster : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        KillAll();
-        await Task.WhenAll(Nodes.Concat(_spares).Select(node => node.WaitForEndAsync()));
+        await KillAllAsync();
+        _made.ForEach(node => node.ReleaseProcess());
         await Client.DisposeAsync();
-    }
-
-    private ClusterNode Make()
-    {
-        var at = _made++;
-        var port = _portBase + (10 * at);
-        return new ClusterNode($"n{at + 1}", port, port + 1, _folder, _build, Certificates is null ? "http" : "https");
     }
 }

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Globalization;
 
 namespace Quorate.Eng;
@@ -7,8 +6,10 @@ namespace Quorate.Eng;
 public sealed class ClusterNode(
     string name, int clientPort, int peerPort, string folder, Build build, string scheme = "http")
 {
+    private const int Sigterm = 15;
     private readonly string _log = Path.Combine(folder, name + ".log");
-    private Process? _process;
+    private readonly List<string> _earlierLines = [];
+    private volatile ChildProcess? _process;
 
     public string Name { get; } = name;
 
@@ -27,10 +28,10 @@ public sealed class ClusterNode(
     /// <summary>What it runs from its next start on.</summary>
     public Build Build { get; set; } = build;
 
-    public bool IsRunning => _process is { HasExited: false };
+    public bool IsRunning => _process is { IsRunning: true };
 
     /// <summary>Starts it with its own name, directory and addresses, and more flags.</summary>
-    public void Start(IEnumerable<string> more)
+    public ChildProcess Start(IEnumerable<string> more)
     {
         string[] arguments =
         [
@@ -39,52 +40,57 @@ public sealed class ClusterNode(
             "--listen-peer-urls", ListenPeerUrl ?? PeerUrl, "--initial-advertise-peer-urls", PeerUrl, .. more,
         ];
 
-        // The shell only opens the log and then becomes the build's command, which becomes the node: one process id.
-        const string script = """log=$1; shift; exec "$@" </dev/null >>"$log" 2>&1""";
-        _process = Process.Start("sh", ["-c", script, "sh", _log, .. Build.Command, .. arguments]);
+        ReleaseProcess();
+        Directory.CreateDirectory(folder);
+        return _process = new ChildProcess([.. Build.Command, .. arguments], logFile: _log);
     }
 
     /// <summary>kill -9.</summary>
     public void Kill() => _process?.Kill();
 
-    /// <summary>SIGSTOP: it does nothing until <see cref="ContinueAsync"/>, and its connections stay.</summary>
-    public Task PauseAsync() => SignalAsync("-STOP");
+    /// <summary>Kills it and waits until it has exited.</summary>
+    public Task KillAsync()
+    {
+        Kill();
+        return WaitForEndAsync();
+    }
+
+    /// <summary>SIGSTOP: it does nothing until <see cref="Continue"/>, and its connections stay open.</summary>
+    public void Pause() => _process!.Signal(OperatingSystem.IsLinux() ? 19 : 17);
 
     /// <summary>SIGCONT.</summary>
-    public Task ContinueAsync() => SignalAsync("-CONT");
+    public void Continue() => _process!.Signal(OperatingSystem.IsLinux() ? 18 : 19);
 
-    /// <summary>SIGTERM, then waits; false if it had to be killed or did not end with 0.</summary>
+    /// <summary>Sends SIGTERM and waits. Returns false if it had to be killed or did not exit with 0.</summary>
     public async Task<bool> StopAsync()
     {
-        if (_process is null || _process.HasExited)
+        if (_process is not { IsRunning: true } process)
         {
             return true;
         }
 
-        await SignalAsync("-TERM");
-        using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(20));
-        await _process.WaitForExitAsync(limit.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (!_process.HasExited)
+        process.Signal(Sigterm);
+        try
         {
-            _process.Kill();
+            return await process.AwaitExitAsync(TimeSpan.FromSeconds(20)) == 0;
+        }
+        catch (TimeoutException)
+        {
+            await KillAsync();
             return false;
         }
-
-        return _process.ExitCode == 0;
     }
 
-    private Task SignalAsync(string signal) =>
-        Checkout.RunAsync("kill", signal, _process!.Id.ToString(CultureInfo.InvariantCulture));
-
-    public Task WaitForEndAsync() => _process?.WaitForExitAsync() ?? Task.CompletedTask;
+    /// <summary>Waits until it has exited and its log is complete.</summary>
+    public Task WaitForEndAsync() => _process?.AwaitExitAsync() ?? Task.CompletedTask;
 
     /// <summary>Processor time so far, in user and kernel mode.</summary>
     public TimeSpan ProcessorTime
     {
         get
         {
-            _process!.Refresh();
-            return _process.TotalProcessorTime;
+            _process!.Process.Refresh();
+            return _process.Process.TotalProcessorTime;
         }
     }
 
@@ -93,19 +99,19 @@ public sealed class ClusterNode(
     {
         get
         {
-            _process!.Refresh();
-            return _process.WorkingSet64;
+            _process!.Process.Refresh();
+            return _process.Process.WorkingSet64;
         }
     }
 
-    /// <summary>Bytes that it has handed to the system to be written to a disk so far, as Linux counts them.</summary>
-    public long WrittenBytes => long.Parse(
-        File.ReadLines($"/proc/{_process!.Id}/io").Select(line => line.Split(' '))
+    /// <summary>The bytes that it has written to disk so far. Only Linux counts them.</summary>
+    public long WrittenBytes => !OperatingSystem.IsLinux() ? 0 : long.Parse(
+        File.ReadLines($"/proc/{_process!.Pid}/io").Select(line => line.Split(' '))
             .First(words => words[0] == "write_bytes:")[1],
         CultureInfo.InvariantCulture);
 
     /// <summary>Anonymous memory in bytes, resident or swapped out; 0 if it is not running.</summary>
-    public long AnonymousBytes => _process is null ? 0 : MemoryLimit.AnonymousBytes(_process);
+    public long AnonymousBytes => _process is null ? 0 : MemoryLimit.AnonymousBytes(_process.Process);
 
     /// <summary>The size of the WAL, Quorate's or etcd's.</summary>
     public long LogBytes => SizeOf(Path.Combine(Data, "wal")) + SizeOf(Path.Combine(Data, "member", "wal"));
@@ -124,7 +130,15 @@ public sealed class ClusterNode(
     }
 
     /// <summary>The lines that it has logged so far, over all its starts.</summary>
-    public IReadOnlyList<string> ReadLog() => File.ReadAllLines(_log);
+    public IReadOnlyList<string> ReadLog() => [.. _earlierLines, .. _process?.Lines ?? []];
+
+    internal void ReleaseProcess()
+    {
+        var process = _process;
+        _process = null;
+        process?.Dispose();
+        _earlierLines.AddRange(process?.Lines ?? []);
+    }
 
     // A running node may delete a file after it was listed.
     private static long SizeOf(string path) => new DirectoryInfo(path) is { Exists: true } directory

@@ -6,7 +6,7 @@ namespace Quorate.Eng;
 /// <summary>Runs <c>bench/Quorate.Load</c> as a process of its own and reads its result.</summary>
 public sealed class LoadTool
 {
-    private const string Assembly = "bench/Quorate.Load/bin/Release/net10.0/Quorate.Load.dll";
+    public const string Assembly = "bench/Quorate.Load/bin/Release/net10.0/Quorate.Load.dll";
 
     private readonly Cluster _cluster;
     private readonly string[] _command;
@@ -16,12 +16,13 @@ public sealed class LoadTool
     /// <summary>Builds it first, so that building is not measured.</summary>
     public static async Task<LoadTool> BuildAsync(Cluster cluster)
     {
-        await Checkout.RunAsync("dotnet", "build", "bench/Quorate.Load", "-c", "Release", "-v", "quiet", "--nologo");
+        await Checkout.BuildAsync("bench/Quorate.Load");
         return new LoadTool(cluster, "dotnet", Assembly);
     }
 
-    /// <summary>The tool as an executable that was published before.</summary>
-    public static LoadTool Published(string executable, Cluster cluster) => new(cluster, executable);
+    /// <summary>The tool as a prebuilt executable or assembly.</summary>
+    public static LoadTool Published(string executable, Cluster cluster) =>
+        new(cluster, Path.GetExtension(executable) == ".dll" ? ["dotnet", executable] : [executable]);
 
     /// <summary>The same tool against another cluster.</summary>
     public LoadTool For(Cluster other) => new(other, _command);

@@ -34,6 +34,13 @@ public sealed class Writers(Cluster cluster, int connections, string prefix)
         await _running;
     }
 
+    /// <summary>Waits until this many more writes are acknowledged.</summary>
+    public Task WaitForMoreAsync(int writes)
+    {
+        var wanted = Acknowledged + writes;
+        return Cluster.WaitAsync($"{writes} more writes", TimeSpan.FromMinutes(2), () => Acknowledged >= wanted);
+    }
+
     /// <summary>Holds the writers back once their requests in flight are answered.</summary>
     public void Pause() => _gate.Close();
 

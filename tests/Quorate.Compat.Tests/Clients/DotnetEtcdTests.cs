@@ -18,7 +18,7 @@ public sealed class DotnetEtcdTests : IAsyncLifetime
     private readonly Cluster _cluster;
 
     public DotnetEtcdTests() =>
-        _cluster = new Cluster(_folder, FreePorts.TakeRow(30), 3, Build.In(AppContext.BaseDirectory));
+        _cluster = new Cluster(_folder, FreePorts.TakeRow(30), 3, Build.UnderTest);
 
     public Task InitializeAsync() => _cluster.StartAllAsync();
 

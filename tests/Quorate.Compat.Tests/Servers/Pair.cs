@@ -35,11 +35,11 @@ public abstract class Pair(int members, params string[] flags) : IAsyncLifetime
         var ports = FreePorts.TakeRow(2 * portsEach);
         _etcd = NewCluster("etcd", ports, Build.OfEtcd(EtcdPrograms.Etcd));
         _etcd.Flags = ["--logger", "zap", "--log-level", "error", "--unsafe-no-fsync", .. flags];
-        _quorate = NewCluster("quorate", ports + portsEach, Build.In(AppContext.BaseDirectory));
+        _quorate = NewCluster("quorate", ports + portsEach, Build.UnderTest);
         _quorate.Flags = flags;
         foreach (var cluster in new[] { _etcd, _quorate })
         {
-            cluster.Nodes.ToList().ForEach(cluster.Start);
+            cluster.Nodes.ToList().ForEach(node => cluster.Start(node));
             await cluster.WaitForHealthAsync(Patience);
         }
 

@@ -1,0 +1,63 @@
+using System.Diagnostics;
+
+namespace Quorate.Checks;
+
+/// <summary>Runs every fault check in its own process, so that a failed one leaves no load behind.</summary>
+internal sealed class AllChecks(CheckContext context) : ICheck
+{
+    private const int PortsEach = 200;
+
+    // The short forms mostly wait for timers. The full forms have latency limits, so they need the whole machine.
+    private readonly int _parallel = Math.Max(1, context.Number("--parallel", 1, whenShort: 2));
+    private readonly string _old = context.Text("--old", "");
+    private readonly TimeSpan _limit = TimeSpan.FromMinutes(context.Size(120, whenShort: 10));
+    private int _passed, _failed, _skipped;
+
+    public async Task<bool> RunAsync()
+    {
+        var runs = from command in Commands.FaultChecks
+                   from options in VariantsOf(command)
+                   select (Command: command, Options: options);
+        await Parallel.ForEachAsync(
+            runs.Index(),
+            new ParallelOptions { MaxDegreeOfParallelism = _parallel },
+            async (run, _) => Console.WriteLine(await RunAsync(run.Item.Command, run.Item.Options, run.Index)));
+        Console.WriteLine($"{_passed} passed, {_failed} failed, {_skipped} skipped");
+        return _failed == 0;
+    }
+
+    private string[][] VariantsOf(Command command) => command.Name switch
+    {
+        "upgrade" when _old.Length > 0 => [["--old", _old]],
+        "rot" => [["--lone"], ["--cluster"]],
+        "full-disk" => [[], ["--leader"]],
+        "kill-leader" => [[], ["--in-order"]],
+        "large-store" => [["--restore"]],
+        _ => [[]],
+    };
+
+    private async Task<string> RunAsync(Command command, string[] options, int number)
+    {
+        var name = string.Join(' ', [command.Name, .. options]);
+        string[] words =
+        [
+            .. options, "--build", context.Build.Executable, .. context.IsShort ? ["--short"] : Array.Empty<string>(),
+            "--port-base", $"{context.PortBase + (PortsEach * number)}",
+        ];
+        if (await command.Create(new CheckContext(command, words)).FindSkipReasonAsync() is { } reason)
+        {
+            Interlocked.Increment(ref _skipped);
+            return $"SKIPPED {name}: {reason}";
+        }
+
+        var clock = Stopwatch.StartNew();
+        using var process = new ChildProcess([.. Commands.Self, command.Name, .. words]);
+        var exit = process.AwaitExitAsync(_limit);
+        await ((Task)exit).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        var passed = exit.IsCompletedSuccessfully && await exit == 0;
+        Interlocked.Increment(ref passed ? ref _passed : ref _failed);
+        var time = $"{(exit.IsFaulted ? "timed out after " : "")}{clock.Elapsed.TotalSeconds:F0} s";
+        return $"{(passed ? "passed" : "FAILED")} {name} ({time})"
+            + (passed && context.IsShort ? "" : $"\n{process.Output}\n");
+    }
+}

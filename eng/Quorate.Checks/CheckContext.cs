@@ -1,0 +1,104 @@
+using System.Collections.Concurrent;
+
+namespace Quorate.Checks;
+
+/// <summary>One run of a check: its options, its folder and its clusters.</summary>
+internal sealed class CheckContext : Arguments
+{
+    private readonly ConcurrentQueue<Cluster> _clusters = [];
+    private readonly bool _mustBuild;
+
+    public CheckContext(Command command, string[] words)
+        : base(words)
+    {
+        Words = words;
+        Folder = Path.Combine(Checkout.Root, "artifacts", command.Name, $"{Environment.ProcessId}");
+        IsShort = (command.Name == "all" || Commands.FaultChecks.Contains(command)) && Switch("--short");
+        if (command.PortBase != 0)
+        {
+            var path = Text("--build", command.Name switch
+            {
+                "upgrade" => Text("--new", ""),
+                "dotnext" => Path.Combine(Checkout.Root, "artifacts/package/server"),
+                _ => "",
+            });
+            _mustBuild = path.Length == 0;
+            Build = _mustBuild ? Build : Build.At(path);
+            PortBase = Number("--port-base", command.PortBase);
+        }
+    }
+
+    /// <summary>The options as they were given.</summary>
+    public string[] Words { get; }
+
+    /// <summary>The short form does less work, and no speed or latency limit applies to it.</summary>
+    public bool IsShort { get; }
+
+    public Build Build { get; } = Build.Release;
+
+    public int PortBase { get; }
+
+    /// <summary>Holds the nodes' directories and logs. It is deleted if the check passes.</summary>
+    public string Folder { get; }
+
+    public int Size(int full, int whenShort) => IsShort ? whenShort : full;
+
+    public int Number(string name, int full, int whenShort) => Number(name, Size(full, whenShort));
+
+    /// <summary>Reads <c>--only</c>, and returns the parts to run.</summary>
+    public string[] Parts(params string[] names) => Text("--only", "") switch
+    {
+        "" => names,
+        var name when names.Contains(name) => [name],
+        _ => throw new ArgumentException($"--only accepts {string.Join(", ", names)}."),
+    };
+
+    /// <summary>A cluster that is not started yet. It is killed when the check ends, if not before.</summary>
+    public Cluster NewCluster(
+        int nodes, string subfolder = "", int portOffset = 0, Build? build = null, Certificates? certificates = null)
+    {
+        var cluster = new Cluster(
+            Path.Combine(Folder, subfolder), PortBase + portOffset, nodes, build ?? Build, certificates);
+        _clusters.Enqueue(cluster);
+        return cluster;
+    }
+
+    public async Task<bool> RunAsync(ICheck check)
+    {
+        var passed = false;
+        DeleteFolder();
+        try
+        {
+            if (_mustBuild)
+            {
+                await Checkout.BuildAsync("src/Quorate.Cli");
+            }
+
+            passed = await check.RunAsync();
+        }
+        catch (Exception e)
+        {
+            Console.WriteLine(e);
+        }
+
+        await Task.WhenAll(_clusters.Select(cluster => cluster.DisposeAsync().AsTask()));
+        if (passed && !_clusters.IsEmpty)
+        {
+            DeleteFolder();
+        }
+        else if (!passed && Directory.Exists(Folder))
+        {
+            Console.WriteLine($"FAILED. The logs and data are in {Folder}.");
+        }
+
+        return passed;
+    }
+
+    private void DeleteFolder()
+    {
+        if (Directory.Exists(Folder))
+        {
+            Directory.Delete(Folder, recursive: true);
+        }
+    }
+}

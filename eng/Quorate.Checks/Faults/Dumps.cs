@@ -1,0 +1,79 @@
+using System.Diagnostics;
+using System.Security.Cryptography;
+using System.Text;
+
+namespace Quorate.Checks;
+
+/// <summary>
+/// Loads random pairs of 1 KiB as JSON lines, saves them as XML, loads that over the wiped store, and saves JSON lines
+/// again, in a shell whose heap is smaller than the data. The last file must equal the first.
+/// </summary>
+internal sealed class Dumps(CheckContext context) : ICheck
+{
+    private readonly int _mib = context.Number("--mib", 100, whenShort: 50);
+    private readonly int _heapMiB = context.Number("--heap-mib", 48);
+    private readonly Cluster _cluster = context.NewCluster(nodes: 3);
+
+    public async Task<bool> RunAsync()
+    {
+        await _cluster.StartAllAsync();
+        File.WriteAllLines(
+            Path.Combine(context.Folder, "first.jsonl"), Enumerable.Range(0, _mib * 1024).Select(LineOf));
+        string[] commands =
+            ["kvload -R first.jsonl", "kvsave between.xml", "kvload -R between.xml", "kvsave last.jsonl"];
+        foreach (var (i, command) in commands.Index())
+        {
+            if (!await RunShellAsync(command, _cluster.Nodes[i % 3]))
+            {
+                return false;
+            }
+        }
+
+        if (HashOf("first.jsonl") != HashOf("last.jsonl") || !await _cluster.HashesAgreeAsync(TimeSpan.FromMinutes(1)))
+        {
+            Console.WriteLine("the files or the nodes DIFFER");
+            return false;
+        }
+
+        Console.WriteLine("the last file is the first, and the nodes' hashes agree");
+        return true;
+    }
+
+    private static string LineOf(int number)
+    {
+        var key = Convert.ToBase64String(Encoding.ASCII.GetBytes($"dump/{number:d9}"));
+        return $$"""{"key":"{{key}}","value":"{{Convert.ToBase64String(RandomNumberGenerator.GetBytes(1024))}}"}""";
+    }
+
+    private string HashOf(string name)
+    {
+        using var file = File.OpenRead(Path.Combine(context.Folder, name));
+        return Convert.ToHexString(SHA256.HashData(file));
+    }
+
+    private async Task<bool> RunShellAsync(string command, ClusterNode node)
+    {
+        var words = context.Build.CommandLine("shell", "-n", "-c", command, "--endpoints", node.Url);
+        var (clock, peak) = (Stopwatch.StartNew(), 0L);
+        using var shell = Process.Start(new ProcessStartInfo(words[0], words[1..])
+        {
+            WorkingDirectory = context.Folder,
+            Environment = { ["DOTNET_GCHeapHardLimit"] = $"{(long)_heapMiB << 20:x}" },
+        })!;
+        try
+        {
+            for (; !shell.WaitForExit(50); shell.Refresh())
+            {
+                peak = Math.Max(peak, shell.PeakWorkingSet64);
+            }
+        }
+        catch (InvalidOperationException)
+        {
+            // It exited between the two calls.
+            await shell.WaitForExitAsync();
+        }
+
+        Console.WriteLine($"{command} at {node.Name}: {clock.Elapsed.TotalSeconds:F1} s, {peak >> 20} MiB resident");
+        return shell.ExitCode == 0;
+    }
+}

@@ -1,0 +1,329 @@
+using System.Diagnostics;
+using System.Globalization;
+using System.Text;
+
+namespace Quorate.Checks;
+
+/// <summary>
+/// Damages each kind of file of a node, once while it runs and once while it is stopped. A member of a cluster under
+/// load must come back with everything. It is killed after damage while it runs, since many files are read only at
+/// startup. A lone node must repair what it still has in memory, never return a wrong value, and otherwise name the
+/// damage.
+/// </summary>
+internal sealed class Rot(CheckContext context) : ICheck
+{
+    private const string Segments = "snapshots*/*.seg";
+    private const string MarkedKey = "marked";
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
+
+    // A negative offset counts from the end of what is written. Files that startup does not need, such as the log below
+    // the newest snapshot, may be damaged without a report.
+    private static readonly Kind[] Kinds =
+    [
+        new("log, oldest segment", "wal*/*.wal", (path, _) => Flip(path, 4096 + 200))
+        {
+            IsOldest = true, BytesMin = 4297,
+        },
+        new("log, newest entries", "wal*/*.wal", (path, _) => Flip(path, -50_000)) { BytesMin = 50_000 },
+        new("log, slots", "wal*/slots", (path, _) => Flip(path, 20)),
+        new("identity", "identity", (path, _) => Flip(path, 20)),
+        new("peers", "peers*", (path, _) => Flip(path, 20)),
+        new("snapshot root", "snapshots*/*.snap", (path, _) => Flip(path, -100)) { IsInMemory = true },
+        new("segment index", Segments, (path, _) => Flip(path, -1)) { IsInMemory = true },
+        new("segment value", Segments, (path, value) => Flip(path, Find(path, value))) { IsValue = true },
+        new("segment truncated", Segments, (path, _) => Truncate(path)),
+        new("segment missing", Segments, (path, _) => File.Delete(path)) { IsInMemory = true },
+    ];
+
+    private readonly List<(Kind Kind, bool IsRunning)> _cases = SelectCases(context.Text("--only", ""));
+    private readonly int _connections = context.Number("--connections", 8);
+    private readonly int _snapshotCount = context.Size(2000, whenShort: 400);
+    private readonly bool _skipsLone = context.Switch("--cluster");
+    private readonly bool _skipsCluster = context.Switch("--lone");
+
+    public Task<string?> FindSkipReasonAsync() => Prerequisites.UnixAsync();
+
+    public async Task<bool> RunAsync()
+    {
+        return (_skipsCluster || await RunClusterAsync()) & (_skipsLone || await RunLoneAsync());
+    }
+
+    private static List<(Kind Kind, bool IsRunning)> SelectCases(string only) =>
+        Array.FindAll(Kinds, kind => kind.Name.Contains(only, StringComparison.Ordinal)) is { Length: > 0 } kinds
+            ? [.. from kind in kinds from isRunning in (bool[])[true, false] select (kind, isRunning)]
+            : throw new ArgumentException($"--only accepts {string.Join("; ", Kinds.Select(kind => kind.Name))}.");
+
+    private async Task<bool> RunClusterAsync()
+    {
+        await using var cluster = context.NewCluster(nodes: 3);
+        cluster.Flags = ["--snapshot-count", $"{_snapshotCount}"];
+        await cluster.StartAllAsync();
+        var writers = new Writers(cluster, _connections, "write");
+        writers.Start();
+        await writers.WaitForMoreAsync(5 * _snapshotCount);
+
+        var areBack = true;
+        Console.WriteLine("| file | member was | damaged files | its log | caught up after, s | gap of writes, ms |");
+        Console.WriteLine("|---|---|---|---|---|---|");
+        foreach (var (kind, isRunning) in _cases)
+        {
+            areBack &= await DamageMemberAsync(cluster, writers, kind, isRunning);
+        }
+
+        await writers.StopAsync();
+        var lost = await Checker.FindLostAsync(cluster, writers.List);
+        var agree = await cluster.HashesAgreeAsync(Patience);
+        Console.WriteLine($"\n{writers.Counts}; {lost.Count:N0} lost; hashes {(agree ? "equal" : "DIFFERENT")}\n");
+        return areBack && agree && lost.Count == 0;
+    }
+
+    private async Task<bool> DamageMemberAsync(Cluster cluster, Writers writers, Kind kind, bool isRunning)
+    {
+        var leader = await cluster.WaitForLeaderAsync(Patience);
+        var hurt = cluster.Nodes.First(node => node != leader);
+        var value = await MarkAsync(cluster, leader);
+        await Cluster.WaitAsync(kind.Name, Patience, () => Choose(hurt, kind, value) is not null);
+        var (logged, moment) = (hurt.ReadLog().Count, Stopwatch.GetTimestamp());
+        if (!isRunning)
+        {
+            await hurt.StopAsync();
+        }
+
+        await DamageAsync(hurt, kind, value);
+        if (isRunning)
+        {
+            await writers.WaitForMoreAsync(3 * _snapshotCount / 2);
+            await ReadAsync(cluster, hurt, value);
+            await hurt.KillAsync();
+        }
+
+        var clock = Stopwatch.StartNew();
+        cluster.Start(hurt);
+        var isBack = await EndsInTimeAsync(cluster.WaitForCaughtUpAsync(hurt, leader, Patience))
+            && await EndsInTimeAsync(Cluster.WaitAsync("repair", Patience, () => ReadAsync(cluster, hurt, value)));
+        var after = clock.Elapsed;
+        await writers.WaitForMoreAsync(_snapshotCount / 2);
+        var status = await cluster.Client.StatusAsync(hurt.Url);
+        Console.WriteLine(
+            $"| {kind.Name} | {(isRunning ? "running" : "stopped")} | {status?.Damaged} "
+            + $"| {FindReport(hurt, logged) ?? "nothing"} | {(isBack ? $"{after.TotalSeconds:F1}" : "NEVER")} "
+            + $"| {writers.LongestGapSince(moment).TotalMilliseconds:F0} |");
+        writers.ForgetTimes();
+        return isBack;
+    }
+
+    // Each case gets a copy of one directory with several segments. They run in parallel, because the scrubber takes
+    // half a minute to get to the files.
+    private async Task<bool> RunLoneAsync()
+    {
+        await using var origin = NewLone(0);
+        var node = await origin.StartAllAsync();
+        var value = await MarkAsync(origin, node);
+        var marked = (await origin.Client.StatusAsync(node.Url))!.Applied;
+        var writers = new Writers(origin, _connections, "write");
+        writers.Start();
+        await origin.WriteUntilTrimmedAsync(node, marked, Patience);
+        await writers.StopAsync();
+
+        // This ends with a checkpoint. Otherwise one may follow the next startup, and replace the damaged file.
+        var compact = context.Build.CommandLine("compact", "--physical", "--endpoints", node.Url);
+        await Checkout.RunAsync(compact[0], compact[1..]);
+        await origin.StopAllAsync();
+
+        var rows = await Task.WhenAll(_cases
+            .Where(static one => one.Kind.Pattern.StartsWith("snapshots", StringComparison.Ordinal))
+            .Select(async (one, number) =>
+            {
+                await using var lone = NewLone(number + 1);
+                Directory.GetParent(lone.Nodes[0].Data)!.Create();
+                await Checkout.RunAsync("cp", "-a", node.Data, lone.Nodes[0].Data);
+                var (result, isGood) = await DamageLoneAsync(lone, one.Kind, one.IsRunning, value, writers);
+                return (IsGood: isGood, Text: $"| {one.Kind.Name} | {(one.IsRunning ? "running" : "stopped")} "
+                    + $"| {(isGood ? "" : "WRONG: ")}{result} | {FindReport(lone.Nodes[0], 0) ?? "nothing"} |");
+            }));
+        Console.WriteLine("| file | lone node was | after a restart it | its log |\n|---|---|---|---|");
+        Console.WriteLine(string.Join('\n', rows.Select(static row => row.Text)));
+        return rows.All(static row => row.IsGood);
+
+        Cluster NewLone(int number)
+        {
+            var lone = context.NewCluster(nodes: 1, $"lone-{number}", portOffset: 30 + (2 * number));
+            lone.Flags = ["--snapshot-count", "2000"];
+            return lone;
+        }
+    }
+
+    private async Task<(string Result, bool IsGood)> DamageLoneAsync(
+        Cluster lone, Kind kind, bool isRunning, string value, Writers writers)
+    {
+        var node = lone.Nodes[0];
+        if (isRunning)
+        {
+            await lone.StartAllAsync();
+        }
+
+        await DamageAsync(node, kind, value);
+        if (isRunning)
+        {
+            if (!await EndsInTimeAsync(
+                Cluster.WaitAsync("report", Patience, () => FindReport(node, 0) is not null)))
+            {
+                return ("had not noticed", false);
+            }
+
+            await Cluster.WaitAsync($"repair of {kind.Name}", Patience, () => !kind.IsInMemory || HasRepaired(node));
+            await node.StopAsync();
+        }
+
+        var logged = isRunning ? node.ReadLog().Count : 0;
+        lone.Start(node);
+        await Cluster.WaitAsync("startup or exit", Patience, async () =>
+            !node.IsRunning || await lone.Client.StatusAsync(node.Url) is { IsLeader: true });
+        if (!node.IsRunning)
+        {
+            await node.WaitForEndAsync();
+            return ("exits", FindReport(node, logged) is not null && !kind.IsValue && !(isRunning && kind.IsInMemory));
+        }
+
+        var lost = (await Checker.FindLostAsync(lone, writers.List.TakeLast(500))).Count;
+        if (await ReadAsync(lone, node, value))
+        {
+            return (lost == 0 ? "has everything" : $"has lost {lost} keys", lost == 0 && !kind.IsValue);
+        }
+
+        value = await MarkAsync(lone, node);
+        await lone.Client.CompactAsync(node.Url);
+        return ("serves the other keys; the damaged one can be overwritten",
+            lost == 0 && kind.IsValue && await ReadAsync(lone, node, value));
+    }
+
+    // Writes a value that can be found in the files.
+    private async Task<string> MarkAsync(Cluster cluster, ClusterNode node)
+    {
+        var value = $"{Guid.NewGuid()}";
+        await Cluster.WaitAsync("marked value", Patience, async () =>
+            await cluster.Client.PutAsync(node.Url, MarkedKey, value) == Outcome.Acknowledged);
+        return value;
+    }
+
+    // Returns whether the read succeeded. A wrong value fails the check.
+    private static async Task<bool> ReadAsync(Cluster cluster, ClusterNode node, string value)
+    {
+        try
+        {
+            var found = await cluster.Client.GetAsync(node.Url, MarkedKey);
+            return found == value ? true : throw new InvalidDataException($"{node.Name} returned {found} for {value}.");
+        }
+        catch (Exception e) when (e is HttpRequestException or TaskCanceledException)
+        {
+            return false;
+        }
+    }
+
+    // A running node may replace a file at any time.
+    private Task DamageAsync(ClusterNode node, Kind kind, string value) => Cluster.WaitAsync(kind.Name, Patience, () =>
+    {
+        try
+        {
+            var path = Choose(node, kind, value);
+            if (path is not null)
+            {
+                kind.Damage(path, value);
+            }
+
+            return path is not null;
+        }
+        catch (FileNotFoundException)
+        {
+            return false;
+        }
+    });
+
+    private static string? Choose(ClusterNode node, Kind kind, string value)
+    {
+        try
+        {
+            var files = node.FindFiles(kind.Pattern).Select(static file => file.FullName)
+                .GroupBy(path => GenerationOf(node, path)).MaxBy(static generation => generation.Key)?
+                .Order(StringComparer.Ordinal).ToList() ?? [];
+            return kind.Pattern == Segments ? files.FindLast(path => Find(path, value) >= 0)
+                : kind.IsOldest ? files.Find(path => WrittenBytes(path) >= kind.BytesMin)
+                : files.FindLast(path => WrittenBytes(path) >= kind.BytesMin);
+        }
+        catch (FileNotFoundException)
+        {
+            return null;
+        }
+    }
+
+    private static string? FindReport(ClusterNode node, int skipped) =>
+        node.ReadLog().Skip(skipped).FirstOrDefault(static line => line.Contains("damage", StringComparison.Ordinal));
+
+    private static bool HasRepaired(ClusterNode node) => node.ReadLog()
+        .SkipWhile(static line => !line.Contains("damage", StringComparison.Ordinal))
+        .Any(static line => line.Contains("Saved a snapshot", StringComparison.Ordinal));
+
+    // A member that has restarted with an empty log keeps its old files, and writes beside them: wal, then wal-2.
+    private static int GenerationOf(ClusterNode node, string path)
+    {
+        var first = Path.GetRelativePath(node.Data, path).Split('/')[0];
+        return int.TryParse(first.Split('-')[^1], CultureInfo.InvariantCulture, out var generation) ? generation : 1;
+    }
+
+    private static FileStream Open(string path) => new(path, FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite);
+
+    private static byte[] ReadAll(string path)
+    {
+        using var file = Open(path);
+        var bytes = new byte[file.Length];
+        file.ReadExactly(bytes);
+        return bytes;
+    }
+
+    private static int Find(string path, string value) =>
+        ReadAll(path).AsSpan().IndexOf(Encoding.ASCII.GetBytes(value));
+
+    // WAL segments are preallocated with zeros.
+    private static long WrittenBytes(string path) => ReadAll(path).AsSpan().LastIndexOfAnyExcept((byte)0) + 1;
+
+    private static void Flip(string path, long offset)
+    {
+        using var file = Open(path);
+        file.Position = offset = offset >= 0 ? offset : WrittenBytes(path) + offset;
+        var old = file.ReadByte();
+        file.Position = offset;
+        file.WriteByte((byte)(old ^ 1));
+    }
+
+    private static void Truncate(string path)
+    {
+        using var file = Open(path);
+        file.SetLength(file.Length / 2);
+    }
+
+    private static async Task<bool> EndsInTimeAsync(Task wait)
+    {
+        try
+        {
+            await wait;
+            return true;
+        }
+        catch (TimeoutException)
+        {
+            return false;
+        }
+    }
+
+    /// <summary>A way to damage a file. The action gets its path and the marked value.</summary>
+    private sealed record Kind(string Name, string Pattern, Action<string, string> Damage)
+    {
+        public bool IsOldest { get; init; }
+
+        public long BytesMin { get; init; } = 21;
+
+        /// <summary>Whether a running node can rewrite the file from memory, or from its open handle.</summary>
+        public bool IsInMemory { get; init; }
+
+        public bool IsValue { get; init; }
+    }
+}

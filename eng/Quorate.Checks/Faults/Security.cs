@@ -1,0 +1,353 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
+using System.Net.Security;
+using System.Net.Sockets;
+using System.Security.Authentication;
+using System.Security.Cryptography.X509Certificates;
+using Google.Protobuf;
+using Grpc.Core;
+using Grpc.Net.Client;
+using Quorate.Eng.Etcd;
+using Quorate.Protocol;
+
+namespace Quorate.Checks;
+
+/// <summary>
+/// Checks that three nodes with mutual TLS and authentication keep serving.
+/// rotation: all certificates are replaced four times under load. No request may fail.
+/// storm: bad logins and stalled handshakes for --seconds. The leader must stay, and a good client's p99 must be within
+/// 5x of its quiet p99.
+/// </summary>
+internal sealed class Security(CheckContext context) : ICheck
+{
+    private const int SlowdownMax = 5;
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
+    private readonly string[] _parts = context.Parts("rotation", "storm");
+    private readonly int _seconds = Math.Max(1, context.Number("--seconds", 20, whenShort: 4));
+    private readonly Certificates _live = new(context.Build, Path.Combine(context.Folder, "live"));
+    private readonly Certificates _nextCa = new(context.Build, Path.Combine(context.Folder, "next-ca"));
+    private readonly ConcurrentQueue<string> _failures = [];
+    private Metadata _root = [], _user = [];
+    private int _requests;
+
+    // It can be created only after the certificates are issued.
+    private Cluster Cluster => field ??= context.NewCluster(nodes: 3, certificates: _live);
+
+    public Task<string?> FindSkipReasonAsync() => Prerequisites.UnixAsync();
+
+    public async Task<bool> RunAsync()
+    {
+        await _live.IssueAsync();
+
+        // The last rotation changes the CA, which every node and client trusts from the start.
+        await _nextCa.IssueAsync();
+        File.AppendAllText(_live.CaFile, File.ReadAllText(_nextCa.CaFile));
+
+        foreach (var node in Cluster.Nodes)
+        {
+            Cluster.Start(node);
+        }
+
+        await Cluster.WaitForHealthAsync(Patience);
+        using var admin = Cluster.OpenChannel(Cluster.Nodes[0]);
+        await Accounts.EnableAsync(admin);
+        _root = Accounts.Headers(await Accounts.LoginAsync(admin, Accounts.Root));
+        _user = Accounts.Headers(await Accounts.LoginAsync(admin, Accounts.User));
+
+        try
+        {
+            foreach (var part in _parts)
+            {
+                await (part == "rotation" ? RotateAsync() : StormAsync());
+            }
+        }
+        catch (Exception e) when (e is TimeoutException or RpcException or IOException or AuthenticationException)
+        {
+            _failures.Enqueue(e.Message);
+        }
+
+        foreach (var (failure, count) in _failures.CountBy(static failure => failure))
+        {
+            Console.WriteLine($"FAILED{(count > 1 ? $" {count} times" : "")}: {failure}");
+        }
+
+        return _failures.IsEmpty;
+    }
+
+    private async Task RotateAsync()
+    {
+        var before = await LeadershipAsync();
+        var presented = new ConcurrentDictionary<string, string>();
+        using var stop = new CancellationTokenSource();
+        var steady = UseAsync(clientsPerNode: 4, stop.Token);
+        var reconnecting = Task.WhenAll(Cluster.Nodes.Select(node => ReconnectAsync(node, presented, stop.Token)));
+        (string Name, Func<Task> Replace)[] rotations =
+        [
+            ("quorate cert --renew", () => _live.IssueAsync("--renew")),
+            ("new keys, renamed into place",
+                async () => await InstallAsync(await WithNewKeysAsync("renamed"), File.Move)),
+            ("new keys, overwritten in place",
+                async () => await InstallAsync(await WithNewKeysAsync("copied"), File.Copy)),
+            ("new CA", () => InstallAsync(_nextCa, File.Copy)),
+        ];
+        Console.WriteLine(
+            "| rotation | until new connections to all client and peer ports get the new certificate, s |");
+        Console.WriteLine("|---|--:|");
+        foreach (var (name, replace) in rotations)
+        {
+            var old = Certificates.Stems.Select(Thumbprint).ToList();
+            await replace();
+            Require(!old.Intersect(Certificates.Stems.Select(Thumbprint)).Any(), $"{name} kept a certificate");
+            var clock = Stopwatch.StartNew();
+            foreach (var node in Cluster.Nodes)
+            {
+                await Cluster.WaitAsync($"new certificates at {node.Name}", Patience, async () =>
+                    presented.GetValueOrDefault(node.Name) == Thumbprint(Certificates.ServerStem(node.Name))
+                    && await PeerThumbprintAsync(node) == Thumbprint(Certificates.PeerStem(node.Name)));
+            }
+
+            Console.WriteLine($"| {name} | {clock.Elapsed.TotalSeconds:F1} |");
+            var wanted = _requests + 500;
+            await Cluster.WaitAsync("requests after the rotation", Patience, () => _requests >= wanted);
+        }
+
+        await stop.CancelAsync();
+        Console.WriteLine();
+        Console.WriteLine($"{(await steady).Length:N0} requests on open connections, "
+            + $"{(await reconnecting).Sum():N0} new "
+            + $"connections, {_failures.Count} failures.");
+        Require(await LeadershipAsync() == before, "the leader or the term changed during the rotations");
+
+        // Peers keep their connections, so only a restart shows which certificates they present when they dial.
+        var follower = Cluster.Nodes.Last(node => node.Name != before.Leader);
+        await follower.StopAsync();
+        File.Copy(_nextCa.CaFile, _live.CaFile, overwrite: true);
+        Cluster.Start(follower);
+        await using var client = new Eng.Client(Patience, _live.ClientOptions());
+        await Cluster.WaitAsync($"return of {follower.Name}", Patience, () => client.IsHealthyAsync(follower.Url));
+        using var channel = Cluster.OpenChannel(follower);
+        await RequestAsync(channel, isPut: true);
+        Console.WriteLine($"{follower.Name} rejoined after a restart, trusting only the new CA.");
+        Console.WriteLine();
+    }
+
+    private async Task<Certificates> WithNewKeysAsync(string name)
+    {
+        var fresh = new Certificates(
+            context.Build, Directory.CreateDirectory(Path.Combine(context.Folder, name)).FullName);
+        File.Copy(_live.CaFile, fresh.CaFile);
+        File.Copy(_live.KeyFile("ca"), fresh.KeyFile("ca"));
+        return await fresh.IssueAsync();
+    }
+
+    // For two seconds no key matches its certificate, as when an operator copies the files one by one.
+    private async Task InstallAsync(Certificates source, Action<string, string, bool> replace)
+    {
+        foreach (var stem in Certificates.Stems)
+        {
+            replace(source.KeyFile(stem), _live.KeyFile(stem), true);
+        }
+
+        await Task.Delay(TimeSpan.FromSeconds(2));
+        foreach (var stem in Certificates.Stems)
+        {
+            replace(source.CertFile(stem), _live.CertFile(stem), true);
+        }
+
+        _live.ReloadClient();
+    }
+
+    private string Thumbprint(string stem)
+    {
+        using var certificate = X509Certificate2.CreateFromPem(File.ReadAllText(_live.CertFile(stem)));
+        return certificate.Thumbprint;
+    }
+
+    private async Task<string> PeerThumbprintAsync(ClusterNode node)
+    {
+        var url = new Uri(node.PeerUrl);
+        using var socket = new TcpClient();
+        await socket.ConnectAsync(url.Host, url.Port);
+        await using var stream = new SslStream(socket.GetStream());
+        var tls = _live.ClientOptions();
+        (tls.TargetHost, tls.ClientCertificateContext) = (url.Host, _live.Load(Certificates.PeerStem(node.Name)));
+        await stream.AuthenticateAsClientAsync(tls).WaitAsync(Patience);
+        return stream.RemoteCertificate!.GetCertHashString();
+    }
+
+    // Opens a connection for each put, records the node's certificate, and returns the number of connections.
+    private async Task<int> ReconnectAsync(
+        ClusterNode node, ConcurrentDictionary<string, string> presented, CancellationToken stop)
+    {
+        var count = 0;
+        for (; !stop.IsCancellationRequested; count++)
+        {
+            var tls = _live.ClientOptions();
+            tls.RemoteCertificateValidationCallback = (_, certificate, _, errors) =>
+            {
+                presented[node.Name] = certificate!.GetCertHashString();
+                return errors == SslPolicyErrors.None;
+            };
+            using var channel = Cluster.OpenChannel(node, tls);
+            await RequestAsync(channel, isPut: true);
+        }
+
+        return count;
+    }
+
+    private async Task StormAsync()
+    {
+        var before = await LeadershipAsync();
+        var length = TimeSpan.FromSeconds(_seconds);
+        await MeasureAsync(TimeSpan.FromSeconds(context.Size(3, whenShort: 0)));
+        var quiet = await MeasureAsync(length / 2);
+        var quietLogins = await TimeLoginsAsync(Accounts.User, TimeSpan.FromSeconds(2));
+
+        var storm = new Storm(Cluster);
+        using var stop = new CancellationTokenSource();
+        var raging = storm.RunAsync(stop.Token);
+        var (processor, clock) = (Cluster.ProcessorTime, Stopwatch.StartNew());
+
+        // Nodes cache correct passwords. This user is new to them, so its first login at each node needs a hash.
+        var logins = TimeLoginsAsync(Accounts.Guest, length);
+        var stormy = await MeasureAsync(length);
+        var stormyLogins = await logins;
+        var cores = (Cluster.ProcessorTime - processor) / clock.Elapsed;
+        await Cluster.WaitAsync(
+            "bad login at the password check", Patience, () => storm.Logins.ContainsKey(StatusCode.InvalidArgument));
+        await stop.CancelAsync();
+        await raging;
+        var after = await LeadershipAsync();
+
+        Console.WriteLine("| good client | requests | p50 ms | p99 ms | max ms | new connection, median / max ms "
+            + "| login, median / max ms | logins rejected |");
+        Console.WriteLine("|---|--:|--:|--:|--:|--:|--:|--:|");
+        PrintRow("quiet", quiet, quietLogins);
+        PrintRow("storm", stormy, stormyLogins);
+        var slowdown = Percentile(stormy, 0.99) / Percentile(quiet, 0.99);
+        var outcomes = string.Join(", ", storm.Logins.Select(static outcome => $"{outcome.Value:N0} {outcome.Key}"));
+        Console.WriteLine();
+        Console.WriteLine($"Bad logins: {outcomes}. "
+            + $"Stalled handshakes: {storm.HandshakesOpened:N0}, of which the nodes "
+            + $"closed {storm.HandshakesClosedByNodes:N0}. The nodes used {cores:F1} cores.");
+        Console.WriteLine($"The p99 is {slowdown:F1}x of quiet. Leader and term: {before} before, {after} after.");
+        Require(after == before, "the leader or the term changed during the storm");
+        Require(context.IsShort || slowdown <= SlowdownMax, $"the p99 is more than {SlowdownMax}x of quiet");
+        Require(!storm.Logins.ContainsKey(StatusCode.OK), "a bad login succeeded");
+    }
+
+    private static void PrintRow(
+        string name, double[] latencies, List<(double Connect, double Login, int Rejected)> logins) =>
+        Console.WriteLine($"| {name} | {latencies.Length:N0} | {Percentile(latencies, 0.5):F2} "
+            + $"| {Percentile(latencies, 0.99):F2} | {latencies[^1]:F0} "
+            + $"| {logins.Median(one => one.Connect):F0} / {logins.Max(one => one.Connect):F0} "
+            + $"| {logins.Median(one => one.Login):F0} / {logins.Max(one => one.Login):F0} "
+            + $"| {logins.Sum(one => one.Rejected)} |");
+
+    private static double Percentile(double[] sorted, double share) => sorted[(int)((sorted.Length - 1) * share)];
+
+    private async Task<double[]> MeasureAsync(TimeSpan length)
+    {
+        using var stop = new CancellationTokenSource(length);
+        return await UseAsync(clientsPerNode: 1, stop.Token, pauseMs: 2);
+    }
+
+    // Times a new connection up to its first response, and then a login, which is retried while the node is busy.
+    private async Task<List<(double Connect, double Login, int Rejected)>> TimeLoginsAsync(string name, TimeSpan length)
+    {
+        List<(double, double, int)> times = [];
+        for (var all = Stopwatch.StartNew(); all.Elapsed < length; await Task.Delay(TimeSpan.FromMilliseconds(500)))
+        {
+            var clock = Stopwatch.StartNew();
+            using var channel = Cluster.OpenChannel(Cluster.Nodes[times.Count % Cluster.Nodes.Count]);
+            await RequestAsync(channel, isPut: false);
+            var (connect, rejected) = (clock.Elapsed.TotalMilliseconds, 0);
+            clock.Restart();
+            while (!await TryLoginAsync(channel, name) && all.Elapsed < length)
+            {
+                rejected++;
+                await Task.Delay(TimeSpan.FromMilliseconds(100));
+            }
+
+            times.Add((connect, clock.Elapsed.TotalMilliseconds, rejected));
+        }
+
+        return times;
+    }
+
+    private static async Task<bool> TryLoginAsync(GrpcChannel channel, string name)
+    {
+        try
+        {
+            await Accounts.LoginAsync(channel, name);
+            return true;
+        }
+        catch (RpcException e) when (e.StatusCode is StatusCode.ResourceExhausted or StatusCode.Unavailable)
+        {
+            return false;
+        }
+    }
+
+    // Alternates puts and linearizable gets on one open connection per node. Returns the sorted latencies in ms.
+    private async Task<double[]> UseAsync(int clientsPerNode, CancellationToken stop, int pauseMs = 0)
+    {
+        var latencies = new ConcurrentQueue<double>();
+        await Task.WhenAll(Cluster.Nodes.Select(async node =>
+        {
+            using var channel = Cluster.OpenChannel(node);
+            await RequestAsync(channel, isPut: false);
+            await Task.WhenAll(Enumerable.Range(0, clientsPerNode).Select(async _ =>
+            {
+                for (var isPut = true; !stop.IsCancellationRequested; isPut = !isPut)
+                {
+                    var startedAt = Stopwatch.GetTimestamp();
+                    await RequestAsync(channel, isPut);
+                    latencies.Enqueue(Stopwatch.GetElapsedTime(startedAt).TotalMilliseconds);
+                    await Task.Delay(pauseMs, CancellationToken.None);
+                }
+            }));
+        }));
+        return [.. latencies.Order()];
+    }
+
+    // Nothing is retried: every error counts as a failure.
+    private async Task RequestAsync(GrpcChannel channel, bool isPut)
+    {
+        var (kv, key) = (new KV.KVClient(channel), ByteString.CopyFromUtf8($"k{Random.Shared.Next(100)}"));
+        Interlocked.Increment(ref _requests);
+        var call = new CallOptions(_user, DateTime.UtcNow.AddSeconds(10));
+        try
+        {
+            await (isPut
+                ? (Task)kv.PutAsync(new PutRequest { Key = key, Value = key }, call).ResponseAsync
+                : kv.RangeAsync(new RangeRequest { Key = key }, call).ResponseAsync);
+        }
+        catch (RpcException e)
+        {
+            _failures.Enqueue($"a request to {channel.Target} ended with {e.StatusCode}: {e.Status.Detail}");
+        }
+    }
+
+    // Every election raises the term, so the highest term among the nodes shows any that took place.
+    private async Task<(string Leader, ulong Term)> LeadershipAsync()
+    {
+        var (leader, term) = ("none", 0UL);
+        foreach (var node in Cluster.Nodes)
+        {
+            using var channel = Cluster.OpenChannel(node);
+            var status = await new Maintenance.MaintenanceClient(channel).StatusAsync(new StatusRequest(), _root);
+            leader = status.Leader == status.Header.MemberId ? node.Name : leader;
+            term = Math.Max(term, status.RaftTerm);
+        }
+
+        return (leader, term);
+    }
+
+    private void Require(bool holds, string failure)
+    {
+        if (!holds)
+        {
+            _failures.Enqueue(failure);
+        }
+    }
+}

@@ -1,0 +1,74 @@
+using System.Net;
+using System.Net.Sockets;
+using System.Text;
+
+namespace Quorate.Checks;
+
+/// <summary>
+/// A relay in front of each node's Raft port, so that a node can be cut off from the others, without privileges, while
+/// clients still reach it. Bytes wait at the cut and nobody is told, as with a pulled cable.
+/// </summary>
+internal sealed class PeerRelays : IDisposable
+{
+    private readonly CancellationTokenSource _ends = new();
+    private readonly IReadOnlyList<ClusterNode> _nodes;
+    private volatile ClusterNode? _cutOff;
+
+    /// <summary>Takes the Raft ports of nodes that have not started yet; they listen one port higher.</summary>
+    public PeerRelays(IReadOnlyList<ClusterNode> nodes)
+    {
+        _nodes = nodes;
+        foreach (var node in nodes)
+        {
+            var port = new Uri(node.PeerUrl).Port;
+            node.ListenPeerUrl = $"http://127.0.0.1:{port + 1}";
+            var listener = new TcpListener(IPAddress.Loopback, port);
+            listener.Start();
+            _ = AcceptAsync(listener, node, port + 1);
+        }
+    }
+
+    /// <summary>The node that is cut off, or null.</summary>
+    public ClusterNode? CutOff { get => _cutOff; set => _cutOff = value; }
+
+    public void Dispose() => _ends.Cancel();
+
+    private async Task AcceptAsync(TcpListener listener, ClusterNode called, int port)
+    {
+        using (listener)
+        {
+            while (true)
+            {
+                _ = RelayAsync(await listener.AcceptTcpClientAsync(_ends.Token), called, port);
+            }
+        }
+    }
+
+    // Whatever fails closes both sides, which is all that a relay has to say.
+    private async Task RelayAsync(TcpClient accepted, ClusterNode called, int port)
+    {
+        using var near = accepted;
+        using var far = new TcpClient();
+        near.NoDelay = far.NoDelay = true;
+        await far.ConnectAsync(IPAddress.Loopback, port, _ends.Token);
+        ClusterNode? caller = null;
+        await Task.WhenAny(CopyAsync(near.GetStream(), far.GetStream()), CopyAsync(far.GetStream(), near.GetStream()));
+
+        async Task CopyAsync(Stream from, Stream to)
+        {
+            var buffer = new byte[64 << 10];
+            while (await from.ReadAsync(buffer, _ends.Token) is var length and > 0)
+            {
+                // The handshake begins with the caller's own URL.
+                caller ??= _nodes.FirstOrDefault(node =>
+                    node != called && buffer.AsSpan(0, length).IndexOf(Encoding.ASCII.GetBytes(node.PeerUrl)) >= 0);
+                while (_cutOff is { } cut && (cut == called || cut == caller))
+                {
+                    await Task.Delay(20, _ends.Token);
+                }
+
+                await to.WriteAsync(buffer.AsMemory(0, length), _ends.Token);
+            }
+        }
+    }
+}

@@ -1,0 +1,108 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
+using Google.Protobuf;
+using Grpc.Core;
+using Grpc.Net.Client;
+using Quorate.Protocol.V1;
+using Quorate.Simulator;
+using static Google.Protobuf.ByteString;
+
+namespace Quorate.Checks;
+
+/// <summary>Runs transactions over gRPC, and keeps what their clients saw.</summary>
+internal sealed class TransactionLoad(Cluster cluster)
+{
+    private readonly Transactions.TransactionsClient[] _nodes =
+    [
+        .. cluster.Nodes.Select(static node => new Transactions.TransactionsClient(
+            GrpcChannel.ForAddress(node.Url, new() { MaxReconnectBackoff = TimeSpan.FromSeconds(1) }))),
+    ];
+
+    private int _replayed;
+
+    public ConcurrentQueue<TxnRecord> History { get; } = new();
+
+    public int Replayed => _replayed;
+
+    private Transactions.TransactionsClient Any => _nodes[Random.Shared.Next(_nodes.Length)];
+
+    public int Count(TxnEnd end) => History.Count(txn => txn.End == end);
+
+    public async Task RunAsync(CancellationToken stop)
+    {
+        while (!stop.IsCancellationRequested)
+        {
+            await RunAsync(TxnProgram.Draw(Random.Shared.Next));
+        }
+    }
+
+    /// <summary>Reads everything, and says at which revision.</summary>
+    public async Task<long> AuditAsync(TimeSpan limit) => (await RunAsync(TxnProgram.Audit).WaitAsync(limit)).Base;
+
+    private static KeySpan ToSpan(TxnSpan span) =>
+        new() { Key = CopyFromUtf8(span.Low), RangeEnd = CopyFromUtf8(span.High) };
+
+    // One try in twenty is given up at once, so that answers are lost also between the faults.
+    private static async Task<T> PersistAsync<T>(Func<CallOptions, AsyncUnaryCall<T>> call)
+    {
+        while (true)
+        {
+            using var limit = new CancellationTokenSource(Random.Shared.Next(20) == 0 ? 1 : 300);
+            try
+            {
+                return await call(new CallOptions(cancellationToken: limit.Token));
+            }
+            catch (RpcException e) when (e.StatusCode is StatusCode.Cancelled or StatusCode.Unavailable
+                || e.Status.DebugException is not null)
+            {
+                await Task.Delay(5);
+            }
+        }
+    }
+
+    private async Task<TxnRecord> RunAsync(TxnProgram program)
+    {
+        var txn = new TxnRecord { Label = program.Name, Invoked = Stopwatch.GetTimestamp(), IsFresh = true };
+        var basis = (await PersistAsync(call => Any.BeginAsync(new BeginRequest(), call))).Basis;
+        txn.Base = basis.Revision;
+        foreach (var span in program.Reads)
+        {
+            var page = await PersistAsync(call => Any.ReadAsync(new() { Basis = basis, Span = ToSpan(span) }, call));
+            txn.Reads.Add((span, [.. page.Kvs.Select(kv => TxnRow.Of(kv.Key.Span, kv.Value.Span, kv.ModRevision))]));
+        }
+
+        program.Decide(txn);
+        if (txn.Writes)
+        {
+            await CommitAsync(txn);
+        }
+
+        txn.Returned = Stopwatch.GetTimestamp();
+        History.Enqueue(txn);
+        return txn;
+    }
+
+    private async Task CommitAsync(TxnRecord txn)
+    {
+        var commit = new CommitRequest
+        {
+            BaseRevision = txn.Base,
+            RequestId = CopyFrom(Guid.NewGuid().ToByteArray()),
+            Label = txn.Label,
+            Reads = { txn.Reads.Select(read => ToSpan(read.Span)) },
+            Removes = { txn.Removes.Select(ToSpan) },
+            Puts = { txn.Puts.Select(put => new Write { Key = CopyFromUtf8(put.Key), Value = Encode(put.Value) }) },
+            Adjusts = { txn.Adjusts.Select(add => new Adjust { Key = CopyFromUtf8(add.Key), Delta = add.Delta }) },
+        };
+        var answer = await PersistAsync(call => Any.CommitAsync(commit, call));
+        Interlocked.Add(ref _replayed, answer.Replayed ? 1 : 0);
+        (txn.End, txn.Revision) = answer.Verdict switch
+        {
+            Verdict.Ok => (TxnEnd.Committed, answer.Revision),
+            Verdict.Conflict => (TxnEnd.Conflict, answer.Conflict.Revision),
+            _ => (TxnEnd.Read, 0),
+        };
+
+        static ByteString Encode(long value) => CopyFrom(TxnRow.Encode(value));
+    }
+}

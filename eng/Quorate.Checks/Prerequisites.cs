@@ -1,0 +1,26 @@
+using System.ComponentModel;
+
+namespace Quorate.Checks;
+
+/// <summary>Each member returns the reason to skip a check, or null if the machine has what it needs.</summary>
+internal static class Prerequisites
+{
+    public static Task<string?> LinuxAsync() => Task.FromResult(OperatingSystem.IsLinux() ? null : "needs Linux.");
+
+    public static Task<string?> UnixAsync() =>
+        Task.FromResult(OperatingSystem.IsWindows() ? "needs Linux or macOS." : null);
+
+    /// <summary>The command must exist and succeed.</summary>
+    public static async Task<string?> CommandAsync(string[] command, string reason)
+    {
+        try
+        {
+            using var process = new ChildProcess(command);
+            return await process.AwaitExitAsync() == 0 ? null : reason;
+        }
+        catch (Win32Exception)
+        {
+            return reason;
+        }
+    }
+}

@@ -1,0 +1,1 @@
+return await Quorate.Checks.Commands.RunAsync(args);
