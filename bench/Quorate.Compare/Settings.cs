@@ -22,7 +22,7 @@ internal sealed record Settings(
     public static readonly string Help = $"""
         Measures the packages of Quorate (make package) beside real etcd, in turns, by one load generator. Linux only.
 
-          --etcd PATH            etcd's executable; /usr/bin/etcd, or the one that `dotnet test` has unpacked
+          --etcd PATH            etcd's executable; /usr/bin/etcd, or the one that .ci/run has unpacked
           --forms NAMES          folders in artifacts/package, or paths of prebuilt executables: aot,server
           --before PATH          compare with this build of Quorate instead of etcd; selects {PairedRows}
           --alone                measure the forms without etcd; not with --tls or --growth

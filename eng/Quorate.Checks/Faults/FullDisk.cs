@@ -175,7 +175,7 @@ internal sealed class FullDisk(CheckContext context) : ICheck
         string asked, Func<string, Task<bool>> putAsync, Func<Task<string?>> getAsync)
     {
         var (put, notPut, got, notGot, slowest) = (0, 0, 0, 0, TimeSpan.Zero);
-        for (var clock = Stopwatch.StartNew(); clock.Elapsed.TotalSeconds < _seconds;)
+        for (var clock = Stopwatch.StartNew(); clock.Elapsed.TotalSeconds < _seconds || put + notPut < 20;)
         {
             var begun = clock.Elapsed;
             var value = $"{put + notPut}";

@@ -1,0 +1,28 @@
+namespace Quorate.Architecture.Tests;
+
+/// <summary>The solution does not build the scripts in <c>eng</c>, so they contain no code of their own.</summary>
+public sealed class ScriptsTests
+{
+    // These must start without building the solution. CI compiles them separately.
+    private static readonly string[] Standalone = ["eng/package.cs", "eng/verify.cs"];
+
+    [Fact]
+    public void Each_script_only_calls_the_check_of_its_name()
+    {
+        var commands = Repository.Read("eng/Quorate.Checks/Commands.cs");
+        var scripts = Repository.FilesUnder(".cs", "eng").Where(file => file.Split('/').Length == 2);
+
+        Assert.All(scripts.Except(Standalone), script =>
+        {
+            var name = Path.GetFileNameWithoutExtension(script);
+            string[] expected =
+            [
+                "#:project Quorate.Checks/Quorate.Checks.csproj",
+                "#:property PublishAot=false",
+                $"""return await Quorate.Checks.Commands.RunAsync(["{name}", .. args]);""",
+            ];
+            Assert.Equal(expected, Repository.Lines(script));
+            Assert.Contains($"new(\"{name}\", ", commands);
+        });
+    }
+}
