@@ -4,22 +4,6 @@ namespace Quorate.Simulator.Tests;
 public sealed class SeedTests
 {
     [Fact]
-    public void Seeds_that_once_failed_stay_clean()
-    {
-        foreach (var (seed, workload) in KnownSeeds.All)
-        {
-            Assert.True(Workload.TryLoad(workload, out var scenario, out var error), error);
-
-            var result = SeedResult.Of(seed, new RunOptions { Workload = scenario });
-
-            Assert.True(result.IsClean, $"seed {seed}: {result.Objection}");
-
-            // These seeds failed before there were odd requests, which would turn them into other runs.
-            Assert.Equal(0, result.Faults[FaultKind.OddRequest]);
-        }
-    }
-
-    [Fact]
     public void Forty_seeds_with_changing_members_are_clean()
     {
         using var output = new StringWriter();

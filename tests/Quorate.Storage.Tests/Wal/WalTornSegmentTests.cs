@@ -1,0 +1,24 @@
+namespace Quorate.Storage.Tests;
+
+/// <summary>A torn frame at the start of a segment, after the segment that has the last whole frame.</summary>
+public sealed class WalTornSegmentTests
+{
+    [Fact]
+    public void A_power_failure_does_not_change_a_torn_frame_that_recovery_has_read()
+    {
+        var log = new WalHarness();
+        var whole = log.WriteOne(1, 1, payloadLength: 2000);
+        var torn = log.Begin().Add(2, 1, payloadLength: 2000).Frame();
+        Assert.NotEqual(whole.File.Path, torn.File.Path);
+        byte[] frame = [.. torn.Buffers.SelectMany(buffer => buffer.ToArray())];
+        torn.File.Write(torn.Offset, frame.AsSpan(0, CrashingFileSystem.Sector));
+        log.Disk.Kill();
+
+        log.ReopenAndCheck();
+        var recovered = log.Disk.Content(torn.File.Path);
+        log.Disk.Crash();
+
+        Assert.Contains(log.Wal.RecoveryFacts, fact => fact is StorageFact.WalTailCut { Batch: 2 });
+        Assert.Equal(recovered, log.Disk.Content(torn.File.Path));
+    }
+}
