@@ -18,7 +18,8 @@ internal static class CommandPolicy
     public static bool Allows(UserPermissions user, Command command, ReadView? view)
     {
         StoreInvariant.Holds(view is not null || !NeedsView(user, command), "the policy gets the state that it needs");
-        return new Check(user, view?.Root.Leased ?? default, view?.Claims ?? ClaimTable.Empty).Allows(command);
+        var claims = view is null ? ClaimTable.Empty : SharedClaims(view.Claims, view.Root.FeatureLevel);
+        return new Check(user, view?.Root.Leased ?? default, claims).Allows(command);
     }
 
     /// <summary>Whether the decision may depend on the keys of a lease or on reservations.</summary>
@@ -80,9 +81,14 @@ internal static class CommandPolicy
 
         return new CommandReader(body).ReadWhole(kind) is { } command ? CheckOf(true).Allows(command) : null;
 
-        Check CheckOf(bool mayUseLeases) =>
-            new(user, mayUseLeases && !user.IsRoot ? batch.Leased : default, batch.Tables.Claims);
+        Check CheckOf(bool mayUseLeases) => new(
+            user, mayUseLeases && !user.IsRoot ? batch.Leased : default,
+            SharedClaims(batch.Tables.Claims, batch.FeatureLevel));
     }
+
+    // The claims that any user can name. There are none once each user has separate transaction ids.
+    private static ClaimTable SharedClaims(ClaimTable claims, uint featureLevel) =>
+        featureLevel < UserIds.Level ? claims : ClaimTable.Empty;
 
     private struct Check(UserPermissions user, LeaseKeys.Version leased, ClaimTable claims)
     {

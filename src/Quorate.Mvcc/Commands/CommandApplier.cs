@@ -45,7 +45,7 @@ internal sealed class CommandApplier(WriteBatch batch)
 
     private ApplyResult ApplyOnce(in CommittedEntry entry)
     {
-        var headBytes = CommandHead.TryRead(entry.Payload.Span, out var head, out var kind, out _);
+        var headBytes = CommandHead.TryRead(entry.Payload.Span, out var head, out var kind, out var principal);
         if (headBytes == 0 || batch.FeatureLevel < batch.Tables.Sessions.Level)
         {
             return ApplyCommand(entry);
@@ -61,9 +61,18 @@ internal sealed class CommandApplier(WriteBatch batch)
 
         var fingerprint = new StateHash(kind);
         fingerprint.Add(body);
-        var request = new SessionTable.Row(new UInt128(head.Request, head.Session), fingerprint.Value, entry.Id.Index);
+        var id = new UInt128(head.Request, head.Session);
+        var request = new SessionTable.Row(
+            UserIds.ScopeRequest(batch, principal, id), fingerprint.Value, entry.Id.Index);
         batch.HashEffect(head.Session);
         batch.HashEffect(head.Request);
+
+        // The first attempt may have been applied before the feature level rose, or before auth was enabled.
+        if (request.Id != id && batch.Tables.Sessions.Replay(request with { Id = id }) is { IsReplayed: true } earlier)
+        {
+            return earlier;
+        }
+
         if (batch.Tables.Sessions.Replay(request, new Revision(triedAfter)) is { } answer)
         {
             return answer;
@@ -96,10 +105,10 @@ internal sealed class CommandApplier(WriteBatch batch)
                 : new ApplyResult { Error = ApplyError.Malformed };
         }
 
-        var headBytes = CommandHead.TryRead(payload, out _, out var kind, out _);
+        var headBytes = CommandHead.TryRead(payload, out _, out var kind, out var principal);
         if (headBytes > 0 && kind > CommandFormat.LastOfFirstLevel)
         {
-            return ApplyToTable(kind, entry.Payload[headBytes..], entry.Id.Index);
+            return ApplyToTable(kind, entry.Payload[headBytes..], entry.Id.Index, principal);
         }
 
         if (!CommandCodec.TryRead(entry.Payload, out var command, out _))
@@ -214,7 +223,7 @@ internal sealed class CommandApplier(WriteBatch batch)
 
     // A command of a table that came with a later feature level. It is proposed only when that level is in force, so a
     // node that meets one below it has an older build than the one that proposed it.
-    private ApplyResult ApplyToTable(byte kind, ReadOnlyMemory<byte> bytes, ulong index)
+    private ApplyResult ApplyToTable(byte kind, ReadOnlyMemory<byte> bytes, ulong index, ReadOnlySpan<byte> principal)
     {
         var body = bytes.Span;
         var at = batch.Tables.FindAppliedBy(kind);
@@ -232,7 +241,7 @@ internal sealed class CommandApplier(WriteBatch batch)
 
         if (batch.Tables[at] is ClaimTable)
         {
-            var command = new CommandReader(bytes).ReadWhole(kind);
+            var command = UserIds.ScopeClaims(batch, principal, new CommandReader(bytes).ReadWhole(kind));
             CommitLabel = (command as CommitCommand)?.Label;
             return TransactionApplier.Apply(batch, command, index);
         }

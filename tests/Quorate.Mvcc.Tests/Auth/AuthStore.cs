@@ -7,9 +7,14 @@ namespace Quorate.Mvcc.Tests;
 internal static class AuthStore
 {
     /// <summary>A store with authentication enabled, and a user "alice" whose role "app" has the permissions.</summary>
-    public static StoreDriver NewSecuredStore(params KeyPermission[] permissions)
+    public static StoreDriver NewSecuredStore(params KeyPermission[] permissions) =>
+        NewSecuredStore(FeatureLevels.Latest, permissions);
+
+    /// <summary>The same at a given feature level.</summary>
+    public static StoreDriver NewSecuredStore(uint level, params KeyPermission[] permissions)
     {
-        var store = TransactionStore.NewStore();
+        var store = new StoreDriver();
+        store.Apply(new FeatureLevelCommand(level));
         store.Administer(
         [
             new AuthCommand.AddUser("root", Bytes("hash-1")), new AuthCommand.GrantRole("root", "root"),

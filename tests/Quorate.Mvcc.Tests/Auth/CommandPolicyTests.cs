@@ -6,7 +6,7 @@ namespace Quorate.Mvcc.Tests;
 
 /// <summary>
 /// Alice may read the keys that start with "r", write those with "w", and do both with "x". Lease 1 has keys that she
-/// may write, and lease 2 also has one that she may not. Transaction 9 has reserved a key that she may not write.
+/// may write, and lease 2 also has one that she may not.
 /// </summary>
 public sealed class CommandPolicyTests : IDisposable
 {
@@ -41,11 +41,7 @@ public sealed class CommandPolicyTests : IDisposable
             new CommitCommand { Puts = [Put("w") with { Lease = 2 }] }),
         ["commit, adjust without read"] = (Add("x", 1), Add("w", 1)),
         ["commit, adjust without write"] = (Add("x", 1), Add("r", 1)),
-        ["commit, foreign reservation"] =
-            (new CommitCommand { TransactionId = 8 }, new CommitCommand { TransactionId = 9 }),
-        ["reserve"] = (Claim(8, Span("w", "y")), Claim(8, Span("w"), Span("r"))),
-        ["reserve, foreign reservation"] = (Claim(8), Claim(9, Span("w"))),
-        ["release"] = (new ReleaseCommand(8), new ReleaseCommand(9)),
+        ["reserve"] = (Claim(8, Span("w1", "y")), Claim(8, Span("w"), Span("r"))),
         ["revoke"] = (new LeaseRevokeCommand(1), new LeaseRevokeCommand(2)),
         ["renew"] = (new LeaseRenewCommand(1), new LeaseRenewCommand(2)),
         ["compact"] = (new LeaseGrantCommand(3, 60), new CompactCommand()),
@@ -58,7 +54,7 @@ public sealed class CommandPolicyTests : IDisposable
         Allow(KeyAccess.Read, "r", "s"), Allow(KeyAccess.Write, "w", "x"), Allow(KeyAccess.ReadWrite, "x", "y"));
 
     public CommandPolicyTests() => _store.Administer(
-        new LeaseGrantCommand(1, 60), new LeaseGrantCommand(2, 60), Claim(9, Span("other")),
+        new LeaseGrantCommand(1, 60), new LeaseGrantCommand(2, 60),
         Put("w1") with { Lease = 1 }, Put("x1") with { Lease = 1 }, Put("w2") with { Lease = 2 },
         Put("x2") with { Lease = 2 }, Put("y") with { Lease = 2 });
 
@@ -91,6 +87,23 @@ public sealed class CommandPolicyTests : IDisposable
             return CommandPolicy.Allows(
                 permissions, command, CommandPolicy.NeedsView(permissions, command) ? before : null);
         }
+    }
+
+    [Theory]
+    [InlineData(UserIds.Level - 1, ApplyError.PermissionDenied)]
+    [InlineData(UserIds.Level, ApplyError.None)]
+    public void Foreign_reservation_survives_commands_with_its_id(uint level, ApplyError expected)
+    {
+        using var store = NewSecuredStore(level, Allow(KeyAccess.Write, "w", "x"));
+        store.Administer(Claim(9, Span("other")));
+        using var view = store.State.OpenView();
+        Command[] commands = [new CommitCommand { TransactionId = 9 }, Claim(9, Span("w")), new ReleaseCommand(9)];
+
+        Assert.All(commands, command => Assert.Equal(
+            (expected == ApplyError.None, expected),
+            (CommandPolicy.Allows(view.Auth.PermissionsOf("alice"), command, view), store.As("alice", command))));
+        Assert.Equal(ApplyError.None, store.As("alice", new ReleaseCommand(8)));
+        Assert.Equal(view.Claims.Claims, store.State.Board.Current.Tables.Claims.Claims);
     }
 
     [Fact]

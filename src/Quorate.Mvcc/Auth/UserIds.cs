@@ -1,0 +1,58 @@
+using System.Buffers.Binary;
+using System.Security.Cryptography;
+using System.Text;
+
+namespace Quorate.Mvcc;
+
+/// <summary>
+/// Gives each user separate request ids and transaction ids, so that no user can replay, replace or detect those of
+/// another. Apply stores a hash of the id and the user's name; see docs/format/commands.md.
+/// </summary>
+internal static class UserIds
+{
+    /// <summary>The feature level from which ids are separate.</summary>
+    public const uint Level = 6;
+
+    /// <summary>The request id under which the result of an authorized command is stored.</summary>
+    public static UInt128 ScopeRequest(WriteBatch batch, ReadOnlySpan<byte> principal, UInt128 id) =>
+        Applies(batch, principal) ? Hash(principal, id) : id;
+
+    /// <summary>
+    /// An authorized command with the transaction id under which its claims are stored. The root role uses stored ids,
+    /// so that it can release any claim that it lists.
+    /// </summary>
+    public static Command? ScopeClaims(WriteBatch batch, ReadOnlySpan<byte> principal, Command? command)
+    {
+        if (!Applies(batch, principal) || command is CommitCommand { TransactionId: 0 }
+            || batch.Tables.Auth.PermissionsOf(Encoding.UTF8.GetString(principal)).IsRoot)
+        {
+            return command;
+        }
+
+        return command switch
+        {
+            CommitCommand commit => commit with { TransactionId = Scope(principal, commit.TransactionId) },
+            ClaimCommand claim => claim with { TransactionId = Scope(principal, claim.TransactionId) },
+            ReleaseCommand release => release with { TransactionId = Scope(principal, release.TransactionId) },
+            _ => command,
+        };
+    }
+
+    private static bool Applies(WriteBatch batch, ReadOnlySpan<byte> principal) =>
+        !principal.IsEmpty && batch.FeatureLevel >= Level && batch.Tables.Auth.IsEnabled;
+
+    // 0 means no transaction.
+    private static ulong Scope(ReadOnlySpan<byte> principal, ulong id) => Math.Max(1, (ulong)Hash(principal, id));
+
+    // Users choose their ids, so a hash that can be inverted would not do. Authorization has bounded the name's length.
+    private static UInt128 Hash(ReadOnlySpan<byte> principal, UInt128 id)
+    {
+        const int IdBytes = 16;
+        Span<byte> input = stackalloc byte[IdBytes + principal.Length];
+        Span<byte> hash = stackalloc byte[SHA256.HashSizeInBytes];
+        BinaryPrimitives.WriteUInt128LittleEndian(input, id);
+        principal.CopyTo(input[IdBytes..]);
+        SHA256.HashData(input, hash);
+        return BinaryPrimitives.ReadUInt128LittleEndian(hash);
+    }
+}
