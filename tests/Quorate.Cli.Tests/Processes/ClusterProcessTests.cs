@@ -1,56 +1,59 @@
 using System.Diagnostics;
 using System.Runtime.Versioning;
 using Quorate.Cli.Tests.Fakes;
+using Quorate.Eng;
 
 namespace Quorate.Cli.Tests.Processes;
 
 /// <summary>Real nodes, from one to three and down to one, by commands only.</summary>
 [UnsupportedOSPlatform("windows")]
-public sealed class ClusterProcessTests : IDisposable
+[Trait("Tier", "System")]
+public sealed class ClusterProcessTests : IAsyncLifetime
 {
-    // Bounds for a machine that does much else; nothing is expected to take as long.
-    private static readonly TimeSpan Limit = TimeSpan.FromMinutes(1);
-    private static readonly string[] Patient = ["--timeout", "60s", "--wait", "60s"];
-
+    private static readonly TimeSpan Limit = TimeSpan.FromSeconds(20);
     private readonly string _directory = Directory.CreateTempSubdirectory("quorate-cluster-").FullName;
-    private readonly List<QuorateProcess> _processes = [];
+    private readonly Eng.Cluster _cluster;
 
-    [Fact]
+    public ClusterProcessTests() => _cluster = new(_directory, FreePorts.TakeRow(40), nodes: 0, Build.UnderTest);
+
+    [FactNeeding(Needs.Unix)]
     public async Task Cluster_grows_hands_over_replaces_and_shrinks_by_commands()
     {
-        var (a, b, c, d) = (Start("a"), Start("b"), Start("c"), Start("d"));
+        var (n1, n2, n3, n4) = (Start(), Start(), Start(), Start());
 
-        await ExpectAsync(6, a, "leader", "--timeout", "1s", "--wait", "0s");
-        Assert.Contains("Cluster configuration   : Unconfigured\n", await OkAsync(a, "raft-status"));
-        Assert.Equal($"Added \"a\" at {a.Peer}\n", await OkAsync(a, "raft-add", "a", a.Peer));
-        Assert.Contains("Current Role            : LEADER\n", await OkAsync(a, "raft-status"));
-        Assert.Equal("OK\n", await OkAsync(a, "put", "color", "green"));
+        await ExpectAsync(6, n1, "leader", "--timeout", "1s", "--wait", "0s");
+        Assert.Contains("Cluster configuration   : Unconfigured\n", await OkAsync(n1, "raft-status"));
+        Assert.Equal($"Added \"n1\" at {n1.Peer}\n", await OkAsync(n1, "raft-add", "n1", n1.Peer));
+        Assert.Contains("Current Role            : LEADER\n", await OkAsync(n1, "raft-status"));
+        Assert.Equal("OK\n", await OkAsync(n1, "put", "color", "green"));
 
-        await OkAsync(a, "raft-add", "b", b.Peer);
-        await OkAsync(a, "member", "add", "c", "--peer-urls", c.Peer, "--catch-up", "2m");
-        await AwaitVotersAsync(b, 3);
-        await ExpectAsync(1, b, ["member", "remove", "nobody", .. Patient]);
+        await OkAsync(n1, "raft-add", "n2", n2.Peer);
+        await OkAsync(n1, "member", "add", "n3", "--peer-urls", n3.Peer);
+        await AwaitVotersAsync(n2, 3);
+        await ExpectAsync(1, n2, "member", "remove", "nobody");
 
-        await OkAsync(b, "leader", "transfer", "b");
-        await AwaitAsync(c, output => output == "b\n", "leader");
-        await AwaitAsync(c, output => output.Contains(b.Client, StringComparison.Ordinal), "member", "list");
-        await ExpectAsync(1, c, ["raft-step-down", .. Patient]);
+        await OkAsync(n2, "leader", "transfer", "n2");
+        await AwaitAsync(n3, output => output == "n2\n", "leader");
+        await AwaitAsync(n3, output => output.Contains(n2.Client, StringComparison.Ordinal), "member", "list");
+        await ExpectAsync(1, n3, "raft-step-down");
 
-        await OkAsync(a, "member", "replace", "c", "--peer-urls", d.Peer, "--catch-up", "2m");
-        Assert.DoesNotContain(", started, c, ", await OkAsync(a, "member", "list"));
-        Assert.Contains(", started, d, ", await OkAsync(a, "member", "list"));
-        Assert.Equal("color\ngreen\n", await OkAsync(d, "get", "color"));
+        await OkAsync(n1, "member", "replace", "n3", "--peer-urls", n4.Peer);
+        Assert.DoesNotContain(", started, n3, ", await OkAsync(n1, "member", "list"));
+        Assert.Contains(", started, n4, ", await OkAsync(n1, "member", "list"));
+        Assert.Equal("color\ngreen\n", await OkAsync(n4, "get", "color"));
 
-        await OkAsync(a, "member", "remove", "d");
-        Assert.Equal("Removed \"a\"\n", await OkAsync(b, "raft-remove", "a"));
-        await ExpectAsync(1, b, ["raft-remove", "b", .. Patient]);
-        await AwaitVotersAsync(b, 1);
-        Assert.Equal("color\ngreen\n", await OkAsync(b, "get", "color"));
+        await OkAsync(n1, "member", "remove", "n4");
+        Assert.Equal("Removed \"n1\"\n", await OkAsync(n2, "raft-remove", "n1"));
+        await ExpectAsync(1, n2, "raft-remove", "n2");
+        await AwaitVotersAsync(n2, 1);
+        Assert.Equal("color\ngreen\n", await OkAsync(n2, "get", "color"));
     }
 
-    public void Dispose()
+    public Task InitializeAsync() => Task.CompletedTask;
+
+    public async Task DisposeAsync()
     {
-        _processes.ForEach(process => process.Dispose());
+        await _cluster.DisposeAsync();
         Directory.Delete(_directory, recursive: true);
     }
 
@@ -60,22 +63,22 @@ public sealed class ClusterProcessTests : IDisposable
             && !output.Contains(", true", StringComparison.Ordinal),
         "member", "list");
 
-    // Until the output is so: a node may be a moment behind the one that was asked before.
-    private static async Task AwaitAsync(Node node, Func<string, bool> isSo, params string[] words)
+    // Polls, because a node may lag behind the one that the previous command went to.
+    private static async Task AwaitAsync(Node node, Func<string, bool> holds, params string[] words)
     {
         var started = Stopwatch.GetTimestamp();
         var output = await OkAsync(node, words);
-        while (!isSo(output) && Stopwatch.GetElapsedTime(started) < Limit)
+        while (!holds(output) && Stopwatch.GetElapsedTime(started) < Limit)
         {
             output = await OkAsync(node, words);
         }
 
-        Assert.True(isSo(output), $"{string.Join(' ', words)}: {output}");
+        Assert.True(holds(output), $"{string.Join(' ', words)}: {output}");
     }
 
     private static async Task<string> OkAsync(Node node, params string[] words)
     {
-        var run = await TestRun.OfAsync([.. words, .. Patient, "--endpoints", node.Client]);
+        var run = await TestRun.OfAsync([.. words, "--endpoints", node.Client]);
         Assert.True(run.ExitCode == 0, $"{string.Join(' ', words)}: {run.ExitCode} {run.Out}{run.Error}");
         return run.Out;
     }
@@ -86,19 +89,12 @@ public sealed class ClusterProcessTests : IDisposable
         Assert.Equal((exitCode, ""), (run.ExitCode, run.Out));
     }
 
-    private Node Start(string name)
+    private Node Start()
     {
-        var node = new Node($"127.0.0.1:{FreePorts.Take()}", $"127.0.0.1:{FreePorts.Take()}");
-
-        // Only the commands may change the leader.
-        var process = QuorateProcess.Start(
-            "serve", "--name", name, "--data-dir", Path.Combine(_directory, name), "--election-timeout", "20000",
-            "--initial-cluster", $"{name}=http://{node.Peer}", "--initial-cluster-state", "existing",
-            "--listen-client-urls", $"http://{node.Client}", "--advertise-client-urls", $"http://{node.Client}",
-            "--listen-peer-urls", $"http://{node.Peer}", "--initial-advertise-peer-urls", $"http://{node.Peer}");
-        _processes.Add(process);
-        process.AwaitLine("Serving clients");
-        return node;
+        var node = _cluster.MakeSpare();
+        node.Start(["--initial-cluster", $"{node.Name}={node.PeerUrl}", "--initial-cluster-state", "existing"])
+            .AwaitLine("Serving clients");
+        return new Node(new Uri(node.Url).Authority, new Uri(node.PeerUrl).Authority);
     }
 
     private sealed record Node(string Client, string Peer);

@@ -9,32 +9,26 @@ using Quorate.Cli.Tests.Fakes;
 namespace Quorate.Cli.Tests.Processes;
 
 [UnsupportedOSPlatform("windows")]
+[Trait("Tier", "System")]
 public sealed partial class DevProcessTests : IDisposable
 {
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(30);
     private readonly string _directory = Directory.CreateTempSubdirectory("quorate-dev-test-").FullName;
     private readonly int _base = FreePorts.TakeRow(30);
 
-    [Fact]
+    [FactNeeding(Needs.Unix)]
     public async Task Three_nodes_run_survive_one_and_end_together()
     {
         using var dev = StartDev();
         var nodes = ReadPids(dev);
-        dev.AwaitLine("ready: n");
+        var leader = dev.AwaitLine("ready: n")["ready: n".Length] - '1';
         await Say("OK\n", node: 0, "put", "color", "green");
 
-        var leader = LatestLeader(dev);
         Posix.Signal(nodes[leader], Posix.Sigkill);
         var other = (leader + 1) % nodes.Length;
 
         dev.AwaitLine($"n{leader + 1} (pid {nodes[leader]}) exited");
-
-        // An election before the kill may have replaced the leader already.
-        while (LatestLeader(dev) == leader)
-        {
-            dev.AwaitLine("ready: n");
-        }
-
+        dev.AwaitLine("ready: n");
         await Say("OK\n", other, "put", "color", "red");
         await Say("color\nred\n", other, "get", "color");
         await PauseAsync(dev, $"n{other + 1}");
@@ -47,7 +41,7 @@ public sealed partial class DevProcessTests : IDisposable
         Assert.DoesNotContain("quorate.dll", dev.Output);
     }
 
-    [Fact]
+    [FactNeeding(Needs.Unix, "curl")]
     public async Task With_TLS_the_printed_commands_work_and_existing_certificates_are_reused()
     {
         var certificates = Path.Combine(_directory, "certs");
@@ -57,8 +51,8 @@ public sealed partial class DevProcessTests : IDisposable
         using var dev = StartDev("--tls");
         var (put, curl) = (dev.AwaitLine("  ./quorate put "), dev.AwaitLine("  curl "));
         dev.AwaitLine("ready: n");
-        var written = await TestRun.WithRetriesAsync(put.Trim().Split(' ')[1..]);
-        using var read = QuorateProcess.StartScript("-c", [], $"{curl} --retry 30");
+        var written = await TestRun.OfAsync(put.Trim().Split(' ')[1..]);
+        using var read = QuorateProcess.StartScript("-c", [], curl);
 
         Assert.Equal(new TestRun(0, "OK\n", ""), written);
         Assert.Equal(0, await read.AwaitExitAsync());
@@ -66,7 +60,7 @@ public sealed partial class DevProcessTests : IDisposable
         Assert.All(before, file => Assert.Equal(file.Value, File.ReadAllText(file.Key)));
     }
 
-    [Fact]
+    [FactNeeding(Needs.Unix)]
     public async Task No_node_outlives_a_killed_parent_even_if_it_is_paused()
     {
         using var dev = StartDev();
@@ -79,7 +73,7 @@ public sealed partial class DevProcessTests : IDisposable
         await AwaitEnd(nodes);
     }
 
-    [Fact]
+    [FactNeeding(Needs.Unix)]
     public async Task The_pause_guard_continues_a_process_when_its_input_closes()
     {
         using var paused = QuorateProcess.StartScript(
@@ -92,14 +86,16 @@ public sealed partial class DevProcessTests : IDisposable
         Assert.Equal(7, await paused.AwaitExitAsync());
     }
 
-    [Fact]
+    [FactNeeding(Needs.Unix)]
     public async Task Conflicting_variables_are_ignored_and_an_inherited_ignored_sigint_stops_it()
     {
         using var dev = QuorateProcess.StartScript(
             "-c",
             [("QUORATE_BOOTSTRAP", "never"), ("ETCD_LOG_LEVEL", "warn"), ("HOME", _directory)],
-            "trap '' INT; exec dotnet \"$@\"", "sh", QuorateProcess.Executable,
-            "dev", "--data-dir=~/cluster", "--port-base", $"{_base}");
+            [
+                "trap '' INT; exec \"$@\"", "sh", .. QuorateProcess.Command,
+                "dev", "--data-dir=~/cluster", "--port-base", $"{_base}",
+            ]);
 
         Assert.EndsWith(": QUORATE_BOOTSTRAP", dev.AwaitLine("ignoring environment variables"));
         Assert.EndsWith(": ETCD_LOG_LEVEL", dev.AwaitLine("passing environment variables"));
@@ -110,7 +106,7 @@ public sealed partial class DevProcessTests : IDisposable
         Assert.True(Directory.Exists(Path.Combine(_directory, "cluster", "n1")));
     }
 
-    [Fact]
+    [FactNeeding(Needs.Unix)]
     public async Task Invalid_variable_is_named_before_any_node_starts()
     {
         using var dev = QuorateProcess.StartWith(
@@ -120,7 +116,7 @@ public sealed partial class DevProcessTests : IDisposable
         Assert.StartsWith("quorate dev: ETCD_ELECTION_TIMEOUT 'soon'", dev.Output);
     }
 
-    [Fact]
+    [FactNeeding(Needs.Linux)]
     public async Task Ports_in_use_are_named_with_their_owner()
     {
         using var listener = new System.Net.Sockets.TcpListener(IPAddress.Loopback, _base + 10);
@@ -133,7 +129,7 @@ public sealed partial class DevProcessTests : IDisposable
             $"quorate dev: port {_base + 10} is in use by process {Environment.ProcessId}", dev.Output);
     }
 
-    [Theory]
+    [TheoryNeeding(Needs.Unix)]
     [InlineData("0")]
     [InlineData("65530")]
     [InlineData("many")]
@@ -149,8 +145,6 @@ public sealed partial class DevProcessTests : IDisposable
 
     private static int[] ReadPids(QuorateProcess dev) =>
         [.. Enumerable.Range(1, 3).Select(i => int.Parse(PidOf().Match(dev.AwaitLine($"n{i}: pid ")).Value))];
-
-    private static int LatestLeader(QuorateProcess dev) => int.Parse(LeaderOf().Matches(dev.Output)[^1].Value) - 1;
 
     private static async Task PauseAsync(QuorateProcess dev, string node)
     {
@@ -180,9 +174,6 @@ public sealed partial class DevProcessTests : IDisposable
     [GeneratedRegex(@"(?<=pid )\d+")]
     private static partial Regex PidOf();
 
-    [GeneratedRegex(@"(?<=ready: n)\d")]
-    private static partial Regex LeaderOf();
-
     [GeneratedRegex(@"(?<=dashboard: )http://127\.0\.0\.1:\d+/ui/")]
     private static partial Regex DashboardOf();
 
@@ -191,5 +182,5 @@ public sealed partial class DevProcessTests : IDisposable
 
     private async Task Say(string expected, int node, params string[] args) => Assert.Equal(
         new TestRun(0, expected, ""),
-        await TestRun.WithRetriesAsync([.. args, "--endpoints", $"127.0.0.1:{_base + (10 * node)}"]));
+        await TestRun.OfAsync([.. args, "--endpoints", $"127.0.0.1:{_base + (10 * node)}"]));
 }

@@ -7,13 +7,14 @@ namespace Quorate.Cli.Tests.Processes;
 
 /// <summary>Real processes whose system calls fail. The faults are injected by strace, which needs no root.</summary>
 [SupportedOSPlatform("linux")]
+[Trait("Tier", "System")]
 public sealed class DiskFaultProcessTests : IDisposable
 {
     private readonly string _directory = Directory.CreateTempSubdirectory("quorate-faults-").FullName;
     private readonly int _clients = FreePorts.Take();
     private readonly int _peers = FreePorts.Take();
 
-    [Theory]
+    [TheoryNeeding(Needs.Linux, "strace")]
     [InlineData("snapshot save", false)]
     [InlineData("snapshot save", true)]
     [InlineData("kvsave", false)]
@@ -46,7 +47,7 @@ public sealed class DiskFaultProcessTests : IDisposable
         }
     }
 
-    [Fact]
+    [FactNeeding(Needs.Linux)]
     public async Task Directory_is_locked_even_if_dotnet_file_locking_is_disabled()
     {
         (string, string)[] disabled = [("DOTNET_SYSTEM_IO_DISABLEFILELOCKING", "1")];
@@ -62,7 +63,7 @@ public sealed class DiskFaultProcessTests : IDisposable
         Assert.Contains("stop the node first", reset.Output);
     }
 
-    [Fact]
+    [FactNeeding(Needs.Linux, "strace")]
     public async Task Node_does_not_start_without_a_lock()
     {
         using var node = QuorateProcess.StartTraced(Inject("flock", "ENOLCK"), ServeLine(_clients, _peers));
@@ -72,7 +73,7 @@ public sealed class DiskFaultProcessTests : IDisposable
         Assert.Equal(["lock"], Directory.GetFileSystemEntries(_directory).Select(Path.GetFileName));
     }
 
-    [Fact]
+    [FactNeeding(Needs.Linux, "strace")]
     public async Task Node_falls_back_from_direct_io_then_restarts_on_a_full_disk_and_serves_reads()
     {
         using var calls = new NodeCalls();
@@ -82,7 +83,7 @@ public sealed class DiskFaultProcessTests : IDisposable
             [.. Inject("pwrite64", "EINVAL:when=3"), "-P", $"{_directory}/wal/0000000000000001.wal"];
         using (var node = QuorateProcess.StartTraced(rejectDirectWrite, ServeLine(_clients, _peers)))
         {
-            Assert.Equal("OK\n", (await CallAsync("put", "first", "1", "--wait", "60s")).Out);
+            Assert.Equal("OK\n", (await CallAsync("put", "first", "1", "--wait", "20s")).Out);
             Assert.Contains("O_DIRECT failed: Invalid argument", node.AwaitLine("Direct I/O is unavailable"));
             Assert.Equal("OK\n", (await CallAsync("put", "last", "2")).Out);
             using var status = JsonDocument.Parse(await calls.GetAsync(_clients, "/status"));
@@ -110,5 +111,5 @@ public sealed class DiskFaultProcessTests : IDisposable
     ];
 
     private Task<TestRun> CallAsync(params string[] words) =>
-        TestRun.OfAsync([.. words, "--endpoints", $"127.0.0.1:{_clients}", "--timeout", "60s"]);
+        TestRun.OfAsync([.. words, "--endpoints", $"127.0.0.1:{_clients}"]);
 }

@@ -8,12 +8,13 @@ namespace Quorate.Cli.Tests.Processes;
 
 /// <summary>Small transactions whose responses would not fit in the heap of a real node.</summary>
 [UnsupportedOSPlatform("windows")]
+[Trait("Tier", "System")]
 public sealed class LargeResponseProcessTests
 {
     private static readonly ByteString Big = ByteString.CopyFromUtf8("big");
     private static readonly RequestOp Read = new() { RequestRange = new RangeRequest { Key = Big } };
 
-    [Fact]
+    [FactNeeding(Needs.Unix)]
     public async Task Txn_that_reads_more_than_the_heap_gets_an_error_and_the_node_keeps_serving()
     {
         var port = FreePorts.Take();

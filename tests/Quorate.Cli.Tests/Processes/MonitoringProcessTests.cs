@@ -11,14 +11,15 @@ namespace Quorate.Cli.Tests.Processes;
 
 /// <summary>A real process with everything switched on that watches it.</summary>
 [UnsupportedOSPlatform("windows")]
+[Trait("Tier", "System")]
 public sealed class MonitoringProcessTests
 {
-    [Fact]
+    [FactNeeding(Needs.Unix)]
     public async Task Write_shows_in_the_log_at_the_metrics_listener_and_at_a_collector()
     {
         var exports = Channel.CreateUnbounded<string>();
         await using var collector = await StartCollectorAsync(exports.Writer);
-        using var patience = new CancellationTokenSource(TimeSpan.FromMinutes(2));
+        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(30));
         using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
         using var node = QuorateProcess.StartWith(
             [("OTEL_BSP_SCHEDULE_DELAY", "50")],
@@ -28,7 +29,7 @@ public sealed class MonitoringProcessTests
             $"--distributed-tracing-address={collector.Urls.Single()}", "--distributed-tracing-sampling-rate=1000000");
         var (clients, metrics) = (UrlIn(node.AwaitLine("Serving clients")), UrlIn(node.AwaitLine("Serving metrics")));
 
-        using var put = await http.PutAsync($"{clients}/key/a%0Ab?wait=60s&timeout=60s", new StringContent("secret"));
+        using var put = await http.PutAsync($"{clients}/key/a%0Ab?wait=20s", new StringContent("secret"));
 
         Assert.Matches(
             """put of "a%0Ab" took \d+ ms: commit \d+ ms, apply queue \d+ ms, apply \d+ ms, response \d+ ms""",
@@ -42,12 +43,12 @@ public sealed class MonitoringProcessTests
         Assert.True(await exports.Reader.ReadAllAsync(patience.Token).AnyAsync(spans => spans.Contains("apply queue")));
     }
 
-    [Fact]
+    [FactNeeding(Needs.Unix)]
     public async Task Failed_trace_export_is_logged_once()
     {
         var exports = Channel.CreateUnbounded<string>();
         await using var collector = await StartCollectorAsync(exports.Writer, grpcStatus: "7");
-        using var patience = new CancellationTokenSource(TimeSpan.FromMinutes(2));
+        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(30));
         using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
         using var node = QuorateProcess.StartWith(
             [("OTEL_BSP_SCHEDULE_DELAY", "50")],

@@ -8,7 +8,7 @@ namespace Quorate.Cli.Tests.Processes;
 /// <summary>What a test asks nodes, as curl -L would; a node that does not answer yet is asked again.</summary>
 internal sealed class NodeCalls : IDisposable
 {
-    private static readonly TimeSpan Limit = TimeSpan.FromSeconds(120);
+    private static readonly TimeSpan Limit = TimeSpan.FromSeconds(30);
     private readonly HttpClient _client = new(new SocketsHttpHandler { UseProxy = false })
     {
         Timeout = TimeSpan.FromSeconds(20),

@@ -5,13 +5,14 @@ namespace Quorate.Cli.Tests.Processes;
 
 /// <summary>What an operator meets at a start, at a stop, and after a move, with real processes.</summary>
 [UnsupportedOSPlatform("windows")]
+[Trait("Tier", "System")]
 public sealed class OperatorProcessTests : IDisposable
 {
     private readonly string _directory = Directory.CreateTempSubdirectory("quorate-operator-").FullName;
     private readonly NodeCalls _calls = new();
     private readonly List<QuorateProcess> _processes = [];
 
-    [Fact]
+    [FactNeeding(Needs.Unix)]
     public async Task Every_port_may_change_at_once()
     {
         var before = Enumerable.Range(0, 3).Select(_ => NewPlace()).ToArray();
@@ -26,7 +27,7 @@ public sealed class OperatorProcessTests : IDisposable
         Assert.Equal("{\"kept\":\"yes\"}", await _calls.GetAsync(after[2].Client, "/key/kept?level=consistent"));
     }
 
-    [Fact]
+    [FactNeeding(Needs.Unix)]
     public async Task Nodes_that_were_joined_find_each_other_through_whom_they_had_joined()
     {
         var before = Enumerable.Range(0, 3).Select(_ => NewPlace()).ToArray();
@@ -40,7 +41,7 @@ public sealed class OperatorProcessTests : IDisposable
         await AwaitVotersAsync(after);
     }
 
-    [Fact]
+    [FactNeeding(Needs.Unix)]
     public async Task The_log_begins_with_what_runs_where_and_ends_with_who_ended_it()
     {
         var place = NewPlace();
@@ -64,7 +65,7 @@ public sealed class OperatorProcessTests : IDisposable
         Assert.EndsWith("Stopped (triggered by a request from 127.0.0.1).", again.Output, StringComparison.Ordinal);
     }
 
-    [Fact]
+    [FactNeeding(Needs.Unix)]
     public async Task A_directory_of_etcd_is_refused_with_the_way_to_take_its_keys_over()
     {
         var place = NewPlace();
@@ -79,7 +80,7 @@ public sealed class OperatorProcessTests : IDisposable
             Directory.GetFileSystemEntries(Path.Combine(_directory, "alone")))));
     }
 
-    [Fact]
+    [FactNeeding(Needs.Unix)]
     public async Task A_certificate_without_its_key_ends_the_start()
     {
         var node = Keep(QuorateProcess.StartWith(
@@ -99,15 +100,15 @@ public sealed class OperatorProcessTests : IDisposable
         Directory.Delete(_directory, recursive: true);
     }
 
-    [Fact]
+    [FactNeeding(Needs.Unix)]
     public async Task Watch_ends_when_nobody_reads_it()
     {
         var place = NewPlace();
         StartAlone(place).AwaitLine("Serving clients");
         await _calls.PostAsync(place.Client, "/key", "{\"k\":\"1\"}");
-        var watch = $"dotnet \"$0\" watch k --rev 1 --wait 1m --endpoints 127.0.0.1:{place.Client}";
+        var watch = $"\"$@\" watch k --rev 1 --endpoints 127.0.0.1:{place.Client}";
         using var pipe = QuorateProcess.StartScript(
-            "-c", [], $"{watch} | (read line; exec <&-; echo closed)", QuorateProcess.Executable);
+            "-c", [], [$"{watch} | (read line; exec <&-; echo closed)", "sh", .. QuorateProcess.Command]);
         pipe.AwaitLine("closed");
 
         await _calls.PostAsync(place.Client, "/key", "{\"k\":\"2\"}");

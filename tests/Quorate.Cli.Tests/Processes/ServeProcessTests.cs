@@ -7,18 +7,19 @@ using Quorate.Cli.Tests.Fakes;
 namespace Quorate.Cli.Tests.Processes;
 
 [UnsupportedOSPlatform("windows")]
+[Trait("Tier", "System")]
 public sealed class ServeProcessTests : IDisposable
 {
     private readonly string _directory = Directory.CreateTempSubdirectory("quorate-serve-").FullName;
     private readonly int _clients = FreePorts.Take();
     private readonly int _peers = FreePorts.Take();
 
-    [Fact]
+    [FactNeeding(Needs.Unix)]
     public async Task A_node_answers_keeps_what_it_was_told_and_stops_in_order()
     {
         using (var node = Serve())
         {
-            Assert.Equal("OK\n", (await Call("put", "color", "green", "--wait", "60s")).Out);
+            Assert.Equal("OK\n", (await Call("put", "color", "green", "--wait", "20s")).Out);
             Assert.Contains("became leader", node.AwaitLine("became leader"));
             Assert.EndsWith(" info  ready to serve client requests", node.AwaitLine("ready to serve"));
             node.Signal(Posix.Sigterm);
@@ -26,22 +27,22 @@ public sealed class ServeProcessTests : IDisposable
         }
 
         using var again = Serve();
-        Assert.Equal("color\ngreen\n", (await Call("get", "color", "--wait", "60s")).Out);
+        Assert.Equal("color\ngreen\n", (await Call("get", "color", "--wait", "20s")).Out);
         Assert.Contains("role=leader", (await Call("status")).Out);
     }
 
-    [Fact]
+    [FactNeeding(Needs.Unix)]
     public async Task An_argument_that_is_not_utf8_is_rejected()
     {
+        string[] line = [.. QuorateProcess.Command, "put", "--endpoints", $"127.0.0.1:{_clients}", "city"];
         using var put = QuorateProcess.StartScript(
-            "-c", [], "exec dotnet \"$@\" \"$(printf 'K\\366ln')\"", "sh", QuorateProcess.Executable,
-            "put", "--endpoints", $"127.0.0.1:{_clients}", "city");
+            "-c", [], ["exec \"$@\" \"$(printf 'K\\366ln')\"", "sh", .. line]);
 
         Assert.Equal(ExitCodes.Usage, await put.AwaitExitAsync());
         Assert.Contains("is not valid UTF-8", put.Output);
     }
 
-    [Fact]
+    [FactNeeding(Needs.Unix)]
     public async Task A_second_process_on_the_same_directory_is_refused()
     {
         using var node = Serve();
@@ -56,7 +57,7 @@ public sealed class ServeProcessTests : IDisposable
         await AssertRefused(second, $"{_directory} is in use by {holder}");
     }
 
-    [Fact]
+    [FactNeeding(Needs.Unix)]
     public async Task Running_the_same_command_twice_names_the_process_that_has_the_directory()
     {
         using var node = Serve("--log-format=json");
@@ -68,7 +69,7 @@ public sealed class ServeProcessTests : IDisposable
             second, OperatingSystem.IsLinux() ? $"{_directory} is in use by process {node.Pid} " : "is in use by");
     }
 
-    [Fact]
+    [FactNeeding(Needs.Linux)]
     public async Task A_port_in_use_is_named_with_its_owner()
     {
         using var listener = new TcpListener(IPAddress.Loopback, _clients);
@@ -80,7 +81,7 @@ public sealed class ServeProcessTests : IDisposable
         Assert.Empty(Directory.EnumerateFileSystemEntries(_directory));
     }
 
-    [Theory]
+    [TheoryNeeding(Needs.Linux)]
     [InlineData("clients")]
     [InlineData("peers")]
     public async Task A_port_in_use_at_one_address_is_named_by_who_asks_for_all(string whom)
@@ -97,7 +98,7 @@ public sealed class ServeProcessTests : IDisposable
         Assert.Empty(Directory.EnumerateFileSystemEntries(_directory));
     }
 
-    [Fact]
+    [FactNeeding(Needs.Unix)]
     public async Task A_client_address_that_this_machine_has_not_is_refused_before_anything_is_made()
     {
         using var node = QuorateProcess.Start(
@@ -110,7 +111,7 @@ public sealed class ServeProcessTests : IDisposable
         Assert.Empty(Directory.EnumerateFileSystemEntries(_directory));
     }
 
-    [Fact]
+    [FactNeeding(Needs.Unix)]
     public async Task A_name_of_two_lines_is_refused_before_anything_is_made()
     {
         using var node = Serve("--name", "n1\nn2");
@@ -119,7 +120,7 @@ public sealed class ServeProcessTests : IDisposable
         Assert.Empty(Directory.EnumerateFileSystemEntries(_directory));
     }
 
-    [Fact]
+    [FactNeeding(Needs.Unix)]
     public async Task The_directory_of_another_member_is_refused()
     {
         using (var node = Serve())
@@ -134,7 +135,7 @@ public sealed class ServeProcessTests : IDisposable
         await AssertRefused(other, "is the data directory of member \"default\", not \"other\"");
     }
 
-    [Fact]
+    [FactNeeding(Needs.Unix)]
     public async Task Bad_settings_are_named_in_one_line()
     {
         using var node = Serve("--heartbeat-interval", "x", "--log-level=loud");
@@ -142,7 +143,7 @@ public sealed class ServeProcessTests : IDisposable
         await AssertRefused(node, "--heartbeat-interval 'x'", "--log-level 'loud'");
     }
 
-    [Fact]
+    [FactNeeding(Needs.Unix)]
     public async Task An_unknown_flag_ends_the_start_with_1()
     {
         using var node = Serve("--data-dri=x");

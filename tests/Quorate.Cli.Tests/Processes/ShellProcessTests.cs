@@ -5,13 +5,14 @@ namespace Quorate.Cli.Tests.Processes;
 
 /// <summary>A node and its shell in one real process, by Permazen's own start line.</summary>
 [UnsupportedOSPlatform("windows")]
+[Trait("Tier", "System")]
 public sealed class ShellProcessTests : IDisposable
 {
     private readonly string _directory = Directory.CreateTempSubdirectory("quorate-shell-").FullName;
     private readonly string _address = $"127.0.0.1:{FreePorts.Take()}";
     private readonly List<QuorateProcess> _processes = [];
 
-    [Fact]
+    [FactNeeding(Needs.Unix)]
     public async Task A_node_runs_as_long_as_its_shell()
     {
         var first = Start();
@@ -34,7 +35,7 @@ public sealed class ShellProcessTests : IDisposable
         Assert.Equal("5678", second.Output.Trim());
     }
 
-    [Fact]
+    [FactNeeding(Needs.Unix)]
     public async Task A_shell_ends_with_its_node()
     {
         var port = FreePorts.Take();

@@ -6,20 +6,21 @@ namespace Quorate.Cli.Tests.Processes;
 
 /// <summary>Every spelling of the start line, with real processes.</summary>
 [UnsupportedOSPlatform("windows")]
+[Trait("Tier", "System")]
 public sealed class StartLineProcessTests : IDisposable
 {
     private readonly string _directory = Directory.CreateTempSubdirectory("quorate-lines-").FullName;
     private readonly NodeCalls _calls = new();
     private readonly List<QuorateProcess> _processes = [];
 
-    [Fact]
+    [FactNeeding(Needs.Unix)]
     public async Task Raftdb_nodes_join_and_come_back_at_other_addresses()
     {
         var ports = FreePorts.Take(6);
         var (clients, peers) = (ports[..3], ports[3..]);
         Raftdb("n1", clients[0], peers[0]);
         Raftdb("n2", clients[1], peers[1], "-join", $":{clients[0]}");
-        var third = Raftdb("n3", clients[2], peers[2], "-join", $"127.0.0.1:1,127.0.0.1:{clients[0]}");
+        var third = Raftdb("n3", clients[2], peers[2], "-join", $"{FreePorts.TakeAddress()},127.0.0.1:{clients[0]}");
         await _calls.AwaitVotersAsync(clients[0], ("n1", peers[0]), ("n2", peers[1]), ("n3", peers[2]));
         await _calls.PostAsync(clients[1], "/key", "{\"foo\":\"bar\"}");
         Assert.Equal("{\"foo\":\"bar\"}", await _calls.GetAsync(clients[2], "/key/foo?level=consistent"));
@@ -28,14 +29,14 @@ public sealed class StartLineProcessTests : IDisposable
         third.Signal(Posix.Sigterm);
         Assert.Equal(0, await third.AwaitExitAsync());
         var (client, peer) = Pair();
-        Raftdb("n3", client, peer, "-join", "127.0.0.1:1");
+        Raftdb("n3", client, peer, "-join", FreePorts.TakeAddress());
 
         await _calls.AwaitVotersAsync(clients[0], ("n1", peers[0]), ("n2", peers[1]), ("n3", peer));
         Assert.Equal("{\"foo\":\"bar\"}", await _calls.GetAsync(client, "/key/foo?level=consistent"));
         Assert.DoesNotContain("Cannot join the cluster", _processes[^1].Output, StringComparison.Ordinal);
     }
 
-    [Fact]
+    [FactNeeding(Needs.Unix)]
     public async Task Empty_value_is_told_and_takes_no_word_behind_it()
     {
         var data = Path.Combine(_directory, "empty");
@@ -47,7 +48,7 @@ public sealed class StartLineProcessTests : IDisposable
         Assert.False(Directory.Exists(data));
     }
 
-    [Fact]
+    [FactNeeding(Needs.Unix, "curl")]
     public async Task Balsa_s_scripts_start_three_nodes_that_join_and_are_pumped()
     {
         var ports = FreePorts.Take(6);
@@ -70,7 +71,7 @@ public sealed class StartLineProcessTests : IDisposable
         Assert.Contains("25", await _calls.GetAsync(clients[2], "/get?key=25"), StringComparison.Ordinal);
     }
 
-    [Fact]
+    [FactNeeding(Needs.Unix)]
     public async Task Balsa_s_script_empties_only_what_it_has_made()
     {
         var precious = Path.Combine(_directory, "node1", "precious");
@@ -84,7 +85,7 @@ public sealed class StartLineProcessTests : IDisposable
         Assert.True(Directory.Exists(precious));
     }
 
-    [Fact]
+    [FactNeeding(Needs.Unix)]
     public async Task A_permazen_node_waits_and_finds_its_client_port_again()
     {
         var peer = FreePorts.Take(1)[0];
@@ -103,7 +104,7 @@ public sealed class StartLineProcessTests : IDisposable
         Assert.DoesNotContain("unknown", second.Output, StringComparison.OrdinalIgnoreCase);
     }
 
-    [Fact]
+    [FactNeeding(Needs.Unix)]
     public async Task A_config_file_says_what_the_line_does_not()
     {
         var (client, peer) = Pair();
@@ -120,7 +121,7 @@ public sealed class StartLineProcessTests : IDisposable
         await _calls.AwaitVotersAsync(client, ("from-file", peer));
     }
 
-    [Fact]
+    [FactNeeding(Needs.Unix)]
     public async Task In_memory_leaves_nothing_and_says_so()
     {
         var (client, peer) = Pair();
@@ -150,16 +151,7 @@ public sealed class StartLineProcessTests : IDisposable
     private static int PortOf(string line) => int.Parse(
         line.Split("Client port ")[1].Split(' ')[0], NumberStyles.None, CultureInfo.InvariantCulture);
 
-    private static string Sample(string name)
-    {
-        var root = new DirectoryInfo(AppContext.BaseDirectory);
-        while (!File.Exists(Path.Combine(root.FullName, "Quorate.slnx")))
-        {
-            root = root.Parent ?? throw new DirectoryNotFoundException("the tests run outside of the clone");
-        }
-
-        return Path.Combine(root.FullName, "samples", "balsa", name);
-    }
+    private static string Sample(string name) => Path.Combine(Eng.Checkout.Root, "samples", "balsa", name);
 
     private QuorateProcess Raftdb(string id, int client, int peer, params string[] more) => Start(
     [
@@ -177,7 +169,8 @@ public sealed class StartLineProcessTests : IDisposable
         var executable = Path.Combine(_directory, "quorate");
         if (!File.Exists(executable))
         {
-            File.WriteAllText(executable, $"#!/bin/sh\nexec dotnet '{QuorateProcess.Executable}' \"$@\"\n");
+            var command = string.Join(' ', QuorateProcess.Command.Select(word => $"'{word}'"));
+            File.WriteAllText(executable, $"#!/bin/sh\nexec {command} \"$@\"\n");
             File.SetUnixFileMode(
                 executable, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
         }

@@ -5,6 +5,7 @@ using System.Text;
 namespace Quorate.Cli.Tests.Processes;
 
 [UnsupportedOSPlatform("windows")]
+[Trait("Tier", "System")]
 public sealed class SystemdProcessTests : IDisposable
 {
     private readonly string _directory = Directory.CreateTempSubdirectory("quorate-notify-").FullName;
@@ -12,12 +13,12 @@ public sealed class SystemdProcessTests : IDisposable
 
     private string NotifySocket => Path.Combine(_directory, "notify");
 
-    [Fact]
+    [FactNeeding(Needs.Linux)]
     public async Task The_first_member_of_a_cluster_reports_ready_without_a_quorum()
     {
         using var systemd = new Socket(AddressFamily.Unix, SocketType.Dgram, ProtocolType.Unspecified);
         systemd.Bind(new UnixDomainSocketEndPoint(NotifySocket));
-        using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(60));
+        using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(30));
         var message = new byte[256];
 
         using var node = ServeFirstMember();
@@ -29,7 +30,7 @@ public sealed class SystemdProcessTests : IDisposable
         Assert.True(live.IsSuccessStatusCode);
     }
 
-    [Fact]
+    [FactNeeding(Needs.Linux)]
     public void A_missing_notification_socket_is_a_warning()
     {
         using var node = ServeFirstMember();

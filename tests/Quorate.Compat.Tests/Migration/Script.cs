@@ -19,7 +19,8 @@ internal sealed class Script : IAsyncDisposable
     private const string Head = """
         set -e
         shopt -s expand_aliases
-        alias quorate='dotnet "$0"'
+        program=("$@")
+        alias quorate='"${program[@]}"'
         trap 'kill -KILL $(jobs -p) || true; wait' EXIT
         """;
 
@@ -29,9 +30,8 @@ internal sealed class Script : IAsyncDisposable
 
     public Script(string commands)
     {
-        var quorate = Path.Combine(AppContext.BaseDirectory, "quorate.dll");
         var script = $"exec 2>&1\n{Head}\n{commands}\necho {Done}\nread";
-        _bash = Process.Start(new ProcessStartInfo("bash", ["-c", script, quorate])
+        _bash = Process.Start(new ProcessStartInfo("bash", ["-c", script, "bash", .. Eng.Build.UnderTest.CommandLine()])
         {
             WorkingDirectory = _folder,
             RedirectStandardInput = true,
@@ -39,7 +39,6 @@ internal sealed class Script : IAsyncDisposable
             Environment =
             {
                 ["PATH"] = $"{Path.GetDirectoryName(EtcdPrograms.Etcd)}:{Environment.GetEnvironmentVariable("PATH")}",
-                ["ETCDCTL_DIAL_TIMEOUT"] = "2m",
             },
         })!;
         _bash.OutputDataReceived += (_, line) => _lines.Enqueue(line.Data ?? "");
