@@ -8,6 +8,7 @@ public static class Commands
     [
         new("upgrade", 26_900, c => new Upgrade(c), "Upgrade a cluster from the previous release under load."),
         new("rot", 25_090, c => new Rot(c), "Damage each kind of file, in a cluster and on a lone node."),
+        new("repair", 25_070, c => new Repair(c), "Repair one value of a large store, and measure the traffic."),
         new("memory", 25_950, c => new MemoryBudget(c), "Ask a node for far more memory than it has."),
         new("leases", 26_500, c => new LeaseExpiry(c), "Let leases expire while the leader changes."),
         new("crowds", 25_900, c => new Crowds(c), "Put keys beside crowds of watchers, leases and stalled clients."),

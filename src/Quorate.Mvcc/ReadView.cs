@@ -83,6 +83,9 @@ public sealed class ReadView : IDisposable
     /// </summary>
     internal void RestrictTo(UserPermissions? user) => Scope ??= user is { IsRoot: false } ? user : null;
 
+    /// <summary>Makes this view look as if the store had been compacted at a later revision.</summary>
+    internal void HideHistoryBefore(Revision revision) => _root = Root with { CompactRevision = revision };
+
     /// <summary>Whether a key is within <see cref="Scope"/>.</summary>
     internal bool Shows(ReadOnlySpan<byte> key) => Scope is null || Scope.CanRead(key, []);
 

@@ -29,7 +29,7 @@ internal sealed class Rot(CheckContext context) : ICheck
         new("identity", "identity", (path, _) => Flip(path, 20)),
         new("peers", "peers*", (path, _) => Flip(path, 20)),
         new("snapshot root", "snapshots*/*.snap", (path, _) => Flip(path, -100)) { IsInMemory = true },
-        new("segment index", Segments, (path, _) => Flip(path, -1)) { IsInMemory = true },
+        new("segment index", Segments, (path, _) => Flip(path, -1)) { IsInMemory = true, IsCorrected = true },
         new("segment value", Segments, (path, value) => Flip(path, Find(path, value))) { IsValue = true },
         new("segment truncated", Segments, (path, _) => Truncate(path)),
         new("segment missing", Segments, (path, _) => File.Delete(path)) { IsInMemory = true },
@@ -182,7 +182,8 @@ internal sealed class Rot(CheckContext context) : ICheck
         if (!node.IsRunning)
         {
             await node.WaitForEndAsync();
-            return ("exits", FindReport(node, logged) is not null && !kind.IsValue && !(isRunning && kind.IsInMemory));
+            var mustStart = kind.IsValue || kind.IsCorrected || (isRunning && kind.IsInMemory);
+            return ("exits", FindReport(node, logged) is not null && !mustStart);
         }
 
         var lost = (await Checker.FindLostAsync(lone, writers.List.TakeLast(500))).Count;
@@ -280,13 +281,13 @@ internal sealed class Rot(CheckContext context) : ICheck
         return bytes;
     }
 
-    private static int Find(string path, string value) =>
+    internal static int Find(string path, string value) =>
         ReadAll(path).AsSpan().IndexOf(Encoding.ASCII.GetBytes(value));
 
     // WAL segments are preallocated with zeros.
     private static long WrittenBytes(string path) => ReadAll(path).AsSpan().LastIndexOfAnyExcept((byte)0) + 1;
 
-    private static void Flip(string path, long offset)
+    internal static void Flip(string path, long offset)
     {
         using var file = Open(path);
         file.Position = offset = offset >= 0 ? offset : WrittenBytes(path) + offset;
@@ -323,6 +324,9 @@ internal sealed class Rot(CheckContext context) : ICheck
 
         /// <summary>Whether a running node can rewrite the file from memory, or from its open handle.</summary>
         public bool IsInMemory { get; init; }
+
+        /// <summary>Whether startup corrects it.</summary>
+        public bool IsCorrected { get; init; }
 
         public bool IsValue { get; init; }
     }

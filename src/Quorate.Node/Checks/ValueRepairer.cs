@@ -61,6 +61,7 @@ internal sealed class ValueRepairer(
             _retries = Math.Min(_retries + 1, RetryDoublingsMax);
         }
 
+        context.Metrics.MissingValues = _missingValues;
         return hasResponded || _pass is { Current: true };
     }
 

@@ -70,6 +70,9 @@ public sealed class NodeMetrics
     /// <summary>Files that were found damaged.</summary>
     public long DamagedFiles => _damagedFiles.Value;
 
+    /// <inheritdoc cref="ValueRepairer.MissingValues"/>
+    internal int MissingValues { get; set; }
+
     /// <summary>A timestamp to measure by. Nothing is decided by it.</summary>
     internal long Now => _time?.GetTimestamp() ?? 0;
 

@@ -51,7 +51,7 @@ internal sealed partial class SegmentFile
         }
 
         // In a burst, this thread may be running the node loop.
-        if (_waitsForRepair && !Burst.IsOpen)
+        if (_waitsForRepair && !Burst.IsOpen && !BlockingReads.AreForbidden)
         {
             faults.Find(offset)?.WaitForRepair();
         }

@@ -79,6 +79,11 @@ internal static partial class ServerLog
     public static partial void ValueNotRead(this ILogger logger, string cause);
 
     [LoggerMessage(
+        2279, LogLevel.Warning,
+        "This backup has no history before revision {Revision}, because an overwritten value is damaged.")]
+    public static partial void BackupShortened(this ILogger logger, long revision);
+
+    [LoggerMessage(
         2091, LogLevel.Warning,
         "The response to {Caller} is too large for the memory budget ({BudgetBytes} bytes) or for one message, and "
         + "was not sent. The client should read in pages. Logged at most every 10 seconds.")]

@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Quorate.Node;
 
 namespace Quorate.Server;
 
@@ -65,6 +66,7 @@ internal sealed class WorkerPool(string name, int threadsMax)
     private void Run()
     {
         _current = this;
+        SegmentFile.WaitForRepairsOnThisThread();
         while (TryRunNext())
         {
         }

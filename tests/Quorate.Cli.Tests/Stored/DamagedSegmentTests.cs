@@ -59,7 +59,7 @@ public sealed class DamagedSegmentTests
         Assert.Empty(Directory.GetFiles(folder));
     }
 
-    // Flips a bit in the newest segment that holds these bytes, and returns its path.
+    // Flips two bits, which cannot be corrected, in the newest segment that holds these bytes, and returns its path.
     private static string Damage(string folder, ReadOnlySpan<byte> content)
     {
         foreach (var path in Directory.GetFiles(folder, "*.seg").OrderDescending(StringComparer.Ordinal))
@@ -67,7 +67,7 @@ public sealed class DamagedSegmentTests
             var bytes = File.ReadAllBytes(path);
             if (bytes.AsSpan().IndexOf(content) is >= 0 and var at)
             {
-                bytes[at] ^= 1;
+                bytes[at] ^= 3;
                 File.WriteAllBytes(path, bytes);
                 return path;
             }

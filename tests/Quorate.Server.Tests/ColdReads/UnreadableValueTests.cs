@@ -1,6 +1,5 @@
-using System.Net;
+using Grpc.Core;
 using Quorate.Protocol;
-using Quorate.Server.Tests.Http;
 using static Quorate.Server.Tests.Grpc.GrpcNode;
 
 namespace Quorate.Server.Tests.ColdReads;
@@ -47,34 +46,25 @@ public sealed class UnreadableValueTests(ColdCluster.OfOne cluster) : IClassFixt
     }
 
     [Fact]
-    public async Task Disk_error_is_logged_and_a_retry_succeeds()
+    public async Task Write_that_needs_a_lost_value_is_rejected_but_a_compare_and_swap_succeeds()
     {
-        cluster.Disk.Fails = true;
-        var failed = await cluster.Node.GetAsync("/key/cold");
-        cluster.Disk.Fails = false;
+        var (key, value) = (Bytes("page/07"), Bytes("page-7.".PadRight(4096)));
+        var equal = new Compare { Key = key, Target = Compare.Types.CompareTarget.Value, Value = value };
+        var less = new Compare(equal) { Result = Compare.Types.CompareResult.Less };
+        var put = new RequestOp { RequestPut = new() { Key = Bytes("swapped") } };
+        cluster.Flip("page-7.");
 
-        Assert.Equal(HttpStatusCode.ServiceUnavailable, failed.Status);
-        Assert.DoesNotContain(".seg", failed.Text);
-        Assert.Contains(cluster.Log.Lines, static line => line.Contains("could not be read") && line.Contains(".seg"));
-        Assert.Equal("""{"cold":"on disk"}""", (await cluster.Node.GetAsync("/key/cold")).Text.Trim());
-    }
+        var swap = await cluster.Kv.TxnAsync(new() { Compare = { equal }, Success = { put } });
+        RpcException[] errors =
+        [
+            await Assert.ThrowsAsync<RpcException>(
+                () => cluster.Kv.TxnAsync(new() { Compare = { less }, Success = { put } }).ResponseAsync),
+            await Assert.ThrowsAsync<RpcException>(
+                () => cluster.Kv.PutAsync(new() { Key = key, IgnoreValue = true }).ResponseAsync),
+        ];
 
-    [Fact]
-    public async Task Range_that_is_cut_short_resumes_at_the_damaged_key()
-    {
-        // In the middle of the second piece. The flipped bit is in the padding, so the value can be found again.
-        cluster.Flip("page-20.", skip: 100);
-        var first = await cluster.Node.GetAsync("/range?prefix=page/");
-        cluster.Flip("page-20.", skip: 100);
-
-        var rest = await cluster.Node.GetAsync($"/range?prefix=page/&cursor={first.Json.GetProperty("cursor")}");
-
-        Assert.Equal("unreadable", first.Json.GetProperty("error").GetProperty("code").GetString());
-        Assert.Equal(
-            Enumerable.Range(0, ColdCluster.PageKeys).Select(static at => $"page/{at:D2}"),
-            KeysOf(first).Concat(KeysOf(rest)));
-
-        static IEnumerable<string> KeysOf(Answer page) =>
-            page.Json.GetProperty("kvs").EnumerateArray().Select(static kv => $"{kv.GetProperty("key")}");
+        Assert.True(swap.Succeeded);
+        Assert.All(errors, static error => Assert.Equal(GrpcError, error.Status.Detail));
+        Assert.Equal(swap.Header.Revision + 1, (await cluster.Kv.PutAsync(new() { Key = key })).Header.Revision);
     }
 }

@@ -67,6 +67,11 @@ internal sealed class KvCalls(
         Outcome<ApplyResult> outcome;
         try
         {
+            if (await ApplyPrefetch.RunAsync(reads, command, options) is { } unreadable)
+            {
+                return unreadable;
+            }
+
             do
             {
                 outcome = await proposer.ProposeAsync(valid, options);

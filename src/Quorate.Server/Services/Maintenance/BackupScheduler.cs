@@ -80,11 +80,14 @@ internal sealed partial class BackupScheduler(
             throw new IOException(cluster.Explain(failure).Message);
         }
 
-        using (var backup = new OpenBackup(view, member))
+        using (var backup = new OpenBackup(view, member, kv.Values))
         {
             var (self, now) = (member.Raft.Self, time.GetUtcNow());
-            return await OnOwnThread(
-                () => directory.Save(self, now, view.Revision.Value, backup.Read(stopping), stopping));
+            return await OnOwnThread(() =>
+            {
+                SegmentFile.WaitForRepairsOnThisThread();
+                return directory.Save(self, now, view.Revision.Value, backup.Read(stopping), stopping);
+            });
         }
     }
 

@@ -21,7 +21,7 @@ internal sealed class MaintenanceCalls(IHostedMember member, Authorizer auth, Kv
             ?? (member.Status.NodeState == NodeState.Unconfigured ? Failures.Of(RefusalReason.Unconfigured) : null);
         var local = options with { Level = ReadLevel.Stale };
         return error is null && (await kv.ViewAsync(Privilege.Root, local)).TryGet(out var view, out error)
-            ? new OpenBackup(view, member)
+            ? new OpenBackup(view, member, kv.Values)
             : error;
     }
 

@@ -1,13 +1,16 @@
 using System.Diagnostics;
 using Quorate.Mvcc;
 using Quorate.Node;
+using Quorate.Raft;
+using Quorate.Storage;
 
 namespace Quorate.Server.Services;
 
 /// <summary>A state that is being backed up. Dispose it.</summary>
 /// <param name="view">The state.</param>
 /// <param name="member">The member that it is from.</param>
-internal sealed class OpenBackup(ReadView view, IHostedMember member) : IDisposable
+/// <param name="values">Logs it if history is left out.</param>
+internal sealed class OpenBackup(ReadView view, IHostedMember member, ValueReads values) : IDisposable
 {
     // While the cluster commits writes, a backup rests this many times as long as it has worked.
     private const int RestFactor = 6;
@@ -25,6 +28,12 @@ internal sealed class OpenBackup(ReadView view, IHostedMember member) : IDisposa
     /// </summary>
     public IEnumerable<(byte[] Bytes, long Remaining)> Read(CancellationToken cancellationToken)
     {
+        if (FindIntactHistory(cancellationToken) is var start && start > view.CompactRevision)
+        {
+            view.HideHistoryBefore(start);
+            values.ReportShortenedBackup(start);
+        }
+
         var (commit, committedAt, rest) = (member.Raft.Commit, 0L, TimeSpan.Zero);
         var began = Stopwatch.GetTimestamp();
         foreach (var piece in BackupStream.Of(view, cancellationToken))
@@ -49,4 +58,37 @@ internal sealed class OpenBackup(ReadView view, IHostedMember member) : IDisposa
 
     /// <inheritdoc/>
     public void Dispose() => view.Dispose();
+
+    // Returns the revision from which no overwritten version is unreadable. A backup cannot drop one once its layout is
+    // sent. Files without known damage are read twice only if no peer is likely to repair them meanwhile.
+    private Revision FindIntactHistory(CancellationToken cancellationToken)
+    {
+        var (raft, start) = (member.Raft, view.CompactRevision.Value);
+        var isAlone = raft.Config.Voters.Length == 1 || raft.Leader == NodeId.None;
+        var segments = view.Root.Segments?.Files ?? [];
+        foreach (var segment in segments.Where(segment => isAlone || segment.File.Damage != SegmentDamage.None))
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            using var versions = new VersionCursor(view, segment.FirstRevision, isScan: true);
+            while (versions.MoveNext() && versions.Row <= segment.LastRow)
+            {
+                start = versions.SupersededAt is { } end && end > start && !CanRead(versions) ? end : start;
+            }
+        }
+
+        return new Revision(start);
+    }
+
+    private static bool CanRead(VersionCursor version)
+    {
+        try
+        {
+            _ = version.Read();
+            return true;
+        }
+        catch (DamageException)
+        {
+            return false;
+        }
+    }
 }

@@ -75,6 +75,7 @@ internal static class MemberSeries
             "quorate_peer_frames_dropped_total",
             "Number of peer messages dropped because the inbound queue was full.", node.FramesDropped);
         page.Counter("quorate_storage_damaged_files_total", "Number of damaged files found.", node.DamagedFiles);
+        page.Gauge("quorate_storage_damaged_values", "Number of damaged values without a copy.", node.MissingValues);
     }
 
     private static void WriteStore(MetricsPage page, MemberStatus status)

@@ -1,0 +1,73 @@
+using System.Globalization;
+
+namespace Quorate.Checks;
+
+/// <summary>
+/// Damages one value of a follower while the third member is stopped, so that every write needs the follower's vote.
+/// The first read must return the value, the file must be replaced, and the members may exchange less than 1 MB.
+/// </summary>
+internal sealed class Repair(CheckContext context) : ICheck
+{
+    private const int ValueBytes = 100_000;
+    private const int TrafficBytesMax = 1_000_000;
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
+
+    private readonly int _megabytes = context.Number("--megabytes", 1000, whenShort: 40);
+
+    public Task<string?> FindSkipReasonAsync() => Prerequisites.UnixAsync();
+
+    public async Task<bool> RunAsync()
+    {
+        await using var cluster = context.NewCluster(nodes: 3);
+        var value = $"{Guid.NewGuid()}".PadRight(ValueBytes, '.');
+        await FillAsync(cluster, await cluster.StartAllAsync(), value);
+        var leader = await cluster.WaitForLeaderAsync(Patience);
+        var followers = cluster.Nodes.Where(node => node != leader).ToList();
+        var damaged = followers[0];
+        await cluster.WaitForCaughtUpAsync(damaged, leader, Patience);
+        await Cluster.WaitAsync("checkpoint", Patience, () => FindSegment(damaged, value) is not null);
+        await followers[1].StopAsync();
+
+        var (path, before) = (FindSegment(damaged, value)!, await MeasureTrafficAsync(damaged));
+        Rot.Flip(path, Rot.Find(path, value));
+        var isRead = await cluster.Client.GetAsync(damaged.Url, "key0") == value;
+        var outcomes = new List<Outcome>();
+        await Cluster.WaitAsync("rewrite of the segment", Patience, async () =>
+        {
+            outcomes.Add(await cluster.Client.PutAsync(leader.Url, "probe", "x"));
+            return !File.Exists(path);
+        });
+
+        var bytes = await MeasureTrafficAsync(damaged) - before;
+        var failed = outcomes.Count(static outcome => outcome != Outcome.Acknowledged);
+        Console.WriteLine(
+            $"Store of {_megabytes:N0} MB: {bytes:N0} bytes of peer traffic; {failed} of {outcomes.Count} writes "
+            + $"failed; the first read was {(isRead ? "correct" : "WRONG")}.");
+        return isRead && failed == 0 && bytes is >= ValueBytes and < TrafficBytesMax
+            && FindSegment(damaged, value) is not null;
+    }
+
+    private static string? FindSegment(ClusterNode node, string value) => node.FindFiles("snapshots*/*.seg")
+        .Select(static file => file.FullName).Order(StringComparer.Ordinal)
+        .FirstOrDefault(path => Rot.Find(path, value) >= 0);
+
+    private static async Task<double> MeasureTrafficAsync(ClusterNode node)
+    {
+        using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
+        return (await http.GetStringAsync(new Uri($"{node.Url}/metrics"))).Split('\n')
+            .Where(static line => line.StartsWith("etcd_network_peer_", StringComparison.Ordinal)
+                && line.Contains("_bytes_total", StringComparison.Ordinal))
+            .Sum(static line => double.Parse(line.Split(' ')[^1], CultureInfo.InvariantCulture));
+    }
+
+    private async Task FillAsync(Cluster cluster, ClusterNode node, string first)
+    {
+        var filler = new string('x', ValueBytes);
+        foreach (var keys in Enumerable.Range(0, (int)(_megabytes * 1_000_000L / ValueBytes)).Chunk(8))
+        {
+            await Task.WhenAll(keys.Select(key => Cluster.WaitAsync("put", Patience, async () =>
+                await cluster.Client.PutAsync(node.Url, $"key{key}", key == 0 ? first : filler)
+                    == Outcome.Acknowledged)));
+        }
+    }
+}

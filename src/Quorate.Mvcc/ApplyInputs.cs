@@ -1,0 +1,74 @@
+namespace Quorate.Mvcc;
+
+/// <summary>The stored values that applying a command may read, on any of its branches.</summary>
+internal readonly struct ApplyInputs
+{
+    private readonly List<TxnCompare>? _reads;
+
+    /// <summary>Finds the inputs of a command, without allocating if it has none.</summary>
+    public ApplyInputs(Command command) => Collect(command, ref _reads);
+
+    /// <summary>Whether the command reads no stored value.</summary>
+    public bool IsEmpty => _reads is null;
+
+    /// <summary>Whether <see cref="Read"/> may take long. This call never waits for the disk.</summary>
+    public bool AreCold(ReadView view) =>
+        _reads!.Exists(read => !KeyRange.IsSingle(read.RangeEnd.Span) || view.IsCold(new RangeQuery(read.Key)));
+
+    /// <summary>Reads what apply would read in this state, and throws where apply would have to wait.</summary>
+    public void Read(ReadView view)
+    {
+        var state = new TxnJudge(view.UnrestrictedReader, view.Revision, view.CompactRevision, usesChecksums: true);
+        foreach (var read in _reads!)
+        {
+            _ = state.Holds([read]);
+        }
+    }
+
+    private static void Collect(Command? command, ref List<TxnCompare>? reads)
+    {
+        switch (command)
+        {
+            case PutCommand { IgnoreValue: true } put:
+                (reads ??= []).Add(ReadOf(put.Key));
+                break;
+            case TxnCommand txn:
+                Collect(txn.Compares, ref reads);
+                Collect(txn.Success, ref reads);
+                Collect(txn.Failure, ref reads);
+                break;
+            case CommitCommand commit:
+                Collect(commit.Conditions, ref reads);
+                for (var i = 0; i < commit.Adjusts.Count; i++)
+                {
+                    (reads ??= []).Add(ReadOf(commit.Adjusts[i].Key));
+                }
+
+                break;
+        }
+    }
+
+    private static void Collect(IReadOnlyList<TxnCompare> compares, ref List<TxnCompare>? reads)
+    {
+        for (var i = 0; i < compares.Count; i++)
+        {
+            if (compares[i].Target == CompareTarget.Value)
+            {
+                (reads ??= []).Add(compares[i]);
+            }
+        }
+    }
+
+    private static void Collect(IReadOnlyList<TxnOperation> operations, ref List<TxnCompare>? reads)
+    {
+        for (var i = 0; i < operations.Count; i++)
+        {
+            Collect((operations[i] as TxnOperation.Put)?.Command, ref reads);
+            Collect((operations[i] as TxnOperation.Txn)?.Command, ref reads);
+        }
+    }
+
+    // An ordered comparison always needs the bytes.
+    private static TxnCompare ReadOf(ReadOnlyMemory<byte> key) =>
+        new(key, RangeEnd: default, CompareTarget.Value, CompareRelation.Greater);
+}

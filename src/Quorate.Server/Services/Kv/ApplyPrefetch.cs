@@ -1,0 +1,47 @@
+using Quorate.Mvcc;
+using Quorate.Storage;
+
+namespace Quorate.Server.Services;
+
+/// <summary>
+/// Reads the stored values that a command needs before it is proposed. A committed entry cannot fail for a lost value,
+/// and would block all later ones. This also keeps the disk reads out of this member's apply loop.
+/// </summary>
+internal static class ApplyPrefetch
+{
+    /// <summary>Returns the error if the command needs a value that cannot be read, and otherwise null.</summary>
+    public static ValueTask<Failure?> RunAsync(ReadPipeline reads, Command command, CallOptions options)
+    {
+        // The proposer reports it if the caller is not authorized or the member is not serving.
+        var inputs = new ApplyInputs(command);
+        return inputs.IsEmpty || !reads.Open(Privilege.Run(command), options.Caller).TryGet(out var view, out _)
+            ? default
+            : ReadAsync(reads.Values, inputs, view, options);
+    }
+
+    private static async ValueTask<Failure?> ReadAsync(
+        ValueReads values, ApplyInputs inputs, ReadView view, CallOptions options)
+    {
+        using (view)
+        {
+            return ValueReads.MayBeCold(view)
+                ? (await values.RunAsync(inputs.AreCold(view), (inputs, view), Read, options)).Refused
+                : null;
+        }
+    }
+
+    private static Outcome<bool> Read((ApplyInputs Inputs, ReadView View) state)
+    {
+        try
+        {
+            state.Inputs.Read(state.View);
+        }
+        catch (DamageException)
+        {
+            // The value may be known as lost by now, and then its checksum decides a test for equality.
+            state.Inputs.Read(state.View);
+        }
+
+        return true;
+    }
+}

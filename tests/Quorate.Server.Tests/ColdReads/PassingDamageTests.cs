@@ -1,0 +1,80 @@
+using System.Net;
+using System.Text;
+using Quorate.Server.Tests.Http;
+using Quorate.Storage;
+using static Quorate.Server.Tests.Grpc.GrpcNode;
+
+namespace Quorate.Server.Tests.ColdReads;
+
+/// <summary>Damage that stops mattering. Each test has its own node, because a repair replaces files.</summary>
+[Collection("real nodes")]
+public sealed class PassingDamageTests : IAsyncLifetime
+{
+    private readonly ColdCluster.OfOne _cluster = new();
+
+    public Task InitializeAsync() => _cluster.InitializeAsync();
+
+    public Task DisposeAsync() => _cluster.DisposeAsync();
+
+    [Fact]
+    public async Task Read_waits_for_the_repair()
+    {
+        // Only the repairer's own read succeeds.
+        _cluster.Disk.Fails = true;
+
+        Assert.Equal(ValueReaders.ValueOf("get"), await ValueReaders.ReadAsync(_cluster, "get"));
+    }
+
+    [Fact]
+    public async Task Backup_omits_only_the_history_up_to_a_damaged_version_that_was_overwritten()
+    {
+        var overwritten = (await _cluster.Kv.PutAsync(new() { Key = Bytes("page/07") })).Header.Revision;
+        await _cluster.Kv.PutAsync(new() { Key = Bytes("page/08") });
+        _cluster.Flip("page-7.");
+
+        var saved = await ValueReaders.ReadAsync(_cluster, "snapshot");
+
+        Assert.Contains("page-8.", saved);
+        var files = new MemoryFileSystem();
+        files.CreateDirectory("saved");
+        using var file = files.Create(Path.Join("saved", "backup.db"));
+        file.Write(0, Encoding.Latin1.GetBytes(saved));
+        var backup = new BackupFile(file);
+        backup.VerifyDigest();
+        using var view = _cluster.Node.Server.Member.OpenView();
+        Assert.Equal((overwritten, view.Stats.Keys), (backup.CompactRevision.Value, backup.CountKeys()));
+    }
+
+    [Fact]
+    public async Task Disk_error_is_logged_and_a_retry_succeeds()
+    {
+        _cluster.Disk.Fails = _cluster.Disk.FailsInBackground = true;
+        var failed = await _cluster.Node.GetAsync("/key/cold");
+        _cluster.Disk.Fails = _cluster.Disk.FailsInBackground = false;
+
+        Assert.Equal(HttpStatusCode.ServiceUnavailable, failed.Status);
+        Assert.DoesNotContain(".seg", failed.Text);
+        Assert.Contains(
+            _cluster.Log.Lines, static line => line.Contains("could not be read") && line.Contains(".seg"));
+        Assert.Equal("""{"cold":"on disk"}""", (await _cluster.Node.GetAsync("/key/cold")).Text.Trim());
+    }
+
+    [Fact]
+    public async Task Range_that_is_cut_short_resumes_at_the_damaged_key()
+    {
+        // In the middle of the second piece. The flipped bit is in the padding, so the value can be found again.
+        _cluster.Flip("page-20.", skip: 100);
+        var first = await _cluster.Node.GetAsync("/range?prefix=page/");
+        _cluster.Flip("page-20.", skip: 100);
+
+        var rest = await _cluster.Node.GetAsync($"/range?prefix=page/&cursor={first.Json.GetProperty("cursor")}");
+
+        Assert.Equal("unreadable", first.Json.GetProperty("error").GetProperty("code").GetString());
+        Assert.Equal(
+            Enumerable.Range(0, ColdCluster.PageKeys).Select(static at => $"page/{at:D2}"),
+            KeysOf(first).Concat(KeysOf(rest)));
+
+        static IEnumerable<string> KeysOf(Answer page) =>
+            page.Json.GetProperty("kvs").EnumerateArray().Select(static kv => $"{kv.GetProperty("key")}");
+    }
+}
