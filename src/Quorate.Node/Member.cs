@@ -19,9 +19,8 @@ public sealed partial class Member : IDisposable
     private readonly RaftGroup _group;
     private readonly LogIndex _committedAtStart;
     private readonly LogIndex _appliedAtStart;
-    private readonly EntryId _heldAtStart;
+    private readonly CatchUpTracker _catchUp;
     private readonly bool _startsFromSnapshot;
-    private volatile bool _isRestored;
 
     private Member(MemberOptions options, MemberSeams seams, NodeStarter.Recovered start)
     {
@@ -33,7 +32,7 @@ public sealed partial class Member : IDisposable
         _group = new RaftGroup(GroupId.First, _process, start.First, state, standing);
         _committedAtStart = _group.Status.Raft.Commit;
         _appliedAtStart = _group.Status.Raft.Applied;
-        _heldAtStart = start.First.LastHeld;
+        _catchUp = new CatchUpTracker(state, Raft, start.First.LastHeld, start.First.LastAuthChange);
         _startsFromSnapshot = start.First.Snapshot is not null;
     }
 
@@ -47,20 +46,7 @@ public sealed partial class Member : IDisposable
     /// Whether it has applied everything that its log knew to be committed when it started. Before that a view shows
     /// less than this member has answered with.
     /// </summary>
-    public bool IsRestored
-    {
-        get
-        {
-            if (!_isRestored)
-            {
-                using var view = OpenView();
-                var applied = new EntryId(new Term(view.Applied.Term), new LogIndex(view.Applied.Index));
-                _isRestored = applied.Index >= _committedAtStart && applied >= _heldAtStart;
-            }
-
-            return _isRestored;
-        }
-    }
+    public bool IsRestored => CatchUp is not (CatchUp.Replaying or CatchUp.Restoring);
 
     /// <summary>Whether <see cref="PumpNode"/> would find anything to do.</summary>
     public bool NodeHasWork => _group.HasWork;
@@ -100,8 +86,11 @@ public sealed partial class Member : IDisposable
     /// <summary>The state machine in use, for the simulator's checkers.</summary>
     internal StateMachine Machine => _group.State.Machine;
 
-    /// <inheritdoc cref="IHostedMember.CommittedAtStartup"/>
-    internal LogIndex CommittedAtStartup => _committedAtStart;
+    /// <inheritdoc cref="IHostedMember.CatchUp"/>
+    internal CatchUp CatchUp => _catchUp.Current;
+
+    /// <inheritdoc cref="IHostedMember.HasLeft"/>
+    internal bool HasLeft => _group.MembershipState.HasLeft;
 
     /// <inheritdoc cref="IHostedMember.ReplayPercent"/>
     internal int? ReplayPercent

@@ -50,10 +50,13 @@ public interface IHostedMember
         }
     }
 
-    /// <summary>How far the current member must replay its log to reach its state from before it started.</summary>
-    internal LogIndex CommittedAtStartup => LogIndex.Zero;
+    /// <summary>What the current member must apply before it serves clients. Cheap.</summary>
+    internal CatchUp CatchUp => CatchUp.Done;
 
-    /// <summary>How much of the log up to <see cref="CommittedAtStartup"/> is replayed; null once all is.</summary>
+    /// <summary>Whether the member was removed or rolled back, and therefore receives no more entries. Cheap.</summary>
+    internal bool HasLeft => Status.NodeState is NodeState.Removed or NodeState.WentBack;
+
+    /// <summary>How much of the log that was committed at startup is replayed; null once all is.</summary>
     internal int? ReplayPercent => null;
 
     /// <summary>Whether reading these ranges would take long; see <see cref="RangeCost"/>.</summary>

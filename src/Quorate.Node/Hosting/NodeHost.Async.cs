@@ -127,7 +127,10 @@ public sealed partial class NodeHost
     }
 
     /// <inheritdoc/>
-    LogIndex IHostedMember.CommittedAtStartup => _member.CommittedAtStartup;
+    CatchUp IHostedMember.CatchUp => _member.CatchUp;
+
+    /// <inheritdoc/>
+    bool IHostedMember.HasLeft => _member.HasLeft;
 
     /// <inheritdoc/>
     int? IHostedMember.ReplayPercent
@@ -208,7 +211,14 @@ public sealed partial class NodeHost
                     return false;
                 }
 
-                throw new MemberRestartingException();
+                // The next member is starting. The wait continues with it.
+                await Task.Delay(left > TimeSpan.Zero ? left : TimeSpan.Zero, _time, either.Token).ConfigureAwait(
+                    ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+                cancellationToken.ThrowIfCancellationRequested();
+                if (!ends.IsCancellationRequested)
+                {
+                    throw new MemberRestartingException();
+                }
             }
         }
     }

@@ -75,7 +75,7 @@ internal sealed class StreamMonitor
     {
         { NodeState: NodeState.Removed } => StreamEnd.Removed,
         { NodeState: NodeState.Unconfigured } => StreamEnd.Unconfigured,
-        { NodeState: NodeState.WentBack } or { Corruption: not null } => StreamEnd.Withdrawn,
+        { NodeState: NodeState.WentBack } or { Corruption: not null } or { IsRejected: true } => StreamEnd.Withdrawn,
         _ => null,
     };
 

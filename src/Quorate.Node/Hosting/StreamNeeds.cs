@@ -38,7 +38,7 @@ internal enum StreamEnd
     /// <summary>The node has not joined a cluster yet.</summary>
     Unconfigured,
 
-    /// <summary>The member takes no part in its cluster: its state is corrupt, or its data was rolled back.</summary>
+    /// <summary>The member takes no part in its cluster: it is corrupt, rolled back or rejected.</summary>
     Withdrawn,
 
     /// <summary>The member has no contact with a leader.</summary>

@@ -28,6 +28,9 @@ internal sealed class MembershipState(PeerNotes notes, StateInUse store)
         set => _state = value;
     }
 
+    /// <summary>Whether this member was removed or rolled back, and therefore receives no more entries.</summary>
+    public bool HasLeft => _state is NodeState.Removed or NodeState.WentBack;
+
     /// <summary>Whether a write of a user, or a compaction, has been applied.</summary>
     public bool HoldsData => store.HoldsData;
 

@@ -263,6 +263,7 @@ internal static class NodeStarter
             return new Recovered(directory, wal, new RecoveredGroup(log, store, machine!, metadata)
             {
                 LastHeld = directory.LastHeld,
+                LastAuthChange = CatchUpTracker.FindLastAuthChange(log, new LogIndex(machine!.Applied.Index)),
             });
         }
         catch

@@ -103,6 +103,31 @@ public sealed record MemberStatus
     /// <summary>The member that leads, as far as known.</summary>
     public MemberInfo? Leader => Find(Raft.Leader);
 
+    /// <summary>
+    /// Whether so many voters reject this member's handshake that it cannot be part of a quorum. A directory mismatch
+    /// counts only during bootstrap: at a member with data, it means that the other side was wiped.
+    /// </summary>
+    internal bool IsRejected
+    {
+        get
+        {
+            var voters = 0;
+            foreach (var peer in Away.Where(static peer => peer.IsByPeer))
+            {
+                if (peer.Refused == RefusedBecause.OtherDirectory && WaitingFor.Count > 0)
+                {
+                    return true;
+                }
+
+                var isLasting = peer.Refused is RefusedBecause.ForeignCluster or RefusedBecause.Twin
+                    or RefusedBecause.OlderFeatures or RefusedBecause.OlderProtocol or RefusedBecause.NewerProtocol;
+                voters += isLasting && Raft.Config.IsVoter(peer.Id) ? 1 : 0;
+            }
+
+            return voters > 0 && 2 * voters >= Raft.Config.Voters.Length && Raft.Leader == NodeId.None;
+        }
+    }
+
     /// <summary>One member of the configuration, or null.</summary>
     public MemberInfo? Find(NodeId id)
     {

@@ -15,6 +15,9 @@ internal sealed record RecoveredGroup(
     /// <summary>The last entry that it may have held before its log was lost, if it was.</summary>
     public EntryId LastHeld { get; init; }
 
+    /// <summary>The last change of users or roles that is not known to be committed, or zero.</summary>
+    public EntryId LastAuthChange { get; init; }
+
     /// <summary>Whether nothing but the first configuration was ever written: the first start of a list.</summary>
     public bool IsFirstStart =>
         Snapshot is null && Log.Recovered.Entries.Count == 1 && Log.Recovered.HardState.Term.Value <= 1;

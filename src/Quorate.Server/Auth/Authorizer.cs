@@ -13,10 +13,6 @@ internal sealed class Authorizer(IHostedMember member, Authenticator authenticat
 {
     private static readonly TimeSpan CatchUpTimeout = TimeSpan.FromSeconds(1), ReplayTimeout = TimeSpan.FromSeconds(5);
 
-    private static readonly Failure Replaying = new(
-        FailureCode.NoLeader, "this member is still replaying its log after a restart; retry, or use another member");
-
-    private volatile bool _hasReplayed;
     private volatile AuthTable _last = AuthTable.Empty;
 
     /// <summary>The latest users and roles. While the member is being replaced or has stopped, the last seen.</summary>
@@ -46,7 +42,7 @@ internal sealed class Authorizer(IHostedMember member, Authenticator authenticat
             return (await authenticator.AuthenticateAsync(new Credentials(credentials.Address), callerGone), null);
         }
 
-        var notReady = _hasReplayed ? null : await WaitForReplayAsync(callerGone);
+        var notReady = member.CatchUp == CatchUp.Done ? null : await WaitForUsersAsync(credentials, access, callerGone);
         for (var isRetry = false; ; isRetry = true)
         {
             var table = Table;
@@ -102,7 +98,7 @@ internal sealed class Authorizer(IHostedMember member, Authenticator authenticat
         }
         catch (MemberRestartingException)
         {
-            return Replaying;
+            return CatchUpFailures.Of(CatchUp.Replaying);
         }
     }
 
@@ -181,23 +177,37 @@ internal sealed class Authorizer(IHostedMember member, Authenticator authenticat
         return Table is var now && (now.Revision != seen.Revision || now.IsEnabled != seen.IsEnabled);
     }
 
-    private async ValueTask<Failure?> WaitForReplayAsync(CancellationToken callerGone)
+    private async ValueTask<Failure?> WaitForUsersAsync(
+        Credentials credentials, Access access, CancellationToken callerGone)
     {
+        var hasSecret = credentials is not { Token: null, Basic: null };
         try
         {
-            if (HasReplayed(member.Status) || await member.WaitForAsync(HasReplayed, ReplayTimeout, callerGone))
-            {
-                _hasReplayed = true;
-            }
-
-            return _hasReplayed ? null : Replaying;
+            return CanAdmit(access, hasSecret)
+                || await member.WaitForAsync(_ => CanAdmit(access, hasSecret), ReplayTimeout, callerGone)
+                    ? null
+                    : CatchUpFailures.Of(member.CatchUp);
         }
         catch (MemberRestartingException)
         {
-            return Replaying;
+            return CatchUpFailures.Of(member.CatchUp);
         }
     }
 
-    // Until then, the state may be from before auth was enabled.
-    private bool HasReplayed(MemberStatus status) => status.Raft.Applied >= member.CommittedAtStartup;
+    // Until the member has caught up, its users and roles may be from before auth was enabled. Requests for keys are
+    // held back by the service layer in any case; those with a secret wait here so that they do not count as anonymous.
+    // The status and joins stay available where possible, because restoring a quorum may need them.
+    private bool CanAdmit(Access access, bool hasSecret) => (member.CatchUp, access) switch
+    {
+        (CatchUp.Done, _) => true,
+        (CatchUp.Replaying, _) => false,
+        (_, Access.Join) => true,
+        (CatchUp.ConfirmingAuth, Access.UserOrPeer) => Table.IsEnabled,
+        (_, Access.UserOrPeer) => true,
+        (_, Access.Scoped or Access.ScopedPerRequest) => !hasSecret || member.HasLeft,
+
+        // A node that has never been part of a running cluster has no users, and must accept setup requests.
+        (CatchUp.Joining, not Access.Root) => true,
+        _ => false,
+    };
 }

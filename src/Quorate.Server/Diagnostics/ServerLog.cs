@@ -89,6 +89,12 @@ internal static partial class ServerLog
         + "was not sent. The client should read in pages. Logged at most every 10 seconds.")]
     public static partial void ResponseTooLarge(this ILogger logger, string caller, long budgetBytes);
 
+    [LoggerMessage(
+        2140, LogLevel.Warning,
+        "Closing gRPC connections so that clients use other members: this member was removed or is rejected by its "
+        + "cluster. Run `quorate status` against it for the next step.")]
+    public static partial void GrpcClosed(this ILogger logger);
+
     [LoggerMessage(2006, LogLevel.Critical, "Fatal error; the node must stop.")]
     public static partial void MustStop(this ILogger logger, Exception exception);
 

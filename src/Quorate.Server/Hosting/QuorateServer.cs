@@ -37,6 +37,7 @@ public sealed class QuorateServer : INodeControl, IAsyncDisposable
     private readonly Lock _gate = new();
     private Task _join = Task.CompletedTask;
     private Task _ready = Task.CompletedTask;
+    private Task _availability = Task.CompletedTask;
     private Task _backups = Task.CompletedTask;
     private volatile JoinClient? _asker;
     private Task? _stop;
@@ -255,6 +256,8 @@ public sealed class QuorateServer : INodeControl, IAsyncDisposable
 
         if (_listener is not null)
         {
+            _availability = AvailabilityMonitor.RunAsync(
+                _node.Host, _listener, _logger, TimeProvider.System, _starting.Token);
             await _listener.StartAsync(cancellationToken);
             _logger.ServingClients(string.Join(", ", ClientUrls));
         }
@@ -283,7 +286,7 @@ public sealed class QuorateServer : INodeControl, IAsyncDisposable
         _logger.Stopping(asker);
         _progress.Dispose();
         await _starting.CancelAsync();
-        await Task.WhenAll(_join, _ready);
+        await Task.WhenAll(_join, _ready, _availability);
         using var cut = new CancellationTokenSource();
         if (isGraceful)
         {

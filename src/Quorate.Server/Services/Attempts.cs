@@ -56,6 +56,10 @@ internal sealed class Attempts(IHostedMember member, TimeProvider time, Cancella
         return outcome;
     }
 
+    /// <inheritdoc cref="ServingGate.WaitUntilServingAsync"/>
+    public ValueTask<Failure?> WaitUntilServingAsync(CallOptions options) =>
+        member.WaitUntilServingAsync(options, stopping);
+
     /// <summary>Waits until a leader is known, for as long as the caller wants to.</summary>
     public async ValueTask WaitForLeaderAsync(CallOptions options)
     {

@@ -27,6 +27,11 @@ internal sealed class Proposer(
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     public async ValueTask<Outcome<ApplyResult>> ProposeAsync(ValidCommand valid, CallOptions options)
     {
+        if (await attempts.WaitUntilServingAsync(options) is { } unavailable)
+        {
+            return unavailable;
+        }
+
         var command = valid.Command;
         if (await auth.AuthorizeAsync(options.Caller, Privilege.Run(command)) is { } denial)
         {

@@ -35,6 +35,7 @@ internal sealed class ClientListener : IHttpApplication<HttpContext>, IDisposabl
         TlsFailure.TlsOnPlainPort, "it tried TLS on a plaintext port; its URL needs http://, or this port https://");
 
     private readonly ConcurrentDictionary<Http2Connection, bool> _http2 = [];
+    private readonly Lock _availabilityGate = new();
     private readonly ConnectionLimit _connections;
     private readonly KestrelServerOptions _settings = new() { AddServerHeader = false };
     private readonly KestrelServer _kestrel;
@@ -50,6 +51,7 @@ internal sealed class ClientListener : IHttpApplication<HttpContext>, IDisposabl
     private Task? _accepting;
     private volatile bool _isStopping;
     private int _rejected;
+    private volatile Availability _availability;
 
     /// <summary>Sets Kestrel up on ports that are open already, and takes ownership of them.</summary>
     public ClientListener(
@@ -97,6 +99,19 @@ internal sealed class ClientListener : IHttpApplication<HttpContext>, IDisposabl
     {
         _isStopping = true;
         return Task.WhenAll(_http2.Keys.Select(static connection => connection.DrainAsync()));
+    }
+
+    /// <summary>Applies the member's availability to current and future HTTP/2 connections.</summary>
+    public void SetAvailability(Availability availability)
+    {
+        lock (_availabilityGate)
+        {
+            _availability = availability;
+            foreach (var connection in _http2.Keys)
+            {
+                connection.OnAvailability(availability);
+            }
+        }
     }
 
     /// <summary>Takes no more connections and waits for requests under way; the token cuts the wait short.</summary>
@@ -334,11 +349,16 @@ internal sealed class ClientListener : IHttpApplication<HttpContext>, IDisposabl
 
         await using var stream = (Stream?)client.Tls ?? new NetworkStream(client.Socket);
         var connection = new Http2Connection(
-            stream, client.Caller, _handlers.Http2, _limits, admission, client.Certificate);
+            stream, client.Caller, _handlers.Http2, _limits, admission, client.Certificate, _availability);
         client.Features.GetRequiredFeature<IConnectionHeartbeatFeature>()
             .OnHeartbeat(static ticked => ((Http2Connection)ticked).Tick(), connection);
         await using var draining = stopping.Register(() => _ = connection.DrainAsync());
-        _http2[connection] = true;
+        lock (_availabilityGate)
+        {
+            _http2[connection] = true;
+            connection.OnAvailability(_availability);
+        }
+
         try
         {
             await connection.RunAsync(prefaceBytesRead);
@@ -348,7 +368,7 @@ internal sealed class ClientListener : IHttpApplication<HttpContext>, IDisposabl
             _http2.TryRemove(connection, out _);
         }
 
-        if (_isStopping)
+        if (_isStopping || (_availability != Availability.Serving && connection.HasSentPreface))
         {
             await client.WaitForClientCloseAsync();
         }

@@ -66,7 +66,7 @@ internal sealed class FakeMember : IHostedMember, IDisposable
 
     public int? ReplayPercent { get; set; }
 
-    public LogIndex CommittedAtStartup { get; set; }
+    public CatchUp CatchUp { get; set; }
 
     AuthTable IHostedMember.Auth
     {

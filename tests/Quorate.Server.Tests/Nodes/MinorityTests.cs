@@ -47,7 +47,7 @@ public sealed class MinorityTests
         var stale = await node.GetAsync("/key/a?level=stale");
         var status = await node.GetAsync("/status");
 
-        foreach (var refused in new[] { write, waited, read, redirect })
+        foreach (var refused in new[] { write, waited, read, redirect, stale })
         {
             Assert.Equal((HttpStatusCode.ServiceUnavailable, "no_leader"), (refused.Status, refused.Code));
             Assert.Equal("not_done", refused.Outcome);
@@ -57,8 +57,6 @@ public sealed class MinorityTests
 
         Assert.Contains("\"n3\" (http://", (await node.GetAsync("/readyz")).Text);
 
-        Assert.Equal(HttpStatusCode.NotFound, stale.Status);
-        Assert.Null(stale.Header("Quorate-Age-Ms"));
         Assert.Equal("n1", status.Json.GetProperty("me").GetProperty("id").GetString());
         var waitingFor = status.Json.GetProperty("waitingFor").EnumerateArray().Select(name => name.GetString());
         Assert.Equal(["n2", "n3"], waitingFor.Order(StringComparer.Ordinal));

@@ -65,12 +65,12 @@ public sealed class RestartingMemberTests
     public async Task Member_serves_only_probes_until_it_has_replayed_its_log()
     {
         await using var api = await ApiUnderTest.StartAsync();
-        api.Member.CommittedAtStartup = new(api.Member.Raft.Applied.Value + 1);
+        api.Member.CatchUp = Node.CatchUp.Replaying;
 
         Assert.Equal(HttpStatusCode.ServiceUnavailable, (await api.GetAsync("/key/a?level=stale")).Status);
         Assert.Equal(HttpStatusCode.OK, (await api.GetAsync("/livez")).Status);
 
-        api.Member.CommittedAtStartup = api.Member.Raft.Applied;
+        api.Member.CatchUp = Node.CatchUp.Done;
         Assert.Equal(HttpStatusCode.NotFound, (await api.GetAsync("/key/a?level=stale")).Status);
     }
 

@@ -31,7 +31,8 @@ internal sealed class WatchService(ServiceLayer services, GrpcCalls calls, TimeP
         IAsyncStreamReader<WatchRequest> requestStream, IServerStreamWriter<T> responseStream,
         Func<EncodedEvents, T> toMessage, ServerCallContext context) => calls.StreamAsync(context, Needs, async ends =>
     {
-        if (!services.Watches.Open(GrpcCallers.CallerOf(context)).TryGet(out var opened, out var unavailable))
+        var options = calls.OptionsOf(context) with { CallerGone = ends };
+        if (!(await services.Watches.OpenAsync(options)).TryGet(out var opened, out var unavailable))
         {
             throw calls.StreamError(context, unavailable);
         }

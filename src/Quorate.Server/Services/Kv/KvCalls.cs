@@ -147,7 +147,8 @@ internal sealed class KvCalls(
     /// <summary>etcd's hash over this member's versions up to a revision; 0 is the newest.</summary>
     public async ValueTask<Outcome<KvHashFound>> HashAsync(long revision, CallOptions options)
     {
-        if (!reads.Open(Privilege.Root, options.Caller).TryGet(out var view, out var failure))
+        var failure = await attempts.WaitUntilServingAsync(options);
+        if (failure is not null || !reads.Open(Privilege.Root, options.Caller).TryGet(out var view, out failure))
         {
             return failure;
         }

@@ -6,8 +6,9 @@ using Quorate.Raft;
 namespace Quorate.Server.Services;
 
 /// <summary>
-/// The only path from a client's request to a view of the store: confirm freshness, open a view, authorize against it,
-/// restrict it to the caller's keys, schedule, read. See docs/adr/0039-one-read-pipeline.md.
+/// The only path from a client's request to a view of the store: confirm freshness, check that the member may serve,
+/// open a view, authorize against it, restrict it to the caller's keys, schedule, read.
+/// See docs/adr/0039-one-read-pipeline.md.
 /// </summary>
 /// <param name="member">The local member.</param>
 /// <param name="auth">Authorizes reads.</param>
@@ -57,8 +58,10 @@ internal sealed class ReadPipeline(
             readIndex = await attempts.SettleAsync(default(ReadIndexRequest), readIndex, options);
         }
 
-        // No view stays open while the read waits. A later view is just as fresh.
         var error = options.IsConfirmed ? null : RecordConfirmation(readIndex, options);
+        error ??= await attempts.WaitUntilServingAsync(options);
+
+        // No view stays open while the read waits. A later view is just as fresh.
         for (bool hasCaughtUp = false, hasTurn = false; error is null;)
         {
             var age = TRead.ReportsAge ? ReadPoint.AgeOf(member, options.Level) : null;
@@ -96,7 +99,8 @@ internal sealed class ReadPipeline(
             return Failures.Of(restarting);
         }
 
-        if (Authorizer.Check(caller, needed, view) is { } denial)
+        // The member may have been removed or replaced since the read began.
+        if ((member.CheckServing() ?? Authorizer.Check(caller, needed, view)) is { } denial)
         {
             view.Dispose();
             return denial;

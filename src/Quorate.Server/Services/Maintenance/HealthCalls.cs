@@ -55,6 +55,8 @@ internal sealed class HealthCalls(IHostedMember member, Outages outages, TimeSpa
         {
             case HealthCheck.SerializableRead or HealthCheck.LinearizableRead when Replay is { } progress:
                 return progress;
+            case HealthCheck.SerializableRead when member.CheckServing() is { } unavailable:
+                return outages.Explain(unavailable).Message;
             case HealthCheck.SerializableRead or HealthCheck.Liveness:
                 return FindReadFailure(allowsStartup: check == HealthCheck.Liveness);
             case HealthCheck.LinearizableRead:

@@ -34,7 +34,7 @@ internal sealed class TransactionCalls(
 
     /// <summary>The pins and reservations. They name other users' keys, so only the root role sees them.</summary>
     public IEnumerable<Claim> ListClaims(Caller caller) =>
-        auth.Check(caller, Privilege.Root) is null ? member.Status.Claims.Claims : [];
+        (member.CheckServing() ?? auth.Check(caller, Privilege.Root)) is null ? member.Status.Claims.Claims : [];
 
     /// <summary>Settles what a transaction reads, and says which level that is.</summary>
     /// <param name="level">The level that is wanted.</param>

@@ -13,6 +13,7 @@ internal sealed class WatchCalls : IDisposable
     private readonly IHostedMember _member;
     private readonly Authorizer _auth;
     private readonly ValueReads _values;
+    private readonly TimeProvider _time;
     private readonly ITimer _timer;
     private AuthTable _checked = AuthTable.Empty;
 
@@ -24,7 +25,7 @@ internal sealed class WatchCalls : IDisposable
     public WatchCalls(
         IHostedMember member, Authorizer auth, ValueReads values, TimeProvider time, CancellationToken stopping)
     {
-        (_member, _auth, _values, Stopping) = (member, auth, values, stopping);
+        (_member, _auth, _values, _time, Stopping) = (member, auth, values, time, stopping);
         _timer = time.CreateTimer(
             static state => ((WatchCalls)state!).Recheck(), this, RecheckInterval, RecheckInterval);
     }
@@ -35,6 +36,12 @@ internal sealed class WatchCalls : IDisposable
     /// <summary>Starts a watch, unless it is denied or its first revision is compacted. Dispose the reader.</summary>
     public async ValueTask<Outcome<WatchReader>> BeginAsync(WatchQuery query, Caller caller, MemoryReservation? memory)
     {
+        var options = new CallOptions(Deadline.After(_time, ServingGate.UsualWait), caller);
+        if (await _member.WaitUntilServingAsync(options, Stopping) is { } unavailable)
+        {
+            return unavailable;
+        }
+
         var status = _member.Status;
         var error = await _auth.AuthorizeAsync(caller, Privilege.Read(query.Key, query.RangeEnd))
             ?? (query.From > 0 && query.From < status.CompactRevision.Value
@@ -47,6 +54,10 @@ internal sealed class WatchCalls : IDisposable
     public Outcome<WatchReader> Read(WatchQuery query, Caller caller, MemoryReservation? memory = null) =>
         Open(caller).TryGet(out var session, out var error) ? new WatchReader(session, query, Stopping, memory) : error;
 
+    /// <summary>Like <see cref="Open"/>, but gives the member time to catch up.</summary>
+    public async ValueTask<Outcome<WatchSession>> OpenAsync(CallOptions options) =>
+        await _member.WaitUntilServingAsync(options, Stopping) ?? Open(options.Caller);
+
     /// <summary>Opens a session for any number of watchers. They end with the current member.</summary>
     public Outcome<WatchSession> Open(Caller caller)
     {
@@ -55,6 +66,11 @@ internal sealed class WatchCalls : IDisposable
             if (_member.Watches is not { Ended.IsCancellationRequested: false } hub)
             {
                 return LongCall.Replaced;
+            }
+
+            if (_member.CheckServing() is { } unavailable)
+            {
+                return unavailable;
             }
 
             var session = new WatchSession(hub, _auth, _values, caller, closed => _sessions.TryRemove(closed, out _));

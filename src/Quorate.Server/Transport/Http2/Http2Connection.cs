@@ -33,6 +33,7 @@ internal sealed class Http2Connection
     private readonly Http2Receiver _receiver;
     private readonly SocketThreadQueue? _turns;
     private volatile bool _wasHeard;
+    private volatile Availability _availability;
 
     // These belong to whoever ticks.
     private (int Silent, int Idle, int Stuck) _seconds;
@@ -41,12 +42,16 @@ internal sealed class Http2Connection
     /// <summary>A connection of which nothing was read yet.</summary>
     public Http2Connection(
         Stream socket, IPEndPoint remote, Http2Handlers handlers, ClientLimits limits, Admission admission,
-        VerifiedCertificate? certificate = null)
+        VerifiedCertificate? certificate = null, Availability availability = Availability.Serving)
     {
         var work = new WorkQueue();
         (_socket, _limits, _turns) = (socket, limits, handlers.Turns);
         (_unsent, _isRejected) = (new SendBacklog(admission.Account), admission.Rejection is not null);
-        _sender = new Http2Sender(socket, limits.ConcurrentStreams, _unsent, work, handlers);
+        _sender = new Http2Sender(socket, limits.ConcurrentStreams, _unsent, work, handlers)
+        {
+            IsWithheld = availability != Availability.Serving,
+        };
+        _availability = availability;
         var client = new Http2Client(remote, _sender, _unsent, work)
         {
             Rejection = admission.Rejection,
@@ -61,6 +66,9 @@ internal sealed class Http2Connection
 
     /// <inheritdoc cref="Http2Sender.Over"/>
     public Task Over => _sender.Over;
+
+    /// <summary>Whether the client has been sent anything.</summary>
+    public bool HasSentPreface => !_sender.IsWithheld;
 
     /// <summary>Serves the client until the socket can be closed.</summary>
     /// <param name="prefaceBytesRead">How much of the preface the caller has read and checked.</param>
@@ -94,9 +102,29 @@ internal sealed class Http2Connection
     /// </summary>
     public async Task DrainAsync()
     {
+        if (_sender.TryCloseSilently())
+        {
+            return;
+        }
+
         _sender.AnnounceDrain();
         await _sender.Draining.WaitAsync(RoundTripMax).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         _sender.Drain();
+    }
+
+    /// <summary>The member's availability has changed. Calls must not overlap.</summary>
+    public void OnAvailability(Availability next)
+    {
+        if (next == Availability.Serving)
+        {
+            _sender.SendPreface();
+        }
+        else if (_availability == Availability.Serving)
+        {
+            _ = DrainAsync();
+        }
+
+        _availability = next;
     }
 
     /// <summary>A second has passed.</summary>
@@ -130,7 +158,8 @@ internal sealed class Http2Connection
             // It has not even taken our goodbye.
             _sender.Close(Http2Error.None, "");
         }
-        else if (_seconds.Idle >= IdleSeconds || (_isRejected && seen.StreamId > 0))
+        else if (_seconds.Idle >= IdleSeconds || (_isRejected && seen.StreamId > 0)
+            || (_availability == Availability.Excluded && (seen.StreamId > 0 || _seconds.Idle > 1)))
         {
             _ = DrainAsync();
         }

@@ -110,6 +110,11 @@ internal sealed class Http2Receiver(Http2Client client, Http2Handlers handlers)
         Read(block);
         if (id > LastStreamId)
         {
+            if (_sender.IsWithheld)
+            {
+                _sender.SendPreface();
+            }
+
             LastStreamId = id;
             Open(id, endsStream);
         }

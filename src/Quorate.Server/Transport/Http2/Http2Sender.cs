@@ -249,7 +249,11 @@ internal sealed partial class Http2Sender : IThreadPoolWorkItem
         }
 
         ChargeBuffer();
-        if (!_isWriting)
+        if (_isWithheld && _isClosed)
+        {
+            _flushed.TrySetResult();
+        }
+        else if (!_isWriting && !_isWithheld)
         {
             _isWriting = true;
             Burst.Defer(this);

@@ -1,0 +1,81 @@
+using Quorate.Mvcc;
+using Quorate.Raft;
+using Quorate.Storage;
+
+namespace Quorate.Node;
+
+/// <summary>Decides whether a member has caught up; see docs/adr/0040-when-a-member-serves.md. Thread-safe.</summary>
+/// <param name="state">The member's state.</param>
+/// <param name="atStartup">Its core before the first input.</param>
+/// <param name="lastHeld">See <see cref="RecoveredGroup.LastHeld"/>.</param>
+/// <param name="lastAuthChange">See <see cref="FindLastAuthChange"/>.</param>
+internal sealed class CatchUpTracker(StateInUse state, RaftStatus atStartup, EntryId lastHeld, EntryId lastAuthChange)
+{
+    private const int ReadBytesMax = 48 * 1024;
+
+    // A sole voter's log is the cluster's log. With a full disk, it could not publish anything.
+    private readonly bool _isSoleVoter =
+        atStartup.Config is { IsJoint: false, Voters: [var only] } && only == atStartup.Self;
+
+    private volatile bool _isDone;
+
+    /// <summary>What the member still has to apply.</summary>
+    public CatchUp Current => _isDone ? CatchUp.Done : Update();
+
+    /// <summary>
+    /// The last change of users or roles after the log's commit hint, or zero. The hint is written late, so the member
+    /// may have applied that entry before it stopped.
+    /// </summary>
+    public static EntryId FindLastAuthChange(GroupLog log, LogIndex applied)
+    {
+        var (found, records) = (EntryId.Zero, new List<ReadOnlyMemory<byte>>());
+        var last = log.Recovered.Entries is [.., var newest] ? newest.Id : EntryId.Zero;
+        for (var next = LogIndex.Max(applied, log.Recovered.CommitHint).Next; next <= last.Index; next += records.Count)
+        {
+            records.Clear();
+            var isRead = log.Store.TryRead(new EntryRange(next, last.Index), ReadBytesMax, records);
+            Invariant.Holds(isRead, "the entries that were just recovered are in the log");
+            foreach (var record in records)
+            {
+                if (EntryRecord.TryRead(record.Span, out var header, out var payload)
+                    && header.Kind == EntryKind.Command && payload is [_, CommandFormat.Auth, ..])
+                {
+                    found = header.Id;
+                }
+            }
+        }
+
+        return found;
+    }
+
+    private CatchUp Update()
+    {
+        try
+        {
+            var current = Compute(state.Root);
+            if (current == CatchUp.Done)
+            {
+                _isDone = true;
+            }
+
+            return current;
+        }
+        catch (ObjectDisposedException)
+        {
+            // The member has stopped, or is being replaced by one that starts with a replay.
+            return CatchUp.Replaying;
+        }
+    }
+
+    // Entry ids compare by term first, so an entry that a later leader has discarded is passed too. A member publishes
+    // its name itself, and that entry follows everything that was committed before it reached a leader.
+    private CatchUp Compute(StoreRoot root)
+    {
+        var applied = new EntryId(new Term(root.Applied.Term), new LogIndex(root.Applied.Index));
+        return applied.Index < atStartup.Commit ? CatchUp.Replaying
+            : applied < lastHeld ? CatchUp.Restoring
+            : applied < lastAuthChange ? CatchUp.ConfirmingAuth
+            : _isSoleVoter || root.Members.Find(atStartup.Self.Value) is not null ? CatchUp.Done
+            : CatchUp.Joining;
+    }
+}

@@ -1,0 +1,65 @@
+using Quorate.Node;
+using Quorate.Raft;
+
+namespace Quorate.Server.Services;
+
+/// <summary>
+/// The first step of every read, watch and write: may this member serve? See docs/adr/0040-when-a-member-serves.md.
+/// </summary>
+internal static class ServingGate
+{
+    /// <summary>How long a call waits by default. A member of a new cluster needs much less.</summary>
+    public static readonly TimeSpan UsualWait = TimeSpan.FromSeconds(3);
+
+    /// <summary>Null if clients can rely on this member's keys, users and roles, else the error.</summary>
+    public static Failure? CheckServing(this IHostedMember member)
+    {
+        var catchUp = member.CatchUp;
+        if (catchUp == CatchUp.Done && !member.HasLeft)
+        {
+            return null;
+        }
+
+        return member.Status.NodeState switch
+        {
+            NodeState.Removed => Failures.Of(RefusalReason.Removed),
+            NodeState.Unconfigured => Failures.Of(RefusalReason.Unconfigured),
+            NodeState.WentBack => Failures.Of(RefusalReason.NoLeader),
+            _ => CatchUpFailures.Of(catchUp),
+        };
+    }
+
+    /// <summary>Like <see cref="CheckServing"/>, but gives the member time to catch up.</summary>
+    public static ValueTask<Failure?> WaitUntilServingAsync(
+        this IHostedMember member, CallOptions options, CancellationToken stopping) =>
+        member.CheckServing() is null ? default : WaitAsync(member, options, stopping);
+
+    private static async ValueTask<Failure?> WaitAsync(
+        IHostedMember member, CallOptions options, CancellationToken stopping)
+    {
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(options.CallerGone, stopping);
+        try
+        {
+            if (LimitOf(member, options) is var limit && limit > TimeSpan.Zero)
+            {
+                await member.SeesAsync(_ => member.CatchUp == CatchUp.Done || member.HasLeft, limit, either.Token);
+            }
+
+            return member.CheckServing();
+        }
+        catch (OperationCanceledException) when (!options.CallerGone.IsCancellationRequested)
+        {
+            return Failures.Of(RefusalReason.ShuttingDown);
+        }
+    }
+
+    private static TimeSpan LimitOf(IHostedMember member, CallOptions options)
+    {
+        var asked = options.Wait - options.Deadline.Elapsed;
+        var wait = Math.Max(asked.Ticks, member.Raft.Leader == NodeId.None ? 0 : UsualWait.Ticks);
+
+        // A caller that accepts stale data is better served by another member than by a long wait.
+        wait = options.Level == ReadLevel.Stale ? Math.Min(wait, UsualWait.Ticks) : wait;
+        return new TimeSpan(Math.Min(wait, options.Deadline.Left.Ticks));
+    }
+}

@@ -1,0 +1,72 @@
+using System.Net;
+using Quorate.Server.Tests.Grpc;
+
+namespace Quorate.Server.Tests.Nodes;
+
+/// <summary>What a gRPC load balancer, which waits for the server preface, sees of a member.</summary>
+[Collection("real nodes")]
+public sealed class AvailabilityTests
+{
+    [Fact]
+    public async Task Wiped_member_is_closed_until_it_is_replaced_and_again_when_it_is_removed()
+    {
+        using var directory = new TempDirectory();
+        var nodes = RunningNode.Cluster(directory.Path, "n1", "n2", "n3");
+        await using RunningNode healthy = nodes[0], second = nodes[1], victim = nodes[2];
+        await victim.StartAsync();
+        using (var early = await Http2Wire.ConnectAsync(victim.ClientUrl))
+        {
+            var preface = early.NextAsync(Http2Wire.Settings);
+            await AssertStatusOverHttp2Async(victim, "first_start");
+            Assert.False(preface.IsCompleted);
+            await Task.WhenAll(healthy.StartAsync(), second.StartAsync(), preface);
+        }
+
+        await Task.WhenAll(nodes.Select(static node => node.Server.Ready));
+        await SucceedsAsync(healthy, HttpMethod.Put, "/key/k", "v");
+
+        await victim.StopAsync();
+        Directory.Delete(victim.MemberOptions.DataDirectory, recursive: true);
+        await victim.StartAsync();
+        await AssertClosedAsync(victim, "first_start");
+
+        await SucceedsAsync(
+            healthy, HttpMethod.Post, "/members/n3/replace", $$"""{"peerUrls":["http://{{victim.PeerAddress}}"]}""");
+        await victim.Server.Ready;
+        using var established = await Http2Wire.ConnectAsync(victim.ClientUrl);
+        await established.NextAsync(Http2Wire.Settings);
+        Assert.Equal("""{"k":"v"}""", (await victim.GetAsync("/key/k?level=stale")).Text);
+
+        await SucceedsAsync(healthy, HttpMethod.Delete, $"/members/{victim.Server.Member.Self.Value:x}", "");
+        await established.NextAsync(Http2Wire.GoAway);
+        await AssertClosedAsync(victim, "removed");
+    }
+
+    // An election or a membership change may be in progress.
+    private static Task SucceedsAsync(RunningNode node, HttpMethod method, string target, string body) =>
+        Eventually.HoldsAsync(async () =>
+        {
+            var response = await node.SendAsync(method, target, System.Text.Encoding.UTF8.GetBytes(body));
+            Assert.True((int)response.Status is < 300 or 409 or 503 or 504, response.Text);
+            return (int)response.Status < 300;
+        });
+
+    private static async Task AssertClosedAsync(RunningNode node, string state)
+    {
+        using var balancer = await Http2Wire.ConnectAsync(node.ClientUrl);
+        Assert.Null(await balancer.ReadAsync());
+        Assert.Equal(HttpStatusCode.ServiceUnavailable, (await node.GetAsync("/key/k?level=stale")).Status);
+        await AssertStatusOverHttp2Async(node, state);
+    }
+
+    private static async Task AssertStatusOverHttp2Async(RunningNode node, string state)
+    {
+        using var client = new HttpClient(new SocketsHttpHandler { UseProxy = false })
+        {
+            DefaultRequestVersion = HttpVersion.Version20,
+            DefaultVersionPolicy = HttpVersionPolicy.RequestVersionExact,
+        };
+        var status = await client.GetStringAsync(new Uri($"{node.ClientUrl}/status"));
+        Assert.Contains($"\"nodeState\":\"{state}\"", status, StringComparison.Ordinal);
+    }
+}

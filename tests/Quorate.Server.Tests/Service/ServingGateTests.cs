@@ -1,0 +1,89 @@
+using System.Net;
+using Quorate.Node;
+using Quorate.Server.Tests.Http;
+
+namespace Quorate.Server.Tests.Service;
+
+/// <summary>What a member serves while it has not caught up, and after it has left its cluster.</summary>
+public sealed class ServingGateTests
+{
+    private static readonly string[] Reads =
+        ["/key/secret?level=stale", "/key/secret", "/range?prefix=s&level=stale", "/watch?prefix=s", "/readyz"];
+
+    private static readonly (string Path, string Body)[] Calls =
+    [
+        ("kv/range", """{"key":"c2VjcmV0","serializable":true}"""),
+        ("kv/txn", """{"success":[{"request_range":{"key":"c2VjcmV0","serializable":true}}]}"""),
+        ("kv/put", """{"key":"c2VjcmV0"}"""),
+        ("watch", """{"create_request":{"key":"c2VjcmV0"}}"""),
+        ("lease/keepalive", """{"ID":1}"""),
+        ("maintenance/snapshot", "{}"),
+        ("maintenance/hashkv", "{}"),
+    ];
+
+    [Theory]
+    [InlineData(nameof(CatchUp.Joining), NodeState.Member)]
+    [InlineData(nameof(CatchUp.Joining), NodeState.FirstStart)]
+    [InlineData(nameof(CatchUp.Joining), NodeState.Unconfigured)]
+    [InlineData(nameof(CatchUp.Restoring), NodeState.Member)]
+    [InlineData(nameof(CatchUp.ConfirmingAuth), NodeState.Member)]
+    [InlineData(nameof(CatchUp.Done), NodeState.Removed)]
+    [InlineData(nameof(CatchUp.Done), NodeState.WentBack)]
+    public async Task Member_serves_no_data_but_is_alive(string catchUp, NodeState state)
+    {
+        await using var api = await ApiUnderTest.StartAsync();
+        api.Member.Store("secret"u8.ToArray(), "value"u8.ToArray());
+
+        api.Member.CatchUp = Enum.Parse<CatchUp>(catchUp);
+        api.Member.Status = api.Member.Status with { NodeState = state };
+
+        foreach (var target in Reads)
+        {
+            Assert.Equal((target, HttpStatusCode.ServiceUnavailable), (target, (await api.GetAsync(target)).Status));
+        }
+
+        foreach (var (path, body) in Calls)
+        {
+            Assert.Contains("code\":14", (await api.PostAsync($"/v3/{path}", body)).Text, StringComparison.Ordinal);
+        }
+
+        Assert.Empty(api.Member.Proposed);
+        Assert.Equal(HttpStatusCode.OK, (await api.GetAsync("/livez")).Status);
+    }
+
+    [Theory]
+    [InlineData(nameof(CatchUp.Joining), true, true)]
+    [InlineData(nameof(CatchUp.Restoring), true, false)]
+    [InlineData(nameof(CatchUp.ConfirmingAuth), false, false)]
+    [InlineData(nameof(CatchUp.Replaying), false, false)]
+    public async Task Member_that_may_have_enforced_auth_accepts_no_admin_request(
+        string catchUp, bool hasStatus, bool hasAdmin)
+    {
+        await using var api = await ApiUnderTest.StartAsync();
+        await api.GetAsync("/status");
+
+        api.Member.CatchUp = Enum.Parse<CatchUp>(catchUp);
+
+        var (status, election) = (await api.GetAsync("/status"), await api.PostAsync("/election", ""));
+        Assert.Equal((hasStatus ? 200 : 503, hasAdmin ? 200 : 503), ((int)status.Status, (int)election.Status));
+    }
+
+    [Theory]
+    [InlineData(RefusedBecause.OtherDirectory, true, true)]
+    [InlineData(RefusedBecause.OtherDirectory, false, false)]
+    [InlineData(RefusedBecause.Unconfigured, false, false)]
+    [InlineData(RefusedBecause.ForeignCluster, false, true)]
+    [InlineData(RefusedBecause.Twin, false, true)]
+    [InlineData(null, true, false)]
+    public void Wiped_member_is_rejected_but_its_surviving_peer_is_not(
+        RefusedBecause? cause, bool isBootstrapping, bool isRejected)
+    {
+        var status = FakeMember.StatusOf(leader: 0) with
+        {
+            Away = [new PeerAway(new(FakeMember.Other), cause, IsByPeer: cause is not null)],
+            WaitingFor = isBootstrapping ? ["n2"] : [],
+        };
+
+        Assert.Equal(isRejected, status.IsRejected);
+    }
+}
