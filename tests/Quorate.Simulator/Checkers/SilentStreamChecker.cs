@@ -6,7 +6,7 @@ namespace Quorate.Simulator;
 
 /// <summary>
 /// No silent stream. It keeps streams open at one process, as its server would, and checks that they end when the
-/// member is removed, replaced, corrupt or cut off, and that they are served otherwise.
+/// member is removed, rejected, replaced, corrupt or cut off, and that they are served otherwise.
 /// </summary>
 internal sealed class SilentStreamChecker : IWatchOwner
 {
@@ -90,7 +90,7 @@ internal sealed class SilentStreamChecker : IWatchOwner
     private void CheckMembership()
     {
         var member = _host.Member;
-        var isGone = member != _member || member.Corruption is not null
+        var isGone = member != _member || member.Corruption is not null || _host.Status.IsRejected
             || member.NodeState is NodeState.Removed or NodeState.WentBack or NodeState.Unconfigured;
         Demand(!isGone || HasEnded(_stream), "is no active member and keeps a stream open");
         if (HasEnded(_stream))
