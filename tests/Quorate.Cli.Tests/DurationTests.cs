@@ -32,8 +32,8 @@ public sealed class DurationTests(RealNode node) : IClassFixture<RealNode>
             "--election-timeout 2s --heartbeat-interval 50", ("ETCD_AUTO_COMPACTION_RETENTION", text));
 
         Assert.Empty(faults);
-        Assert.Equal(TimeSpan.FromHours(hours), settings.History.Period);
-        Assert.Equal(2000, settings.ElectionTimeout.TotalMilliseconds);
-        Assert.Equal(50, settings.HeartbeatInterval.TotalMilliseconds);
+        Assert.Equal(TimeSpan.FromHours(hours), settings.Node.History.Period);
+        Assert.Equal(2000, settings.Node.ElectionTimeout.TotalMilliseconds);
+        Assert.Equal(50, settings.Node.HeartbeatInterval.TotalMilliseconds);
     }
 }

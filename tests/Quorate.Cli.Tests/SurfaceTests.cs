@@ -43,8 +43,9 @@ public sealed partial class SurfaceTests
     {
         (string Style, IReadOnlyList<ServeFlag> Flags)[] styles =
         [
-            ("common", CommonFlags.All), ("etcd", [.. new EtcdSpelling().Flags, .. EtcdOthers.Flags]),
-            ("etcd", AuthSettings.Flags),
+            ("common", ServeFlag.Common), ("etcd", [.. new EtcdSpelling().Flags, .. EtcdOthers.Flags]),
+            ("etcd", [.. ServeFlag.Common.Where(
+                flag => flag.Name is "auth-token" or "auth-token-ttl" or "bcrypt-cost")]),
             ("raftdb", new RaftdbSpelling().Flags), ("permazen", new PermazenSpelling().Flags),
         ];
 

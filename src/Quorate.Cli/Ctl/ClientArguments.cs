@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Quorate.Cli.Common;
 using Quorate.Cli.Ctl.Keys;
+using Quorate.Server;
 
 namespace Quorate.Cli.Ctl;
 

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Quorate.Cli.Common;
 using Quorate.Client;
+using Quorate.Server;
 
 namespace Quorate.Cli.Ctl;
 

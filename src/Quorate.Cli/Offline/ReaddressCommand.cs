@@ -1,6 +1,5 @@
 using System.CommandLine;
 using Quorate.Cli.Common;
-using Quorate.Cli.Serve.Settings;
 using Quorate.Node;
 using Quorate.Server;
 using Quorate.Storage;

@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using Quorate.Cli.Common;
 using Quorate.Cli.Serve.Settings;
+using Quorate.Server;
 using Quorate.Storage;
 
 namespace Quorate.Cli.Serve;
@@ -34,20 +35,20 @@ internal sealed class KeptClientPort
     /// <summary>Chooses; nothing is written.</summary>
     /// <exception cref="StorageException">What was kept cannot be read.</exception>
     public static KeptClientPort Choose(ServeSettings settings) =>
-        new(Path.GetFullPath(settings.DataDirectory), keeps: !settings.InMemory);
+        new(Path.GetFullPath(settings.DataDirectory), keeps: !settings.Node.InMemory);
 
-    /// <summary>The same settings with the address of this port.</summary>
-    public ServeSettings ApplyTo(ServeSettings settings)
+    /// <summary>Makes the node listen on this port.</summary>
+    public void ApplyTo(EmbeddedNodeOptions node)
     {
         string[] urls = [new HostPort("127.0.0.1", Port).Url];
 
         // An advertised address that was given stays: a proxy may stand in front of this node.
-        var advertised = settings.AdvertiseClientUrls.SequenceEqual(settings.ListenClientUrls);
-        return settings with
+        if (node.AdvertiseClientUrls.SequenceEqual(node.ListenClientUrls))
         {
-            ListenClientUrls = urls,
-            AdvertiseClientUrls = advertised ? urls : settings.AdvertiseClientUrls,
-        };
+            node.AdvertiseClientUrls = urls;
+        }
+
+        node.ListenClientUrls = urls;
     }
 
     /// <summary>Keeps it for the next start. The node runs, and so the directory is there and locked.</summary>

@@ -1,6 +1,7 @@
 using Quorate.Cli.Common;
 using Quorate.Cli.Serve.Settings;
 using Quorate.Cli.Serve.Spellings;
+using Quorate.Server;
 
 namespace Quorate.Cli.Serve;
 

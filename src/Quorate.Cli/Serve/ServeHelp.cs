@@ -4,6 +4,7 @@ using System.CommandLine.Invocation;
 using Quorate.Cli.Common;
 using Quorate.Cli.Serve.Settings;
 using Quorate.Cli.Serve.Spellings;
+using Quorate.Server;
 
 namespace Quorate.Cli.Serve;
 
@@ -13,7 +14,7 @@ internal sealed class ServeHelp(HelpAction usual) : SynchronousCommandLineAction
     private const int Width = 100;
     private const int FlagWidth = 38;
 
-    private static readonly (string Title, string Text, IReadOnlyList<ServeFlag> Flags)[] Groups =
+    private static (string Title, string Text, IReadOnlyList<ServeFlag> Flags)[] Groups =>
     [
         (
             "etcd style: quorate serve [--name NAME] [--initial-cluster NAME=URL,...] ...",
@@ -40,12 +41,13 @@ internal sealed class ServeHelp(HelpAction usual) : SynchronousCommandLineAction
             "Flags for every style:",
             "A DURATION needs a unit (500ms, 1m30s, 7d). MS is milliseconds or a duration. A SIZE is bytes or has a "
                 + "unit (512MiB, 8GB).",
-            CommonFlags.All),
+            []),
+        .. SettingTable.Common.Select(static group => ($"{group.Title}:", "", ServeFlag.Of(group))),
         (
             "TLS flags, as in etcd:",
             "They apply to the URLs that start with https:// or unixs://. Files are in PEM format and are reloaded "
                 + "when they change. `quorate cert` creates a set.",
-            TlsSettings.Flags),
+            ServeFlag.Of(SettingTable.Tls)),
     ];
 
     /// <inheritdoc/>
@@ -71,10 +73,14 @@ internal sealed class ServeHelp(HelpAction usual) : SynchronousCommandLineAction
         {
             output.WriteLine();
             output.WriteLine(title);
-            Wrap(output, "  ", text);
+            if (text.Length > 0)
+            {
+                Wrap(output, "  ", text);
+            }
+
             foreach (var flag in flags)
             {
-                WriteFlag(output, flag.IsSwitch ? flag.Written : $"{flag.Written} {flag.Value}", flag.Words);
+                WriteFlag(output, flag.IsSwitch ? flag.Written : $"{flag.Written} {flag.Value}", flag.Help);
             }
         }
 
@@ -99,12 +105,14 @@ internal sealed class ServeHelp(HelpAction usual) : SynchronousCommandLineAction
         Wrap(output, first.PadRight(FlagWidth), description);
     }
 
-    // A default stays on one line.
+    // A default stays on one line if it fits.
     private static void Wrap(TextWriter output, string first, string text)
     {
         var parts = text.Split(" [default: ");
+        var defaults = parts.Skip(1).Select(value => $"[default: {value}")
+            .SelectMany(value => first.Length + value.Length > Width ? value.Split(' ') : [value]);
         var line = first;
-        foreach (var word in parts[0].Split(' ').Concat(parts.Skip(1).Select(value => $"[default: {value}")))
+        foreach (var word in parts[0].Split(' ').Concat(defaults))
         {
             if (line.Length + word.Length > Width)
             {

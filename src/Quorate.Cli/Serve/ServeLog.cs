@@ -35,4 +35,7 @@ internal static partial class ServeLog
         "Failed to notify systemd at {Address} (NOTIFY_SOCKET): {Cause}. A unit with Type=notify will not become "
         + "active.")]
     public static partial void SystemdNotifyFailed(this ILogger logger, string address, string cause);
+
+    [LoggerMessage(3008, LogLevel.Warning, "{Warning}")]
+    public static partial void SettingIgnored(this ILogger logger, string warning);
 }

@@ -43,7 +43,7 @@ internal sealed class ServeRun(ServeSettings start, bool verbose, TextWriter err
         try
         {
             _settings = _settings.Discovery is { } domain ? SrvStart.Resolve(_settings, domain) : _settings;
-            using var traces = _settings.Monitoring.Traces is { } to
+            using var traces = _settings.Traces is { } to
                 ? TraceExport.Start(to, _settings.Name, loggers.CreateLogger(Category))
                 : null;
             var server = await StartAsync(loggers, stop.Token);
@@ -82,11 +82,17 @@ internal sealed class ServeRun(ServeSettings start, bool verbose, TextWriter err
     {
         var logger = loggers.CreateLogger(Category);
         var port = _settings.KeepsClientPort ? KeptClientPort.Choose(_settings) : null;
-        _settings = port?.ApplyTo(_settings) ?? _settings;
+        port?.ApplyTo(_settings.Node);
+        if (Supervisor is not null)
+        {
+            _settings.Node.WrapTransport = Supervisor.Transport.Wrap;
+            _settings.Node.DevDashboardUrl = Supervisor.DashboardUrl;
+            _settings.Node.Observer = Supervisor.Observer;
+        }
+
         SayWhatStarts(logger);
         var server = await QuorateServer.StartAsync(
-            ServeOptions.ToServer(_settings, Supervisor), ServeOptions.ToMember(_settings, Supervisor), loggers,
-            meters: null, cancellationToken);
+            _settings.ToServerOptions(), _settings.ToMemberOptions(), loggers, meters: null, cancellationToken);
         if (port is not null)
         {
             await KeepAsync(port, server, logger);
@@ -102,12 +108,17 @@ internal sealed class ServeRun(ServeSettings start, bool verbose, TextWriter err
         logger.Starts(
             CliVersion.Line,
             Environment.ProcessId,
-            _settings.InMemory ? "memory" : Path.GetFullPath(_settings.DataDirectory),
-            Addresses(_settings.ListenClientUrls, _settings.AdvertiseClientUrls),
-            Addresses(_settings.ListenPeerUrls, _settings.AdvertisePeerUrls));
+            _settings.Node.InMemory ? "memory" : Path.GetFullPath(_settings.DataDirectory),
+            Addresses(_settings.Node.ListenClientUrls, _settings.Node.AdvertiseClientUrls),
+            Addresses(_settings.Node.ListenPeerUrls, _settings.Node.AdvertisePeerUrls));
         foreach (var note in _settings.Notes)
         {
             logger.StartLineNote(note);
+        }
+
+        foreach (var warning in _settings.Warnings)
+        {
+            logger.SettingIgnored(warning);
         }
 
         if (_settings.Unused.Count > 0)

@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using Quorate.Cli.Common;
 using Quorate.Cli.Serve.Settings;
 using Quorate.Node;
+using Quorate.Server;
 using Quorate.Storage;
 
 namespace Quorate.Cli.Serve;
@@ -14,37 +15,38 @@ namespace Quorate.Cli.Serve;
 /// </remarks>
 internal static class SrvStart
 {
-    /// <summary>The settings with the list that DNS gives.</summary>
+    /// <summary>Sets the node's name and initial cluster from DNS, and returns the settings with any note.</summary>
     /// <exception cref="CommandException">There is no list, or this node is not in it.</exception>
     public static ServeSettings Resolve(ServeSettings settings, SrvDomain domain)
     {
-        if (settings.StartsUnconfigured || (!settings.InMemory
+        var node = settings.Node;
+        if (node.StartsUnconfigured || (!node.InMemory
             && DataDirectory.Exists(new RealFileSystem(), Path.GetFullPath(settings.DataDirectory))))
         {
-            return settings with { NameIsAssumed = true };
+            node.NameIsAssumed = true;
+            return settings;
         }
 
         var urls = domain.Find(SrvDomain.Peers);
         var hasShortNames = urls.DistinctBy(FirstLabelOf).Count() == urls.Count;
-        StartLine[] list =
+        StartMember[] list =
         [
             .. urls.Select(url =>
-                new StartLine(hasShortNames ? FirstLabelOf(url) : UrlList.Parsed(url).Authority, [url])),
+                new StartMember(hasShortNames ? FirstLabelOf(url) : UrlList.Parsed(url).Authority, [url])),
         ];
-        var own = Array.FindAll(list, line => settings.AdvertisePeerUrls.Any(url => Meet(url, line.PeerUrls[0])));
+        var own = Array.FindAll(list, line => node.AdvertisePeerUrls.Any(url => Meet(url, line.PeerUrls[0])));
         if (own is not [var self])
         {
             throw new CommandException(
                 $"the SRV records of {domain.Domain} list {string.Join(", ", urls)}: --initial-advertise-peer-urls "
-                + $"must be exactly one of them, but is {string.Join(',', settings.AdvertisePeerUrls)}");
+                + $"must be exactly one of them, but is {string.Join(',', node.AdvertisePeerUrls)}");
         }
 
+        var keepsName = node.NameIsAssumed || node.Name == self.Name;
+        (node.Name, node.InitialCluster, node.AdvertisePeerUrls) = (self.Name, list, self.PeerUrls);
         return settings with
         {
-            Name = self.Name,
-            InitialCluster = list,
-            AdvertisePeerUrls = self.PeerUrls,
-            Notes = settings.NameIsAssumed || settings.Name == self.Name
+            Notes = keepsName
                 ? settings.Notes
                 : [.. settings.Notes, $"This member is named \"{self.Name}\" after its SRV record; --name is ignored."],
         };

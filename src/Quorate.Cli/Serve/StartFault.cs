@@ -23,7 +23,7 @@ internal static class StartFault
 
         if (fault is IdentityException { IsForeign: true } && EtcdDirectory.IsAt(settings.DataDirectory))
         {
-            return EtcdDirectory.Explain(settings.DataDirectory, settings.AdvertiseClientUrls[0]);
+            return EtcdDirectory.Explain(settings.DataDirectory, settings.Node.AdvertiseClientUrls[0]);
         }
 
         if (fault is not IOException)
@@ -31,14 +31,14 @@ internal static class StartFault
             return fault.Message;
         }
 
-        var taken = TakenPorts("clients", settings.ListenClientUrls)
-            .Concat(TakenPorts("peers", settings.ListenPeerUrls))
-            .Concat(TakenPorts("metrics", settings.Monitoring.ListenUrls))
+        var taken = TakenPorts("clients", settings.Node.ListenClientUrls)
+            .Concat(TakenPorts("peers", settings.Node.ListenPeerUrls))
+            .Concat(TakenPorts("metrics", settings.Node.ListenMetricsUrls))
             .ToArray();
 
         // If this node is running already, choosing other ports would not help.
         return taken.Length == 0 ? fault.Message
-            : !settings.InMemory && OpenFiles.FindUser(settings.DataDirectory) is not null
+            : !settings.Node.InMemory && OpenFiles.FindUser(settings.DataDirectory) is not null
                 ? $"{string.Join("; ", taken)}. Also, {DirectoryInUse(settings.DataDirectory)}"
             : string.Join("; ", taken);
     }

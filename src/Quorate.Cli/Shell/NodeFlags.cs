@@ -3,6 +3,7 @@ using System.CommandLine.Parsing;
 using Quorate.Cli.Ctl;
 using Quorate.Cli.Serve.Settings;
 using Quorate.Cli.Serve.Spellings;
+using Quorate.Server;
 
 namespace Quorate.Cli.Shell;
 
@@ -24,7 +25,7 @@ internal sealed class NodeFlags
     private static readonly IReadOnlyList<ServeFlag> Own = new PermazenSpelling().Flags;
 
     private static readonly IReadOnlyList<ServeFlag> Others =
-        [.. CommonFlags.All, new EtcdSpelling().Flags.First(flag => flag.Name == "listen-client-urls")];
+        [.. ServeFlag.Common, new EtcdSpelling().Flags.First(flag => flag.Name == "listen-client-urls")];
 
     private readonly Dictionary<string, Option> _options =
         Own.Concat(Others).ToDictionary(flag => flag.Name, ToOption);
@@ -80,9 +81,9 @@ internal sealed class NodeFlags
             result.AddError(fault);
         }
 
-        if (LogLevelOf(result) is { } level && !CommonFlags.LogLevels.Contains(level))
+        if (LogLevelOf(result) is { } level && !SettingTable.LogLevels.Contains(level))
         {
-            result.AddError($"--{LogLevel} '{level}' is not one of {string.Join(", ", CommonFlags.LogLevels)}");
+            result.AddError($"--{LogLevel} '{level}' is not one of {string.Join(", ", SettingTable.LogLevels)}");
         }
 
         var own = FirstOfNode(result);

@@ -2,7 +2,6 @@ using System.CommandLine;
 using Quorate.Cli.Common;
 using Quorate.Cli.Ctl;
 using Quorate.Cli.Serve;
-using Quorate.Cli.Serve.Settings;
 using Quorate.Cli.Serve.Spellings;
 using Quorate.Node;
 using Quorate.Server;
@@ -95,11 +94,9 @@ internal sealed class ShellCommand
     private async Task<int> HostAsync(
         ParseResult parsed, ReplRun shell, ConnectionOptions client, CancellationToken cancellationToken)
     {
-        // Who types wants to hear what is wrong, and asks for the rest.
         var start = new ServeStart(_context.Environment, _context.HostName)
         {
-            UsualLogLevel = "warn",
-            LogsWhatIsSlow = false,
+            IsQuiet = true,
             VariableNames = _context.VariableNames(),
         };
         var settings = start.Read(_node.Given(parsed), out var faults);

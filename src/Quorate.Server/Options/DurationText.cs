@@ -54,6 +54,13 @@ internal static class DurationText
             ? TimeSpan.TryParse(text, CultureInfo.InvariantCulture, out duration)
             : TryParse(text, out duration);
 
+    /// <summary>Writes a duration in the largest unit that divides it, such as <c>90s</c>.</summary>
+    public static string Format(TimeSpan duration)
+    {
+        var unit = ((string[])["h", "m", "s", "ms", "ns"]).First(unit => duration.Ticks % TicksOf(unit) == 0);
+        return string.Create(CultureInfo.InvariantCulture, $"{duration.Ticks / TicksOf(unit):0}{unit}");
+    }
+
     private static bool TryReadPart(ref ReadOnlySpan<char> text, out decimal ticks)
     {
         ticks = 0;

@@ -21,7 +21,7 @@ public sealed class SettingInputTests : IDisposable
 
             Assert.Equal(
                 (name, "", "ä", 8L << 30, Path.Combine(_home, "quorate")),
-                (name, string.Concat(errors), settings.Name, settings.QuotaBytes, settings.DataDirectory));
+                (name, string.Concat(errors), settings.Name, settings.Node.QuotaBytes, settings.DataDirectory));
         }
 
         foreach (var (_, bytes) in SavedText.Variants($"{Urls}initial-cluster:\n\t- ä=http://127.0.0.1:4380\n"))
@@ -49,8 +49,8 @@ public sealed class SettingInputTests : IDisposable
         Assert.Empty(errors);
         Assert.Equal(
             ("n1", _home, LogLevel.Debug, true, "Token"),
-            (settings.Name, settings.DataDirectory, settings.LogLevel, settings.StartsUnconfigured,
-                settings.InitialClusterToken));
+            (settings.Name, settings.DataDirectory, settings.LogLevel, settings.Node.StartsUnconfigured,
+                settings.Node.InitialClusterToken));
     }
 
     [Fact]

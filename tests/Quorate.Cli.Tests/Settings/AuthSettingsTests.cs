@@ -1,4 +1,3 @@
-using Quorate.Cli.Serve;
 using Quorate.Cli.Tests.Fakes;
 using Quorate.Server;
 
@@ -63,6 +62,6 @@ public sealed class AuthSettingsTests
     private static AuthOptions AuthOf(StartLineRun run)
     {
         Assert.Empty(run.Faults);
-        return ServeOptions.ToServer(run.Settings).Auth;
+        return run.Settings.ToServerOptions().Auth;
     }
 }

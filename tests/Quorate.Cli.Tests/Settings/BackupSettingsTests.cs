@@ -1,4 +1,3 @@
-using Quorate.Cli.Serve;
 using Quorate.Cli.Tests.Fakes;
 using Quorate.Server;
 
@@ -13,7 +12,7 @@ public sealed class BackupSettingsTests
 
         Assert.Equal(
             new BackupOptions { Directory = "/backups", Interval = TimeSpan.FromMinutes(15), Keep = 7 },
-            ServeOptions.ToServer(run.Settings).Backup);
+            run.Settings.ToServerOptions().Backup);
     }
 
     [Theory]

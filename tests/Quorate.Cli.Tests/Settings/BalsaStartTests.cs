@@ -20,10 +20,10 @@ public sealed class BalsaStartTests
         var (settings, faults) = StartLineRun.Of(line, Whole);
 
         Assert.Empty(faults);
-        Assert.Equal(("n1", "/tmp/node1", Compat.Balsa), (settings.Name, settings.DataDirectory, settings.Compat));
-        Assert.Equal(["http://127.0.0.1:8000"], settings.ListenClientUrls);
-        Assert.Equal(["http://127.0.0.1:9000"], settings.AdvertisePeerUrls);
-        Assert.False(settings.StartsUnconfigured);
+        Assert.Equal(("n1", "/tmp/node1", Compat.Balsa), (settings.Name, settings.DataDirectory, settings.Node.Compat));
+        Assert.Equal(["http://127.0.0.1:8000"], settings.Node.ListenClientUrls);
+        Assert.Equal(["http://127.0.0.1:9000"], settings.Node.AdvertisePeerUrls);
+        Assert.False(settings.Node.StartsUnconfigured);
     }
 
     [Theory]
@@ -36,7 +36,7 @@ public sealed class BalsaStartTests
 
         Assert.Empty(faults);
         Assert.Equal("other", settings.Name);
-        Assert.NotEqual(Compat.Balsa, settings.Compat);
+        Assert.NotEqual(Compat.Balsa, settings.Node.Compat);
     }
 
     [Fact]
@@ -45,7 +45,7 @@ public sealed class BalsaStartTests
         var (settings, faults) = StartLineRun.Of("", [.. Whole, ("ETCD_NAME", "other")]);
 
         Assert.Empty(faults);
-        Assert.Equal(("other", Compat.None), (settings.Name, settings.Compat));
+        Assert.Equal(("other", Compat.None), (settings.Name, settings.Node.Compat));
     }
 
     [Fact]

@@ -11,15 +11,15 @@ public sealed class ConfigFileTests : IDisposable
     [Fact]
     public void Words_numbers_and_lists_are_taken_and_what_is_empty_is_not()
     {
-        var file = Of(
+        var path = Write(
             "# etcd's own sample begins with a comment\nname: 'n 1'\nsnapshot-count: 7\ndata-dir:\n"
             + "listen-peer-urls:\n- http://127.0.0.1:1\n- http://127.0.0.1:2\n");
 
-        Assert.Empty(file.Faults);
-        Assert.Equal(new RawSetting("n 1", "f.yml:2 name") { IsFromFile = true }, file.Layer("name"));
-        Assert.Equal("7", file.Layer("snapshot-count")?.Text);
-        Assert.Equal("http://127.0.0.1:1,http://127.0.0.1:2", file.Layer("listen-peer-urls")?.Text);
-        Assert.Null(file.Layer("data-dir"));
+        var (settings, faults) = StartLineRun.Of("", ("QUORATE_CONFIG_FILE", path));
+
+        Assert.Empty(faults);
+        Assert.Equal(("n 1", 7, "n 1.quorate"), (settings.Name, settings.Node.SnapshotCount, settings.DataDirectory));
+        Assert.Equal(["http://127.0.0.1:1", "http://127.0.0.1:2"], settings.Node.ListenPeerUrls);
     }
 
     [Theory]
@@ -29,10 +29,10 @@ public sealed class ConfigFileTests : IDisposable
     [InlineData("{}")]
     public void An_empty_file_says_nothing(string text)
     {
-        var file = Of(text);
+        var (settings, faults) = StartLineRun.Of("", ("QUORATE_CONFIG_FILE", Write(text)));
 
-        Assert.Empty(file.Faults);
-        Assert.Null(file.Layer("name"));
+        Assert.Empty(faults);
+        Assert.True(settings.ToMemberOptions().NameIsAssumed);
     }
 
     [Theory]
@@ -63,9 +63,10 @@ public sealed class ConfigFileTests : IDisposable
             $"--config-file {path} --name flag", ("ETCD_DATA_DIR", "/variable"));
 
         Assert.Empty(faults);
-        Assert.Equal(("flag", "/variable", 7), (settings.Name, settings.DataDirectory, settings.SnapshotCount));
+        Assert.Equal(("flag", "/variable", 7), (settings.Name, settings.DataDirectory, settings.Node.SnapshotCount));
         Assert.Equal((900, 100), (
-            (int)settings.ElectionTimeout.TotalMilliseconds, (int)settings.HeartbeatInterval.TotalMilliseconds));
+            (int)settings.Node.ElectionTimeout.TotalMilliseconds,
+            (int)settings.Node.HeartbeatInterval.TotalMilliseconds));
     }
 
     [Fact]
@@ -78,7 +79,7 @@ public sealed class ConfigFileTests : IDisposable
         Assert.Equal(
             [
                 $"{path}:3: unknown setting 'log-levle', did you mean 'log-level'?",
-                $"{path}:2 snapshot-count 'many' is not a number from 1 to 2147483647",
+                $"{path}:2 snapshot-count 'many' is not a whole number of 0 or more",
                 "--heartbeat-interval 'x' is not a duration such as 500ms, or a number of milliseconds from 1 to "
                     + "2147483647",
             ],

@@ -28,9 +28,9 @@ public sealed class ConfigValueTests : IDisposable
             [7200, 5, 5, 0.05, 2, 7200],
             new[]
             {
-                settings.Limits.KeepAliveInterval, settings.Limits.KeepAliveTimeout,
-                settings.Limits.WatchProgressInterval, settings.HeartbeatInterval, settings.ElectionTimeout,
-                settings.History.Period!.Value,
+                settings.Node.Limits.KeepAliveInterval, settings.Node.Limits.KeepAliveTimeout,
+                settings.Node.Limits.WatchProgressInterval, settings.Node.HeartbeatInterval,
+                settings.Node.ElectionTimeout, settings.Node.History.Period!.Value,
             }.Select(span => span.TotalSeconds));
     }
 
@@ -40,7 +40,7 @@ public sealed class ConfigValueTests : IDisposable
         var (settings, faults) = Read("warning-apply-duration: 50");
 
         Assert.Empty(faults);
-        Assert.Equal(1, settings.Monitoring.SlowApply.Ticks);
+        Assert.Equal(1, settings.ToMemberOptions().SlowApply.Ticks);
         Assert.Contains("warning-apply-duration is 50 nanoseconds", Assert.Single(settings.Notes));
     }
 
@@ -54,8 +54,8 @@ public sealed class ConfigValueTests : IDisposable
         Assert.Empty(faults);
         Assert.Equal(
             (TimeSpan.MaxValue, TimeSpan.MaxValue, 100_000, int.MaxValue, 0),
-            (settings.Limits.KeepAliveInterval, settings.Limits.KeepAliveTimeout, settings.SnapshotCount,
-                settings.Limits.ConcurrentStreams, settings.Limits.Learners));
+            (settings.Node.Limits.KeepAliveInterval, settings.Node.Limits.KeepAliveTimeout, settings.Node.SnapshotCount,
+                settings.Node.Limits.ConcurrentStreams, settings.Node.Limits.Learners));
     }
 
     [Theory]
@@ -73,8 +73,8 @@ public sealed class ConfigValueTests : IDisposable
             Assert.Empty(faults);
             Assert.All(
                 [
-                    settings.Limits.StrictReconfigCheck, settings.InMemory, settings.Web.HasGateway,
-                    tls.PeerTls.AutoTls, tls.ClientTls.AutoTls, tls.ClientTls.ClientCertAuth,
+                    settings.Node.Limits.StrictReconfigCheck, settings.Node.InMemory, settings.Node.Web.HasGateway,
+                    tls.Node.PeerTls.AutoTls, tls.Node.ClientTls.AutoTls, tls.Node.ClientTls.ClientCertAuth,
                 ],
                 actual => Assert.Equal(expected, actual));
         });
@@ -85,7 +85,7 @@ public sealed class ConfigValueTests : IDisposable
         var (settings, faults) = StartLineRun.Of("-id a --insecure-admin no -inmem 0");
 
         Assert.Empty(faults);
-        Assert.Equal((false, true, "0"), (settings.InsecureAdmin, settings.InMemory, settings.DataDirectory));
+        Assert.Equal((false, true, "0"), (settings.Node.InsecureAdmin, settings.Node.InMemory, settings.DataDirectory));
     }
 
     [Fact]
@@ -107,9 +107,9 @@ public sealed class ConfigValueTests : IDisposable
             """);
 
         Assert.Empty(faults);
-        Assert.Equal(("own", 7, 9), (settings.Name, settings.SnapshotCount, settings.Limits.TxnOperations));
-        Assert.Equal(["http://127.0.0.1:1", "http://127.0.0.1:2"], settings.AdvertiseClientUrls);
-        Assert.Equal(["http://127.0.0.1:1"], settings.Web.Origins);
+        Assert.Equal(("own", 7, 9), (settings.Name, settings.Node.SnapshotCount, settings.Node.Limits.TxnOperations));
+        Assert.Equal(["http://127.0.0.1:1", "http://127.0.0.1:2"], settings.Node.AdvertiseClientUrls);
+        Assert.Equal(["http://127.0.0.1:1"], settings.Node.Web.Origins);
     }
 
     [Theory]
@@ -157,7 +157,7 @@ public sealed class ConfigValueTests : IDisposable
 
         Assert.Empty(faults);
         Assert.Equal(("default", "default.quorate"), (settings.Name, settings.DataDirectory));
-        Assert.Equal(["http://127.0.0.1:2380"], Assert.Single(settings.InitialCluster).PeerUrls);
+        Assert.Equal(["http://127.0.0.1:2380"], Assert.Single(settings.Node.InitialCluster).PeerUrls);
     }
 
     [Theory]
@@ -168,7 +168,7 @@ public sealed class ConfigValueTests : IDisposable
         var (settings, faults) = Read($"auto-compaction-mode: {mode}\nauto-compaction-retention: ''");
 
         Assert.Empty(faults);
-        Assert.Equal(HistoryKept.All, settings.History);
+        Assert.Equal(HistoryKept.All, settings.Node.History);
     }
 
     [Theory]

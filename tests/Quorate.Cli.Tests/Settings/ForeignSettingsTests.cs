@@ -98,8 +98,9 @@ public sealed class ForeignSettingsTests : IDisposable
 
         Assert.Empty(faults);
         Assert.Equal(("infra1", "/var/lib/data"), (settings.Name, settings.DataDirectory));
-        Assert.Equal(10_000, settings.SnapshotCount);
-        Assert.Equal((2L << 30, new HistoryKept(TimeSpan.FromHours(1))), (settings.QuotaBytes, settings.History));
+        Assert.Equal(10_000, settings.Node.SnapshotCount);
+        Assert.Equal(
+            (2L << 30, new HistoryKept(TimeSpan.FromHours(1))), (settings.Node.QuotaBytes, settings.Node.History));
     }
 
     [Theory]

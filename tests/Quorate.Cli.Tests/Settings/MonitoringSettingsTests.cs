@@ -1,4 +1,3 @@
-using Quorate.Cli.Serve;
 using Quorate.Cli.Serve.Settings;
 using Quorate.Cli.Tests.Fakes;
 
@@ -13,8 +12,8 @@ public sealed class MonitoringSettingsTests
         var (settings, faults) = StartLineRun.Of("--cors= --listen-metrics-urls= --discovery-srv=");
 
         Assert.Empty(faults);
-        Assert.Equal((null, null, true), (settings.Monitoring.Traces, settings.Discovery, settings.Web.HasGateway));
-        Assert.Empty(settings.Web.Origins);
+        Assert.Equal((null, null, true), (settings.Traces, settings.Discovery, settings.Node.Web.HasGateway));
+        Assert.Empty(settings.Node.Web.Origins);
     }
 
     [Fact]
@@ -26,13 +25,13 @@ public sealed class MonitoringSettingsTests
             ("ETCD_CORS", "https://ops.example.com/"), ("ETCD_LISTEN_METRICS_URLS", "http://127.0.0.1:2381"),
             ("ETCD_EXPERIMENTAL_WARNING_APPLY_DURATION", "2s"));
 
-        var server = ServeOptions.ToServer(settings);
+        var server = settings.ToServerOptions();
         Assert.Empty(faults.Concat(settings.Unused));
-        Assert.Equal(new TraceSettings(new("http://localhost:4317"), "etcd", null, 0.25), settings.Monitoring.Traces);
+        Assert.Equal(new TraceSettings(new("http://localhost:4317"), "etcd", null, 0.25), settings.Traces);
         Assert.Equal(["a", "b", "https://ops.example.com"], server.Web.Hosts.Concat(server.Web.Origins));
         Assert.Equal(["http://127.0.0.1:2381"], server.ListenMetricsUrls);
         Assert.Equal(["http://127.0.0.1:2379", "http://127.0.0.1:2382"], server.ListenClientUrls);
-        Assert.Equal((false, 2), (server.Web.HasGateway, ServeOptions.ToMember(settings).SlowApply.Seconds));
+        Assert.Equal((false, 2), (server.Web.HasGateway, settings.ToMemberOptions().SlowApply.Seconds));
     }
 
     [Theory]
@@ -44,7 +43,7 @@ public sealed class MonitoringSettingsTests
         var (settings, faults) = StartLineRun.Of(flags, (variable, value));
 
         Assert.Empty(faults);
-        Assert.Equal(isOn, ServeOptions.ToServer(settings).Web.HasDashboard);
+        Assert.Equal(isOn, settings.ToServerOptions().Web.HasDashboard);
     }
 
     [Theory]

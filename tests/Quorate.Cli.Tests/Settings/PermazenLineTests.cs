@@ -15,13 +15,13 @@ public sealed class PermazenLineTests
             "--kv-mode --raft-dir /r --raft-identity nodeA --raft-address 10.0.0.1:1001 --arraydb /r/kvstore");
 
         Assert.Empty(faults);
-        Assert.Equal(("nodeA", "/r", Compat.None), (settings.Name, settings.DataDirectory, settings.Compat));
-        Assert.Equal(["http://10.0.0.1:1001"], settings.ListenPeerUrls);
-        Assert.True(settings.StartsUnconfigured && settings.KeepsClientPort);
+        Assert.Equal(("nodeA", "/r", Compat.None), (settings.Name, settings.DataDirectory, settings.Node.Compat));
+        Assert.Equal(["http://10.0.0.1:1001"], settings.Node.ListenPeerUrls);
+        Assert.True(settings.Node.StartsUnconfigured && settings.KeepsClientPort);
         Assert.Equal((200, 750, 1000), (
-            (int)settings.HeartbeatInterval.TotalMilliseconds,
-            (int)settings.ElectionTimeout.TotalMilliseconds,
-            (int)settings.ElectionTimeoutMax!.Value.TotalMilliseconds));
+            (int)settings.Node.HeartbeatInterval.TotalMilliseconds,
+            (int)settings.Node.ElectionTimeout.TotalMilliseconds,
+            (int)settings.Node.ElectionTimeoutMax!.Value.TotalMilliseconds));
         Assert.Equal(
             "--arraydb /r/kvstore is ignored: all data is stored in the Raft directory.",
             Assert.Single(settings.Notes));
@@ -41,7 +41,7 @@ public sealed class PermazenLineTests
         var (settings, faults) = StartLineRun.Of(Least + line);
 
         Assert.Empty(faults);
-        Assert.Equal([expected], settings.ListenPeerUrls);
+        Assert.Equal([expected], settings.Node.ListenPeerUrls);
     }
 
     [Fact]
@@ -61,7 +61,7 @@ public sealed class PermazenLineTests
 
         Assert.Empty(faults);
         Assert.False(settings.KeepsClientPort);
-        Assert.Equal(["http://127.0.0.1:7"], settings.ListenClientUrls);
+        Assert.Equal(["http://127.0.0.1:7"], settings.Node.ListenClientUrls);
     }
 
     [Theory]

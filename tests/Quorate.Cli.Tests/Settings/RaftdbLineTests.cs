@@ -34,12 +34,13 @@ public sealed class RaftdbLineTests
 
         Assert.Empty(faults);
         Assert.Equal(
-            ("node01", "/var/raftdb", Compat.Raftdb), (settings.Name, settings.DataDirectory, settings.Compat));
-        Assert.Equal(["http://h:8091"], settings.ListenClientUrls);
-        Assert.Equal(["http://h:8091"], settings.AdvertiseClientUrls);
-        Assert.Equal(["http://r:8089"], settings.ListenPeerUrls);
-        Assert.Equal(["http://r:8089"], Assert.Single(settings.InitialCluster).PeerUrls);
-        Assert.False(settings.StartsUnconfigured || settings.NameIsAssumed || settings.InMemory);
+            ("node01", "/var/raftdb", Compat.Raftdb), (settings.Name, settings.DataDirectory, settings.Node.Compat));
+        Assert.Equal(["http://h:8091"], settings.Node.ListenClientUrls);
+        Assert.Equal(["http://h:8091"], settings.Node.AdvertiseClientUrls);
+        Assert.Equal(["http://r:8089"], settings.Node.ListenPeerUrls);
+        Assert.Equal(["http://r:8089"], Assert.Single(settings.Node.InitialCluster).PeerUrls);
+        Assert.False(
+            settings.Node.StartsUnconfigured || settings.ToMemberOptions().NameIsAssumed || settings.Node.InMemory);
     }
 
     [Fact]
@@ -48,9 +49,9 @@ public sealed class RaftdbLineTests
         var (settings, faults) = StartLineRun.Of("/data");
 
         Assert.Empty(faults);
-        Assert.Equal(("localhost:12000", true), (settings.Name, settings.NameIsAssumed));
-        Assert.Equal(["http://localhost:11000"], settings.ListenClientUrls);
-        Assert.Equal(["http://localhost:12000"], settings.ListenPeerUrls);
+        Assert.Equal(("localhost:12000", true), (settings.Name, settings.ToMemberOptions().NameIsAssumed));
+        Assert.Equal(["http://localhost:11000"], settings.Node.ListenClientUrls);
+        Assert.Equal(["http://localhost:12000"], settings.Node.ListenPeerUrls);
     }
 
     [Theory]
@@ -62,10 +63,10 @@ public sealed class RaftdbLineTests
         var (settings, faults) = StartLineRun.Of(line);
 
         Assert.Empty(faults);
-        Assert.Equal([clients], settings.ListenClientUrls);
-        Assert.Equal(["http://box:7150"], settings.AdvertiseClientUrls);
-        Assert.Equal([advertised], settings.AdvertisePeerUrls);
-        Assert.True(settings.PeerHostIsAssumed);
+        Assert.Equal([clients], settings.Node.ListenClientUrls);
+        Assert.Equal(["http://box:7150"], settings.Node.AdvertiseClientUrls);
+        Assert.Equal([advertised], settings.Node.AdvertisePeerUrls);
+        Assert.True(settings.ToMemberOptions().AdvertisedIsAssumed);
     }
 
     [Fact]
@@ -83,7 +84,7 @@ public sealed class RaftdbLineTests
     {
         var (settings, _) = StartLineRun.Of("-raddr :7151 -join h:1,:2 d");
 
-        var join = Cli.Serve.ServeOptions.ToServer(settings).Join;
+        var join = settings.ToServerOptions().Join;
 
         Assert.Equal(["h:1", ":2"], join.Targets);
         Assert.Equal(["box:7151", ":7151"], join.Addresses);
@@ -101,7 +102,7 @@ public sealed class RaftdbLineTests
         var (settings, faults) = StartLineRun.Of(line);
 
         Assert.Empty(faults);
-        Assert.Equal(inMemory, settings.InMemory);
+        Assert.Equal(inMemory, settings.Node.InMemory);
     }
 
     [Theory]
@@ -130,6 +131,6 @@ public sealed class RaftdbLineTests
 
         Assert.Empty(faults);
         Assert.Equal((Compat.None, 7, 50), (
-            settings.Compat, settings.SnapshotCount, (int)settings.HeartbeatInterval.TotalMilliseconds));
+            settings.Node.Compat, settings.Node.SnapshotCount, (int)settings.Node.HeartbeatInterval.TotalMilliseconds));
     }
 }

@@ -15,20 +15,21 @@ public sealed class ServeSettingsTests
 
         Assert.Empty(faults);
         Assert.Equal(("default", "default.quorate"), (settings.Name, settings.DataDirectory));
-        Assert.Equal(["http://127.0.0.1:2379"], settings.ListenClientUrls);
-        Assert.Equal(["http://127.0.0.1:2379"], settings.AdvertiseClientUrls);
-        Assert.Equal(["http://127.0.0.1:2380"], settings.ListenPeerUrls);
-        var self = Assert.Single(settings.InitialCluster);
+        Assert.Equal(["http://127.0.0.1:2379"], settings.Node.ListenClientUrls);
+        Assert.Equal(["http://127.0.0.1:2379"], settings.Node.AdvertiseClientUrls);
+        Assert.Equal(["http://127.0.0.1:2380"], settings.Node.ListenPeerUrls);
+        var self = Assert.Single(settings.Node.InitialCluster);
         Assert.Equal("default", self.Name);
         Assert.Equal(["http://127.0.0.1:2380"], self.PeerUrls);
-        Assert.Equal(TimeSpan.FromMilliseconds(100), settings.HeartbeatInterval);
-        Assert.Equal(TimeSpan.FromMilliseconds(1000), settings.ElectionTimeout);
-        Assert.Null(settings.ElectionTimeoutMax);
-        Assert.Equal((100_000, Compat.None), (settings.SnapshotCount, settings.Compat));
-        Assert.False(settings.StartsUnconfigured || settings.BootstrapQuorum || settings.InsecureAdmin);
-        Assert.False(settings.InMemory || settings.KeepsClientPort || settings.PeerHostIsAssumed);
-        Assert.True(settings.NameIsAssumed);
-        Assert.Empty(settings.JoinTargets);
+        Assert.Equal(TimeSpan.FromMilliseconds(100), settings.Node.HeartbeatInterval);
+        Assert.Equal(TimeSpan.FromMilliseconds(1000), settings.Node.ElectionTimeout);
+        Assert.Null(settings.Node.ElectionTimeoutMax);
+        Assert.Equal((100_000, Compat.None), (settings.Node.SnapshotCount, settings.Node.Compat));
+        Assert.False(settings.Node.StartsUnconfigured || settings.Node.BootstrapQuorum || settings.Node.InsecureAdmin);
+        Assert.False(
+            settings.Node.InMemory || settings.KeepsClientPort || settings.ToMemberOptions().AdvertisedIsAssumed);
+        Assert.True(settings.ToMemberOptions().NameIsAssumed);
+        Assert.Empty(settings.Node.Join.Targets);
     }
 
     [Theory]
@@ -44,9 +45,9 @@ public sealed class ServeSettingsTests
         var (settings, faults) = StartLineRun.Of(line);
 
         Assert.Empty(faults);
-        Assert.Equal(quota, settings.QuotaBytes);
+        Assert.Equal(quota, settings.Node.QuotaBytes);
         Assert.Equal(
-            new HistoryKept(seconds is { } said ? TimeSpan.FromSeconds(said) : null, revisions), settings.History);
+            new HistoryKept(seconds is { } said ? TimeSpan.FromSeconds(said) : null, revisions), settings.Node.History);
     }
 
     [Theory]
@@ -63,7 +64,7 @@ public sealed class ServeSettingsTests
     [InlineData("--value-cache-bytes 0 --snapshot-send-rate 0", 0, long.MaxValue)]
     public void Value_cache_and_send_rate_reach_the_member(string line, long cache, long rate)
     {
-        var member = Serve.ServeOptions.ToMember(StartLineRun.Of(line).Settings);
+        var member = StartLineRun.Of(line).Settings.ToMemberOptions();
 
         Assert.Equal((cache, rate), (member.ValueCacheBytes, member.SnapshotSendBytesPerSecond));
         Assert.Empty(member.Validate());
@@ -73,7 +74,7 @@ public sealed class ServeSettingsTests
     [InlineData("--name n1", 1L << 30)]
     [InlineData("--disk-reserve-bytes 0", 0)]
     public void Reserve_on_the_disk_can_be_given_up(string line, long bytes) =>
-        Assert.Equal(bytes, StartLineRun.Of(line).Settings.DiskReserveBytes);
+        Assert.Equal(bytes, StartLineRun.Of(line).Settings.Node.DiskReserveBytes);
 
     [Theory]
     [InlineData("--disk-reserve-bytes 5%", "--disk-reserve-bytes '5%' is not a number of bytes")]
@@ -102,10 +103,10 @@ public sealed class ServeSettingsTests
                 KeepAliveInterval = TimeSpan.MaxValue,
                 KeepAliveTimeout = TimeSpan.FromSeconds(65), WatchProgressInterval = TimeSpan.FromSeconds(5),
             },
-            settings.Limits);
-        Assert.Equal(TimeSpan.FromMilliseconds(100), old.Limits.WatchProgressInterval);
+            settings.Node.Limits);
+        Assert.Equal(TimeSpan.FromMilliseconds(100), old.Node.Limits.WatchProgressInterval);
         Assert.Empty(old.Unused);
-        Assert.Equal(new ClientLimits(), StartLineRun.Of("").Settings.Limits);
+        Assert.Equal(new ClientLimits(), StartLineRun.Of("").Settings.Node.Limits);
     }
 
     [Theory]
@@ -126,9 +127,9 @@ public sealed class ServeSettingsTests
             ("QUORATE_HEARTBEAT_INTERVAL", ""));
 
         Assert.Empty(faults);
-        Assert.Equal(("flag", "/ours", 7), (settings.Name, settings.DataDirectory, settings.SnapshotCount));
+        Assert.Equal(("flag", "/ours", 7), (settings.Name, settings.DataDirectory, settings.Node.SnapshotCount));
         Assert.Equal(LogLevel.Debug, settings.LogLevel);
-        Assert.False(settings.NameIsAssumed);
+        Assert.False(settings.ToMemberOptions().NameIsAssumed);
     }
 
     [Fact]
@@ -139,9 +140,9 @@ public sealed class ServeSettingsTests
             + "n1=http://127.0.0.1:2380,n2=http://127.0.0.1:22380/,n1=http://[::1]:2380");
 
         Assert.Empty(faults);
-        Assert.Equal(["http://127.0.0.1:22380"], settings.AdvertisePeerUrls);
-        Assert.Equal(["http://127.0.0.1:2380", "http://[::1]:2380"], settings.InitialCluster[0].PeerUrls);
-        Assert.True(settings.StartsUnconfigured);
+        Assert.Equal(["http://127.0.0.1:22380"], settings.Node.AdvertisePeerUrls);
+        Assert.Equal(["http://127.0.0.1:2380", "http://[::1]:2380"], settings.Node.InitialCluster[0].PeerUrls);
+        Assert.True(settings.Node.StartsUnconfigured);
     }
 
     [Theory]
@@ -210,7 +211,7 @@ public sealed class ServeSettingsTests
         var (settings, faults) = StartLineRun.Of(line);
 
         Assert.Empty(faults);
-        Assert.Equal(waits, settings.StartsUnconfigured);
+        Assert.Equal(waits, settings.Node.StartsUnconfigured);
     }
 
     [Fact]
@@ -219,6 +220,6 @@ public sealed class ServeSettingsTests
         var (settings, faults) = StartLineRun.Of("-name -n1 --insecure-admin -data-dir=d");
 
         Assert.Empty(faults);
-        Assert.Equal(("-n1", "d", true), (settings.Name, settings.DataDirectory, settings.InsecureAdmin));
+        Assert.Equal(("-n1", "d", true), (settings.Name, settings.DataDirectory, settings.Node.InsecureAdmin));
     }
 }

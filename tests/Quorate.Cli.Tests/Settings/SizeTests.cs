@@ -22,7 +22,7 @@ public sealed class SizeTests
             "", ("ETCD_QUOTA_BACKEND_BYTES", text), ("QUORATE_DISK_RESERVE_BYTES", text));
 
         Assert.Empty(faults);
-        Assert.Equal((bytes, bytes), (settings.QuotaBytes, settings.DiskReserveBytes));
+        Assert.Equal((bytes, bytes), (settings.Node.QuotaBytes, settings.Node.DiskReserveBytes));
     }
 
     [Theory]

@@ -21,7 +21,7 @@ public sealed class SrvStartTests
 
         Assert.All([first, second], static settings => Assert.Equal(
             ["b=http://b.example.test:2", "localhost=http://localhost:1"],
-            settings.InitialCluster.Select(static line => $"{line.Name}={line.PeerUrls.Single()}")));
+            settings.Node.InitialCluster.Select(static line => $"{line.Name}={line.PeerUrls.Single()}")));
         Assert.Equal(("localhost", 1, "b", 0), (first.Name, first.Notes.Count, second.Name, second.Notes.Count));
     }
 
@@ -32,7 +32,7 @@ public sealed class SrvStartTests
 
         var settings = Resolve(dns, "--discovery-srv-name=two --initial-advertise-peer-urls=https://127.0.0.1:1");
 
-        Assert.Equal(["https://localhost:1"], Assert.Single(settings.InitialCluster).PeerUrls);
+        Assert.Equal(["https://localhost:1"], Assert.Single(settings.Node.InitialCluster).PeerUrls);
     }
 
     [Fact]

@@ -1,5 +1,4 @@
 using System.Security.Authentication;
-using Quorate.Cli.Serve;
 using Quorate.Cli.Tests.Fakes;
 using Quorate.Server;
 
@@ -119,6 +118,6 @@ public sealed class TlsSettingsTests : IDisposable
     private static ServerOptions ServerOf(StartLineRun run)
     {
         Assert.Empty(run.Faults);
-        return ServeOptions.ToServer(run.Settings);
+        return run.Settings.ToServerOptions();
     }
 }

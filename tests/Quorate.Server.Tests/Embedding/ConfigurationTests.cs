@@ -29,6 +29,12 @@ public sealed class ConfigurationTests
     public void Node_derives_its_quota_unless_one_is_given(string json, bool isDefault) =>
         Assert.Equal(isDefault, Bind(json).ToMemberOptions(Root).HasDefaultQuota);
 
+    [Theory]
+    [InlineData("{}", true)]
+    [InlineData("""{ "History": { "Period": "1h" } }""", false)]
+    public void Member_knows_whether_its_retention_was_given(string json, bool isDefault) =>
+        Assert.Equal(isDefault, Bind(json).ToMemberOptions(Root).HasDefaultHistory);
+
     [Fact]
     public void Settings_are_bound_and_the_callback_overrides_them()
     {
@@ -84,17 +90,19 @@ public sealed class ConfigurationTests
     [InlineData(""" "data-dir": "x" """, "Unknown setting Quorate:data-dir. Did you mean DataDirectory?")]
     [InlineData(""" "PeerTls": { "Ca": "x" } """, "Unknown setting Quorate:PeerTls:Ca. The settings there are Cert")]
     [InlineData(""" "ElectionTimeout": 500 """, "Quorate:ElectionTimeout must be a duration with a unit")]
-    [InlineData(""" "InMemory": "yes", "SnapshotCount": 1.5 """, "not 'yes'.; Quorate:SnapshotCount must be a whole")]
-    [InlineData(""" "Compat": 7 """, "Quorate:Compat must be None, Raftdb or Balsa")]
+    [InlineData(""" "InMemory": "huh", "SnapshotCount": 1.5 """, "not 'huh'.; Quorate:SnapshotCount must be a whole")]
+    [InlineData(""" "Compat": 7 """, "Quorate:Compat must be one of none, raftdb, balsa")]
     [InlineData(""" "Name": ["a"] """, "Quorate:Name must be a single value")]
     [InlineData(""" "ClientTls": true """, "Quorate:ClientTls must be a section")]
-    [InlineData(""" "ClientTls": { "MaxVersion": "Tls11" } """, "MaxVersion must be Tls12 or Tls13")]
+    [InlineData(""" "ClientTls": { "MaxVersion": "Tls11" } """, "MaxVersion must be TLS1.2 or TLS1.3")]
     [InlineData(""" "PeerTls": { "CertFile": "a" } """, "PeerTls:CertFile and PeerTls:KeyFile must be set together")]
     [InlineData(""" "InitialCluster": "http://a:1" """, "Quorate:InitialCluster must list members as NAME=URL")]
     [InlineData(""" "InitialCluster": "a=http://a:1" """, "does not include this member (default)")]
     [InlineData(""" "ListenPeerUrls": "http://0.0.0.0:1" """, "peers cannot connect to http://0.0.0.0:1")]
     [InlineData(""" "ListenClientUrls": "ftp://a:1" """, "listen client URL 'ftp://a:1'")]
     [InlineData(""" "InitialCluster": "default=http://a:1", "Join": { "Targets": "b:1" } """, "used together")]
+    [InlineData(""" "max-txn-ops": 5 """, "Did you mean Limits:TxnOperations?")]
+    [InlineData(""" "Backup": { "Interval": "1ms" } """, "Backup:Interval must be from 1s")]
     public void A_bad_setting_is_named(string json, string expected) =>
         Assert.Contains(expected, Assert.Throws<OptionsValidationException>(() => Bind($"{{{json}}}")).Message);
 

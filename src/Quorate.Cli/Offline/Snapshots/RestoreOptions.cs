@@ -1,6 +1,5 @@
 using System.CommandLine;
 using Quorate.Cli.Common;
-using Quorate.Cli.Serve.Settings;
 using Quorate.Mvcc;
 using Quorate.Node;
 using Quorate.Server;
@@ -23,7 +22,7 @@ internal sealed class RestoreOptions
 
     private readonly Option<string> _urls = Text(
         "--initial-advertise-peer-urls", "URL,...",
-        $"Peer URLs of this member. [default: from --initial-cluster, or {ServeSettingsReader.DefaultPeerUrl}]");
+        $"Peer URLs of this member. [default: from --initial-cluster, or {SettingTable.DefaultPeerUrl}]");
 
     private readonly Option<long> _revision = NumberOption.Create(
         "--revision", "Restore the keys as they were at this revision. [default: the snapshot's latest]");
@@ -50,8 +49,8 @@ internal sealed class RestoreOptions
     {
         var name = parsed.GetRequiredValue(_name).Trim();
         var given = parsed.GetValue(_urls);
-        Refuse(_urls, UrlList.TryParse(given ?? ServeSettingsReader.DefaultPeerUrl, out var urls));
-        IReadOnlyList<StartLine> lines = [new(name, urls)];
+        Refuse(_urls, UrlList.TryParse(given ?? SettingTable.DefaultPeerUrl, out var urls));
+        IReadOnlyList<StartMember> lines = [new(name, urls)];
         Refuse(_list, parsed.GetValue(_list) is { } list ? StartList.TryParse(list, out lines) : null);
         Refuse(_bump, parsed.GetValue(_bump) > 0 == parsed.GetValue(_compacted)
             ? null
@@ -62,7 +61,7 @@ internal sealed class RestoreOptions
             Name = name,
             DataDirectory = HomePath.ExpandNew(
                 _path.Name, parsed.GetValue(_path)?.Trim() ?? $"{name}.quorate", context.Environment),
-            InitialCluster = [.. lines.Select(static line => new StartMember(line.Name, line.PeerUrls))],
+            InitialCluster = lines,
             AdvertisePeerUrls = own,
             InitialClusterToken = parsed.GetRequiredValue(_token).Trim(),
         };

@@ -1,4 +1,5 @@
 using Quorate.Cli.Common;
+using Quorate.Server;
 
 namespace Quorate.Cli.Serve.Settings;
 
@@ -126,7 +127,7 @@ internal sealed class ConfigFile
     {
         // As in etcd, an empty value leaves the default; only an empty retention is a value, and means 0.
         var text = TextOf(name, line, node);
-        if (text is null || (text.Length == 0 && name != StoreBounds.Retention))
+        if (text is null || (text.Length == 0 && name != SettingTable.RetentionFlag))
         {
             return;
         }

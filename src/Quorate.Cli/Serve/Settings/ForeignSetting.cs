@@ -1,35 +1,31 @@
-using Quorate.Cli.Common;
+using Quorate.Server;
 
 namespace Quorate.Cli.Serve.Settings;
 
-/// <summary>A setting of another system that is taken, and has no effect here.</summary>
-/// <param name="Name">As it has it, without dashes.</param>
+/// <summary>An etcd setting that Quorate recognizes but does not implement.</summary>
+/// <param name="Name">The name without dashes.</param>
 internal sealed record ForeignSetting(string Name)
 {
     /// <summary>Whether the flag alone means <c>true</c>.</summary>
     public bool IsSwitch { get; init; }
 
-    /// <summary>
-    /// What it asks for, where a node must not simply go without it: then the start is refused. Null for what does no
-    /// harm.
-    /// </summary>
+    /// <summary>Why startup fails if the setting is in use; null if it is safe to ignore.</summary>
     public ForeignDemand? Demand { get; init; }
 
-    /// <summary>It is an older name of a setting that has an effect.</summary>
-    public bool IsUsed { get; init; }
+    /// <summary>Where data goes instead, for a setting that would have changed that.</summary>
+    public string? Warning { get; init; }
 
-    /// <summary>Values, beside an empty one and <c>false</c>, that ask for nothing.</summary>
+    /// <summary>The values that match what Quorate does anyway, besides an empty one and <c>false</c>.</summary>
     public IReadOnlyList<string> Neutral { get; init; } = [];
 
-    /// <summary>The same as a flag of the start line.</summary>
     public ServeFlag Flag => IsSwitch ? ServeFlag.Switch(Name, "") : new ServeFlag(Name, "", "");
 
-    /// <summary>Whether a value of it asks for something.</summary>
+    /// <summary>Whether a value asks for behavior that Quorate does not have.</summary>
     public bool Asks(string text) =>
         text.Length > 0 && !Neutral.Contains(text, StringComparer.OrdinalIgnoreCase) && BoolText.Parse(text) != false;
 }
 
-/// <summary>What settings of another system ask for, and a node cannot give.</summary>
-/// <param name="What">What it is, and why it cannot be had, as the end of "they ask for".</param>
+/// <summary>An unsupported feature that is not safe to ignore.</summary>
+/// <param name="What">The feature, to follow the words "asks for".</param>
 /// <param name="Remedy">What to do instead.</param>
 internal sealed record ForeignDemand(string What, string Remedy);

@@ -1,12 +1,8 @@
 namespace Quorate.Cli.Serve.Settings;
 
-/// <summary>
-/// What was given of another system's settings, wherever it stood: on the line, in the environment or in the config
-/// file.
-/// </summary>
+/// <summary>Sorts the unimplemented etcd settings that were given into errors, warnings and the rest.</summary>
 internal sealed class ForeignSettings
 {
-    /// <summary>Looks for them, and judges what they ask for.</summary>
     public ForeignSettings(IReadOnlyList<ForeignSetting> known, SettingSources sources)
     {
         var given = known
@@ -20,14 +16,19 @@ internal sealed class ForeignSettings
                 .GroupBy(static one => one.Setting.Demand!, static one => one.Source)
                 .Select(static group => Refuse(group.Key, [.. group])),
         ];
-        Unused = [.. given.Where(static one => one.Setting is { Demand: null, IsUsed: false })
-            .Select(static one => one.Source)];
+        var warned = Array.FindAll(given, static one => one.Setting.Warning is not null && one.Setting.Asks(one.Text));
+        Warnings = [.. warned.Select(static one => $"Ignoring {one.Source} '{one.Text}'. {one.Setting.Warning}")];
+        Unused =
+            [.. given.Except(warned).Where(static one => one.Setting.Demand is null).Select(static one => one.Source)];
     }
 
-    /// <summary>What a node cannot give and must not go without, a clause for each.</summary>
+    /// <summary>An error for each unsupported feature that is not safe to ignore.</summary>
     public IReadOnlyList<string> Faults { get; }
 
-    /// <summary>Where settings stand that have no effect.</summary>
+    /// <inheritdoc cref="ServeSettings.Warnings"/>
+    public IReadOnlyList<string> Warnings { get; }
+
+    /// <inheritdoc cref="ServeSettings.Unused"/>
     public IReadOnlyList<string> Unused { get; }
 
     private static string Refuse(ForeignDemand demand, IReadOnlyList<string> sources) =>

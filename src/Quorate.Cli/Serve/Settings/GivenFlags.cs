@@ -1,3 +1,5 @@
+using Quorate.Server;
+
 namespace Quorate.Cli.Serve.Settings;
 
 /// <summary>What stood on the start line: each flag's text, and the directory that has no flag.</summary>

@@ -1,5 +1,4 @@
 using System.Net;
-using Quorate.Cli.Common;
 
 namespace Quorate.Cli.Serve.Settings;
 
@@ -9,24 +8,16 @@ namespace Quorate.Cli.Serve.Settings;
 /// </summary>
 internal static class JoinCredentials
 {
-    /// <summary>The setting that exists only as an environment variable.</summary>
-    public const string Password = "join-password";
-
+    private const string Password = "join-password";
     private const string User = "join-user";
     private const string PasswordFile = "join-password-file";
     private const string Variable = "QUORATE_JOIN_PASSWORD";
 
-    public static IReadOnlyList<ServeFlag> Flags { get; } =
-    [
-        new(User, "NAME", "User with the root role for --join, if the cluster has authentication enabled."),
-        new(PasswordFile, "FILE", $"File whose first line is that user's password. [default: ${Variable}]"),
-    ];
-
     /// <summary>Returns null if no user is given, or if the settings are invalid.</summary>
-    public static NetworkCredential? Read(RawReader raw, Func<string, string?> environment)
+    public static NetworkCredential? Read(GivenSettings raw)
     {
-        var (file, variable) = (raw.TextIfAny(PasswordFile), raw.TextIfAny(Password));
-        if (raw.TextIfAny(User) is not { } user)
+        var (file, variable) = (raw.Values.JoinPasswordFile, raw.Values.JoinPassword);
+        if (raw.Values.JoinUser is not { } user)
         {
             var source = raw.SourceOf(file is null ? Password : PasswordFile);
             raw.Require((file ?? variable) is null, $"{source} requires --{User}");
@@ -36,11 +27,11 @@ internal static class JoinCredentials
         raw.Require(
             (file ?? variable) is not null && !user.Contains(':', StringComparison.Ordinal),
             $"{raw.SourceOf(User)} takes only a name, and requires --{PasswordFile} or {Variable}");
-        var password = file is null ? variable : ReadFile(raw, HomePath.Expand(file, environment));
+        var password = file is null ? variable : ReadFile(raw, file);
         return password is null ? null : new NetworkCredential(user, password);
     }
 
-    private static string? ReadFile(RawReader raw, string path)
+    private static string? ReadFile(GivenSettings raw, string path)
     {
         try
         {

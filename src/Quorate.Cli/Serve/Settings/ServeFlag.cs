@@ -1,21 +1,37 @@
+using Quorate.Server;
+
 namespace Quorate.Cli.Serve.Settings;
 
-/// <summary>One flag of the start line, as it is shown; its value is a text that is judged later.</summary>
-/// <param name="Name">Without dashes.</param>
-/// <param name="Value">What stands for the value in help.</param>
-/// <param name="Words">What it means, and its default.</param>
+/// <summary>A flag of <c>quorate serve</c>. To the command-line parser its value is text.</summary>
+/// <param name="Name">The name without dashes.</param>
+/// <param name="Value">The placeholder for the value in the help text.</param>
+/// <param name="Words">The description.</param>
 internal sealed record ServeFlag(string Name, string Value, string Words)
 {
-    private const string SwitchValue = "true|false";
+    /// <summary>The flags that every flag style has.</summary>
+    public static IReadOnlyList<ServeFlag> Common { get; } = [.. SettingTable.Common.SelectMany(Of)];
 
-    /// <summary>As its own system writes it. One dash and two are the same to us.</summary>
+    /// <summary>The prefix in the help text. One dash and two are both accepted.</summary>
     public string Dashes { get; init; } = "--";
 
     /// <summary>Whether the flag alone means <c>true</c>.</summary>
-    public bool IsSwitch => Value == SwitchValue;
+    public bool IsSwitch => Value == SettingType.SwitchPlaceholder;
 
-    /// <summary>As messages name it.</summary>
+    /// <summary>The name in messages.</summary>
     public string Written => Dashes + Name;
 
-    public static ServeFlag Switch(string name, string words) => new(name, SwitchValue, words);
+    /// <summary>The description, followed by the default.</summary>
+    public string Help => Setting is null ? Words : $"{Words} [default: {Setting.DescribeDefault()}]";
+
+    private Setting? Setting { get; init; }
+
+    public static ServeFlag Switch(string name, string words) => new(name, SettingType.SwitchPlaceholder, words);
+
+    /// <summary>The flags of a group, without their aliases.</summary>
+    public static IReadOnlyList<ServeFlag> Of(SettingGroup group) =>
+    [
+        .. group.Settings.Where(static row => row.Flag is not null && row.Scope.HasFlag(SettingScope.CommandLine))
+            .DistinctBy(static row => row.Flag)
+            .Select(static row => new ServeFlag(row.Flag!, row.Type.Placeholder, row.Help) { Setting = row }),
+    ];
 }

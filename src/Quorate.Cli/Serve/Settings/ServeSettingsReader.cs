@@ -1,149 +1,109 @@
 using System.Text;
 using Microsoft.Extensions.Logging;
 using Quorate.Cli.Common;
+using Quorate.Node;
 using Quorate.Server;
 
 namespace Quorate.Cli.Serve.Settings;
 
 /// <summary>
-/// Turns raw settings into checked ones, whatever spelling they were given in. It never stops at the first fault.
+/// Completes the values that the <see cref="SettingTable"/> has parsed: derives the defaults that depend on other
+/// settings or on the flag style, and checks the rules that involve several settings. It reports all errors at once.
 /// </summary>
-/// <param name="raw">Where they are.</param>
-/// <param name="draft">What the spelling of the start line means beside its settings.</param>
+/// <param name="raw">The parsed settings.</param>
+/// <param name="draft">What the flag style implies.</param>
 /// <param name="hostName">The name of this machine, if it can be looked up.</param>
 /// <param name="environment">The variables of the process.</param>
 internal sealed class ServeSettingsReader(
-    RawReader raw, SettingDraft draft, Func<string?> hostName, Func<string, string?> environment)
+    GivenSettings raw, SettingDraft draft, Func<string?> hostName, Func<string, string?> environment)
 {
     private const int NameBytesMax = 256;
-    private const string DefaultName = "default";
-    private const string DefaultClientUrl = "http://127.0.0.1:2379";
-    internal const string DefaultPeerUrl = "http://127.0.0.1:2380";
+    private readonly SettingValues _values = raw.Values;
+    private readonly EmbeddedNodeOptions _node = raw.Values.Node;
 
     public ServeSettings Read()
     {
-        var inMemory = raw.Switch("in-memory");
-        JudgeNeeds(inMemory);
-        var peers = ReadPeers();
-        var (listenClients, keepsPort) = ReadClients();
-        JudgeListeners(listenClients, peers.Listen);
+        CheckRequired();
+        var keepsPort = draft.KeepsClientPort && raw.Find("listen-client-urls") is null;
+        ResolvePeerUrls();
+        ResolveClientUrls(keepsPort);
+        ResolveName();
+        ResolveJoin();
+        ResolveBackup();
+        CheckCombinations();
+        _node.DataDirectory = ReadDataDirectory(_node.MemberName, _node.InMemory);
+        _node.InitialCluster = CheckCluster(_node.InitialCluster, _node.MemberName, _node.AdvertisePeerUrls);
+        _node.DiscoveryDomain = _values.DiscoverySrv?.TrimEnd('.');
+        _node.RequestTimeout = draft.RequestTimeout;
+        _node.AllowsRemoteSetup = draft.AllowsRemoteSetup && !_values.RestrictsAdmin;
+        return new ServeSettings
+        {
+            Node = _node,
+            KeepsClientPort = keepsPort,
+            Discovery = _values.DiscoverySrv is { } domain ? new SrvDomain(domain, _values.DiscoverySrvName) : null,
+            Traces = _values.IsTracing ? ReadTraces(_values.TraceCollector) : null,
+            LogLevel = ReadLogLevel(),
+            LogFormat = _values.LogFormat == "json" ? LogFormat.Json : LogFormat.Simple,
+            Notes = [.. draft.Notes, .. _values.Notes],
+        };
+    }
+
+    private void CheckRequired()
+    {
+        foreach (var (setting, error) in draft.Needs)
+        {
+            raw.Require(raw.Find(setting) is not null || (_node.InMemory && setting == "data-dir"), error);
+        }
+    }
+
+    // This runs before the name is derived from the address, since such a name is not in --initial-cluster.
+    private void ResolvePeerUrls()
+    {
+        const string flag = "initial-advertise-peer-urls";
+        var self = _node.InitialCluster.FirstOrDefault(member => member.Name == _node.MemberName);
+        _node.AdvertisePeerUrls = ReadAdvertised(flag, _node.AdvertisePeerUrls, self?.PeerUrls ?? _node.ListenPeerUrls);
+        _node.PeerHostIsAssumed =
+            raw.Find(flag) is null && self is null && _node.ListenPeerUrls.Any(UrlList.IsWildcard);
+    }
+
+    private void ResolveClientUrls(bool keepsPort)
+    {
+        var listen = keepsPort ? ["http://127.0.0.1:0"] : _node.ListenClientUrls;
+        var twice = listen.FirstOrDefault(client => _node.ListenPeerUrls.Any(peer => UrlList.Overlap(client, peer)));
+        raw.Require(
+            twice is null,
+            $"{raw.SourceOf("listen-client-urls")} and {raw.SourceOf("listen-peer-urls")} both use the port of {twice}"
+            + ": clients and peers need separate ports");
         if (raw.Find("listen-client-urls") is { IsDefault: true } assumed)
         {
             var address = UrlList.Parsed(assumed.Text).Authority;
             draft.Note(
                 $"Listening for clients on {address}, the default of the raftdb flag style (quorate serve DIR), but "
                 + $"client commands connect to 127.0.0.1:2379. Run them with --endpoints {address}, or start this "
-                + $"node with --listen-client-urls {DefaultClientUrl}.");
+                + $"node with --listen-client-urls {SettingTable.DefaultClientUrl}.");
         }
 
-        var name = ReadName(peers.Advertised);
-        var join = ReadJoin();
-        var (clientTls, peerTls) = new TlsSettings(raw, environment).Read();
-        var (insecureAdmin, restrictsAdmin) = (raw.Switch("insecure-admin"), raw.Switch("restrict-admin"));
-        raw.Require(
-            !insecureAdmin || !restrictsAdmin,
-            $"{raw.SourceOf("insecure-admin")} and {raw.SourceOf("restrict-admin")} cannot be used together");
-        var quota = StoreBounds.ReadQuota(raw);
-        return WithTimes(new ServeSettings
-        {
-            Name = name,
-
-            // Earlier versions stored the name untrimmed, and such a directory keeps its name.
-            NameIsAssumed = raw.Find("name") is not { } given
-                || (given.Written != given.Text && !given.Written.Any(char.IsControl)),
-            DataDirectory = ReadDataDirectory(name, inMemory),
-            InMemory = inMemory,
-            ListenClientUrls = [.. listenClients.Union(raw.UrlsIfAny("listen-client-http-urls"))],
-            AdvertiseClientUrls = ReadAdvertised("advertise-client-urls", listenClients),
-            ListenPeerUrls = peers.Listen,
-            AdvertisePeerUrls = peers.Advertised,
-            PeerHostIsAssumed = peers.HostIsAssumed,
-            KeepsClientPort = keepsPort,
-            InitialCluster = JudgeCluster(peers.Cluster, name, peers.Advertised),
-            InitialClusterToken = raw.Text("initial-cluster-token", "etcd-cluster"),
-            StartsUnconfigured = ReadStartsUnconfigured(join),
-            JoinTargets = join,
-            JoinCredentials = JoinCredentials.Read(raw, environment),
-            Compat = ReadCompat(),
-            HeartbeatInterval = default,
-            ElectionTimeout = default,
-            ElectionTimeoutMax = null,
-            RequestTimeout = draft.RequestTimeout,
-            SnapshotCount = raw.Number("snapshot-count", zeroIsDefault: true) ?? 100_000,
-            QuotaBytes = quota.Bytes,
-            HasDefaultQuota = quota.IsDefault,
-            DiskReserveBytes = StoreBounds.ReadDiskReserve(raw),
-            ValueCacheBytes = StoreBounds.ReadValueCache(raw),
-            SnapshotSendBytesPerSecond = StoreBounds.ReadSnapshotSendRate(raw),
-            History = StoreBounds.ReadHistory(raw),
-            Limits = ClientBounds.Read(raw),
-            ConnectionsMax = ClientBounds.ReadConnections(raw),
-            Web = WebSettings.Read(raw),
-            Monitoring = Monitoring.Read(raw),
-            ClientTls = clientTls,
-            PeerTls = peerTls,
-            Auth = AuthSettings.Read(raw, environment),
-            Backup = BackupSettings.Read(raw, environment),
-            Discovery = ReadDiscovery(),
-            BootstrapQuorum = raw.Switch("bootstrap-quorum"),
-            InsecureAdmin = insecureAdmin,
-            AllowsRemoteSetup = draft.AllowsRemoteSetup && !restrictsAdmin,
-            LogLevel = ReadLogLevel(),
-            LogFormat = ReadLogFormat(),
-            Notes = [.. draft.Notes, .. raw.Notes],
-        });
+        _node.AdvertiseClientUrls = ReadAdvertised("advertise-client-urls", _node.AdvertiseClientUrls, listen);
+        _node.ListenClientUrls = [.. listen.Union(_values.ListenClientHttpUrls)];
     }
 
-    private void JudgeNeeds(bool inMemory)
+    private void ResolveName()
     {
-        foreach (var (setting, words) in draft.Needs)
-        {
-            raw.Require(raw.Find(setting) is not null || (inMemory && setting == "data-dir"), words);
-        }
-    }
-
-    private PeerSide ReadPeers()
-    {
-        var listen = raw.Urls("listen-peer-urls", [DefaultPeerUrl]);
-        var cluster = ReadCluster();
-
-        // The list names us under the name that was said; one made of the address itself stands in no list.
-        var said = raw.Find("name")?.Text ?? DefaultName;
-        var self = cluster.FirstOrDefault(member => member.Name == said);
-        var advertised = ReadAdvertised("initial-advertise-peer-urls", self?.PeerUrls ?? listen);
-        var isSaid = raw.Find("initial-advertise-peer-urls") is not null || self is not null;
-        return new PeerSide(listen, advertised, !isSaid && listen.Any(UrlList.IsWildcard), cluster);
-    }
-
-    private (IReadOnlyList<string> Urls, bool KeepsPort) ReadClients() =>
-        draft.KeepsClientPort && raw.Find("listen-client-urls") is null
-            ? (["http://127.0.0.1:0"], true)
-            : (raw.Urls("listen-client-urls", [DefaultClientUrl]), false);
-
-    // Otherwise the second listener would find its port taken by the first one, after the directory was made.
-    private void JudgeListeners(IReadOnlyList<string> clients, IReadOnlyList<string> peers)
-    {
-        var twice = clients.FirstOrDefault(client => peers.Any(peer => UrlList.Overlap(client, peer)));
-        raw.Require(
-            twice is null,
-            $"{raw.SourceOf("listen-client-urls")} and {raw.SourceOf("listen-peer-urls")} both use the port of {twice}"
-            + ": clients and peers need separate ports");
-    }
-
-    private string ReadName(IReadOnlyList<string> advertisedPeers)
-    {
-        var fallback = draft.IsNamedByAddress ? UrlList.Parsed(advertisedPeers[0]).Authority : DefaultName;
-        var name = raw.Text("name", fallback);
+        var name = _node.Name ??=
+            draft.IsNamedByAddress ? UrlList.Parsed(_node.AdvertisePeerUrls[0]).Authority : _node.MemberName;
         raw.Require(
             Encoding.UTF8.GetByteCount(name) <= NameBytesMax,
             $"{raw.SourceOf("name")} is longer than {NameBytesMax} bytes");
         raw.Require(!name.Any(char.IsControl), $"{raw.SourceOf("name")} has a control character, such as a line break");
-        return name;
+
+        // Earlier versions stored the name untrimmed, and such a directory keeps its name.
+        _node.NameIsAssumed = raw.Find("name") is not { } given
+            || (given.Written != given.Text && !given.Written.Any(char.IsControl));
     }
 
     private string ReadDataDirectory(string name, bool inMemory)
     {
-        var path = HomePath.Expand(raw.Text("data-dir", $"{name}.quorate"), environment);
+        var path = HomePath.Expand(_node.DataPath, environment);
         var literal = HomePath.Expand(
             raw.Find("data-dir")?.Written ?? $"{raw.Find("name")?.Written ?? name}.quorate", environment);
         if (!inMemory && literal != path && Directory.Exists(literal))
@@ -171,17 +131,17 @@ internal sealed class ServeSettingsReader(
         return path;
     }
 
-    // The address that is advertised by default is the one listened on, unless nobody could dial that.
-    private IReadOnlyList<string> ReadAdvertised(string name, IReadOnlyList<string> fallback)
+    // By default the listen address is advertised, unless it is a wildcard.
+    private IReadOnlyList<string> ReadAdvertised(
+        string name, IReadOnlyList<string> given, IReadOnlyList<string> fallback)
     {
         if (raw.Find(name) is not null)
         {
-            var said = raw.Urls(name, fallback);
-            var wildcard = said.FirstOrDefault(UrlList.IsWildcard);
+            var wildcard = given.FirstOrDefault(UrlList.IsWildcard);
             raw.Require(
                 wildcard is null,
                 $"{raw.SourceOf(name)} must be an address that others can connect to, not the wildcard {wildcard}");
-            return said;
+            return given.Count > 0 ? given : fallback;
         }
 
         return [.. fallback.Select(url => UrlList.IsWildcard(url) ? Reachable(url, name) : url)];
@@ -199,37 +159,12 @@ internal sealed class ServeSettingsReader(
         return wildcard;
     }
 
-    private IReadOnlyList<StartLine> ReadCluster()
-    {
-        if (raw.Find("initial-cluster") is not { } list)
-        {
-            return [];
-        }
-
-        var fault = StartList.TryParse(list.Text, out var members);
-        raw.Require(fault is null, $"{list.Source} {fault}");
-        return members;
-    }
-
-    private SrvDomain? ReadDiscovery()
-    {
-        if (raw.TextIfAny("discovery-srv") is not { } domain)
-        {
-            return null;
-        }
-
-        raw.Require(
-            raw.Find("initial-cluster") is null,
-            $"{raw.SourceOf("discovery-srv")} and {raw.SourceOf("initial-cluster")} cannot be used together");
-        return new SrvDomain(domain, raw.TextIfAny("discovery-srv-name"));
-    }
-
-    private IReadOnlyList<StartLine> JudgeCluster(
-        IReadOnlyList<StartLine> cluster, string name, IReadOnlyList<string> advertised)
+    private IReadOnlyList<StartMember> CheckCluster(
+        IReadOnlyList<StartMember> cluster, string name, IReadOnlyList<string> advertised)
     {
         if (cluster.Count == 0)
         {
-            return [new StartLine(name, advertised)];
+            return [new StartMember(name, advertised)];
         }
 
         var self = cluster.FirstOrDefault(member => member.Name == name);
@@ -245,84 +180,85 @@ internal sealed class ServeSettingsReader(
         return cluster;
     }
 
-    private IReadOnlyList<string> ReadJoin()
+    private void ResolveJoin()
     {
-        if (raw.Find("join") is not { } said)
+        // Peers may not resolve this machine's name. An address without a host makes them use the source address.
+        var urls = _node.AdvertisePeerUrls.Select(UrlList.Parsed).ToArray();
+        var hostless = urls.Where(url => _node.PeerHostIsAssumed && !url.IsUnix)
+            .Select(static url => url with { Host = "" });
+        _node.Join = _node.Join with
         {
-            return [];
-        }
-
-        var targets = said.Text.Split(
-            ',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
-        raw.Require(targets.Length > 0, $"{said.Source} lists no address");
-        foreach (var fault in targets.Select(target => JoinOptions.ParseTarget(target, out _)).OfType<string>())
-        {
-            raw.Require(false, $"{said.Source} {fault}");
-        }
-
-        raw.Require(
-            raw.Find("initial-cluster") is null,
-            $"{said.Source} and {raw.SourceOf("initial-cluster")} cannot be used together: initial members do not "
-            + "need to join");
-        return targets;
-    }
-
-    private bool ReadStartsUnconfigured(IReadOnlyList<string> join)
-    {
-        var waits = raw.Word("initial-cluster-state", "new", "existing") == "existing";
-        var bootstrap = raw.Word("bootstrap", "", "auto", "never");
-        return bootstrap == "never"
-            || (bootstrap != "auto" && (waits || join.Count > 0 || draft.StartsUnconfigured));
-    }
-
-    private ServeSettings WithTimes(ServeSettings settings)
-    {
-        var heartbeat = raw.Milliseconds("heartbeat-interval") ?? 100;
-        var election = raw.Milliseconds("election-timeout") ?? 1000;
-        var longest = raw.Milliseconds("election-timeout-max");
-        raw.Require(
-            election > heartbeat,
-            $"{raw.SourceOf("election-timeout")} ({election} ms) must be more than "
-                + $"{raw.SourceOf("heartbeat-interval")} ({heartbeat} ms)");
-        raw.Require(
-            longest is null || longest >= election,
-            $"{raw.SourceOf("election-timeout-max")} ({longest} ms) must be at least "
-                + $"{raw.SourceOf("election-timeout")} ({election} ms)");
-        return settings with
-        {
-            HeartbeatInterval = TimeSpan.FromMilliseconds(heartbeat),
-            ElectionTimeout = TimeSpan.FromMilliseconds(election),
-            ElectionTimeoutMax = longest is { } ms ? TimeSpan.FromMilliseconds(ms) : null,
+            Addresses = [.. urls.Union(hostless).Select(static url => NodeUrl.ToAddress(url.ToString()))],
+            Credentials = JoinCredentials.Read(raw),
         };
+        _node.BootstrapsBeforeJoin = _values.Bootstrap == "auto";
+        _node.StartsUnconfigured = _values.Bootstrap is { } bootstrap
+            ? bootstrap == "never"
+            : _values.ClusterState == "existing" || _node.Join.Targets.Count > 0 || draft.StartsUnconfigured;
     }
 
-    private Compat ReadCompat() => raw.Word("compat", "none", "raftdb", "balsa") switch
+    private void ResolveBackup()
     {
-        "raftdb" => Compat.Raftdb,
-        "balsa" => Compat.Balsa,
-        _ => Compat.None,
-    };
+        if (_node.Backup.Directory is { } path)
+        {
+            var expanded = HomePath.ExpandNew(raw.SourceOf("backup-dir"), path, environment);
+            _node.Backup = _node.Backup with { Directory = expanded };
+            return;
+        }
 
-    // "console" is etcd's word for lines.
-    private LogFormat ReadLogFormat() =>
-        raw.Word("log-format", "simple", "json", "console") == "json" ? LogFormat.Json : LogFormat.Simple;
+        foreach (var flag in (string[])["backup-interval", "backup-keep"])
+        {
+            raw.Require(raw.Find(flag) is null, $"{raw.SourceOf(flag)} needs --backup-dir");
+        }
+    }
+
+    private void CheckCombinations()
+    {
+        var hasList = raw.Find("initial-cluster") is not null;
+        raw.Require(!hasList || _values.DiscoverySrv is null, Conflict("discovery-srv", "initial-cluster"));
+        raw.Require(
+            !hasList || raw.Find("join") is null,
+            $"{Conflict("join", "initial-cluster")}: initial members do not need to join");
+        raw.Require(!_node.InsecureAdmin || !_values.RestrictsAdmin, Conflict("insecure-admin", "restrict-admin"));
+        raw.Require(
+            _values.CompactionMode != "revision" || raw.Find(SettingTable.RetentionFlag) is not null,
+            $"{raw.SourceOf("auto-compaction-mode")} revision needs --{SettingTable.RetentionFlag}: the number of "
+            + "revisions to keep");
+
+        var election = Quote("election-timeout", _node.ElectionTimeout);
+        raw.Require(
+            _node.ElectionTimeout > _node.HeartbeatInterval,
+            $"{election} must be more than {Quote("heartbeat-interval", _node.HeartbeatInterval)}");
+        raw.Require(
+            _node.ElectionTimeoutMax is null || _node.ElectionTimeoutMax >= _node.ElectionTimeout,
+            $"{Quote("election-timeout-max", _node.ElectionTimeoutMax)} must be at least {election}");
+
+        string Conflict(string one, string other) =>
+            $"{raw.SourceOf(one)} and {raw.SourceOf(other)} cannot be used together";
+
+        string Quote(string flag, TimeSpan? time) => $"{raw.SourceOf(flag)} ({time?.TotalMilliseconds} ms)";
+    }
+
+    private TraceSettings? ReadTraces(string address)
+    {
+        var url = address.Contains("://", StringComparison.Ordinal) ? address : $"http://{address}";
+        raw.Require(
+            Uri.TryCreate(url, UriKind.Absolute, out var collector) && collector.Scheme is "http" or "https",
+            $"{raw.SourceOf("distributed-tracing-address")} '{address}' is not HOST:PORT");
+        return collector is null
+            ? null
+            : new TraceSettings(collector, _values.TraceService, _values.TraceInstance, _values.TracesPerMillion / 1e6);
+    }
 
     // "debug" is etcd 3.4's setting. It overrides a log level from the same place, but a flag still overrides a file.
-    private LogLevel ReadLogLevel() => raw.Word("log-level", CommonFlags.LogLevels) switch
+    private LogLevel ReadLogLevel() => _values.LogLevel switch
     {
         "trace" => LogLevel.Trace,
-        _ when raw.Switch("debug") && !raw.Overrides("log-level", "debug") => LogLevel.Debug,
+        _ when _values.IsDebug && !raw.Overrides("log-level", "debug") => LogLevel.Debug,
         "debug" => LogLevel.Debug,
         "warn" => LogLevel.Warning,
         "error" => LogLevel.Error,
         "fatal" or "panic" => LogLevel.Critical,
         _ => LogLevel.Information,
     };
-
-    /// <summary>Where members are heard, where they reach us, and with whom the cluster begins.</summary>
-    private sealed record PeerSide(
-        IReadOnlyList<string> Listen,
-        IReadOnlyList<string> Advertised,
-        bool HostIsAssumed,
-        IReadOnlyList<StartLine> Cluster);
 }

@@ -1,3 +1,5 @@
+using Quorate.Server;
+
 namespace Quorate.Cli.Serve.Settings;
 
 /// <summary>

@@ -1,32 +1,24 @@
+using Quorate.Server;
+
 namespace Quorate.Cli.Serve.Settings;
-
-/// <summary>A setting as it was written, and where: <c>--name</c>, <c>QUORATE_NAME</c>, a line of a file.</summary>
-internal readonly record struct RawSetting(string Written, string Source)
-{
-    /// <summary>The value without surrounding whitespace, such as the CR that a Windows env file leaves.</summary>
-    public string Text { get; init; } = Written.Trim();
-
-    /// <summary>Whether it is a default of the flag style, and was not given at all.</summary>
-    public bool IsDefault { get; init; }
-
-    /// <summary>Whether it comes from a config file, where a duration without a unit is in nanoseconds.</summary>
-    public bool IsFromFile { get; init; }
-}
 
 /// <summary>One place that settings come from, asked by the common name, for example <c>data-dir</c>.</summary>
 internal delegate RawSetting? SettingLayer(string name);
 
-/// <summary>Where settings come from. Earlier layers go before later ones.</summary>
+/// <summary>Where settings come from. Earlier layers override later ones.</summary>
 internal sealed class SettingSources(params SettingLayer[] layers)
 {
-    /// <summary>Finds a setting by its flag's name without dashes.</summary>
-    public RawSetting? Find(string name)
+    /// <summary>Finds a setting in the first layer that has one of its names.</summary>
+    public RawSetting? Find(params IReadOnlyList<string> names)
     {
         foreach (var layer in layers)
         {
-            if (layer(name) is { } found)
+            foreach (var name in names)
             {
-                return found;
+                if (layer(name) is { } found)
+                {
+                    return found;
+                }
             }
         }
 

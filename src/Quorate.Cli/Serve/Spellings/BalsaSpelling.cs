@@ -1,5 +1,6 @@
 using System.Globalization;
 using Quorate.Cli.Serve.Settings;
+using Quorate.Server;
 
 namespace Quorate.Cli.Serve.Spellings;
 

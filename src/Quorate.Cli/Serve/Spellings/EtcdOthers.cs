@@ -1,4 +1,5 @@
 using Quorate.Cli.Serve.Settings;
+using Quorate.Server;
 
 namespace Quorate.Cli.Serve.Spellings;
 
@@ -9,6 +10,12 @@ namespace Quorate.Cli.Serve.Spellings;
 /// </summary>
 internal static class EtcdOthers
 {
+    private const string WalWarning =
+        "The WAL is stored in the data directory, so that directory needs the fast disk and the space for it.";
+
+    private const string LogWarning =
+        "Quorate logs only to standard error. Use the service manager or the shell to redirect and rotate the log.";
+
     private static readonly ForeignDemand Discovery = new(
         "a discovery service, which Quorate does not support",
         "list the members in --initial-cluster, or use --discovery-srv");
@@ -20,14 +27,14 @@ internal static class EtcdOthers
 
     private static readonly string[] Harmless =
     [
-        "wal-dir", "max-snapshots", "max-wals", "metrics",
+        "max-snapshots", "max-wals", "metrics", "client-transport-security.skip-client-san-verification",
         "backend-bbolt-freelist-type", "backend-batch-interval", "backend-batch-limit", "grpc-keepalive-min-time",
         "raft-read-timeout", "raft-write-timeout", "v2-deprecation", "feature-gates",
-        "logger", "log-outputs", "log-package-levels", "log-rotation-config-json",
+        "logger", "log-package-levels", "log-rotation-config-json",
         "discovery-fallback", "discovery-proxy", "discovery-token", "discovery-dial-timeout",
         "discovery-request-timeout", "discovery-keepalive-time", "discovery-keepalive-timeout", "discovery-cert",
         "discovery-key", "discovery-cacert", "discovery-user", "discovery-password", "proxy-failure-wait",
-        "proxy-refresh-interval", "proxy-dial-timeout", "proxy-write-timeout", "proxy-read-timeout", "log-output",
+        "proxy-refresh-interval", "proxy-dial-timeout", "proxy-write-timeout", "proxy-read-timeout",
         "experimental-backend-bbolt-freelist-type", "experimental-snapshot-catch-up-entries",
         "grpc-additional-server-options",
     ];
@@ -43,7 +50,7 @@ internal static class EtcdOthers
     private static readonly string[] HarmlessSwitches =
     [
         "initial-election-tick-advance", "pre-vote", "enable-v2",
-        "enable-pprof", "enable-log-rotation", "disable-log-sampling", "socket-reuse-port", "socket-reuse-address",
+        "enable-pprof", "disable-log-sampling", "socket-reuse-port", "socket-reuse-address",
         "unsafe-no-fsync", "discovery-insecure-transport", "discovery-insecure-skip-tls-verify",
         "next-cluster-version-compatible", "socket-options.reuse-port", "socket-options.reuse-address",
     ];
@@ -66,11 +73,10 @@ internal static class EtcdOthers
     /// <summary>All of them, by the names of flags; those that stand in a section of the config file with it.</summary>
     public static IReadOnlyList<ForeignSetting> All { get; } =
     [
-        new("debug") { IsUsed = true, IsSwitch = true },
-        new("experimental-max-learners") { IsUsed = true },
-        new("experimental-watch-progress-notify-interval") { IsUsed = true },
-        .. Monitoring.Flags.Select(static flag =>
-            new ForeignSetting($"experimental-{flag.Name}") { IsUsed = true, IsSwitch = flag.IsSwitch }),
+        new("wal-dir") { Warning = WalWarning },
+        new("log-outputs") { Warning = LogWarning, Neutral = ["default", "stderr"] },
+        new("log-output") { Warning = LogWarning, Neutral = ["default", "stderr"] },
+        new("enable-log-rotation") { Warning = LogWarning, IsSwitch = true },
         new("discovery") { Demand = Discovery },
         new("discovery-endpoints") { Demand = Discovery },
         new("discovery-config.client.endpoints") { Demand = Discovery },
@@ -78,15 +84,19 @@ internal static class EtcdOthers
         .. DiscoveryClient.Select(name => new ForeignSetting($"discovery-config.client.{name}")),
         new("proxy") { Demand = Proxy, Neutral = ["off"] },
         new("force-new-cluster") { IsSwitch = true, Demand = NewCluster },
-        .. TlsSettings.Aliases,
         .. Harmless.Concat(UnderBothNames(Experiments)).Select(name => new ForeignSetting(name)),
         .. HarmlessSwitches.Concat(UnderBothNames(ExperimentalSwitches))
             .Select(name => new ForeignSetting(name) { IsSwitch = true }),
     ];
 
-    /// <summary>Those that can stand on a start line.</summary>
+    /// <summary>The flags that the help text omits: these settings, and etcd's older names for the others.</summary>
     public static IReadOnlyList<ServeFlag> Flags { get; } =
-        [.. All.Where(static setting => !setting.Name.Contains('.')).Select(static setting => setting.Flag)];
+    [
+        .. SettingTable.All
+            .SelectMany(static row => row.Aliases.Select(alias => new ServeFlag(alias, row.Type.Placeholder, "")))
+            .Concat(All.Select(static setting => setting.Flag))
+            .Where(static flag => !flag.Name.Contains('.')),
+    ];
 
     private static IEnumerable<string> UnderBothNames(string[] names) =>
         names.SelectMany(static name => new[] { name, $"experimental-{name}" });

@@ -1,4 +1,5 @@
 using Quorate.Cli.Serve.Settings;
+using Quorate.Server;
 
 namespace Quorate.Cli.Serve.Spellings;
 

@@ -1,11 +1,12 @@
 using Quorate.Cli.Common;
 using Quorate.Cli.Serve.Settings;
+using Quorate.Server;
 
 namespace Quorate.Cli.Serve.Spellings;
 
 /// <summary>
-/// From a start line to checked settings: the spelling is found by its flags, translates them, and the common reader
-/// judges the result. One way for all of them.
+/// Reads the settings of <c>quorate serve</c>. It translates the flag style into the names of the
+/// <see cref="SettingTable"/>, adds the environment and the config file, and validates the result.
 /// </summary>
 internal sealed class ServeStart
 {
@@ -13,7 +14,7 @@ internal sealed class ServeStart
 
     // A variable of these, or a config file, says in another spelling who the node is.
     private static readonly string[] SaysWhoItIs =
-        ["name", "data-dir", "listen-client-urls", "listen-peer-urls", "initial-cluster", CommonFlags.ConfigFile];
+        ["name", "data-dir", "listen-client-urls", "listen-peer-urls", "initial-cluster", SettingTable.ConfigFileFlag];
 
     private readonly EtcdSpelling _etcd = new();
     private readonly RaftdbSpelling _raftdb = new();
@@ -33,11 +34,8 @@ internal sealed class ServeStart
         _hostName = hostName;
     }
 
-    /// <summary>How much is logged when nobody says.</summary>
-    public string UsualLogLevel { get; init; } = "info";
-
-    /// <summary>Whether slow requests and applies are logged when nobody says from where on.</summary>
-    public bool LogsWhatIsSlow { get; init; } = true;
+    /// <summary>Whether the default is to log only warnings and errors, and no slow requests or applies.</summary>
+    public bool IsQuiet { get; init; }
 
     /// <summary>
     /// The names of all variables of the process: those that look like settings and are none are found.
@@ -47,16 +45,15 @@ internal sealed class ServeStart
     /// <summary>Every flag that <c>serve</c> knows.</summary>
     public static IReadOnlyList<ServeFlag> AllFlags { get; } =
     [
-        .. new EtcdSpelling().Flags, .. new RaftdbSpelling().Flags, .. new PermazenSpelling().Flags, .. CommonFlags.All,
-        .. EtcdOthers.Flags,
+        .. new EtcdSpelling().Flags, .. new RaftdbSpelling().Flags, .. new PermazenSpelling().Flags,
+        .. ServeFlag.Common, .. EtcdOthers.Flags,
     ];
 
     /// <summary>Every key that a config file may have.</summary>
     public static IReadOnlyList<string> FileKeys { get; } =
     [
-        .. new EtcdSpelling().Flags.Concat(CommonFlags.All)
-            .Select(flag => flag.Name)
-            .Where(name => name != CommonFlags.ConfigFile),
+        .. SettingTable.All.Where(setting => setting.Scope.HasFlag(SettingScope.ConfigFile))
+            .SelectMany(setting => setting.Names).Distinct(),
         .. EtcdOthers.All.Select(setting => setting.Name),
     ];
 
@@ -66,15 +63,16 @@ internal sealed class ServeStart
     public ServeSettings Read(GivenFlags given, out IReadOnlyList<string> faults)
     {
         var draft = new SettingDraft();
-        foreach (var flag in CommonFlags.All.Concat(EtcdOthers.Flags))
+        foreach (var flag in ServeFlag.Common.Concat(EtcdOthers.Flags))
         {
             draft.Set(flag.Name, given.Find(flag));
         }
 
-        draft.Default("log-level", UsualLogLevel, "--log-level");
-        foreach (var name in LogsWhatIsSlow ? [] : new[] { "warning-unary-request-duration", "warning-apply-duration" })
+        if (IsQuiet)
         {
-            draft.Default(name, "24h", $"--{name}");
+            draft.Default("log-level", "warn", "--log-level");
+            draft.Default("warning-unary-request-duration", "24h", "--warning-unary-request-duration");
+            draft.Default("warning-apply-duration", "24h", "--warning-apply-duration");
         }
 
         // Both spellings are translated into one draft, which notices a setting that was given in both.
@@ -83,23 +81,36 @@ internal sealed class ServeStart
         var file = ReadConfigFile(draft);
         SettingLayer[] layers = [draft.Given, .. _variables, file?.Layer ?? (_ => null), draft.Defaults];
         var sources = new SettingSources(layers);
-        var raw = new RawReader(sources);
+        var raw = new GivenSettings(sources, Parse(sources));
         var settings = new ServeSettingsReader(raw, draft, _hostName, _environment).Read();
         var foreign = new ForeignSettings(EtcdOthers.All, sources);
         var variables = new Variables(
-            VariableNames, _environment, [CommonFlags.ConfigFile, JoinCredentials.Password, .. FileKeys]);
-        faults = [.. draft.Faults, .. file?.Faults ?? [], .. raw.Faults, .. foreign.Faults, .. variables.Faults];
+            VariableNames, _environment, [.. FileKeys.Union(SettingTable.All.SelectMany(setting => setting.Names))]);
+        faults = [.. draft.Faults, .. file?.Faults ?? [], .. raw.Values.Errors, .. foreign.Faults, .. variables.Faults];
         return settings with
         {
             Notes = [.. settings.Notes, .. variables.Notes],
+            Warnings = foreign.Warnings,
             Unused = [.. foreign.Unused, .. variables.Unused],
         };
+    }
+
+    private SettingValues Parse(SettingSources sources)
+    {
+        var node = new EmbeddedNodeOptions
+        {
+            ListenClientUrls = [SettingTable.DefaultClientUrl],
+            ListenPeerUrls = [SettingTable.DefaultPeerUrl],
+        };
+        var values = new SettingValues(node) { ExpandPath = path => HomePath.Expand(path, _environment) };
+        values.Read(setting => sources.Find(setting.Names));
+        return values;
     }
 
     private ConfigFile? ReadConfigFile(SettingDraft draft)
     {
         SettingLayer[] layers = [draft.Given, .. _variables];
-        return new SettingSources(layers).Find(CommonFlags.ConfigFile) is { } path
+        return new SettingSources(layers).Find(SettingTable.ConfigFileFlag) is { } path
             ? ConfigFile.Read(HomePath.Expand(path.Text, _environment), FileKeys)
             : null;
     }

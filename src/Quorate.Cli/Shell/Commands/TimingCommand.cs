@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Quorate.Cli.Common;
+using Quorate.Server;
 
 namespace Quorate.Cli.Shell.Commands;
 

@@ -17,7 +17,6 @@ public sealed class EmbeddedNodeOptions
     private const string DefaultName = "default";
     private static readonly ServerOptions Server = new();
     private static readonly MemberOptions Member = new() { Name = "", DataDirectory = "", InitialCluster = [] };
-    private bool _hasQuota;
 
     /// <summary>Gets or sets the member name, which must be unique in the cluster.</summary>
     /// <value>The default is the name in the data directory, or else <c>default</c>.</value>
@@ -86,21 +85,28 @@ public sealed class EmbeddedNodeOptions
     /// <summary>Gets or sets the number of applied entries between snapshots. The default is 100,000.</summary>
     public long SnapshotCount { get; set; } = Member.SnapshotCount;
 
-    /// <summary>Gets or sets the storage quota, or <see langword="null"/> for none.</summary>
-    /// <value>Unless it is set, this reads 2 GiB and the node uses half of its file system if that is more.</value>
-    public long? QuotaBytes { get; set => (field, _hasQuota) = (value, true); } = Member.QuotaBytes;
+    /// <summary>
+    /// Gets or sets the storage quota. 0 selects the default, and <see langword="null"/> or a negative number disables
+    /// the quota.
+    /// </summary>
+    /// <value>By default this reads 2 GiB, and the node derives its quota from the size of its file system.</value>
+    public long? QuotaBytes
+    {
+        get => HasDefaultQuota ? Member.QuotaBytes : field;
+        set => (field, HasDefaultQuota) = (value < 0 ? null : value, value == 0);
+    }
 
     /// <summary>Gets or sets the disk space to keep free. The default is 1 GiB, and at most 5% of the disk.</summary>
     public long DiskReserveBytes { get; set; } = Member.DiskReserveBytes;
 
-    /// <summary>Gets or sets the size of the cache for values read from disk. The default is 16 MiB.</summary>
+    /// <summary>Gets or sets the size of the cache for values read from disk. The default is 8 MiB.</summary>
     public long ValueCacheBytes { get; set; } = Member.ValueCacheBytes;
 
     /// <summary>Gets or sets the rate limit for sending snapshots to peers. The default is 128 MiB a second.</summary>
     public long SnapshotSendBytesPerSecond { get; set; } = Member.SnapshotSendBytesPerSecond;
 
     /// <summary>Gets or sets how much history auto-compaction retains. The default is one hour.</summary>
-    public HistoryKept History { get; set; } = Member.History;
+    public HistoryKept History { get; set => (field, HasDefaultHistory) = (value, false); } = Member.History;
 
     /// <inheritdoc cref="ServerOptions.ClientTls"/>
     public TlsOptions ClientTls { get; set; } = new();
@@ -150,7 +156,37 @@ public sealed class EmbeddedNodeOptions
     /// <inheritdoc cref="ServerOptions.WrapTransport"/>
     internal Func<IPeerTransport, IPeerTransport>? WrapTransport { get; set; }
 
-    private string MemberName => Name ?? DefaultName;
+    /// <inheritdoc cref="MemberOptions.Observer"/>
+    internal IRaftObserver? Observer { get; set; }
+
+    /// <inheritdoc cref="ServerOptions.DevDashboardUrl"/>
+    internal string? DevDashboardUrl { get; set; }
+
+    /// <inheritdoc cref="ServerOptions.DiscoveryDomain"/>
+    internal string? DiscoveryDomain { get; set; }
+
+    /// <inheritdoc cref="ServerOptions.AllowsRemoteSetup"/>
+    internal bool AllowsRemoteSetup { get; set; }
+
+    /// <inheritdoc cref="MemberOptions.SlowApply"/>
+    internal TimeSpan SlowApply { get; set; } = Member.SlowApply;
+
+    /// <summary>Whether <see cref="Name"/> was derived, so that a name in the data directory overrides it.</summary>
+    internal bool NameIsAssumed { get; set; }
+
+    /// <summary>Whether the advertised peer URLs were derived from the machine's host name.</summary>
+    internal bool PeerHostIsAssumed { get; set; }
+
+    /// <summary>Whether a new node bootstraps a cluster of its own even though it has join targets.</summary>
+    internal bool BootstrapsBeforeJoin { get; set; }
+
+    internal bool HasDefaultQuota { get; private set; } = true;
+
+    internal bool HasDefaultHistory { get; private set; } = true;
+
+    internal string MemberName => Name ?? DefaultName;
+
+    internal string DataPath => DataDirectory ?? $"{MemberName}.quorate";
 
     private IReadOnlyList<string>? ListedPeerUrls =>
         InitialCluster.FirstOrDefault(member => member.Name == MemberName)?.PeerUrls;
@@ -192,7 +228,8 @@ public sealed class EmbeddedNodeOptions
         static bool IsWildcard(string url) => NodeUrl.TryParse(url, out var parsed) && parsed.IsWildcard;
     }
 
-    internal ServerOptions ToServerOptions(string root)
+    /// <param name="root">The start of relative paths; null for the working directory.</param>
+    internal ServerOptions ToServerOptions(string? root)
     {
         return new ServerOptions
         {
@@ -219,9 +256,12 @@ public sealed class EmbeddedNodeOptions
             DrainTimeout = DrainTimeout,
             Files = Files,
             WrapTransport = WrapTransport,
+            DevDashboardUrl = DevDashboardUrl,
+            DiscoveryDomain = DiscoveryDomain,
+            AllowsRemoteSetup = AllowsRemoteSetup,
         };
 
-        string? Full(string? path) => string.IsNullOrEmpty(path) ? path : Path.Combine(root, path);
+        string? Full(string? path) => root is null || string.IsNullOrEmpty(path) ? path : Path.Combine(root, path);
 
         TlsOptions WithFullPaths(TlsOptions tls) => tls with
         {
@@ -234,27 +274,32 @@ public sealed class EmbeddedNodeOptions
         };
     }
 
-    internal MemberOptions ToMemberOptions(string root) => new()
+    /// <inheritdoc cref="ToServerOptions"/>
+    internal MemberOptions ToMemberOptions(string? root) => new()
     {
         Name = MemberName,
-        NameIsAssumed = Name is null,
-        DataDirectory = Path.GetFullPath(DataDirectory ?? $"{MemberName}.quorate", root),
+        NameIsAssumed = NameIsAssumed || Name is null,
+        DataDirectory = root is null ? Path.GetFullPath(DataPath) : Path.GetFullPath(DataPath, root),
         InMemory = InMemory,
         InitialCluster = InitialCluster.Count > 0 ? InitialCluster : [new StartMember(MemberName, PeerUrls)],
         InitialClusterToken = InitialClusterToken,
-        StartsUnconfigured = StartsUnconfigured || Join.Targets.Count > 0,
+        StartsUnconfigured = StartsUnconfigured || (Join.Targets.Count > 0 && !BootstrapsBeforeJoin),
         BootstrapQuorum = BootstrapQuorum,
         AdvertisePeerUrls = PeerUrls,
+        AdvertisedIsAssumed = PeerHostIsAssumed,
         AdvertiseClientUrls = AdvertiseClientUrls,
         HeartbeatInterval = HeartbeatInterval,
         ElectionTimeout = ElectionTimeout,
         ElectionTimeoutMax = ElectionTimeoutMax,
         SnapshotCount = SnapshotCount,
         QuotaBytes = QuotaBytes,
-        HasDefaultQuota = !_hasQuota,
+        HasDefaultQuota = HasDefaultQuota,
         DiskReserveBytes = DiskReserveBytes,
         ValueCacheBytes = ValueCacheBytes,
         SnapshotSendBytesPerSecond = SnapshotSendBytesPerSecond,
         History = History,
+        HasDefaultHistory = HasDefaultHistory,
+        SlowApply = SlowApply,
+        Observer = Observer,
     };
 }

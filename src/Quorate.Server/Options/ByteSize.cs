@@ -1,4 +1,4 @@
-namespace Quorate.Cli.Serve.Settings;
+namespace Quorate.Server;
 
 /// <summary>
 /// Parses sizes: a number of bytes, or a number with a unit, in any case. As in Kubernetes, <c>8GiB</c> and <c>8Gi</c>
@@ -15,6 +15,14 @@ internal static class ByteSize
         ("TiB", 1L << 40), ("Ti", 1L << 40), ("TB", 1_000_000_000_000), ("T", 1_000_000_000_000),
         ("B", 1),
     ];
+
+    /// <summary>Writes a size exactly, such as <c>1.5MiB</c>.</summary>
+    public static string Format(long bytes) => bytes switch
+    {
+        >= 1L << 30 when bytes % (1L << 30) == 0 => $"{bytes >> 30}GiB",
+        >= 1L << 20 when bytes % (1L << 19) == 0 => FormattableString.Invariant($"{bytes / (decimal)(1 << 20)}MiB"),
+        _ => $"{bytes}",
+    };
 
     public static bool TryParse(string text, out long bytes)
     {

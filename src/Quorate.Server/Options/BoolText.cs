@@ -1,4 +1,4 @@
-namespace Quorate.Cli.Common;
+namespace Quorate.Server;
 
 /// <summary>Parses booleans in the spellings of Go's flags and of YAML 1.1, in any case.</summary>
 internal static class BoolText

@@ -1,12 +1,11 @@
 using Quorate.Node;
-using Quorate.Server;
 
-namespace Quorate.Cli.Serve.Settings;
+namespace Quorate.Server;
 
 /// <summary>Lists of URLs, separated by commas.</summary>
 internal static class UrlList
 {
-    /// <summary>Reads a list. Returns what is wrong with it, or null.</summary>
+    /// <summary>Parses a list. Returns an error message, or null if it is valid.</summary>
     /// <remarks>A trailing slash is dropped: the cluster's identity is computed from these texts.</remarks>
     public static string? TryParse(string text, out IReadOnlyList<string> urls)
     {
@@ -17,10 +16,10 @@ internal static class UrlList
             : urls.Select(url => ListenUrl.Parse(url, out _)).FirstOrDefault(fault => fault is not null);
     }
 
-    /// <summary>True for an address that means "every address of this machine", where nobody can be reached.</summary>
+    /// <summary>Whether the host is a wildcard such as 0.0.0.0, which others cannot connect to.</summary>
     public static bool IsWildcard(string url) => ListenUrl.Parse(url, out var parsed) is null && parsed.IsWildcard;
 
-    /// <summary>True when nobody can listen at both: the same socket file, or a fixed port of one host.</summary>
+    /// <summary>Whether two listeners would need the same socket file, or the same port of one host.</summary>
     public static bool Overlap(string left, string right) =>
         ListenUrl.Parse(left, out var one) is null && ListenUrl.Parse(right, out var other) is null
         && (one.IsUnix

@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace Quorate.Cli.Serve.Settings;
+namespace Quorate.Server;
 
 /// <summary>
 /// Parses numbers as YAML and Go's flags write them: <c>1000</c>, <c>1_000</c>, <c>0x3e8</c>, and <c>1e+03</c>, which

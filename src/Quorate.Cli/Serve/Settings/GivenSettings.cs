@@ -1,0 +1,26 @@
+using Quorate.Server;
+
+namespace Quorate.Cli.Serve.Settings;
+
+/// <summary>The parsed settings together with their sources, for the rules that involve several of them.</summary>
+internal sealed class GivenSettings(SettingSources sources, SettingValues values)
+{
+    public SettingValues Values => values;
+
+    /// <summary>Finds a flag of the <see cref="SettingTable"/>, also under its aliases.</summary>
+    public RawSetting? Find(string flag) => sources.Find(SettingTable.All.First(setting => setting.Flag == flag).Names);
+
+    /// <summary>Where a setting was given, or the flag that would give it.</summary>
+    public string SourceOf(string flag) => Find(flag)?.Source ?? $"--{flag}";
+
+    /// <inheritdoc cref="SettingSources.Overrides"/>
+    public bool Overrides(string name, string other) => sources.Overrides(name, other);
+
+    public void Require(bool condition, string error)
+    {
+        if (!condition)
+        {
+            values.AddError(error);
+        }
+    }
+}

@@ -1,0 +1,20 @@
+namespace Quorate.Server;
+
+/// <summary>A value as it was written, and its source: a flag, a variable, a line of a file or a key.</summary>
+internal readonly record struct RawSetting(string Written, string Source)
+{
+    /// <summary>The value without surrounding whitespace, such as the CR that a Windows env file leaves.</summary>
+    public string Text { get; init; } = Written.Trim();
+
+    /// <summary>The items of an array in .NET configuration. Other lists are comma-separated text.</summary>
+    public IReadOnlyList<string>? Items { get; init; }
+
+    /// <summary>Whether it is a default of the flag style, and was not given at all.</summary>
+    public bool IsDefault { get; init; }
+
+    /// <summary>Whether it comes from a YAML file, where a duration without a unit is in nanoseconds.</summary>
+    public bool IsFromFile { get; init; }
+
+    /// <summary>Whether it comes from .NET configuration.</summary>
+    public bool IsFromConfiguration { get; init; }
+}
