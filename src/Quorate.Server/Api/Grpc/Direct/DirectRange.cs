@@ -66,7 +66,7 @@ internal sealed class DirectRange(
                 return;
             }
 
-            response = encoder.Finish(new RangeResponse { Header = calls.HeaderAt(got.Revision), Count = got.Count });
+            response = encoder.Finish(calls.HeaderAt(got.Revision), got.Count);
         }
         catch (Exception fault)
         {
@@ -95,6 +95,8 @@ internal sealed class DirectRange(
     {
         // The header's four numbers take up to 11 bytes each. Its tag and length take 2, and so does a count of 1.
         private const int GapBytes = HeadBytes + (4 * 11) + 2 + 2;
+        private const byte HeaderTag = (RangeResponse.HeaderFieldNumber << 3) | 2;
+        private const byte CountTag = RangeResponse.CountFieldNumber << 3;
 
         private readonly ByteChain _bytes = new();
         private int _end = GapBytes;
@@ -117,11 +119,18 @@ internal sealed class DirectRange(
             return true;
         }
 
-        public ByteChain Finish(RangeResponse otherFields)
+        public ByteChain Finish(ResponseHeader header, long count)
         {
             var buffer = _bytes.GetSpan(_end);
-            var start = GapBytes - otherFields.CalculateSize();
-            otherFields.WriteTo(buffer[start..GapBytes]);
+            var (headerBytes, headerEnd) = (header.CalculateSize(), count == 0 ? GapBytes : GapBytes - 2);
+            var start = headerEnd - headerBytes - 2;
+            new KvEncoder(buffer[start..]).WriteNumber(HeaderTag, headerBytes);
+            header.WriteTo(buffer[(start + 2)..headerEnd]);
+            if (count != 0)
+            {
+                new KvEncoder(buffer[headerEnd..]).WriteNumber(CountTag, count);
+            }
+
             WriteHead(buffer[(start - HeadBytes)..], _end - start);
             _bytes.Advance(_end);
             _bytes.Skip(start - HeadBytes);
