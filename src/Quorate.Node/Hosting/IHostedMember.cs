@@ -59,9 +59,6 @@ public interface IHostedMember
     /// <summary>How much of the log that was committed at startup is replayed; null once all is.</summary>
     internal int? ReplayPercent => null;
 
-    /// <summary>Whether reading these ranges would take long; see <see cref="RangeCost"/>.</summary>
-    internal bool IsExpensive(ReadOnlySpan<RangeQuery> queries) => false;
-
     /// <summary>Asks for entries of the log, committed or not; see <see cref="Member.ReadTail"/>.</summary>
     Task<CommittedEntry[]?> ReadTailAsync(LogIndex after, LogIndex upTo);
 

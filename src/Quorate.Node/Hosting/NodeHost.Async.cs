@@ -166,21 +166,6 @@ public sealed partial class NodeHost
     }
 
     /// <inheritdoc/>
-    bool IHostedMember.IsExpensive(ReadOnlySpan<RangeQuery> queries)
-    {
-        try
-        {
-            using var view = OpenView();
-            return RangeCost.IsHigh(view, queries);
-        }
-        catch (MemberRestartingException)
-        {
-            // The read fails in the same way, and reports it.
-            return false;
-        }
-    }
-
-    /// <inheritdoc/>
     public Task<bool> WaitForLeaderAsync(TimeSpan timeout, CancellationToken cancellationToken) =>
         WaitForAsync(static status => status.Raft.Leader != NodeId.None, timeout, cancellationToken);
 

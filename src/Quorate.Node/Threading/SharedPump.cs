@@ -95,6 +95,7 @@ internal sealed class SharedPump : IThreadPoolWorkItem
             return 0;
         }
 
+        using var nonBlocking = BlockingReads.ForbidIfStrict();
         var done = 0;
         try
         {
