@@ -1,4 +1,5 @@
 using Quorate.Cli.Common;
+using Quorate.Storage;
 
 namespace Quorate.Cli;
 
@@ -8,6 +9,7 @@ internal static class Program
     public static int Main(string[] args)
     {
         ProcessSetup.EnableSigint(args);
+        DescriptorLimit.Raise();
         var context = CliContext.OfThisProcess();
         if (ProcessSetup.FindInvalidArgument(args) is not { } invalid)
         {

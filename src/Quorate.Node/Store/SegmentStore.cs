@@ -11,6 +11,7 @@ namespace Quorate.Node;
 internal sealed class SegmentStore : IRecordStore
 {
     private readonly SnapshotDirectory _directory;
+    private readonly FilePool _pool;
     private readonly Lock _gate = new();
     private readonly SortedDictionary<ulong, SegmentFile> _open = [];
     private volatile SegmentFaults[] _damaged = [];
@@ -22,6 +23,7 @@ internal sealed class SegmentStore : IRecordStore
     public SegmentStore(SnapshotDirectory directory)
     {
         _directory = directory;
+        _pool = FilePool.For(directory.Files);
         _lastId = ListFiles().LastOrDefault();
     }
 
@@ -48,7 +50,7 @@ internal sealed class SegmentStore : IRecordStore
     public ISegmentFile Create()
     {
         var id = Interlocked.Increment(ref _lastId);
-        return Register(id, _directory.Files.Create(PathOf(id)));
+        return Register(id, _pool.Create(PathOf(id)));
     }
 
     /// <inheritdoc/>
@@ -62,7 +64,7 @@ internal sealed class SegmentStore : IRecordStore
         var path = PathOf(id);
         try
         {
-            return Register(id, _directory.Files.Open(path, writable: false));
+            return Register(id, _pool.Open(path, writable: false));
         }
         catch (StorageException fault)
         {

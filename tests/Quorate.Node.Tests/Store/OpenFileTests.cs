@@ -1,0 +1,27 @@
+using Quorate.Node.Tests.Members;
+
+namespace Quorate.Node.Tests.Store;
+
+/// <summary>The number of open files does not grow with the store.</summary>
+public sealed class OpenFileTests
+{
+    [Fact]
+    public void Segments_are_closed_beyond_a_bound_and_reopened_when_they_are_read()
+    {
+        using var cluster = new TestCluster();
+        var node = cluster.Add(1);
+        var disk = node.UseMeteredDisk(segmentBytes: 2048);
+        node.Start();
+        cluster.UntilLed();
+
+        cluster.PutValues(keys: 100, bytes: 2048);
+        cluster.Until(() => node.Member.Figures().Store.Segments == 100);
+        Assert.InRange(disk.OpenSegments, 1, 64);
+        node.Stop();
+        Assert.Equal(0, disk.OpenSegments);
+        node.Start();
+
+        Assert.All(Enumerable.Range(0, 100), key => Assert.Equal(MeteredSteps.ValueOf(key, 2048), node.ReadValue(key)));
+        Assert.InRange(disk.OpenSegments, 1, 64);
+    }
+}
