@@ -33,6 +33,13 @@ internal sealed unsafe class ChangeReader : IDisposable
     /// <summary>The whole change. This reads its value and the previous one, so check the key first.</summary>
     public StoredChange Current => Read(withBefore: true);
 
+    /// <summary>The version that it wrote.</summary>
+    public PinnedVersion Version => new(_view.Root.Segments, _record);
+
+    /// <summary>The version before it; null if there was none or it is compacted.</summary>
+    public PinnedVersion? PreviousVersion =>
+        FindPrevious(_record) is var before && before is not null ? new(_view.Root.Segments, before) : null;
+
     /// <summary>Identifies the current change, for <see cref="At"/>.</summary>
     public Mark Position => new((nint)_record);
 
@@ -130,11 +137,23 @@ internal sealed unsafe class ChangeReader : IDisposable
         _previousValues.Dispose();
     }
 
-    // What stood before the compact revision may be gone, and is no answer any more.
     private StoredChange Change(Record* record, bool withBefore)
     {
         StoreInvariant.Holds(_view.Shows(Record.Key(record)), "a change is authorized before it is read");
-        var before = withBefore ? record : null;
+        var before = withBefore ? FindPrevious(record) : null;
+        return new StoredChange
+        {
+            Kv = _values.Show(record),
+            IsDelete = record->IsTombstone,
+            HasBefore = before is not null,
+            Before = before is not null ? _previousValues.Show(before) : default,
+        };
+    }
+
+    // Versions before the compact revision may have been freed, so they are never returned.
+    private Record* FindPrevious(Record* record)
+    {
+        var before = record;
         while (before is not null && before->ModRevision == record->ModRevision)
         {
             // One revision may write a key twice, and what counts is what stood before all of it.
@@ -144,14 +163,7 @@ internal sealed unsafe class ChangeReader : IDisposable
 
         // A put that begins a life of its key has nothing before it, even where the same revision has ended another.
         var begins = !record->IsTombstone && record->CreateRevision == record->ModRevision;
-        var hasBefore = before is not null && !before->IsTombstone && !begins;
-        return new StoredChange
-        {
-            Kv = _values.Show(record),
-            IsDelete = record->IsTombstone,
-            HasBefore = hasBefore,
-            Before = hasBefore ? _previousValues.Show(before) : default,
-        };
+        return before is not null && !before->IsTombstone && !begins ? before : null;
     }
 
     private static (long, uint) OrderOf(nint record) =>

@@ -278,6 +278,7 @@ public sealed partial class Member : IDisposable
     internal void OnSignals(HostSignals signals)
     {
         _group.Watches.Signal = signals.Watches;
+        _group.Watches.Loader.Signal = signals.WatchReads;
         _group.Inbox.Signal = signals.Node;
         _group.Apply.Signal = signals.Apply;
         _group.Apply.BriefSignal = signals.BriefApply;

@@ -6,6 +6,8 @@ namespace Quorate.Node;
 /// </summary>
 public sealed class HostRunner : IAsyncDisposable
 {
+    private const int WatchReaders = 4;
+
     private readonly NodeHost _host;
     private readonly MemberOptions _options;
     private readonly TimeProvider _time;
@@ -20,6 +22,9 @@ public sealed class HostRunner : IAsyncDisposable
     private int _disposed;
     private bool _failed;
 
+    // Belongs to the watch thread, which starts them when it first needs a value from disk.
+    private readonly List<PumpThread> _watchReaders = [];
+
     // Belongs to whoever runs the node loop.
     private bool _isApplyDue;
 
@@ -32,7 +37,7 @@ public sealed class HostRunner : IAsyncDisposable
         _apply = new PumpThread("quorate-apply", host.PumpApply, Fail);
         _background = new PumpThread("quorate-background", host.PumpBackground, Fail);
         _steps = new PumpThread("quorate-host", host.PumpHost, Fail);
-        _watches = new PumpThread("quorate-watch", host.PumpWatches, Fail);
+        _watches = new PumpThread("quorate-watch", PumpWatches, Fail);
         _ticker = new Thread(Tick) { Name = "quorate-tick", IsBackground = true };
     }
 
@@ -49,6 +54,7 @@ public sealed class HostRunner : IAsyncDisposable
             runner._watches.Signal)
         {
             BriefApply = () => runner._isApplyDue = true,
+            WatchReads = runner.SignalWatchReaders,
         });
         runner._node.Start();
         runner._apply.Start();
@@ -71,12 +77,36 @@ public sealed class HostRunner : IAsyncDisposable
             _apply.Stop();
             _background.Stop();
             _watches.Stop();
+            _watchReaders.ForEach(static reader => reader.Stop());
             _host.Stop();
             _host.Dispose();
             _stopTicking.Dispose();
         }
 
         return ValueTask.CompletedTask;
+    }
+
+    private int PumpWatches(int max)
+    {
+        using var _ = BlockingReads.ForbidIfStrict();
+        return _host.PumpWatches(max);
+    }
+
+    private int ReadForWatchers(int max)
+    {
+        SegmentFile.WaitForRepairsOnThisThread();
+        return _host.PumpWatchReads(max);
+    }
+
+    private void SignalWatchReaders()
+    {
+        while (_watchReaders.Count < WatchReaders)
+        {
+            _watchReaders.Add(new PumpThread("quorate-history", ReadForWatchers, Fail));
+            _watchReaders[^1].Start();
+        }
+
+        _watchReaders.ForEach(static reader => reader.Signal());
     }
 
     // A brief batch is applied behind the turn that committed it, when the turn's messages have left.

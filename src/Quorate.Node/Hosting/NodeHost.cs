@@ -87,6 +87,9 @@ public sealed partial class NodeHost : IHostedMember, IDisposable
     /// <summary>Tells watchers; at most <paramref name="max"/> pieces. Returns how many did something.</summary>
     public int PumpWatches(int max) => _hasFailed ? 0 : _member.PumpWatches(max);
 
+    /// <inheritdoc cref="BatchLoader.Pump"/>
+    internal int PumpWatchReads(int max) => _hasFailed ? 0 : _member.Watches.Loader.Pump(max);
+
     /// <summary>Takes the step that is waiting, if one is: the member behind it is another one.</summary>
     /// <exception cref="StorageException">The disk failed: the node must stop.</exception>
     public int PumpHost(int max)

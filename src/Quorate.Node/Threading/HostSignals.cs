@@ -13,6 +13,9 @@ internal sealed record HostSignals(
     /// <inheritdoc cref="ApplyLoop.BriefSignal"/>
     public Action? BriefApply { get; init; }
 
+    /// <summary>Called when watch events need values from disk. If null, the watch pump reads them itself.</summary>
+    public Action? WatchReads { get; init; }
+
     /// <summary>There may be work everywhere.</summary>
     public void All()
     {

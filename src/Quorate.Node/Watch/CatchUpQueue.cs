@@ -29,13 +29,20 @@ internal sealed class CatchUpQueue
         Schedule(owner);
     }
 
+    /// <summary>The values that an owner was waiting for have been read.</summary>
+    public void EndLoading(OwnerState owner)
+    {
+        owner.IsLoading = false;
+        Schedule(owner);
+    }
+
     /// <summary>Takes the next watcher whose owner is not blocked; null if there is none.</summary>
     public Watcher? Dequeue()
     {
         while (_owners.TryDequeue(out var owner))
         {
             owner.IsScheduled = false;
-            if (owner is { IsBlocked: false, Queue.First.Value: var watcher })
+            if (owner is { IsBlocked: false, IsLoading: false, Queue.First.Value: var watcher })
             {
                 Remove(watcher);
                 Schedule(owner);
@@ -48,7 +55,7 @@ internal sealed class CatchUpQueue
 
     private void Schedule(OwnerState owner)
     {
-        if (owner is { IsScheduled: false, IsBlocked: false, Queue.Count: > 0 })
+        if (owner is { IsScheduled: false, IsBlocked: false, IsLoading: false, Queue.Count: > 0 })
         {
             owner.IsScheduled = true;
             _owners.Enqueue(owner);
@@ -70,6 +77,9 @@ internal sealed class OwnerState
 
     /// <summary>Whether it has rejected events and has not been resumed since.</summary>
     public bool IsBlocked { get; set; }
+
+    /// <summary>Whether one of its watchers is catching up from disk. The others wait, which bounds memory.</summary>
+    public bool IsLoading { get; set; }
 
     /// <summary>Whether it waits for a turn in the <see cref="CatchUpQueue"/>.</summary>
     public bool IsScheduled { get; set; }

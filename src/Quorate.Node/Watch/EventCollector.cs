@@ -1,11 +1,10 @@
 using Quorate.Mvcc;
-using Quorate.Storage;
 
 namespace Quorate.Node;
 
 /// <summary>
 /// Reads a bounded number of whole revisions and collects their events in the watchers that want them. A change that no
-/// watcher wants is not copied.
+/// watcher wants is not copied. It never waits for the disk.
 /// </summary>
 /// <param name="bytesMax">The size of the events after which no further revision is read.</param>
 internal sealed class EventCollector(int bytesMax)
@@ -47,24 +46,17 @@ internal sealed class EventCollector(int bytesMax)
                 continue;
             }
 
-            var change = TryRead(changes, _matches.Exists(static one => one.Query.WithBefore), out var fault);
-            bytes += change?.Size ?? 0;
+            var change = new WatchEvent(changes, _matches.Exists(static one => one.Query.WithBefore));
+            bytes += change.Size;
             deliveries += _matches.Count;
             foreach (var watcher in _matches)
             {
-                if (watcher is { Found: null, Failure: null })
+                if (watcher.Found is null)
                 {
                     recipients.Add(watcher);
                 }
 
-                if (change is null)
-                {
-                    watcher.Failure ??= (new Revision(revision), fault!);
-                }
-                else
-                {
-                    watcher.Collect(change);
-                }
+                watcher.Collect(change);
             }
         }
 
@@ -96,12 +88,7 @@ internal sealed class EventCollector(int bytesMax)
             budget--;
             if (query.Accepts(changes.IsDelete) && KeyRange.Contains(query.Key.Span, query.RangeEnd.Span, changes.Key))
             {
-                if (TryRead(changes, query.WithBefore, out var fault) is not { } change)
-                {
-                    watcher.Failure = (new Revision(revision), fault!);
-                    return revision;
-                }
-
+                var change = new WatchEvent(changes, query.WithBefore);
                 watcher.Collect(change);
                 budget -= (int)(change.Size / BytesPerUnit);
                 allowance += RecordsPerEventMax;
@@ -116,19 +103,5 @@ internal sealed class EventCollector(int bytesMax)
         }
 
         return last + 1;
-    }
-
-    private static WatchEvent? TryRead(ChangeReader changes, bool withBefore, out StorageException? fault)
-    {
-        try
-        {
-            fault = null;
-            return new WatchEvent(changes.Read(withBefore), withBefore);
-        }
-        catch (StorageException unreadable)
-        {
-            fault = unreadable;
-            return null;
-        }
     }
 }

@@ -10,7 +10,8 @@ namespace Quorate.Node;
 /// Each view was opened after a compaction was applied and before its space was reclaimed, so it still has the records
 /// from <see cref="ReadView.HistoryStart"/> on.
 /// </remarks>
-internal sealed class RetainedHistory
+/// <param name="release">Releases a view that is no longer needed here.</param>
+internal sealed class RetainedHistory(Action<ReadView> release)
 {
     private readonly Queue<(ReadView View, long ExpiresAt)> _views = new();
 
@@ -44,7 +45,7 @@ internal sealed class RetainedHistory
     {
         while (_views.TryPeek(out var oldest) && !isNeeded(oldest.View, oldest.ExpiresAt))
         {
-            _views.Dequeue().View.Dispose();
+            release(_views.Dequeue().View);
         }
     }
 }

@@ -14,16 +14,22 @@ namespace Quorate.Node;
 /// <item>The shared scan, if its range has too many keys for that. One pass over the log serves all such watchers, and
 /// those that arrive behind the pass wait for the next one.</item>
 /// </list>
+/// A step never waits for the disk. Events that need it become a <see cref="PendingBatch"/>. Their watcher counts as
+/// behind until that is delivered, but it stays in its group unless too much is pending.
 /// </remarks>
 /// <param name="batchBytesMax">The largest batch of events, unless a single revision is larger.</param>
 /// <param name="remove">Removes a watcher that the dispatcher has cancelled from the hub.</param>
-internal sealed class WatchDispatcher(int batchBytesMax, Action<Watcher> remove)
+/// <param name="loader">Reads values from disk.</param>
+internal sealed class WatchDispatcher(int batchBytesMax, Action<Watcher> remove, BatchLoader loader)
 {
     // As in etcd.
     private const int BatchRevisionsMax = 1000;
 
     // Beyond this many retained views, only the synced group may hold on to the oldest.
     private const int RetainedViewsMax = 64;
+
+    // Each may keep a view open.
+    private const int PendingBatchesMax = 64;
 
     private readonly EventCollector _collector = new(batchBytesMax);
     private readonly WatcherGroup _synced = new();
@@ -33,7 +39,7 @@ internal sealed class WatchDispatcher(int batchBytesMax, Action<Watcher> remove)
     private WatcherGroup _nextScan = new();
 
     /// <summary>Compacted history that watchers may still read.</summary>
-    public RetainedHistory History { get; } = new();
+    public RetainedHistory History { get; } = new(loader.Release);
 
     /// <summary>The first revision that the synced watchers have not been offered.</summary>
     public long Next => _synced.Next;
@@ -60,7 +66,46 @@ internal sealed class WatchDispatcher(int batchBytesMax, Action<Watcher> remove)
     {
         watcher.Index?.Remove(watcher);
         CatchUpQueue.Remove(watcher);
+        watcher.Pending = null;
         SetBehind(watcher, isBehind: false);
+    }
+
+    /// <summary>The loader has finished a batch. Delivers those of its watcher that are ready, in order.</summary>
+    public void OnLoaded(PendingBatch loaded)
+    {
+        var watcher = loaded.Watcher;
+        loaded.IsReady = true;
+        if (loaded.IsCatchUp)
+        {
+            _queue.EndLoading(watcher.OwnerState);
+        }
+
+        while (watcher.Pending is [{ IsReady: true } batch, ..] pending)
+        {
+            pending.RemoveAt(0);
+            watcher.Failure = batch.Failure;
+            if (!watcher.IsActive || !TryDeliver(watcher, batch.Events, batch.Next))
+            {
+                Remove(watcher);
+                Requeue(watcher);
+                return;
+            }
+
+            batch.AfterDelivery.ForEach(static action => action());
+        }
+
+        if (watcher.Pending is [])
+        {
+            watcher.Pending = null;
+            if (watcher.Index is null)
+            {
+                Place(watcher);
+            }
+            else if (watcher.Index == _synced.Watchers)
+            {
+                SetBehind(watcher, isBehind: false);
+            }
+        }
     }
 
     /// <summary>An owner accepts events again.</summary>
@@ -81,7 +126,9 @@ internal sealed class WatchDispatcher(int batchBytesMax, Action<Watcher> remove)
             PositionOf(watcher) >= view.HistoryStart && PositionOf(watcher) <= view.CompactRevision.Value)));
 
     private long PositionOf(Watcher watcher) =>
-        watcher.Index == _scan.Watchers ? Math.Max(watcher.Next, _scan.Next) : watcher.Next;
+        watcher.Pending is [var oldest, ..] ? oldest.Events[0].Revision
+        : watcher.Index == _scan.Watchers ? Math.Max(watcher.Next, _scan.Next)
+        : watcher.Next;
 
     private bool StepSynced(ReadView latest)
     {
@@ -148,7 +195,14 @@ internal sealed class WatchDispatcher(int batchBytesMax, Action<Watcher> remove)
         group.Next = _collector.Collect(changes, Math.Min(last, view.Revision.Value), group.Watchers, recipients);
         foreach (var watcher in recipients)
         {
-            if (!TryDeliver(watcher, group.Next))
+            if (TryDefer(watcher, view, group.Next))
+            {
+                if (IsBacklogged(watcher))
+                {
+                    group.Watchers.Remove(watcher);
+                }
+            }
+            else if (!TryDeliver(watcher, watcher.TakeFound(), group.Next))
             {
                 group.Watchers.Remove(watcher);
                 Requeue(watcher);
@@ -157,6 +211,31 @@ internal sealed class WatchDispatcher(int batchBytesMax, Action<Watcher> remove)
 
         return true;
     }
+
+    // Returns false if the collected events can be delivered at once.
+    private bool TryDefer(Watcher watcher, ReadView view, long next)
+    {
+        var isCold = watcher.HasFoundCold;
+        if ((!isCold && watcher.Pending is null) || watcher.Found is not { Count: > 0 })
+        {
+            return false;
+        }
+
+        var batch = new PendingBatch(watcher, watcher.TakeFound()!, next) { IsReady = !isCold };
+        (watcher.Pending ??= []).Add(batch);
+        watcher.Next = next;
+        SetBehind(watcher, isBehind: true);
+        if (isCold)
+        {
+            watcher.OwnerState.IsLoading |= batch.IsCatchUp;
+            loader.Add(batch, view);
+        }
+
+        return true;
+    }
+
+    private bool IsBacklogged(Watcher watcher) => watcher.HasOverflowed || watcher.Pending!.Count >= PendingBatchesMax
+        || watcher.Pending.Sum(static batch => batch.Bytes) >= batchBytesMax;
 
     private void Disband(WatcherGroup group, long position)
     {
@@ -185,7 +264,7 @@ internal sealed class WatchDispatcher(int batchBytesMax, Action<Watcher> remove)
         }
 
         var next = _collector.Collect(changes, Math.Min(_synced.Next - 1, view.Revision.Value), watcher, ref budget);
-        if (TryDeliver(watcher, next))
+        if (TryDefer(watcher, view, next) || TryDeliver(watcher, watcher.TakeFound(), next))
         {
             watcher.Next = next;
             Place(watcher);
@@ -226,9 +305,8 @@ internal sealed class WatchDispatcher(int batchBytesMax, Action<Watcher> remove)
 
     // Offers the collected events, which cover everything before the given revision. After false, the watcher's
     // position is the first revision that its owner did not accept.
-    private bool TryDeliver(Watcher watcher, long next)
+    private bool TryDeliver(Watcher watcher, List<WatchEvent>? events, long next)
     {
-        var events = watcher.TakeFound();
         if (watcher.Failure is not null)
         {
             return false;
@@ -286,8 +364,15 @@ internal sealed class WatchDispatcher(int batchBytesMax, Action<Watcher> remove)
     // Adds a watcher that is in no group and no queue to the one for its position.
     private void Place(Watcher watcher)
     {
-        SetBehind(watcher, isBehind: watcher.Next < _synced.Next);
-        if (watcher.IsBehind)
+        var isCurrent = watcher.Next >= _synced.Next;
+        SetBehind(watcher, isBehind: !isCurrent || watcher.Pending is not null);
+        if (watcher.Pending is not null && (!isCurrent || IsBacklogged(watcher)))
+        {
+            // It is placed again when its batches have been delivered.
+            return;
+        }
+
+        if (!isCurrent)
         {
             _queue.Enqueue(watcher);
         }

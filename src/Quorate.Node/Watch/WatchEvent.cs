@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Quorate.Mvcc;
 
 namespace Quorate.Node;
@@ -10,27 +11,41 @@ public sealed class WatchEvent
     private byte[]? _encoded;
     private byte[]? _encodedWithBefore;
 
-    internal WatchEvent(in StoredChange change, bool withBefore)
+    // The versions that are still to be read from disk. Each is cleared after its property has been set.
+    private volatile StrongBox<PinnedVersion>? _cold;
+    private volatile StrongBox<PinnedVersion>? _coldBefore;
+
+    /// <summary>Copies as much of the current change as it can without waiting for the disk.</summary>
+    internal WatchEvent(ChangeReader change, bool withBefore)
     {
-        IsDelete = change.IsDelete;
-        Kv = change.Kv.ToKeyValue();
-        Before = withBefore && change.HasBefore ? change.Before.ToKeyValue() : null;
-        Size = SizeWithoutBefore + (Before is { } before ? before.Key.Length + before.Value.Length : 0);
+        var (version, copy) = (change.Version, change.Version.TryCopy());
+        (IsDelete, Revision) = (change.IsDelete, change.Revision);
+        (Kv, _cold) = (copy.GetValueOrDefault(), copy is null ? new StrongBox<PinnedVersion>(version) : null);
+        Size = SizeWithoutBefore = FixedBytes + version.Bytes;
+        if (withBefore && change.PreviousVersion is { } before)
+        {
+            Before = before.TryCopy();
+            _coldBefore = Before is null ? new(before) : null;
+            Size += before.Bytes;
+        }
     }
 
     /// <summary>Whether the key was deleted.</summary>
     public bool IsDelete { get; }
 
     /// <summary>The version that was written. For a delete, only the key and the revision.</summary>
-    public KeyValue Kv { get; }
+    public KeyValue Kv { get; private set; }
 
     /// <summary>The previous version; null if there was none, it is compacted, or no watcher wants it.</summary>
-    public KeyValue? Before { get; }
+    public KeyValue? Before { get => _coldBefore is null ? field : null; private set; }
 
     /// <summary>Roughly how much memory it takes; at least its size in a gRPC response.</summary>
     internal long Size { get; }
 
-    private long SizeWithoutBefore => (long)FixedBytes + Kv.Key.Length + Kv.Value.Length;
+    /// <summary>The revision of the change.</summary>
+    internal long Revision { get; }
+
+    private long SizeWithoutBefore { get; }
 
     /// <summary>Its bytes on the wire, encoded for the first watcher and shared by the others.</summary>
     /// <param name="withBefore">Whether they include the previous version.</param>
@@ -40,4 +55,36 @@ public sealed class WatchEvent
 
     /// <summary>The part of <see cref="Size"/> that a watcher receives.</summary>
     internal long SizeFor(Watcher watcher) => watcher.Query.WithBefore ? Size : SizeWithoutBefore;
+
+    /// <summary>Whether <see cref="LoadFor"/> must be called before a watcher receives it.</summary>
+    internal bool IsColdFor(Watcher watcher) =>
+        _cold is not null || (_coldBefore is not null && watcher.Query.WithBefore);
+
+    /// <summary>Reads the values that a watcher needs from disk. Any thread, while the view is open.</summary>
+    internal void LoadFor(Watcher watcher)
+    {
+        if (_cold is { } cold)
+        {
+            lock (cold)
+            {
+                if (_cold is not null)
+                {
+                    Kv = cold.Value.Copy();
+                    _cold = null;
+                }
+            }
+        }
+
+        if (watcher.Query.WithBefore && _coldBefore is { } before)
+        {
+            lock (before)
+            {
+                if (_coldBefore is not null)
+                {
+                    Before = before.Value.Copy();
+                    _coldBefore = null;
+                }
+            }
+        }
+    }
 }

@@ -18,6 +18,9 @@ public sealed class WatchHub
     // Only a pump that has stopped running lets this many pile up.
     private const int RetainedViewsMax = 1024;
 
+    // How many progress requests may wait for one batch. Others get no response, as for a watcher that is behind.
+    private const int DeferredQuestionsMax = 16;
+
     private readonly Lock _gate = new();
     private readonly Lock _pumpGate = new();
     private readonly Func<ReadView> _openView;
@@ -43,8 +46,12 @@ public sealed class WatchHub
 
     /// <param name="openView">Opens a view of the state in use.</param>
     /// <param name="stepBytes">The bytes of events that are read in one step, and offered in one batch.</param>
-    public WatchHub(Func<ReadView> openView, int stepBytes) =>
-        (_openView, _dispatcher) = (openView, new WatchDispatcher(stepBytes, Remove));
+    public WatchHub(Func<ReadView> openView, int stepBytes)
+    {
+        _openView = openView;
+        Loader = new BatchLoader(OnLoaded);
+        _dispatcher = new WatchDispatcher(stepBytes, Remove, Loader);
+    }
 
     /// <summary>Cancelled when the member ends and delivers nothing more.</summary>
     public CancellationToken Ended => _ended.Token;
@@ -60,6 +67,9 @@ public sealed class WatchHub
     /// apply must call <see cref="Compacted"/>.
     /// </summary>
     internal int GraceTicks { get; init; }
+
+    /// <summary>Reads values from disk. If it has no signal, <see cref="Pump"/> runs it between its steps.</summary>
+    internal BatchLoader Loader { get; }
 
     /// <summary>How many watchers there are, and how many of them are catching up.</summary>
     public (int All, int Behind) Count()
@@ -162,7 +172,7 @@ public sealed class WatchHub
         var done = 0;
         lock (_pumpGate)
         {
-            while (done < max && PumpOne())
+            while (done < max && (PumpOne() | (Loader.Signal is null && Loader.Pump(int.MaxValue) > 0)))
             {
                 done++;
             }
@@ -226,6 +236,16 @@ public sealed class WatchHub
         {
             Signal?.Invoke();
         }
+    }
+
+    private void OnLoaded(PendingBatch batch)
+    {
+        lock (_gate)
+        {
+            Request(() => _dispatcher.OnLoaded(batch));
+        }
+
+        Signal?.Invoke();
     }
 
     private void Request(Action request)
@@ -299,7 +319,7 @@ public sealed class WatchHub
         }
         finally
         {
-            view.Dispose();
+            Loader.Release(view);
             EndStep();
         }
     }
@@ -313,6 +333,11 @@ public sealed class WatchHub
             if (question.Watchers.All(watcher => !watcher.IsBehind && watcher.Query.From < next))
             {
                 Answer(question, new Revision(next - 1));
+            }
+            else if (question.Watchers.FirstOrDefault(static watcher => watcher.IsBehind)?.Pending
+                is [.., { AfterDelivery.Count: < DeferredQuestionsMax } newest])
+            {
+                newest.AfterDelivery.Add(() => _questions.Enqueue(question));
             }
         }
     }
@@ -369,6 +394,7 @@ public sealed class WatchHub
             _arrivedViews.ForEach(static arrived => arrived.View.Dispose());
             _arrivedViews.Clear();
             _dispatcher.History.Trim(static (_, _) => false);
+            Loader.Close();
             _retainedCount = 0;
         }
     }

@@ -85,11 +85,18 @@ public sealed class Watcher(WatchQuery query, IWatchOwner owner)
     /// <summary>Why a change that it wants could not be read, and its revision. Nothing more is offered then.</summary>
     internal (Revision At, Exception Cause)? Failure { get; set; }
 
+    /// <summary>Its batches that wait for values from disk, oldest first; null if there are none.</summary>
+    internal List<PendingBatch>? Pending { get; set; }
+
+    /// <summary>Whether an event in <see cref="Found"/> needs a value from disk.</summary>
+    internal bool HasFoundCold { get; private set; }
+
     /// <summary>Adds an event to <see cref="Found"/>.</summary>
     internal void Collect(WatchEvent change)
     {
         (Found ??= []).Add(change);
         FoundBytes += change.SizeFor(this);
+        HasFoundCold |= change.IsColdFor(this);
         HasOverflowed = FoundBytes > FoundBytesMax;
     }
 
@@ -97,7 +104,7 @@ public sealed class Watcher(WatchQuery query, IWatchOwner owner)
     internal List<WatchEvent>? TakeFound()
     {
         var found = Found;
-        (Found, FoundBytes) = (null, 0);
+        (Found, FoundBytes, HasFoundCold) = (null, 0, false);
         return found;
     }
 }

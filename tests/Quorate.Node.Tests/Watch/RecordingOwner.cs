@@ -15,6 +15,8 @@ internal sealed class RecordingOwner : IWatchOwner
 
     public List<long> CompactedAt { get; } = [];
 
+    public List<long> Progress { get; } = [];
+
     public int Rejections { get; private set; }
 
     public IEnumerable<WatchEvent> Events => Batches.SelectMany(static batch => batch);
@@ -39,9 +41,7 @@ internal sealed class RecordingOwner : IWatchOwner
         return true;
     }
 
-    public void Reached(Watcher? watcher, Revision revision)
-    {
-    }
+    public void Reached(Watcher? watcher, Revision revision) => Progress.Add(revision.Value);
 
     public void Compacted(Watcher watcher, Revision oldest) => CompactedAt.Add(oldest.Value);
 }

@@ -20,7 +20,7 @@ internal sealed partial class SimNode : ISimHost, ISimLogDiskOwner, IDisposable
     private readonly SimRandom _storeRandom;
     private readonly SimTime _time;
     private readonly Queue<(SimProcess Life, Action Action)> _whenRunning = new();
-    private readonly PumpState[] _pumps = new PumpState[5];
+    private readonly PumpState[] _pumps = new PumpState[6];
     private NodeHost? _host;
     private SimLogDisk? _logDisk;
     private SilentStreamChecker? _streams;
@@ -286,7 +286,10 @@ internal sealed partial class SimNode : ISimHost, ISimLogDiskOwner, IDisposable
         host.MemberReplaced = MemberIsReplaced;
         host.OnSignals(new HostSignals(
             _ => Signal(Pump.Node), () => Signal(Pump.Apply), () => Signal(Pump.Background), () => Signal(Pump.Host),
-            () => Signal(Pump.Watch)));
+            () => Signal(Pump.Watch))
+        {
+            WatchReads = () => Signal(Pump.WatchReads),
+        });
         for (var pump = Pump.Node; pump < Pump.Watch; pump++)
         {
             Signal(pump);
@@ -381,7 +384,10 @@ internal sealed partial class SimNode : ISimHost, ISimLogDiskOwner, IDisposable
         }
 
         state.IsScheduled = true;
-        Later(DrawPumpDelay() + (pump == Pump.Background ? _backgroundUs : 0), () => RunPump(pump));
+        var diskUs = pump == Pump.Background ? _backgroundUs
+            : pump == Pump.WatchReads && _cluster.IsFaulty ? _pumpRandom.Below(20_000)
+            : 0;
+        Later(DrawPumpDelay() + diskUs, () => RunPump(pump));
     }
 
     // A thread wakes when the scheduler lets it; sometimes that is long after.
@@ -429,6 +435,9 @@ internal sealed partial class SimNode : ISimHost, ISimLogDiskOwner, IDisposable
                 break;
             case Pump.Watch:
                 hasMore = host.PumpWatches(max) > 0;
+                break;
+            case Pump.WatchReads:
+                hasMore = host.PumpWatchReads(max) > 0;
                 break;
             default:
                 TakeStep(host);
@@ -534,4 +543,5 @@ internal enum Pump
 
     /// <summary>Has nothing to do before somebody watches, and signals then.</summary>
     Watch,
+    WatchReads,
 }

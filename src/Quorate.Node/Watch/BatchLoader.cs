@@ -1,0 +1,117 @@
+using Quorate.Mvcc;
+
+namespace Quorate.Node;
+
+/// <summary>
+/// Reads the values of watch events from disk, so that the hub's pump never has to. Batches take turns of a few reads
+/// each, so a small one does not wait for a large one. Any number of threads may pump it.
+/// </summary>
+/// <param name="loaded">Called on the pumping thread with each batch that is complete or has failed.</param>
+internal sealed class BatchLoader(Action<PendingBatch> loaded)
+{
+    private const int EventsPerTurn = 4;
+
+    private readonly Lock _gate = new();
+    private readonly Queue<(PendingBatch Batch, ReadView View)> _queue = new();
+
+    // For each view that is shared, how many users it has besides the last one.
+    private readonly Dictionary<ReadView, int> _sharers = [];
+    private bool _isClosed;
+
+    /// <summary>Called when there is a batch to load.</summary>
+    public Action? Signal { get; set; }
+
+    /// <summary>Queues a batch, and keeps the view that it was collected from open until it is loaded.</summary>
+    public void Add(PendingBatch batch, ReadView view)
+    {
+        lock (_gate)
+        {
+            _sharers[view] = _sharers.GetValueOrDefault(view) + 1;
+            _queue.Enqueue((batch, view));
+        }
+
+        Signal?.Invoke();
+    }
+
+    /// <summary>Ends one use of a view, and disposes it if that was the last.</summary>
+    public void Release(ReadView view)
+    {
+        lock (_gate)
+        {
+            if (_sharers.Remove(view, out var sharers))
+            {
+                if (sharers > 1)
+                {
+                    _sharers[view] = sharers - 1;
+                }
+
+                return;
+            }
+        }
+
+        view.Dispose();
+    }
+
+    /// <summary>Does up to <paramref name="max"/> turns, and returns how many it did.</summary>
+    public int Pump(int max)
+    {
+        var done = 0;
+        for (; done < max && Dequeue() is var (batch, view); done++)
+        {
+            var isRequeued = false;
+            try
+            {
+                isRequeued = batch.Watcher.IsActive && batch.Load(EventsPerTurn) && TryRequeue(batch, view);
+            }
+            finally
+            {
+                if (!isRequeued)
+                {
+                    Release(view);
+                }
+            }
+
+            if (!isRequeued)
+            {
+                loaded(batch);
+            }
+        }
+
+        return done;
+    }
+
+    /// <summary>Drops all batches. None may be added afterwards.</summary>
+    public void Close()
+    {
+        lock (_gate)
+        {
+            _isClosed = true;
+        }
+
+        while (Dequeue() is var (_, view))
+        {
+            Release(view);
+        }
+    }
+
+    private (PendingBatch, ReadView)? Dequeue()
+    {
+        lock (_gate)
+        {
+            return _queue.TryDequeue(out var next) ? next : null;
+        }
+    }
+
+    private bool TryRequeue(PendingBatch batch, ReadView view)
+    {
+        lock (_gate)
+        {
+            if (!_isClosed)
+            {
+                _queue.Enqueue((batch, view));
+            }
+
+            return !_isClosed;
+        }
+    }
+}

@@ -1,0 +1,56 @@
+using Quorate.Mvcc;
+using Quorate.Storage;
+
+namespace Quorate.Node;
+
+/// <summary>Events that were collected for a watcher and wait for values from disk, or for an earlier batch.</summary>
+/// <param name="watcher">The watcher.</param>
+/// <param name="events">Its events; at least one.</param>
+/// <param name="next">They cover everything before this revision.</param>
+internal sealed class PendingBatch(Watcher watcher, List<WatchEvent> events, long next)
+{
+    private int _loaded;
+
+    /// <summary>The watcher.</summary>
+    public Watcher Watcher => watcher;
+
+    /// <summary>Its events.</summary>
+    public List<WatchEvent> Events => events;
+
+    /// <summary>The first revision that they do not cover.</summary>
+    public long Next => next;
+
+    /// <summary>Roughly how much memory they take once they are loaded.</summary>
+    public long Bytes { get; } = events.Sum(change => change.SizeFor(watcher));
+
+    /// <summary>Whether its owner's other watchers wait for it before they continue to catch up.</summary>
+    public bool IsCatchUp { get; } = watcher.Index is null;
+
+    /// <summary>Whether the pump may deliver it. Only the pump uses this.</summary>
+    public bool IsReady { get; set; }
+
+    /// <summary>What the pump does after it has delivered the batch.</summary>
+    public List<Action> AfterDelivery { get; } = [];
+
+    /// <summary>The first change that could not be read, if any.</summary>
+    public (Revision At, Exception Cause)? Failure { get; private set; }
+
+    /// <summary>Reads the values of up to so many events, and returns whether there are more to read.</summary>
+    public bool Load(int eventsMax)
+    {
+        try
+        {
+            for (; _loaded < events.Count && eventsMax > 0; _loaded++)
+            {
+                eventsMax -= events[_loaded].IsColdFor(watcher) ? 1 : 0;
+                events[_loaded].LoadFor(watcher);
+            }
+        }
+        catch (StorageException fault)
+        {
+            Failure = (new Revision(events[_loaded].Revision), fault);
+        }
+
+        return _loaded < events.Count && Failure is null;
+    }
+}
