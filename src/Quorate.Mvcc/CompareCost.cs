@@ -1,0 +1,86 @@
+namespace Quorate.Mvcc;
+
+/// <summary>
+/// Bounds the stored values that the compares of a transaction read during apply, where every later write waits for
+/// them. It is checked before the transaction is proposed, and reads no value itself.
+/// </summary>
+/// <remarks>Both branches count, since the one that is taken is known only at apply.</remarks>
+internal unsafe struct CompareCost
+{
+    /// <summary>The most values that compares over ranges may read.</summary>
+    public const int ValuesMax = 1024;
+
+    /// <summary>The most bytes that all compares may read.</summary>
+    public const int BytesMax = 32 << 20;
+
+    private long _values;
+    private long _bytes;
+
+    private readonly bool IsOver => _values > ValuesMax || _bytes > BytesMax;
+
+    /// <summary>Whether a transaction may compare more stored bytes than it contains.</summary>
+    public static bool DependsOnStore(TxnCommand txn) =>
+        txn.Compares.Any(DependsOnStore) || txn.Success.Any(DependsOnStore) || txn.Failure.Any(DependsOnStore);
+
+    /// <summary>Whether a transaction would exceed a limit if it were applied to a view.</summary>
+    public static bool IsTooHigh(TxnCommand txn, ReadView view)
+    {
+        var cost = default(CompareCost);
+        cost.Add(txn, view.Reader);
+        return cost.IsOver;
+    }
+
+    private static bool DependsOnStore(TxnOperation operation) =>
+        operation is TxnOperation.Txn nested && DependsOnStore(nested.Command);
+
+    // A test for equality reads a value only if it is as long as the one in the request.
+    private static bool DependsOnStore(TxnCompare compare) => compare.Target == CompareTarget.Value
+        && (!KeyRange.IsSingle(compare.RangeEnd.Span)
+            || compare.Relation is CompareRelation.Greater or CompareRelation.Less);
+
+    private void Add(TxnCommand txn, in KvReader reader)
+    {
+        foreach (var compare in txn.Compares.Where(DependsOnStore))
+        {
+            if (!KeyRange.IsSingle(compare.RangeEnd.Span))
+            {
+                AddRange(compare, reader);
+            }
+            else if (reader.Find(compare.Key.Span, KvReader.Newest) is var record && record is not null)
+            {
+                _bytes += record->ValueLength;
+            }
+        }
+
+        foreach (var nested in txn.Success.Concat(txn.Failure).OfType<TxnOperation.Txn>())
+        {
+            Add(nested.Command, reader);
+        }
+    }
+
+    private void AddRange(TxnCompare compare, in KvReader reader)
+    {
+        var checksum = StateFormat.Checksum(0, compare.Value.Span);
+        var (cursor, end) = reader.Seek(compare.Key.Span, compare.RangeEnd.Span);
+        for (; !IsOver && !cursor.IsAt(end); cursor.MoveNext())
+        {
+            var record = reader.VersionAt(cursor.Value, KvReader.Newest);
+            if (record is null)
+            {
+                continue;
+            }
+
+            var differs = record->ValueLength != compare.Value.Length
+                || (reader.Segments is not null && record->Checksum != checksum);
+            if (differs && compare.Relation == CompareRelation.Equal)
+            {
+                return;
+            }
+
+            if (!differs || compare.Relation != CompareRelation.NotEqual)
+            {
+                (_values, _bytes) = (_values + 1, _bytes + record->ValueLength);
+            }
+        }
+    }
+}
