@@ -44,6 +44,9 @@ public sealed class RecordAudit
     /// <summary>Whether records have changed since the earlier run saw them.</summary>
     public bool FoundChange { get; private set; }
 
+    /// <summary>The first revision that it has not read completely.</summary>
+    internal long Next => _next;
+
     /// <summary>Reads about so many bytes, in whole revisions, from this view or a later one.</summary>
     /// <returns>False when the run is over: complete, or overtaken by a compaction or a snapshot.</returns>
     public unsafe bool Step(ReadView view, int bytesMax)

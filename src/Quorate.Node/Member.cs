@@ -249,6 +249,7 @@ public sealed partial class Member : IDisposable
             Watches.Count())
         {
             LeaseCounters = _group.Leases.Counters,
+            ScrubCompletedAt = _group.ScrubCompletedAt,
         };
     }
 

@@ -54,7 +54,10 @@ internal sealed class RaftGroup : IDisposable
             _context, start.Checkpoints, state, sender, process.Facts, process.Background.Wake, process.FreeSpaceFor);
         _snapshots = snapshots;
         _scrubber = new Scrubber(
-            process.Options, process.Seams.MeasureDisk, process.Logger, _context.Clock, state, start, snapshots.Want);
+            process.Options, process.Seams.MeasureDisk, process.Logger, _context.Clock, state, start, snapshots.Want)
+        {
+            WallClock = process.Seams.Clock ?? process.Seams.Stopwatch,
+        };
         var values = new ValueExchange(state, link, process.Background.Wake);
         Repairer = new ValueRepairer(_context, state, start.Checkpoints.Segments, values, link, process.Logger)
         {
@@ -151,6 +154,9 @@ internal sealed class RaftGroup : IDisposable
 
     /// <summary>Repairs its damaged values.</summary>
     public ValueRepairer Repairer { get; }
+
+    /// <inheritdoc cref="Scrubber.CompletedAt"/>
+    public long ScrubCompletedAt => _scrubber.CompletedAt;
 
     /// <summary>Where the hub delivers.</summary>
     public PeerReceiver Receiver { get; }

@@ -13,8 +13,10 @@ namespace Quorate.Node;
 /// <remarks>Each of its walks does a bounded step, and yields the ticks to rest before the next.</remarks>
 internal sealed class Scrubber : IDisposable
 {
-    // In a heartbeat, and in a tick: 10 and 6 MiB a second at the usual settings.
-    private const int RecordStepBytes = 1024 * 1024;
+    // A store that takes fewer steps than this needs no saved position.
+    private const int StepsPerSave = 10;
+
+    // Per tick: 6 MiB a second at the default settings.
     private const int FileStepBytes = 64 * 1024;
 
     // Each may have a page of its own, which is read along.
@@ -40,6 +42,8 @@ internal sealed class Scrubber : IDisposable
     private volatile RecordAudit? _audit;
     private volatile bool _hasFoundChange;
     private volatile bool _isShortOfRoom;
+    private volatile ScrubProgress _progress = new(Next: 0, Last: 0, CompletedAt: 0);
+    private bool _isSaved;
     private long _quietUntil;
 
     /// <param name="options">The settings of the member.</param>
@@ -62,6 +66,11 @@ internal sealed class Scrubber : IDisposable
         _log = files.Log.Store;
         _wantSnapshot = wantSnapshot;
 
+        if (ScrubProgress.TryLoad(_snapshots) is { } saved)
+        {
+            (_progress, _isSaved) = (saved, true);
+        }
+
         // A start has just read the files.
         _walks =
         [
@@ -80,6 +89,12 @@ internal sealed class Scrubber : IDisposable
 
     /// <summary>Whether the disk has less room than is to stay free.</summary>
     public bool IsShortOfRoom => _isShortOfRoom;
+
+    /// <summary>The clock for <see cref="CompletedAt"/>; null if the member has none.</summary>
+    public required TimeProvider? WallClock { get; init; }
+
+    /// <inheritdoc cref="ScrubProgress.CompletedAt"/>
+    public long CompletedAt => _progress.CompletedAt;
 
     private long RestTicks => _options.Ticks(_options.ScrubRest);
 
@@ -105,15 +120,51 @@ internal sealed class Scrubber : IDisposable
     {
         while (!_hasFoundChange)
         {
-            var run = Look(view => new RecordAudit(view, _audit));
-            while (TryRead(() => Look(view => run.Step(view, RecordStepBytes))))
+            var steps = 0;
+            foreach (var next in RunPass())
             {
+                _progress = _progress with { Next = next };
+                _isSaved |= ++steps % StepsPerSave == 0 && _progress.TrySave(_snapshots);
                 yield return _options.HeartbeatTicks;
+            }
+
+            _progress = new(Next: 0, Last: 0, WallClock?.GetUtcNow().ToUnixTimeSeconds() ?? 0);
+            _ = _isSaved && _progress.TrySave(_snapshots);
+            yield return RestTicks;
+        }
+    }
+
+    // Yields its position after each step. The audit's hash is void after a compaction, a restart or a failed read, so
+    // the rest of such a pass verifies only the checksums.
+    private IEnumerable<long> RunPass()
+    {
+        var next = _progress.Next;
+        if (next == 0)
+        {
+            var (run, last) = Look(view => (new RecordAudit(view, _audit), view.Revision.Value));
+            _progress = _progress with { Last = last };
+            while (TryRead(() => Look(view => run.Step(view, _options.ScrubStepBytes))))
+            {
+                yield return run.Next;
             }
 
             _hasFoundChange = run.FoundChange;
             _audit = run.IsComplete ? run : _audit;
-            yield return RestTicks;
+            next = run.IsComplete ? last + 1 : run.Next;
+        }
+
+        for (var scrub = new ValueScrub(next, _progress.Last); !scrub.IsComplete;)
+        {
+            yield return scrub.Next;
+            using var view = _state.OpenView();
+            try
+            {
+                scrub.Step(view, _options.ScrubStepBytes);
+            }
+            catch (StorageException fault)
+            {
+                LogIoError(fault);
+            }
         }
     }
 

@@ -184,6 +184,9 @@ public sealed class MemberOptions
     /// <summary>The rest between two checks of all records; that between two checks of the files is longer.</summary>
     public TimeSpan ScrubRest { get; init; } = TimeSpan.FromSeconds(10);
 
+    /// <summary>How many bytes of records the scrubber verifies per heartbeat.</summary>
+    internal int ScrubStepBytes { get; init; } = 1024 * 1024;
+
     /// <summary>How often one process repairs a corrupt state. Each time costs the cluster an election.</summary>
     public int RepairsMax { get; init; } = 3;
 

@@ -15,4 +15,7 @@ public sealed record MemberFigures(
 {
     /// <summary>Leases granted, renewed, revoked and expired.</summary>
     internal LeaseCounters LeaseCounters { get; init; } = new();
+
+    /// <summary>When the scrubber last finished verifying all values, in Unix seconds; 0 if it never has.</summary>
+    internal long ScrubCompletedAt { get; init; }
 }

@@ -250,7 +250,7 @@ public sealed class SnapshotDirectory
         }
         else if (SnapshotFormat.LastOf(name) is not { } last)
         {
-            if (!DamagedFiles.IsOne(name) && SnapshotFormat.SegmentIdOf(name) is null)
+            if (!DamagedFiles.IsOne(name) && SnapshotFormat.SegmentIdOf(name) is null && name != ScrubProgress.FileName)
             {
                 _facts.Add(new StorageFact.UnknownFile(path));
             }

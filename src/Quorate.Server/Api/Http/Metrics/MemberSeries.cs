@@ -107,6 +107,9 @@ internal static class MemberSeries
 
     private static void WriteFigures(MetricsPage page, MemberFigures figures)
     {
+        page.Gauge(
+            "quorate_scrub_last_completed_timestamp_seconds",
+            "When the last check of all stored values ended, in Unix time; 0 if none has.", figures.ScrubCompletedAt);
         page.Gauge("etcd_server_proposals_pending", "Number of pending proposals.", figures.Waiting.Proposals);
         page.Gauge(
             "quorate_reads_pending", "Number of linearizable reads waiting for confirmation.", figures.Waiting.Reads);

@@ -1,0 +1,46 @@
+namespace Quorate.Mvcc;
+
+/// <summary>
+/// Verifies the checksums of the values in a range of revisions. Its position is a revision, so unlike a
+/// <see cref="RecordAudit"/> it can continue after a compaction, a restart or a failed read.
+/// </summary>
+/// <param name="first">The first revision.</param>
+/// <param name="last">The last revision.</param>
+internal sealed class ValueScrub(long first, long last)
+{
+    private long _nextSubRevision;
+
+    /// <summary>The first revision that has not been verified completely.</summary>
+    public long Next { get; private set; } = first;
+
+    /// <summary>Whether all revisions have been verified.</summary>
+    public bool IsComplete => Next > last;
+
+    /// <summary>Reads about so many bytes. If a read throws, the next step begins after that value.</summary>
+    public unsafe void Step(ReadView view, int bytesMax)
+    {
+        if (view.Root.IsUnloaded)
+        {
+            return;
+        }
+
+        var scan = RecordScan.From(view.Root.Records, Next);
+        using var values = ValueReader.ForScan(view.Root.Segments);
+        for (var read = 0L; read < bytesMax;)
+        {
+            var record = scan.Next();
+            if (record is null || record->ModRevision > last)
+            {
+                Next = last + 1;
+                return;
+            }
+
+            if (record->ModRevision > Next || record->SubRevision >= _nextSubRevision)
+            {
+                (Next, _nextSubRevision) = (record->ModRevision, record->SubRevision + 1L);
+                read += Record.HeadBytes
+                    + (Record.IsKept(record, view.CompactRevision.Value) ? values.Read(record).Length : 0);
+            }
+        }
+    }
+}

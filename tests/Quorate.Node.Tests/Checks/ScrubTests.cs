@@ -1,0 +1,85 @@
+using Quorate.Mvcc;
+using Quorate.Node.Tests.Members;
+using Quorate.Node.Tests.Store;
+
+namespace Quorate.Node.Tests.Checks;
+
+/// <summary>A pass of the scrubber, which takes 1,000 ticks here, reaches its end whatever interrupts it.</summary>
+public sealed class ScrubTests : IDisposable
+{
+    private const int Keys = 100, Bytes = 500;
+
+    private readonly TestCluster _cluster = new() { Clock = new TestClock() };
+    private readonly TestNode _node;
+
+    public ScrubTests()
+    {
+        _node = _cluster.Add(1);
+        _node.UseMeteredDisk(segmentBytes: 4096);
+        _node.Options = new()
+        {
+            Name = "n1", DataDirectory = TestNode.Path, InitialCluster = [], SegmentBytes = 64 << 10,
+            ScrubStepBytes = Bytes,
+        };
+        _node.Start();
+        _cluster.UntilLed();
+        for (var key = 0; key < Keys; key++)
+        {
+            _node.Propose(CommandCodec.ToBytes(new PutCommand(MeteredSteps.KeyOf(key), MeteredSteps.ValueOf(key, Bytes))));
+        }
+
+        _cluster.Tick(20);
+    }
+
+    private long CompletedAt => _node.Member.Figures().ScrubCompletedAt;
+
+    public void Dispose() => _cluster.Dispose();
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Damage_near_the_end_is_found_despite_frequent_compactions_or_restarts(bool restarts)
+    {
+        Damage(key: 90);
+
+        for (var round = 0; round < 8 && _node.Host.Status.Damage is null; round++)
+        {
+            if (restarts)
+            {
+                Restart();
+            }
+            else
+            {
+                _cluster.PutValue(Keys, bytes: 1);
+                _cluster.Apply(new CompactCommand());
+            }
+
+            _cluster.Tick(350);
+        }
+
+        Assert.NotNull(_node.Host.Status.Damage);
+    }
+
+    [Fact]
+    public void Pass_continues_after_a_damaged_value_and_its_end_is_remembered()
+    {
+        Damage(key: 3);
+        Damage(key: 90);
+
+        _cluster.Until(() => CompletedAt > 0);
+
+        var now = _cluster.Clock!.GetUtcNow().ToUnixTimeSeconds();
+        Assert.Contains("key00090", $"{_node.Host.Status.Damage}", StringComparison.Ordinal);
+        Restart();
+        Assert.Equal(now, CompletedAt);
+    }
+
+    private void Restart()
+    {
+        _node.Stop();
+        _node.Start();
+    }
+
+    private void Damage(int key) => Assert.Contains(
+        Rot.FilesOf(_node, "snapshots", ".seg"), path => Rot.FlipFirst(_node.Files, path, MeteredSteps.ValueOf(key, 1)));
+}
