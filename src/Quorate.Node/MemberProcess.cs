@@ -72,6 +72,9 @@ internal sealed class MemberProcess : IDisposable
     /// <summary>The data directories that members have shown.</summary>
     public PeerNotes Notes { get; }
 
+    /// <summary>The files of the log.</summary>
+    public Wal Wal => _wal;
+
     /// <summary>The way to the log.</summary>
     public LogWriter Log { get; }
 

@@ -19,6 +19,7 @@ internal sealed class RaftGroup : IDisposable
     private readonly ReadyExecutor _ready;
     private readonly SnapshotCoordinator _snapshots;
     private readonly Scrubber _scrubber;
+    private readonly DiskSpace _space;
 
     /// <param name="id">Which group.</param>
     /// <param name="process">What all groups of the process share.</param>
@@ -50,11 +51,17 @@ internal sealed class RaftGroup : IDisposable
         var sender = new PeerSender(link);
         Log = process.Log.Open(id, sender, _context.Inbox, options.Ticks(IdleTime));
         var ranges = new LogRanges(Log.Log.Store);
+        _space = new DiskSpace(
+            _context, state, start.Checkpoints, process.Wal, process.Seams.MeasureDisk, process.Logger)
+        {
+            IsWalStalled = () => process.Log.NoSpace,
+            UnappliedBytes = () => Apply!.QueuedBytes,
+        };
         var snapshots = new SnapshotCoordinator(
-            _context, start.Checkpoints, state, sender, process.Facts, process.Background.Wake, process.FreeSpaceFor);
+            _context, start.Checkpoints, state, _space, sender, process.Facts, process.Background.Wake,
+            process.FreeSpaceFor);
         _snapshots = snapshots;
-        _scrubber = new Scrubber(
-            process.Options, process.Seams.MeasureDisk, process.Logger, _context.Clock, state, start, snapshots.Want)
+        _scrubber = new Scrubber(options, process.Logger, _context.Clock, state, start, snapshots.Want)
         {
             WallClock = process.Seams.Clock ?? process.Seams.Stopwatch,
         };
@@ -98,6 +105,7 @@ internal sealed class RaftGroup : IDisposable
             _context, view, state, _scrubber, Repairer, link, start.LastHeld, process.Logger)
         {
             QuotaBytes = process.QuotaBytes,
+            Disk = _space,
             Memory = new MemoryMonitor(options, process.Seams.MemoryLimitBytes, process.Logger),
             Withdraw = () =>
             {
@@ -149,8 +157,8 @@ internal sealed class RaftGroup : IDisposable
     /// <summary>Compares this member with the others.</summary>
     public HealthMonitor HealthMonitor { get; }
 
-    /// <inheritdoc cref="Scrubber.IsShortOfRoom"/>
-    public bool IsShortOfRoom => _scrubber.IsShortOfRoom;
+    /// <inheritdoc cref="DiskSpace.IsShort"/>
+    public bool IsShortOfRoom => _space.IsShort;
 
     /// <summary>Repairs its damaged values.</summary>
     public ValueRepairer Repairer { get; }

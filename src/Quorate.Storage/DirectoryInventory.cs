@@ -20,7 +20,7 @@ internal sealed class DirectoryInventory(IFileSystem files, string path, FactLis
     private const string Certificates = "fixtures";
 
     private static readonly string[] OwnFiles =
-        [IdentityFile.Name, RecoveryNotes.Name, ClientPortFile.Name, AddressFile.Name, Certificates];
+        [IdentityFile.Name, RecoveryNotes.Name, ClientPortFile.Name, AddressFile.Name, Certificates, Ballast.FileName];
 
     // What a file system, or a desktop, puts into every directory.
     private const string LostAndFound = "lost+found";

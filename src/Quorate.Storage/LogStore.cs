@@ -113,6 +113,18 @@ public sealed class LogStore
         }
     }
 
+    /// <summary>The last entry before the newest segment. Trimming later ones frees no space.</summary>
+    internal LogIndex LastBeforeNewestSegment
+    {
+        get
+        {
+            lock (_segments.Gate)
+            {
+                return _table.LastUpTo(_segments.Newest - 1);
+            }
+        }
+    }
+
     /// <summary>This group's part of a frame is durable. Under the gate.</summary>
     internal void Apply(PartPlan plan)
     {

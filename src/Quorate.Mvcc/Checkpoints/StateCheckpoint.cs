@@ -16,7 +16,7 @@ internal sealed unsafe class StateCheckpoint : IDisposable
     private readonly List<Segment> _result = [];
     private readonly SegmentWriter _writer;
     private readonly ValueReader _values;
-    private readonly long _rewriteBytes;
+    private long _rewriteBytes;
     private bool[]? _isReplaced;
 
     // The next segment to mark, and later the next one to keep or replace. The tail comes after the last.
@@ -71,6 +71,9 @@ internal sealed unsafe class StateCheckpoint : IDisposable
 
     /// <summary>Its root; null until all segments are durable.</summary>
     public CheckpointRoot? Root { get; private set; }
+
+    /// <summary>Limits what it copies out of sparse segments to about so many bytes. Before the first step.</summary>
+    public void LimitRewriting(long bytesMax) => _rewriteBytes = Math.Min(_rewriteBytes, bytesMax);
 
     /// <summary>Marks one segment, or writes about so many bytes. The last step sets <see cref="Root"/>.</summary>
     public void Step(int bytesMax)

@@ -30,7 +30,7 @@ internal sealed class AlarmController(ILogger logger) : IProposalWaiter
     }
 
     /// <summary>The commands to propose in this round; report the outcome of each to this object.</summary>
-    public IReadOnlyList<AlarmCommand> Next(ClusterVitals cluster, Vitals own, ReadView view)
+    public IReadOnlyList<AlarmCommand> Next(ClusterVitals cluster, Vitals own, ReadView view, bool isExtraRound)
     {
         if (Volatile.Read(ref _underWay) > 0)
         {
@@ -46,7 +46,11 @@ internal sealed class AlarmController(ILogger logger) : IProposalWaiter
                 .Select(static alarm => new AlarmCommand(alarm, IsRaised: false, ClearsItself: true)),
         ];
         WatchQuotas(cluster, commands);
-        WatchForDeadlock(alarms.StopsWrites ? null : cluster.FindDeadlock(own), commands);
+        if (!isExtraRound)
+        {
+            WatchForDeadlock(alarms.StopsWrites ? null : cluster.FindDeadlock(own), commands);
+        }
+
         Volatile.Write(ref _underWay, commands.Count);
         return commands;
     }

@@ -15,7 +15,7 @@ namespace Quorate.Node;
 /// <param name="context">What the owners of the group share.</param>
 /// <param name="core">The core as it can be seen.</param>
 /// <param name="state">The state that is compared.</param>
-/// <param name="scrubber">What is known of records and disk.</param>
+/// <param name="scrubber">What is known of the records.</param>
 /// <param name="repairer">Repairs damaged values.</param>
 /// <param name="link">The way to the peers.</param>
 /// <param name="lastHeld">The last entry that this member held before it lost or gave up its log, if it did.</param>
@@ -28,9 +28,14 @@ internal sealed class HealthMonitor(
     private readonly int _roundTicks = Math.Max(1, context.Options.ElectionTicks / 2);
     private readonly List<(Vitals Vitals, long Tick)> _heard = [];
     private readonly AlarmController _alarms = new(logger);
+    private readonly EarlyCompactor _compactor = new(context, logger);
     private readonly DamagePolicy _damage = new(context, core, repairer);
     private IReadOnlyList<Alarm> _toldAlarms = [];
     private long _nextTick;
+
+    // Writes can use up a reserve between two rounds, so news of a shortage starts an extra one.
+    private long _extraTick = long.MaxValue;
+    private bool _wasShortOfRoom;
     private bool _isRepairAsked;
     private volatile string? _corruption;
 
@@ -39,6 +44,9 @@ internal sealed class HealthMonitor(
 
     /// <summary>The quota in use; null for none.</summary>
     public required long? QuotaBytes { get; init; }
+
+    /// <summary>Tracks the free disk space.</summary>
+    public required DiskSpace Disk { get; init; }
 
     /// <summary>Tracks the store's memory.</summary>
     public required MemoryMonitor Memory { get; init; }
@@ -52,6 +60,13 @@ internal sealed class HealthMonitor(
     /// <summary>A peer's vitals have come.</summary>
     public void OnVitals(Vitals vitals)
     {
+        var before = _heard.Find(known => known.Vitals.Member == vitals.Member).Vitals;
+        if ((before, vitals) is ({ IsShortOfRoom: false }, { IsShortOfRoom: true })
+            or ({ WantsCompaction: false }, { WantsCompaction: true }))
+        {
+            _extraTick = 0;
+        }
+
         _heard.RemoveAll(known => known.Vitals.Member == vitals.Member);
         if (core.Config.Config.Contains(vitals.Member))
         {
@@ -63,12 +78,15 @@ internal sealed class HealthMonitor(
     public void Tick(Queue<ProposalRequest> proposals)
     {
         var now = context.Clock.Now;
-        if (now < _nextTick || state.FeatureLevel < AlarmTable.LevelOfAllKinds)
+        var isExtra = now < _nextTick;
+        var hasNews = now >= _extraTick || (Disk.IsShort && !_wasShortOfRoom) || Memory.HasGrown(state.Root.Stats);
+        if ((isExtra && !hasNews) || state.FeatureLevel < AlarmTable.LevelOfAllKinds)
         {
             return;
         }
 
-        _nextTick = now + _roundTicks;
+        _nextTick = isExtra ? _nextTick : now + _roundTicks;
+        (_extraTick, _wasShortOfRoom) = (long.MaxValue, Disk.IsShort);
         var config = core.Config.Config;
         _heard.RemoveAll(known =>
             now - known.Tick > RoundsRemembered * _roundTicks || !config.Contains(known.Vitals.Member));
@@ -76,7 +94,7 @@ internal sealed class HealthMonitor(
         Memory.Measure(view.Stats, isCompacted: view.CompactRevision == view.Revision);
         var own = ComputeVitals(view);
         var cluster = new ClusterVitals(config, [own, .. _heard.Select(static known => known.Vitals)]);
-        if (_corruption is null
+        if (_corruption is null && !isExtra
             && (scrubber.Change ?? cluster.FindOutvoted(own) ?? _damage.Check(cluster)) is { } finding)
         {
             _corruption = finding;
@@ -90,7 +108,7 @@ internal sealed class HealthMonitor(
         Tell(view.Alarms.Alarms);
         if (_corruption is null)
         {
-            KeepAlarms(own, cluster, view, proposals);
+            KeepAlarms(own, cluster, view, isExtra, proposals);
         }
         else if (!_isRepairAsked && !own.IsShortOfRoom && cluster.AllowsRepair(core.Last))
         {
@@ -106,9 +124,10 @@ internal sealed class HealthMonitor(
             Member = context.Self,
             Applied = new EntryId(new Term(view.Applied.Term), new LogIndex(view.Applied.Index)),
             IsCorrupt = _corruption is not null,
-            IsShortOfRoom = scrubber.IsShortOfRoom,
+            IsShortOfRoom = Disk.IsShort,
             IsShortOfMemory = Memory.IsShort,
             IsMissingValues = repairer.MissingValues > 0,
+            WantsCompaction = Memory.WantsCompaction && !state.Machine.IsReclaiming,
             QuotaBytes = QuotaBytes ?? long.MaxValue,
         };
         var audit = scrubber.Audit;
@@ -141,7 +160,8 @@ internal sealed class HealthMonitor(
         }
     }
 
-    private void KeepAlarms(Vitals own, ClusterVitals cluster, ReadView view, Queue<ProposalRequest> proposals)
+    private void KeepAlarms(
+        Vitals own, ClusterVitals cluster, ReadView view, bool isExtra, Queue<ProposalRequest> proposals)
     {
         _alarms.Note(view);
 
@@ -152,9 +172,20 @@ internal sealed class HealthMonitor(
         }
 
         var deadline = context.Clock.Now + context.Options.ElectionTicks;
-        foreach (var command in _alarms.Next(cluster, own, view))
+        foreach (var command in _alarms.Next(cluster, own, view, isExtra))
         {
             proposals.Enqueue(new ProposalRequest(CommandCodec.ToBytes(command), deadline, _alarms));
+        }
+
+        if (_compactor.Next(cluster, view) is { } compaction)
+        {
+            proposals.Enqueue(new ProposalRequest(CommandCodec.ToBytes(compaction), deadline, _compactor));
+        }
+
+        // The load that fills the disks may also get the alarm rejected.
+        if (cluster.LacksRoom && !view.Alarms.StopsPuts)
+        {
+            _extraTick = context.Clock.Now + context.Options.HeartbeatTicks;
         }
     }
 }

@@ -22,11 +22,19 @@ internal sealed class MemoryMonitor(MemberOptions options, long? limitBytes, ILo
     private const long BurstBytesMax = 64 << 20;
 
     private const int WarningPercent = 80;
+    private const int CompactionPercent = 70;
+
+    // Less history than this share of the memory in use is not worth giving up.
+    private const int HistoryShareMin = 10;
+
+    // Growth by this share of the alarm threshold is measured before the next round.
+    private const int GrowthShare = 16;
 
     // A state ends only this far below its threshold, so that it does not flap.
     private const int ReliefPercent = 90;
 
     private long _usedBytes;
+    private long _recordBytes;
     private bool _isHigh;
 
     // A higher alarm threshold while the tombstones of the last delete cannot be freed; otherwise 0.
@@ -36,8 +44,15 @@ internal sealed class MemoryMonitor(MemberOptions options, long? limitBytes, ILo
     /// <summary>Whether the store uses so much memory that puts must stop.</summary>
     public bool IsShort { get; private set; }
 
+    /// <inheritdoc cref="Vitals.WantsCompaction"/>
+    public bool WantsCompaction { get; private set; }
+
     /// <summary>The result of the last round; null before the first, or without a limit. Any thread.</summary>
     public StoreMemory? Status => _status;
+
+    /// <summary>Whether the store has grown so much that it should be measured again now.</summary>
+    public bool HasGrown(StateMachineStats store) =>
+        limitBytes is { } limit && store.RecordBytes - _recordBytes > ComputeUsualAlarmBytes(limit) / GrowthShare;
 
     /// <summary>Updates <see cref="IsShort"/>.</summary>
     /// <param name="store">The current size of the store.</param>
@@ -55,6 +70,9 @@ internal sealed class MemoryMonitor(MemberOptions options, long? limitBytes, ILo
         _isHigh = Exceeds(usual / 100 * WarningPercent, wasHigh);
         IsShort = _usedBytes >= _extendedBytes && Exceeds(usual, wasShort);
         _extendedBytes = IsShort ? 0 : _extendedBytes;
+        _recordBytes = store.RecordBytes;
+        WantsCompaction = options.HasDefaultHistory && _usedBytes >= usual / 100 * CompactionPercent
+            && store.KeptBytes - store.LiveBytes >= _usedBytes / HistoryShareMin;
 
         var alarm = Math.Max(usual, _extendedBytes);
         if (IsShort && !wasShort)

@@ -6,8 +6,8 @@ using Quorate.Storage;
 namespace Quorate.Node;
 
 /// <summary>
-/// Looks, slowly and for ever, at what nobody else may look at for months: the records and their values, the newest
-/// snapshot and its segments, the log, and the room on the disk.
+/// Slowly and continuously verifies what may otherwise go unread for months: the records and their values, the newest
+/// snapshot and its segments, and the log.
 /// Stepped by the background loop; what it has found may be read on any thread.
 /// </summary>
 /// <remarks>Each of its walks does a bounded step, and yields the ticks to rest before the next.</remarks>
@@ -25,9 +25,6 @@ internal sealed class Scrubber : IDisposable
     // Reading files costs the disk's time, so that walk rests longer, and the longer the more there was to read.
     private const int FileRestFactor = 3;
 
-    // A shortage ends only at a quarter more than the reserve, so that it does not flap.
-    private const int ReliefShare = 4;
-
     private static readonly TimeSpan LogInterval = TimeSpan.FromMinutes(1);
 
     private readonly MemberOptions _options;
@@ -41,20 +38,18 @@ internal sealed class Scrubber : IDisposable
     private readonly (IEnumerator<long> Steps, long Due)[] _walks;
     private volatile RecordAudit? _audit;
     private volatile bool _hasFoundChange;
-    private volatile bool _isShortOfRoom;
     private volatile ScrubProgress _progress = new(Next: 0, Last: 0, CompletedAt: 0);
     private bool _isSaved;
     private long _quietUntil;
 
     /// <param name="options">The settings of the member.</param>
-    /// <param name="measureDisk">Measures the free space; null if there is no disk.</param>
-    /// <param name="logger">The logger for I/O errors and changes of the free space.</param>
+    /// <param name="logger">The logger for I/O errors.</param>
     /// <param name="clock">The time of the group.</param>
     /// <param name="state">Its records.</param>
     /// <param name="files">Its log and its snapshots.</param>
     /// <param name="wantSnapshot">Has the state written out anew, in place of a damaged file.</param>
     public Scrubber(
-        MemberOptions options, Func<DiskRoom?>? measureDisk, ILogger logger, LoopClock clock, StateInUse state,
+        MemberOptions options, ILogger logger, LoopClock clock, StateInUse state,
         RecoveredGroup files, Action wantSnapshot)
     {
         _options = options;
@@ -76,7 +71,6 @@ internal sealed class Scrubber : IDisposable
         [
             (WalkRecords(), _options.ElectionTicks),
             (WalkFiles(), FileRestFactor * RestTicks),
-            (WatchRoom(measureDisk), 0),
         ];
     }
 
@@ -86,9 +80,6 @@ internal sealed class Scrubber : IDisposable
     /// <summary>Says that records are not what an earlier run saw; null while they are.</summary>
     public string? Change =>
         _hasFoundChange ? "records in memory have changed since they were last verified" : _segments.MemoryDamage;
-
-    /// <summary>Whether the disk has less room than is to stay free.</summary>
-    public bool IsShortOfRoom => _isShortOfRoom;
 
     /// <summary>The clock for <see cref="CompletedAt"/>; null if the member has none.</summary>
     public required TimeProvider? WallClock { get; init; }
@@ -270,29 +261,6 @@ internal sealed class Scrubber : IDisposable
             // The log has noted and told it.
             _wantSnapshot();
             return last;
-        }
-    }
-
-    private IEnumerator<long> WatchRoom(Func<DiskRoom?>? measure)
-    {
-        while (measure is not null)
-        {
-            if (measure() is { } room)
-            {
-                var reserve = room.Reserve(_options.DiskReserveBytes);
-                if (!_isShortOfRoom && room.FreeBytes < reserve)
-                {
-                    _isShortOfRoom = true;
-                    _logger.ShortOfRoom(_options.DataDirectory, room.FreeBytes >> 20, reserve >> 20);
-                }
-                else if (_isShortOfRoom && room.FreeBytes >= reserve + (reserve / ReliefShare))
-                {
-                    _isShortOfRoom = false;
-                    _logger.HasReserveAgain(_options.DataDirectory, room.FreeBytes >> 20);
-                }
-            }
-
-            yield return _options.ElectionTicks;
         }
     }
 

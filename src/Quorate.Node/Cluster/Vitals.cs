@@ -27,6 +27,9 @@ internal sealed record Vitals
     /// <summary>It has damaged values that are not repaired, so it cannot send a snapshot.</summary>
     public bool IsMissingValues { get; init; }
 
+    /// <summary>Its memory is running low, history takes much of it, and its retention is the default.</summary>
+    public bool WantsCompaction { get; init; }
+
     /// <summary>The size of the state from which on it takes no puts.</summary>
     public long QuotaBytes { get; init; } = long.MaxValue;
 

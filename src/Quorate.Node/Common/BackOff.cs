@@ -19,6 +19,9 @@ internal sealed class BackOff(int firstTicks)
     /// <summary>It has failed.</summary>
     public void Failed() => _ticksLeft = (long)firstTicks << Math.Min(_failures++, DoublingsMax);
 
+    /// <summary>The cause of the failure may be gone: ends the wait.</summary>
+    public void Skip() => _ticksLeft = 0;
+
     /// <summary>It was done.</summary>
     public void Succeeded() => (_failures, _ticksLeft) = (0, 0);
 }

@@ -19,7 +19,11 @@ internal abstract record NodeInput
     /// A snapshot of our own state is durable, and was read back. The one before it ends at <paramref name="Before"/>;
     /// 0 if there is none.
     /// </summary>
-    public sealed record SnapshotTaken(SnapshotMetadata Metadata, long Bytes, LogIndex Before) : NodeInput;
+    public sealed record SnapshotTaken(SnapshotMetadata Metadata, long Bytes, LogIndex Before) : NodeInput
+    {
+        /// <summary>How much of the log to give up for disk space.</summary>
+        public DiskPressure Pressure { get; init; }
+    }
 
     /// <summary>A snapshot from a leader has arrived whole and is durable.</summary>
     public sealed record SnapshotReceived(SnapshotMetadata Metadata) : NodeInput;

@@ -279,8 +279,9 @@ internal static partial class NodeLog
 
     [LoggerMessage(
         1083, LogLevel.Warning,
-        "The disk of {Path} is nearly full: {FreeMiB} MiB free, below the reserve of {ReserveMiB} MiB. Puts are "
-        + "rejected unless a majority of members has enough space. Free some space or lower --disk-reserve-bytes.")]
+        "The disk of {Path} is nearly full: {FreeMiB} MiB free, below the reserve of {ReserveMiB} MiB. That excludes "
+        + "the ballast file and the space for unflushed values. Puts are rejected unless a majority of members has "
+        + "enough space. Free some space or lower --disk-reserve-bytes.")]
     public static partial void ShortOfRoom(this ILogger logger, string path, long freeMiB, long reserveMiB);
 
     [LoggerMessage(1084, LogLevel.Information, "The disk of {Path} has {FreeMiB} MiB free again.")]
@@ -307,6 +308,17 @@ internal static partial class NodeLog
         1142, LogLevel.Information,
         "The store now uses {UsedMiB} MiB of memory. Puts are accepted up to {AlarmMiB} MiB.")]
     public static partial void MemoryIsLower(this ILogger logger, long usedMiB, long alarmMiB);
+
+    [LoggerMessage(
+        1143, LogLevel.Warning,
+        "Compacting history up to revision {Revision} early, because member {Member} is running low on memory. Raise "
+        + "its memory limit to keep more history, or set --auto-compaction-retention, which is never shortened.")]
+    public static partial void CompactingEarly(this ILogger logger, long revision, string member);
+
+    [LoggerMessage(
+        1144, LogLevel.Warning,
+        "The disk of {Path} is running out of space. Deleted the {MiB} MiB ballast file, which is kept for this case.")]
+    public static partial void BallastReleased(this ILogger logger, string path, long miB);
 
     [LoggerMessage(1085, LogLevel.Warning, "Alarm raised: {Alarm}.")]
     public static partial void AlarmRaised(this ILogger logger, string alarm);

@@ -1,4 +1,5 @@
 using Quorate.Raft;
+using Quorate.Storage;
 
 namespace Quorate.Node;
 
@@ -110,28 +111,44 @@ internal sealed partial class NodeLoop
     // before, and the log behind that.
     private void OnSnapshotTaken(NodeInput.SnapshotTaken taken)
     {
-        var last = taken.Metadata.Last.Index;
+        var (options, last) = (_context.Options, taken.Metadata.Last.Index);
+        if (taken.Pressure != DiskPressure.None && last > _core.Status().Applied)
+        {
+            // A leader's snapshot that has only just been installed. No log precedes it.
+            return;
+        }
+
         var isAlone = _core.Config.Config.Voters.Length == 1 && _context.Options.SnapshotsRetained > 1;
         var usual = _core.SpareCatchingUp(
-            KeepSomeUpTo(isAlone ? taken.Before : last),
+            KeepSomeUpTo(isAlone ? taken.Before : last, options.KeepEntries, options.SnapshotLogBytes),
             Math.Max(_context.Options.SnapshotLogBytes, taken.Bytes),
             absentBytesMax: taken.Bytes > _context.Options.SnapshotLogBytes
                 ? Math.Min(taken.Bytes / AbsentShare, AbsentBytesMax)
                 : 0);
         var upTo = LogIndex.Max(usual, LogIndex.Min(_log.Log.Store.DamagedUpTo, last));
+        upTo = taken.Pressure == DiskPressure.None ? upTo : LogIndex.Max(upTo, KeepFewUpTo(last, taken.Pressure));
         _core.TrimPrefix(upTo, taken.Metadata);
         _log.TrimPrefix(upTo);
     }
 
-    // The entry before those that stay for slow followers: so many, and not too many bytes of them.
-    private LogIndex KeepSomeUpTo(LogIndex last)
+    // A follower that misses entries needs a snapshot, and its disk may be as full as ours. So some entries stay until
+    // the disk is full. Each may have a page of its own.
+    private LogIndex KeepFewUpTo(LogIndex last, DiskPressure pressure)
     {
-        var options = _context.Options;
+        var bytes = _context.Options.SegmentBytes / 4;
+        var upTo = pressure == DiskPressure.Full ? last : _core.SpareCatchingUp(
+            KeepSomeUpTo(last, bytes / FrameHeader.BlockMax, bytes), _context.Options.SnapshotLogBytes, bytes);
+        return LogIndex.Min(upTo, _log.Log.Store.LastBeforeNewestSegment);
+    }
+
+    // The entry before those that stay for slow followers: so many, and not too many bytes of them.
+    private LogIndex KeepSomeUpTo(LogIndex last, long entriesMax, long bytesMax)
+    {
         var (upTo, bytes) = (last, 0L);
-        while (upTo >= _core.First && last - upTo < options.KeepEntries)
+        while (upTo >= _core.First && last - upTo < entriesMax)
         {
             bytes += _core.HeaderAt(upTo).Length;
-            if (bytes > options.SnapshotLogBytes)
+            if (bytes > bytesMax)
             {
                 break;
             }

@@ -5,7 +5,7 @@ namespace Quorate.Node;
 /// <summary>The quota of a member that was not given one; see docs/operations/maintenance.md.</summary>
 internal static class DefaultQuota
 {
-    /// <summary>The default in etcd. It is the minimum on a disk and the maximum in memory.</summary>
+    /// <summary>The default in etcd. It is the minimum on all but small disks, and the maximum in memory.</summary>
     public const long EtcdBytes = 2 * GiB;
 
     private const long GiB = 1L << 30;
@@ -13,8 +13,11 @@ internal static class DefaultQuota
     /// <summary>
     /// Half of the file system, because segments can take 1.5 times the store's size until they are rewritten. Free
     /// space does not count, and the result is rounded down to whole GiB, so that a restart finds the same quota.
+    /// A small disk gets etcd's default, but at most three quarters of its size.
     /// </summary>
-    public static long OnDisk(DiskRoom? disk) => Math.Max(EtcdBytes, (disk?.TotalBytes ?? 0) / 2 / GiB * GiB);
+    public static long OnDisk(DiskRoom? disk) => disk is { TotalBytes: > 0 and var total }
+        ? Math.Max(Math.Min(EtcdBytes, total / 4 * 3), total / 2 / GiB * GiB)
+        : EtcdBytes;
 
     /// <summary>Half of the memory limit.</summary>
     public static long InMemory(long? limitBytes) => Math.Min(EtcdBytes, (limitBytes ?? long.MaxValue) / 2);

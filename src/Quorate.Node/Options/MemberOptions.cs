@@ -156,7 +156,7 @@ public sealed class MemberOptions
 
     /// <summary>
     /// The store size at which puts are rejected; null for no quota. The smallest quota in a cluster applies to all.
-    /// Unless it is set, this reads 2 GiB and the member uses half of its file system if that is more.
+    /// Unless it is set, this reads 2 GiB and the member derives its quota from the size of its file system.
     /// <see cref="MemberStatus.QuotaBytes"/> has the quota in use.
     /// </summary>
     public long? QuotaBytes { get; init => (field, _hasQuota) = (value, true); } = DefaultQuota.EtcdBytes;

@@ -14,6 +14,7 @@ public static partial class PeerCodec
 {
     private const byte ShortOfMemoryFlag = 1;
     private const byte MissingValuesFlag = 2;
+    private const byte WantsCompactionFlag = 8;
 
     internal static bool TryWriteVitals(PeerBuffer target, NodeId to, Vitals vitals)
     {
@@ -27,7 +28,8 @@ public static partial class PeerCodec
         WriteMarks(target, vitals.Entries);
         target.U64((ulong)vitals.CompactRevision.Value);
         WriteMarks(target, vitals.Records);
-        var flags = (vitals.IsShortOfMemory ? ShortOfMemoryFlag : 0) | (vitals.IsMissingValues ? MissingValuesFlag : 0);
+        var flags = (vitals.IsShortOfMemory ? ShortOfMemoryFlag : 0) | (vitals.IsMissingValues ? MissingValuesFlag : 0)
+            | (vitals.WantsCompaction ? WantsCompactionFlag : 0);
         if (flags != 0)
         {
             target.U8((byte)flags);
@@ -57,6 +59,7 @@ public static partial class PeerCodec
         {
             IsShortOfMemory = (flags & ShortOfMemoryFlag) != 0,
             IsMissingValues = (flags & MissingValuesFlag) != 0,
+            WantsCompaction = (flags & WantsCompactionFlag) != 0,
         };
         return !reader.Failed;
     }

@@ -26,6 +26,9 @@ internal sealed class CheckpointPacer(MemberOptions options, int segmentBytes)
     private long _written;
     private int _ticksSinceArrival = options.HeartbeatTicks;
 
+    /// <summary>Whether disk space is waiting for the checkpoint, so that it is not paced.</summary>
+    public bool IsUrgent { get; set; }
+
     /// <summary>Whether a step may be taken now.</summary>
     public bool MayStep => _allowance > 0 || IsUnpaced;
 
@@ -34,7 +37,7 @@ internal sealed class CheckpointPacer(MemberOptions options, int segmentBytes)
         : IsGentle ? Math.Max(1, options.SnapshotStepBytes / Gear)
         : options.SnapshotStepBytes;
 
-    private bool IsUnpaced => _unflushed >= (long)UnpacedSegments * segmentBytes;
+    private bool IsUnpaced => IsUrgent || _unflushed >= (long)UnpacedSegments * segmentBytes;
 
     private bool IsGentle => _written >= GentleFromBytes && _ticksSinceArrival < options.HeartbeatTicks
         && _arrived * WrittenPerArrived <= _written;

@@ -16,6 +16,7 @@ internal sealed class SnapshotCoordinator : IDisposable
     private readonly MemberOptions _options;
     private readonly StorageLogger _facts;
     private readonly Action _wake;
+    private readonly DiskSpace _space;
     private readonly SnapshotTaker _taker;
     private readonly SnapshotSender _sender;
     private readonly SnapshotReceiver _receiver;
@@ -36,26 +37,29 @@ internal sealed class SnapshotCoordinator : IDisposable
     /// <param name="context">What the owners of the group share.</param>
     /// <param name="store">Where snapshots are kept.</param>
     /// <param name="state">The state in use.</param>
+    /// <param name="space">The free disk space.</param>
     /// <param name="link">How pieces leave.</param>
     /// <param name="facts">Where log lines are made of what happens to files.</param>
     /// <param name="wake">Called when there is something to step.</param>
     /// <param name="freeSpace">Called with the size of a snapshot before it is received.</param>
     public SnapshotCoordinator(
-        GroupContext context, CheckpointStore store, StateInUse state, ISnapshotLink link,
+        GroupContext context, CheckpointStore store, StateInUse state, DiskSpace space, ISnapshotLink link,
         StorageLogger facts, Action wake, Action<long> freeSpace)
     {
         _store = store;
         _options = context.Options;
         _facts = facts;
         _wake = wake;
-        _taker = new SnapshotTaker(store, state, context.Options, context.Inbox, context.Facts);
+        _space = space;
+        _taker = new SnapshotTaker(store, state, space, context.Options, context.Inbox, context.Facts);
         _sender = new SnapshotSender(store, context.Options, link, context.Inbox, _taker.Want);
-        _receiver = new SnapshotReceiver(store, context.Options, link, context.Inbox, context.Facts, freeSpace);
+        _receiver = new SnapshotReceiver(
+            store, context.Options, link, context.Inbox, context.Facts, freeSpace + space.OnSnapshotOffered);
         _kinds = new RoundRobin(
             () => StepIf(_taker.HasWork, StepTaker),
             () => StepIf(_sender.HasWork, _sender.Step),
             () => StepIf(_receiver.HasWork, _receiver.Step),
-            () => store.DeleteGarbage(isPaced: true));
+            () => store.DeleteGarbage(isPaced: space.Pressure == DiskPressure.None));
     }
 
     /// <summary>Called when a checkpoint has been written or has failed.</summary>
@@ -164,6 +168,7 @@ internal sealed class SnapshotCoordinator : IDisposable
     /// <summary>Does one bounded step; false when there was nothing to do.</summary>
     public bool Step()
     {
+        _space.MeasureIfDue(_receiver.IsUnderWay);
         if (_isHalted)
         {
             return false;

@@ -35,6 +35,9 @@ internal sealed class SnapshotReceiver(
     /// <summary>Whether a step would do something.</summary>
     public bool HasWork => _waiting.Count > 0 || _giveUp;
 
+    /// <summary>Whether a snapshot is being received.</summary>
+    public bool IsUnderWay => _import is not null;
+
     public void Arrived(ReceivedChunk chunk)
     {
         _quietTicks = 0;

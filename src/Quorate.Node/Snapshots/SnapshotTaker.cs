@@ -9,7 +9,8 @@ namespace Quorate.Node;
 /// </summary>
 /// <remarks>The log is trimmed only after the checkpoint is durable and every byte of it has been read back.</remarks>
 internal sealed class SnapshotTaker(
-    CheckpointStore store, StateInUse state, MemberOptions options, Inbox inbox, GroupLogger facts) : IDisposable
+    CheckpointStore store, StateInUse state, DiskSpace space, MemberOptions options, Inbox inbox, GroupLogger facts)
+    : IDisposable
 {
     // Rewriting needs more free space than the rest, so after a failure it is tried again later than the rest.
     private const int RewriteBackOffElections = 10;
@@ -20,6 +21,7 @@ internal sealed class SnapshotTaker(
     private StateCheckpoint? _checkpoint;
     private SnapshotMetadata? _metadata;
     private bool _isWanted;
+    private (long AvailableBytes, long Compact) _lastAttempt;
 
     /// <summary>Whether a step would do something.</summary>
     public bool HasWork => IsUnderWay && _pacer.MayStep;
@@ -46,12 +48,23 @@ internal sealed class SnapshotTaker(
         Invariant.Holds(!IsUnderWay, "one snapshot is taken at a time");
         (_checkpoint, _metadata, _isWanted) = (checkpoint, metadata, false);
         _pacer.Begin(UnflushedBytes);
+        _lastAttempt = (space.AvailableBytes, checkpoint.Compact);
+        checkpoint.LimitRewriting(space.RewriteBytesMax);
+        space.OnCheckpointBegun();
     }
 
     public void Tick()
     {
         _backOff.Tick();
         _rewriteBackOff.Tick();
+        _isWanted |= space.TakeCheckpointRequest();
+        _pacer.IsUrgent = space.Pressure != DiskPressure.None;
+        if (!(_backOff.IsOver && MayRewrite) && !IsUnderWay && MayFitNow())
+        {
+            _backOff.Skip();
+            _rewriteBackOff.Skip();
+        }
+
         if (_isWanted && MayBegin)
         {
             // Said with each tick until one begins: only the apply loop can begin one.
@@ -75,6 +88,7 @@ internal sealed class SnapshotTaker(
             if (checkpoint.Root is { } root)
             {
                 Commit(checkpoint, root, _metadata!);
+                space.OnCheckpointEnded();
                 _checkpoint = null;
                 return checkpoint;
             }
@@ -86,17 +100,12 @@ internal sealed class SnapshotTaker(
         }
         catch (DiskFullException full)
         {
-            // The new files are removed, and the log is not trimmed. Logged once, however often it is tried again.
-            if (_rewriteBackOff.Failures == 0)
-            {
-                facts.SnapshotHadNoRoom(full);
-            }
-
-            Fail();
+            OnOutOfSpace(full);
         }
         catch (DamageException damage)
         {
             store.Snapshots.Report(new StorageFact.SnapshotNotStored(damage));
+            space.OnCheckpointEnded();
             Fail();
         }
 
@@ -120,11 +129,64 @@ internal sealed class SnapshotTaker(
         }
 
         // Older checkpoints would keep the segments that this one has replaced.
-        var freesMuch = checkpoint.ReplacedBytes >= store.StateOptions.SegmentBytes / 4;
+        var freesMuch = checkpoint.ReplacedBytes >= store.StateOptions.SegmentBytes / 4
+            || space.Pressure != DiskPressure.None;
         var before = freesMuch ? metadata.Last.Index : SecondNewest(metadata);
         store.Retain(freesMuch ? 1 : options.SnapshotsRetained, metadata.Last.Index);
         facts.SnapshotTaken(metadata, bytes);
-        inbox.Post(new NodeInput.SnapshotTaken(metadata, bytes, before));
+        inbox.Post(new NodeInput.SnapshotTaken(metadata, bytes, before) { Pressure = space.Pressure });
+    }
+
+    private bool MayFitNow() =>
+        space.AvailableBytes - _lastAttempt.AvailableBytes >= store.StateOptions.SegmentBytes / 4
+        || (space.Pressure != DiskPressure.None && state.Root.CompactRevision.Value != _lastAttempt.Compact);
+
+    private void OnOutOfSpace(DiskFullException full)
+    {
+        if (space.OnCheckpointOutOfSpace())
+        {
+            Dispose();
+            Want();
+            return;
+        }
+
+        // Logged once, however often it is retried.
+        if (_rewriteBackOff.Failures == 0)
+        {
+            facts.SnapshotHadNoRoom(full);
+        }
+
+        Fail();
+        if (space.Pressure != DiskPressure.None)
+        {
+            KeepOnlyNewest();
+        }
+    }
+
+    // Frees the checkpoints and the WAL before the newest checkpoint, which takes no write.
+    private void KeepOnlyNewest()
+    {
+        var applied = new LogIndex(state.Root.Applied.Index);
+        if (store.Snapshots.List().FirstOrDefault(snapshot => snapshot.Last.Index <= applied) is { } newest
+            && IsIntact(newest))
+        {
+            store.Retain(count: 1, newest.Last.Index);
+            inbox.Post(new NodeInput.SnapshotTaken(newest, Bytes: 0, newest.Last.Index) { Pressure = space.Pressure });
+        }
+    }
+
+    private bool IsIntact(SnapshotMetadata snapshot)
+    {
+        try
+        {
+            using var stored = store.Open(snapshot.Last);
+            return stored?.Checkpoint?.Files.All(static file => file.Damage == SegmentDamage.None) == true;
+        }
+        catch (StorageException)
+        {
+            // The scrubber reports it.
+            return false;
+        }
     }
 
     private LogIndex SecondNewest(SnapshotMetadata newest) =>

@@ -26,6 +26,13 @@ internal sealed class RealFile : IFile, IUncachedFile, IResidentFile
     public static IFile Open(string path, FileMode mode, FileAccess access) =>
         new RealFile(path, File.OpenHandle(path, mode, access, FileShare.ReadWrite | FileShare.Delete), access);
 
+    /// <summary>Creates a file and allocates its blocks without writing them, where the file system can.</summary>
+    public static void Preallocate(string path, long bytes)
+    {
+        using var handle = File.OpenHandle(path, FileMode.CreateNew, FileAccess.Write, preallocationSize: bytes);
+        RandomAccess.SetLength(handle, bytes);
+    }
+
     public int Read(long offset, Span<byte> target)
     {
         var filled = 0;

@@ -47,6 +47,15 @@ internal sealed class SegmentMaker : IDisposable
     /// <summary>What the disk said then.</summary>
     public DiskFullException? Refused => _refused;
 
+    /// <summary>
+    /// The disk space that new segments may take; null unless space is low. With a limit, only one segment is prepared
+    /// and no spare is kept. Belongs to the thread that steps.
+    /// </summary>
+    public long? GrowthBytesMax { get; set; }
+
+    /// <summary>Whether to delete all prepared segments but one. Belongs to the thread that steps.</summary>
+    public bool ShedsPrepared { get; set; }
+
     private string TempPath => PathOf(_nextId) + AtomicFile.TempExtension;
 
     /// <summary>
@@ -122,15 +131,15 @@ internal sealed class SegmentMaker : IDisposable
             return true;
         }
 
-        if (bytes > 0)
+        if (bytes > 0 && TryBegin(bytes))
         {
-            Begin(bytes);
             return true;
         }
 
-        if (_segments.DetachOldest(_options.SpareSegmentsMax, length: 0) is not { } surplus)
+        var spares = GrowthBytesMax is null ? _options.SpareSegmentsMax : 0;
+        if (_segments.DetachOldest(spares, length: 0) is not { } surplus)
         {
-            return false;
+            return bytes > 0 && IsAwaited() ? throw new DiskFullException(_directory, inner: null) : false;
         }
 
         Remove(surplus);
@@ -143,7 +152,8 @@ internal sealed class SegmentMaker : IDisposable
         unfit = null;
         lock (_gate)
         {
-            if (_prepared.TryPeek(out var next) && next.Length < LengthFor(_waitingBytes, next.Block))
+            if (_prepared.TryPeek(out var next)
+                && (next.Length < LengthFor(_waitingBytes, next.Block) || (ShedsPrepared && _prepared.Count > 1)))
             {
                 // Nothing behind it is taken before its name is gone for good.
                 _unfitLeaves = true;
@@ -151,7 +161,7 @@ internal sealed class SegmentMaker : IDisposable
                 return 0;
             }
 
-            if (_prepared.Count >= _options.SegmentsAhead)
+            if (_prepared.Count >= (GrowthBytesMax is null ? _options.SegmentsAhead : 1))
             {
                 return 0;
             }
@@ -166,7 +176,15 @@ internal sealed class SegmentMaker : IDisposable
     private static int LengthFor(int frameBytes, int block) =>
         checked(block + (2 * ((frameBytes + block - 1) / block * block)));
 
-    private void Begin(int bytes)
+    private bool IsAwaited()
+    {
+        lock (_gate)
+        {
+            return _waitingBytes > 0;
+        }
+    }
+
+    private bool TryBegin(int bytes)
     {
         if (_files.FileExists(TempPath))
         {
@@ -176,12 +194,18 @@ internal sealed class SegmentMaker : IDisposable
         if (_segments.DetachOldest(spares: 0, bytes) is { } trimmed)
         {
             Recycle(trimmed);
-            return;
+            return true;
+        }
+
+        if (bytes > GrowthBytesMax)
+        {
+            return false;
         }
 
         _making = _files.Create(TempPath);
         _makingBytes = bytes;
         _zeroed = 0;
+        return true;
     }
 
     // Synced step by step, so that the file system never has much to write at once beside the log.

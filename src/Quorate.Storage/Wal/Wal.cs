@@ -25,6 +25,7 @@ public sealed class Wal : IDisposable
     private volatile RecoveryWrites? _postponed;
     private volatile bool _isFrameStalled;
     private bool _isFallbackReported;
+    private long _writtenBytes;
 
     private Wal(RecoveredLog log, SegmentMaker maker, FactList facts, LogSegments segments, LogIdentity identity)
     {
@@ -61,6 +62,9 @@ public sealed class Wal : IDisposable
 
     /// <summary>Whether the last frame, if damaged, would look torn: a seal is due when the log is idle.</summary>
     public bool SealNeeded { get; private set; }
+
+    /// <summary>The size of all frames written since it was opened. Any thread.</summary>
+    internal long WrittenBytes => Volatile.Read(ref _writtenBytes);
 
     /// <summary>Opens the log of a directory, makes it if there is none, and recovers it. Blocks.</summary>
     /// <exception cref="DamageException">Acknowledged data is damaged or cannot be read.</exception>
@@ -157,6 +161,7 @@ public sealed class Wal : IDisposable
             write.Plan is not null && write.Plan == _outstanding, "the frame that was written is the outstanding one");
         _segments.Apply(write.Plan);
         _outstanding = null;
+        Volatile.Write(ref _writtenBytes, _writtenBytes + write.Bytes);
         SealNeeded = write.Plan.Slot is null;
         if (_isFrameStalled)
         {
@@ -201,6 +206,10 @@ public sealed class Wal : IDisposable
 
         return _maker.Step();
     }
+
+    /// <summary>Limits its disk space; see <see cref="SegmentMaker.GrowthBytesMax"/>. Background thread only.</summary>
+    internal void Limit(long? growthBytesMax, bool shedsPrepared) =>
+        (_maker.GrowthBytesMax, _maker.ShedsPrepared) = (growthBytesMax, shedsPrepared && growthBytesMax is not null);
 
     /// <summary>What has happened since the last call.</summary>
     public IReadOnlyList<StorageFact> TakeFacts() => _facts.Take();

@@ -13,6 +13,7 @@ public sealed class StoreLimitTests
 
     [Theory]
     [InlineData(false, 0, 2 * GiB)]
+    [InlineData(false, 512 * MiB, 384 * MiB)]
     [InlineData(false, 3 * GiB, 2 * GiB)]
     [InlineData(false, (101 * GiB) + 12345, 50 * GiB)]
     [InlineData(true, GiB, GiB / 2)]

@@ -80,12 +80,13 @@ internal sealed class TestNode(TestCluster cluster, int number, StartMember[] li
     public void Start(params string[] advertised)
     {
         Starts++;
+        var files = Seen(Files);
         _host = NodeHost.Start(
             Options ?? Usual(advertised),
             new MemberSeams
             {
-                Files = Seen(Files),
-                MeasureDisk = () => Room,
+                Files = files,
+                MeasureDisk = () => Room ?? (files as Store.MeteredDisk)?.Room,
                 MemoryLimitBytes = MemoryLimitBytes,
                 LogDisk = listener => _disk = new HeldDisk(listener),
                 Transport = cluster.Network.TransportOf(Url),

@@ -1,0 +1,208 @@
+using Microsoft.Extensions.Logging;
+using Quorate.Mvcc;
+using Quorate.Storage;
+
+namespace Quorate.Node;
+
+/// <summary>
+/// Keeps enough disk space for the checkpoint that makes a delete and a compaction free more; see
+/// docs/adr/0044-full-disks.md. It belongs to the background loop, and does nothing if the disk cannot be measured.
+/// </summary>
+/// <param name="context">The group's settings and clock.</param>
+/// <param name="state">The state in use.</param>
+/// <param name="store">Its checkpoints.</param>
+/// <param name="wal">The WAL, whose growth this limits.</param>
+/// <param name="measure">Measures the disk; null if there is none.</param>
+/// <param name="logger">Logs each crossing of the reserve.</param>
+internal sealed class DiskSpace(
+    GroupContext context, StateInUse state, CheckpointStore store, Wal wal, Func<DiskRoom?>? measure, ILogger logger)
+{
+    // Apply waits when this many segments' worth of values is unflushed.
+    private const int UnflushedSegmentsMax = 4;
+
+    // A shortage ends only at a quarter more than the reserve, so that it does not flap.
+    private const int ReliefShare = 4;
+
+    private const int BallastShareMax = 8;
+    private const int MeasuresPerWalSegment = 16;
+
+    // Writing this much takes longer than noticing it, so a disk with more free space needs no ballast yet.
+    private const long AmpleBytes = 8L << 30;
+
+    private readonly MemberOptions _options = context.Options;
+    private readonly long _segmentBytes = store.StateOptions.SegmentBytes;
+    private readonly Ballast _ballast = new(store.Snapshots.Files, context.Options.DataDirectory);
+    private (long Tick, long WalBytes)? _measured;
+    private (long WalBytes, Revision Compact, ulong Applied, DiskPressure Pressure)? _requested;
+    private long _headroomBytes = long.MaxValue;
+    private long _resizeTick;
+    private long _walFlowedTick;
+    private bool _isCheckpointing;
+    private bool _isExhausted;
+    private volatile bool _isShort;
+
+    /// <summary>Whether the WAL is waiting for free space.</summary>
+    public required Func<bool> IsWalStalled { get; init; }
+
+    /// <summary>The size of the committed entries that wait for apply.</summary>
+    public required Func<long> UnappliedBytes { get; init; }
+
+    /// <summary>Whether free space is below the reserve once all accepted values are flushed. Any thread.</summary>
+    public bool IsShort => _isShort;
+
+    /// <summary>How much the member should give up.</summary>
+    public DiskPressure Pressure { get; private set; }
+
+    /// <summary>The free space, including the ballast.</summary>
+    public long AvailableBytes { get; private set; }
+
+    /// <summary>About how much a checkpoint may rewrite. It is always enough to merge two small segments.</summary>
+    public long RewriteBytesMax => Math.Max(_segmentBytes / 4, _headroomBytes - _segmentBytes);
+
+    private long Now => context.Clock.Now;
+
+    /// <summary>Measures the disk periodically, and more often while the WAL grows.</summary>
+    /// <param name="isReceiving">Whether a snapshot is arriving, whose space the ballast must not take.</param>
+    public void MeasureIfDue(bool isReceiving)
+    {
+        _resizeTick = isReceiving ? Now + _options.ElectionTicks : _resizeTick;
+        var interval = Pressure != DiskPressure.Full && IsWalStalled() ? 1
+            : Pressure != DiskPressure.None ? _options.HeartbeatTicks
+            : _options.ElectionTicks;
+        var isDue = measure is not null && (_measured is not var (tick, walBytes) || Now - tick >= interval
+            || wal.WrittenBytes - walBytes >= _options.SegmentBytes / MeasuresPerWalSegment);
+        if (isDue)
+        {
+            Update();
+        }
+    }
+
+    /// <summary>Whether a checkpoint would now free space that is needed. True once for each reason.</summary>
+    public bool TakeCheckpointRequest()
+    {
+        if (Pressure == DiskPressure.None)
+        {
+            return false;
+        }
+
+        var root = state.Root;
+        var isDue = _requested is not { } last || root.CompactRevision != last.Compact
+            || wal.WrittenBytes - last.WalBytes >= _options.SegmentBytes / 2
+            || (Pressure == DiskPressure.Full && (root.Applied.Index, Pressure) != (last.Applied, last.Pressure));
+        _requested = isDue ? (wal.WrittenBytes, root.CompactRevision, root.Applied.Index, Pressure) : _requested;
+        return isDue;
+    }
+
+    /// <summary>A checkpoint has begun.</summary>
+    public void OnCheckpointBegun() => _isCheckpointing = true;
+
+    /// <summary>A checkpoint has succeeded, or has failed for another reason than space.</summary>
+    public void OnCheckpointEnded() => (_isCheckpointing, _isExhausted, _measured) = (false, false, null);
+
+    /// <summary>A checkpoint did not fit. Returns whether the ballast was released for another attempt.</summary>
+    public bool OnCheckpointOutOfSpace()
+    {
+        _isCheckpointing = measure is not null && ReleaseBallast();
+        _isExhausted = !_isCheckpointing;
+        Update();
+        return _isCheckpointing;
+    }
+
+    /// <summary>A snapshot of this size is about to arrive. Releases the ballast if that may make it fit.</summary>
+    public void OnSnapshotOffered(long bytes)
+    {
+        if (measure?.Invoke() is { FreeBytes: var free } && free / 2 < bytes && bytes <= free + _ballast.Measure())
+        {
+            ReleaseBallast();
+        }
+    }
+
+    private void Update()
+    {
+        _measured = (Now, wal.WrittenBytes);
+        if (measure?.Invoke() is not { TotalBytes: > 0 } disk)
+        {
+            Pressure = DiskPressure.None;
+            wal.Limit(growthBytesMax: null, shedsPrepared: false);
+            return;
+        }
+
+        var (stats, ballast, isStalled) = (state.Root.Stats, _ballast.Measure(), IsWalStalled());
+        var (pending, target) = (stats.UnflushedBytes + UnappliedBytes(), ComputeBallastBytes(stats, disk));
+        var reserve = disk.Reserve(_options.DiskReserveBytes);
+        AvailableBytes = disk.FreeBytes + ballast;
+        _headroomBytes = AvailableBytes - target - pending - reserve;
+        UpdateShortage(reserve);
+        Pressure = isStalled || _isExhausted ? DiskPressure.Full
+            : _isShort || _headroomBytes < UnflushedSegmentsMax * _segmentBytes ? DiskPressure.Low
+            : DiskPressure.None;
+
+        // A checkpoint comes first, because it lets the WAL reuse its segments. If that has not helped, the WAL gets
+        // all the space: its next entries may be the delete and the compaction.
+        _walFlowedTick = isStalled ? _walFlowedTick : Now;
+        var isWalFirst = !_isCheckpointing && Now - _walFlowedTick > 2 * _options.HeartbeatTicks;
+        var spare = disk.FreeBytes - pending - (_segmentBytes / 4);
+        if (isWalFirst)
+        {
+            ReleaseBallast();
+        }
+        else if (Pressure != DiskPressure.Full)
+        {
+            var isAmple = _headroomBytes > (ballast > 0 ? 2 * AmpleBytes : AmpleBytes);
+            spare -= ResizeBallast(ballast, isAmple ? 0 : target, spare) - ballast;
+        }
+
+        wal.Limit(Pressure == DiskPressure.None ? null : isWalFirst ? disk.FreeBytes : spare, _isExhausted);
+    }
+
+    // The unflushed values, a tombstone for every key, and a root. For a small store a prepared WAL segment is enough.
+    private long ComputeBallastBytes(StateMachineStats stats, DiskRoom disk)
+    {
+        var stored = stats.SegmentBytes + stats.UnflushedBytes;
+        var needed = Math.Min(stored, UnflushedSegmentsMax * _segmentBytes) + stats.RecordBytes
+            + store.Snapshots.NewestBytes;
+        return needed < _segmentBytes / 4 ? 0 : Math.Min(needed, disk.TotalBytes / BallastShareMax);
+    }
+
+    // Returns the new size. Small differences are ignored, because the file is replaced as a whole.
+    private long ResizeBallast(long current, long target, long spare)
+    {
+        var wanted = Math.Min(target, current + Math.Max(0, spare));
+        if (Math.Abs(wanted - current) <= current / 8 || Now < _resizeTick
+            || (_isCheckpointing && spare - (wanted - current) < _segmentBytes))
+        {
+            return current;
+        }
+
+        _resizeTick = Now + (_ballast.Resize(wanted) ? _options.HeartbeatTicks : _options.ElectionTicks);
+        return wanted;
+    }
+
+    private bool ReleaseBallast()
+    {
+        _resizeTick = Now + (2 * _options.ElectionTicks);
+        var bytes = _ballast.Measure();
+        var isReleased = bytes > 0 && _ballast.Resize(0);
+        if (isReleased)
+        {
+            logger.BallastReleased(_options.DataDirectory, bytes >> 20);
+        }
+
+        return isReleased;
+    }
+
+    private void UpdateShortage(long reserve)
+    {
+        var usableMiB = Math.Max(0, _headroomBytes + reserve) >> 20;
+        if (!_isShort && _headroomBytes < 0)
+        {
+            _isShort = true;
+            logger.ShortOfRoom(_options.DataDirectory, usableMiB, reserve >> 20);
+        }
+        else if (_isShort && _headroomBytes >= reserve / ReliefShare)
+        {
+            _isShort = false;
+            logger.HasReserveAgain(_options.DataDirectory, usableMiB);
+        }
+    }
+}

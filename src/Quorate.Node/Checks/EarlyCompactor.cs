@@ -1,0 +1,39 @@
+using Microsoft.Extensions.Logging;
+using Quorate.Mvcc;
+
+namespace Quorate.Node;
+
+/// <summary>
+/// On a leader with the default retention, compacts the older half of the history when a member runs low on memory.
+/// Owned by the node loop.
+/// </summary>
+internal sealed class EarlyCompactor(GroupContext context, ILogger logger) : IProposalWaiter
+{
+    // The compact revision, and an index at which it was in force. Vitals from before that are out of date.
+    private (Revision Compact, ulong Index) _seen;
+    private volatile bool _isUnderWay;
+
+    /// <summary>The command to propose in this round, or null. Report its outcome to this object.</summary>
+    public CompactCommand? Next(ClusterVitals cluster, ReadView view)
+    {
+        _seen = _seen.Compact == view.CompactRevision ? _seen : (view.CompactRevision, view.Applied.Index);
+        var low = cluster.All.FirstOrDefault(
+            vitals => vitals.WantsCompaction && vitals.Applied.Index.Value >= _seen.Index);
+        var revision = Math.Min(
+            (view.CompactRevision.Value + view.Revision.Value + 1) / 2,
+            view.Claims.OldestPin?.Revision.Value ?? long.MaxValue);
+        if (low is null || _isUnderWay || !context.Options.HasDefaultHistory || view.Alarms.StopsWrites
+            || revision <= view.CompactRevision.Value)
+        {
+            return null;
+        }
+
+        _isUnderWay = true;
+        var name = context.Facts.Members.FirstOrDefault(member => member.Id == low.Member)?.Name;
+        logger.CompactingEarly(revision, name ?? $"{low.Member}");
+        return new CompactCommand(revision);
+    }
+
+    /// <inheritdoc/>
+    public void Completed(in ProposeOutcome outcome) => _isUnderWay = false;
+}

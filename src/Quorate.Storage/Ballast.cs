@@ -1,0 +1,63 @@
+namespace Quorate.Storage;
+
+/// <summary>
+/// A file without content that keeps disk space from other programs, so that deleting it frees some on a full disk.
+/// </summary>
+/// <param name="files">The file system.</param>
+/// <param name="directory">The data directory.</param>
+internal sealed class Ballast(IFileSystem files, string directory)
+{
+    /// <summary>The name of the file.</summary>
+    public const string FileName = "ballast";
+
+    private readonly string _path = Path.Join(directory, FileName);
+
+    /// <summary>Its size; 0 if it is missing or cannot be opened.</summary>
+    public long Measure()
+    {
+        try
+        {
+            using var file = files.FileExists(_path) ? files.Open(_path, writable: false) : null;
+            return file?.Length ?? 0;
+        }
+        catch (StorageException)
+        {
+            return 0;
+        }
+    }
+
+    /// <summary>Replaces it by a file of this size, or deletes it for 0. After a failure it may be gone.</summary>
+    public bool Resize(long bytes)
+    {
+        try
+        {
+            if (files.FileExists(_path))
+            {
+                files.Delete(_path);
+            }
+
+            if (bytes > 0)
+            {
+                Create(bytes);
+            }
+
+            return true;
+        }
+        catch (Exception fault) when (fault is StorageException or IOException or UnauthorizedAccessException)
+        {
+            return false;
+        }
+    }
+
+    private void Create(long bytes)
+    {
+        if (files is RealFileSystem)
+        {
+            RealFile.Preallocate(_path, bytes);
+            return;
+        }
+
+        using var file = files.Create(_path);
+        file.SetLength(bytes);
+    }
+}

@@ -1,0 +1,45 @@
+using Quorate.Mvcc;
+using Quorate.Node.Tests.Members;
+using Quorate.Node.Tests.Store;
+
+namespace Quorate.Node.Tests.Checks;
+
+/// <summary>Overwrites fill the memory of one follower with history.</summary>
+public sealed class EarlyCompactionTests
+{
+    [Theory]
+    [InlineData(false, false)]
+    [InlineData(true, false)]
+    [InlineData(false, true)]
+    public void Only_the_default_retention_is_shortened(bool isSetOnLeader, bool isSetOnFollower)
+    {
+        using var cluster = new TestCluster();
+        StartMember[] list = [new("n1", [TestCluster.UrlOf(1)]), new("n2", [TestCluster.UrlOf(2)])];
+        var (leader, follower) = (cluster.Add(1, list), cluster.Add(2, list));
+        follower.MemoryLimitBytes = 3 << 20;
+        Start(leader, isSetOnLeader);
+        Start(follower, isSetOnFollower);
+        cluster.UntilLed().Member.TransferLeadership(leader.Member.Self, static _ => { });
+        cluster.Until(() => leader.Leads);
+        cluster.Tick(200);
+
+        var errors = Enumerable.Range(0, 300)
+            .Select(_ => cluster.Apply(new PutCommand(new byte[4000], default)).Error).ToList();
+
+        var (isSet, status) = (isSetOnLeader || isSetOnFollower, leader.Host.Status);
+        Assert.Equal(isSet, errors.Contains(ApplyError.NoSpace));
+        Assert.Equal(isSet, status.CompactRevision == Revision.NeverCompacted);
+        Assert.InRange(status.Revision.Value - status.CompactRevision.Value, 10, 300);
+
+        void Start(TestNode node, bool isSet)
+        {
+            node.Build = new StateMachineOptions { ChunkBytes = 8192, RetiredNodesMax = 16 };
+            node.Options = new()
+            {
+                Name = node.Name, DataDirectory = TestNode.Path, InitialCluster = list, SegmentBytes = 64 << 10,
+                History = new HistoryKept(TimeSpan.FromHours(1)), HasDefaultHistory = !isSet,
+            };
+            node.Start();
+        }
+    }
+}
