@@ -34,7 +34,8 @@ fix:
 
 nightly:
 	$(SIMULATOR) --from 1 --seeds 20000
-	for workload in membership rot damage leases locks watches transactions failovers full-disks odd-requests; do \
+	for workload in membership rot damage leases locks watches transactions failovers full-disks \
+		all-disks-full odd-requests; do \
 		$(SIMULATOR) --from 1 --seeds 5000 --workload $$workload || exit 1; done
 	$(SIMULATOR) --from 1 --seeds 500 --workload upgrade
 	COMPAT_SEEDS=1-100 dotnet test tests/Quorate.Compat.Tests --filter RandomCalls

@@ -19,14 +19,19 @@ internal unsafe struct CompareCost
     private readonly bool IsOver => _values > ValuesMax || _bytes > BytesMax;
 
     /// <summary>Whether a transaction may compare more stored bytes than it contains.</summary>
-    public static bool DependsOnStore(TxnCommand txn) =>
-        txn.Compares.Any(DependsOnStore) || txn.Success.Any(DependsOnStore) || txn.Failure.Any(DependsOnStore);
+    public static bool DependsOnStore(Command command) => command switch
+    {
+        TxnCommand txn =>
+            txn.Compares.Any(DependsOnStore) || txn.Success.Any(DependsOnStore) || txn.Failure.Any(DependsOnStore),
+        CommitCommand commit => commit.Conditions.Any(DependsOnStore),
+        _ => false,
+    };
 
     /// <summary>Whether a transaction would exceed a limit if it were applied to a view.</summary>
-    public static bool IsTooHigh(TxnCommand txn, ReadView view)
+    public static bool IsTooHigh(Command command, ReadView view)
     {
         var cost = default(CompareCost);
-        cost.Add(txn, view.Reader);
+        cost.Add(command, view.Reader);
         return cost.IsOver;
     }
 
@@ -38,8 +43,9 @@ internal unsafe struct CompareCost
         && (!KeyRange.IsSingle(compare.RangeEnd.Span)
             || compare.Relation is CompareRelation.Greater or CompareRelation.Less);
 
-    private void Add(TxnCommand txn, in KvReader reader)
+    private void Add(Command command, in KvReader reader)
     {
+        var txn = command as TxnCommand ?? new TxnCommand((command as CommitCommand)?.Conditions ?? [], [], []);
         foreach (var compare in txn.Compares.Where(DependsOnStore))
         {
             if (!KeyRange.IsSingle(compare.RangeEnd.Span))

@@ -9,8 +9,8 @@ namespace Quorate.Checks;
 /// <summary>
 /// Fills the disk of one node of three under load; with --leader, the leader's. Writes and reads must continue at all
 /// three, and the node must catch up once there is space. Then it fills the disk of a lone node beyond its reserve, up
-/// to the last --left-kib. A delete and a compaction must free enough space for writes to resume, which they cannot if
-/// a checkpoint does not fit. The disk is a small tmpfs.
+/// to the last --left-kib. A delete and a compaction must free enough space for writes to resume, even with no
+/// byte left. The disk is a small tmpfs.
 /// </summary>
 internal sealed class FullDisk(CheckContext context) : ICheck
 {
@@ -18,7 +18,7 @@ internal sealed class FullDisk(CheckContext context) : ICheck
     private static readonly string[] Unshare = ["unshare", "--map-root-user", "--mount"];
     private readonly int _seconds = context.Number("--seconds", 20, whenShort: 2);
     private readonly int _connections = context.Number("--connections", 8);
-    private readonly int _leftKiB = context.Number("--left-kib", 4096);
+    private readonly int _leftKiB = context.Number("--left-kib", 0);
     private readonly bool _isLeader = context.Switch("--leader");
     private readonly Cluster _cluster = context.NewCluster(nodes: 3);
     private readonly Cluster _lone = context.NewCluster(nodes: 1, "lone", portOffset: 30);

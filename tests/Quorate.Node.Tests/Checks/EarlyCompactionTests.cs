@@ -37,7 +37,7 @@ public sealed class EarlyCompactionTests
             node.Options = new()
             {
                 Name = node.Name, DataDirectory = TestNode.Path, InitialCluster = list, SegmentBytes = 64 << 10,
-                History = new HistoryKept(TimeSpan.FromHours(1)), HasDefaultHistory = !isSet,
+                History = new HistoryKept(TimeSpan.FromHours(1)), HasDefaultHistory = !isSet, SnapshotCount = 10,
             };
             node.Start();
         }

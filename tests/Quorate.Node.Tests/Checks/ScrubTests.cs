@@ -69,7 +69,7 @@ public sealed class ScrubTests : IDisposable
         _cluster.Until(() => CompletedAt > 0);
 
         var now = _cluster.Clock!.GetUtcNow().ToUnixTimeSeconds();
-        Assert.Contains("key00090", $"{_node.Host.Status.Damage}", StringComparison.Ordinal);
+        Assert.Equal(2, _node.Host.Status.Damage?.Files);
         Restart();
         Assert.Equal(now, CompletedAt);
     }

@@ -32,6 +32,24 @@ public sealed class StoreMemoryTests
     }
 
     [Fact]
+    public async Task Puts_take_no_space_in_the_log_during_a_shortage()
+    {
+        using var directory = new TempDirectory();
+        await using var node = RunningNode.Cluster(directory.Path, "n1")[0];
+        node.MemoryLimitBytes = 6 * 1024;
+        await node.StartAsync();
+        await Eventually.HoldsAsync(async () =>
+            (await node.PostAsync("/key", """{"k":"v"}""")).Status == HttpStatusCode.InsufficientStorage);
+
+        var put = await node.PostAsync("/key", """{"k":"rejected early"}""");
+        await node.StopAsync();
+
+        var files = Directory.GetFiles(Path.Join(node.MemberOptions.DataDirectory, "wal"));
+        Assert.Equal(HttpStatusCode.InsufficientStorage, put.Status);
+        Assert.DoesNotContain(files, static file => File.ReadAllBytes(file).AsSpan().IndexOf("rejected early"u8) >= 0);
+    }
+
+    [Fact]
     public async Task Metrics_show_values_moving_to_segments()
     {
         using var directory = new TempDirectory();

@@ -153,6 +153,12 @@ internal sealed class SimCluster : IDisposable
                 "first leader");
         }
 
+        if (Plan.DiskBytes is { } diskBytes)
+        {
+            new SpaceExhaustion(this, _random.Fork("space"), diskBytes).Run();
+            return;
+        }
+
         for (var round = 0; round < _options.Workload.Rounds; round++)
         {
             Transactions.Begin();
@@ -229,6 +235,7 @@ internal sealed class SimCluster : IDisposable
         EntryCacheBytes = Plan.EntryCacheBytes,
         CompactStepBytes = 4096,
         ScrubRest = TimeSpan.FromSeconds(Plan.ScrubSeconds),
+        QuotaBytes = null,
         RepairsMax = int.MaxValue,
         WatchStepBytes = Plan.WatchStepBytes,
         RequestsMax = Plan.Bounds.Requests,

@@ -59,6 +59,7 @@ internal sealed partial class SimNode : ISimHost, ISimLogDiskOwner, IDisposable
         {
             MayLose = () => cluster.Atlas.TryHarm(this),
             BeforeStoreCall = BeforeStoreCall,
+            UnusedBytes = plan.DiskBytes is { } size ? () => size - Disk!.UsedBytes : null,
         };
         Disk = new SimDisk(random.Fork("disk"), plan.IsDiskStrict, cluster.Table);
         Begins = number < plan.Voters ? Beginning.Listed
@@ -276,6 +277,7 @@ internal sealed partial class SimNode : ISimHost, ISimLogDiskOwner, IDisposable
             Loggers = _cluster.IsTraced ? new TraceLogger(line => _cluster.Trace(this, line)) : _cluster.Loggers,
             State = StateOptions,
             Clock = _time,
+            MeasureDisk = _cluster.Plan.DiskBytes is { } size ? () => new DiskRoom(DiskFaults.FreeBytes, size) : null,
         };
         var options = _cluster.OptionsOf(Number);
         var host = NodeHost.Start(options, seams, _time);

@@ -16,6 +16,15 @@ internal sealed class DiskFaults(SimRandom random, FaultTable table)
     /// <summary>Whether files cannot grow.</summary>
     public bool IsFull { get; set; }
 
+    /// <summary>The size of the disk minus that of the node's files; null if it has no fixed size.</summary>
+    public Func<long>? UnusedBytes { get; init; }
+
+    /// <summary>The space that other programs take.</summary>
+    public long ForeignBytes { get; set; }
+
+    /// <summary>How much files can still grow, unless <see cref="IsFull"/> is set.</summary>
+    public long FreeBytes => UnusedBytes is null ? long.MaxValue : Math.Max(0, UnusedBytes() - ForeignBytes);
+
     /// <summary>Whether an overwrite needs free space too, as on btrfs or ZFS. True for half of all disks.</summary>
     public bool IsCopyOnWrite { get; } = random.Fork("copy on write").Chance(0.5);
 

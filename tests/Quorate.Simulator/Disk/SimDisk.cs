@@ -15,6 +15,9 @@ internal sealed class SimDisk(SimRandom random, bool strict, FaultTable table)
     private SortedDictionary<string, SimInode?> _names = new(StringComparer.Ordinal) { ["/"] = null };
     private readonly SortedDictionary<string, SimInode?> _durableNames = new(StringComparer.Ordinal) { ["/"] = null };
 
+    /// <summary>The size of all its files.</summary>
+    public long UsedBytes => _names.Values.Sum(static inode => (long)(inode?.Length ?? 0));
+
     /// <summary>Whether a name, file or directory, is there.</summary>
     public bool Exists(string path) => _names.ContainsKey(path);
 

@@ -56,7 +56,7 @@ internal sealed class SimFile(
         {
             DemandRoom(offset, bytes);
         }
-        else if (faults is { IsFull: true, IsCopyOnWrite: true })
+        else if (faults.IsCopyOnWrite && (faults.IsFull || faults.FreeBytes == 0))
         {
             DemandRoomToOverwrite(offset, bytes);
         }
@@ -103,7 +103,7 @@ internal sealed class SimFile(
     {
         Touch(StoreCall.Write);
         DemandWritable();
-        if (length > inode.Length && faults.IsFull)
+        if (length > inode.Length && (faults.IsFull || length - inode.Length > faults.FreeBytes))
         {
             faults.Count(FaultKind.NoSpace);
             throw faults.Thrown(new DiskFullException(path, inner: null));
@@ -138,7 +138,7 @@ internal sealed class SimFile(
     // A file that cannot grow may have taken a part of what it was given.
     private void DemandRoom(long offset, ReadOnlySpan<byte> bytes)
     {
-        if (faults.IsFull)
+        if (faults.IsFull || offset + bytes.Length - inode.Length > faults.FreeBytes)
         {
             faults.Count(FaultKind.NoSpace);
             throw faults.Thrown(new DiskFullException(path, inner: null));

@@ -16,7 +16,8 @@ internal sealed class SeedPlan
         HeartbeatTicks = Math.Max(1, ElectionTicks / random.Between(4, 10));
         SnapshotCount = workload.SnapshotCount ?? random.Between(5, 500);
         KeepEntries = workload.KeepEntries ?? (random.Below(2) == 0 ? random.Below(20) : random.Below(500));
-        SegmentBytes = 16_384 * random.Pick([1, 1, 2, 4, 8]);
+        DiskBytes = workload.DiskBytes;
+        SegmentBytes = 16_384 * (DiskBytes is null ? random.Pick([1, 1, 2, 4, 8]) : random.Pick([4, 8]));
         SnapshotChunkBytes = workload.SnapshotChunkBytes ?? random.Pick([256, 4096, 128 * 1024]);
         SnapshotStepBytes = random.Pick([512, 4096, 256 * 1024]);
         EntryCacheBytes = random.Pick([1, 16 * 1024, 16 * 1024 * 1024]);
@@ -84,6 +85,9 @@ internal sealed class SeedPlan
 
     /// <summary>The size of the store's segment files. <see cref="SegmentBytes"/> is that of the log's.</summary>
     public int StoreSegmentBytes { get; }
+
+    /// <inheritdoc cref="Workload.DiskBytes"/>
+    public long? DiskBytes { get; }
 
     public int ValueCacheBytes { get; }
 

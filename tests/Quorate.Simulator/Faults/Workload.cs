@@ -47,6 +47,9 @@ internal sealed class Workload
     /// <summary>The size of the store's segment files.</summary>
     public int? StoreSegmentBytes { get; init; }
 
+    /// <summary>The size of each disk. If it is set, the seed runs <see cref="SpaceExhaustion"/>.</summary>
+    public long? DiskBytes { get; init; }
+
     /// <summary>Without it an election timeout, so that more outcomes are known and can be judged.</summary>
     public int? ForwardGraceTicks { get; init; }
 

@@ -6,7 +6,8 @@ namespace Quorate.Server.Services;
 
 /// <summary>
 /// Rejects writes that would grow the store beyond <c>--quota-backend-bytes</c>. As in etcd, that raises the NOSPACE
-/// alarm, which stops puts at every member until an operator frees space and disarms it.
+/// alarm, which stops puts at every member until an operator frees space and disarms it. It also rejects writes that
+/// would cost the disk too much: puts while space is short, and compares beyond <see cref="CompareCost"/>.
 /// </summary>
 /// <param name="member">The local member.</param>
 /// <param name="auth">Keeps callers without permission from raising the alarm.</param>
@@ -16,6 +17,10 @@ namespace Quorate.Server.Services;
 internal sealed class StoreQuota(
     IHostedMember member, Authorizer auth, Proposer proposer, Attempts attempts, long? quota)
 {
+    private static readonly Failure ComparesTooMuch = Failure.Invalid(
+        $"a transaction that writes may compare at most {CompareCost.ValuesMax} stored values in ranges, and "
+        + $"{CompareCost.BytesMax >> 20} MiB in total; compare revisions instead, or use smaller ranges");
+
     private readonly Lock _gate = new();
 
     // The stored values that puts with ignore_value in flight will copy. The limits on queued bytes do not see them.
@@ -24,16 +29,27 @@ internal sealed class StoreQuota(
     /// <summary>Admits a command. Pass the result to <see cref="Release"/> once the proposal has ended.</summary>
     public async ValueTask<Outcome<long>> AdmitAsync(Command command, CallOptions options)
     {
-        if (quota is not { } max || StoreCost.Of(command) is var requestCost && requestCost == 0)
-        {
-            return 0;
-        }
-
+        var (max, requestCost) = (quota ?? long.MaxValue, StoreCost.Of(command));
         try
         {
-            while (true)
+            if (CompareCost.DependsOnStore(command)
+                && (await auth.AuthorizeAsync(options.Caller, Privilege.Run(command)) ?? CheckCompares(command))
+                    is { } fault)
             {
-                var (size, cost) = Measure(command);
+                return fault;
+            }
+
+            while (requestCost > 0)
+            {
+                var (size, cost, alarms) = Measure(command);
+
+                // Apply would reject it too, but only after it has taken space in the WAL. A retry must reach apply,
+                // which may have its result.
+                if (alarms.StopsPuts && options.RequestId.IsEmpty && IsShortage(alarms))
+                {
+                    return await auth.AuthorizeAsync(options.Caller, Privilege.Run(command)) ?? Failures.OfSize;
+                }
+
                 if (size + cost >= max)
                 {
                     if (await auth.AuthorizeAsync(options.Caller, Privilege.Run(command)) is { } denial)
@@ -57,6 +73,8 @@ internal sealed class StoreQuota(
                     return Failures.Of(RefusalReason.Overloaded);
                 }
             }
+
+            return 0;
         }
         catch (MemberRestartingException restarting)
         {
@@ -76,10 +94,20 @@ internal sealed class StoreQuota(
         }
     }
 
-    private (long Size, long Cost) Measure(Command command)
+    // Not an alarm that an operator disarms: the next put must then succeed even if this member has not applied that.
+    private static bool IsShortage(AlarmTable alarms) =>
+        alarms.Alarms.Any(alarm => alarm.Kind == AlarmKind.NoSpace && alarms.ClearsItself(alarm));
+
+    private Failure? CheckCompares(Command command)
     {
         using var view = member.OpenView();
-        return (view.Stats.KeptBytes, StoreCost.Of(command, view));
+        return CompareCost.IsTooHigh(command, view) ? ComparesTooMuch : null;
+    }
+
+    private (long Size, long Cost, AlarmTable Alarms) Measure(Command command)
+    {
+        using var view = member.OpenView();
+        return (view.Stats.KeptBytes, StoreCost.Of(command, view), view.Alarms);
     }
 
     // A write is released after it is applied, so it counts in the store's size or in the reservations, or in both.
