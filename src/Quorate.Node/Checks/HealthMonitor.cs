@@ -61,8 +61,8 @@ internal sealed class HealthMonitor(
     public void OnVitals(Vitals vitals)
     {
         var before = _heard.Find(known => known.Vitals.Member == vitals.Member).Vitals;
-        if ((before, vitals) is ({ IsShortOfRoom: false }, { IsShortOfRoom: true })
-            or ({ WantsCompaction: false }, { WantsCompaction: true }))
+        if (core.Leader == context.Self
+            && (vitals.WantsCompaction || (vitals.IsShortOfRoom && before is not { IsShortOfRoom: true })))
         {
             _extraTick = 0;
         }
@@ -79,7 +79,7 @@ internal sealed class HealthMonitor(
     {
         var now = context.Clock.Now;
         var isExtra = now < _nextTick;
-        var hasNews = now >= _extraTick || (Disk.IsShort && !_wasShortOfRoom) || Memory.HasGrown(state.Root.Stats);
+        var hasNews = now >= _extraTick || (Disk.IsShort && !_wasShortOfRoom) || Memory.HasChanged(state.Root.Stats);
         if ((isExtra && !hasNews) || state.FeatureLevel < AlarmTable.LevelOfAllKinds)
         {
             return;

@@ -27,7 +27,7 @@ internal sealed class MemoryMonitor(MemberOptions options, long? limitBytes, ILo
     // Less history than this share of the memory in use is not worth giving up.
     private const int HistoryShareMin = 10;
 
-    // Growth by this share of the alarm threshold is measured before the next round.
+    // A change by this share of the alarm threshold is measured before the next round.
     private const int GrowthShare = 16;
 
     // A state ends only this far below its threshold, so that it does not flap.
@@ -50,9 +50,9 @@ internal sealed class MemoryMonitor(MemberOptions options, long? limitBytes, ILo
     /// <summary>The result of the last round; null before the first, or without a limit. Any thread.</summary>
     public StoreMemory? Status => _status;
 
-    /// <summary>Whether the store has grown so much that it should be measured again now.</summary>
-    public bool HasGrown(StateMachineStats store) =>
-        limitBytes is { } limit && store.RecordBytes - _recordBytes > ComputeUsualAlarmBytes(limit) / GrowthShare;
+    /// <summary>Whether the store has grown or shrunk so much that it should be measured again now.</summary>
+    public bool HasChanged(StateMachineStats store) => limitBytes is { } limit
+        && Math.Abs(store.RecordBytes - _recordBytes) > ComputeUsualAlarmBytes(limit) / GrowthShare;
 
     /// <summary>Updates <see cref="IsShort"/>.</summary>
     /// <param name="store">The current size of the store.</param>
