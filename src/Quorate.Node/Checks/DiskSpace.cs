@@ -40,6 +40,7 @@ internal sealed class DiskSpace(
     private bool _isCheckpointing;
     private bool _isExhausted;
     private volatile bool _isShort;
+    private volatile bool _hasReserve = true;
 
     /// <summary>Whether the WAL is waiting for free space.</summary>
     public required Func<bool> IsWalStalled { get; init; }
@@ -49,6 +50,9 @@ internal sealed class DiskSpace(
 
     /// <summary>Whether free space is below the reserve once all accepted values are flushed. Any thread.</summary>
     public bool IsShort => _isShort;
+
+    /// <summary>Whether the reserve is free now, for a member that will flush nothing more. Any thread.</summary>
+    public bool HasReserve => _hasReserve;
 
     /// <summary>How much the member should give up.</summary>
     public DiskPressure Pressure { get; private set; }
@@ -132,6 +136,7 @@ internal sealed class DiskSpace(
         var reserve = disk.Reserve(_options.DiskReserveBytes);
         AvailableBytes = disk.FreeBytes + ballast;
         _headroomBytes = AvailableBytes - target - pending - reserve;
+        _hasReserve = disk.FreeBytes >= reserve;
         UpdateShortage(reserve);
         Pressure = isStalled || _isExhausted ? DiskPressure.Full
             : _isShort || _headroomBytes < UnflushedSegmentsMax * _segmentBytes ? DiskPressure.Low

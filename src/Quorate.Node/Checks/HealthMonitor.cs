@@ -110,7 +110,7 @@ internal sealed class HealthMonitor(
         {
             KeepAlarms(own, cluster, view, isExtra, proposals);
         }
-        else if (!_isRepairAsked && !own.IsShortOfRoom && cluster.AllowsRepair(core.Last))
+        else if (!_isRepairAsked && Disk.HasReserve && cluster.AllowsRepair(core.Last))
         {
             _isRepairAsked = true;
             RepairAllowed?.Invoke(_corruption);
