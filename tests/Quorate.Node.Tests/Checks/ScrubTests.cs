@@ -25,7 +25,8 @@ public sealed class ScrubTests : IDisposable
         _cluster.UntilLed();
         for (var key = 0; key < Keys; key++)
         {
-            _node.Propose(CommandCodec.ToBytes(new PutCommand(MeteredSteps.KeyOf(key), MeteredSteps.ValueOf(key, Bytes))));
+            _node.Propose(
+                CommandCodec.ToBytes(new PutCommand(MeteredSteps.KeyOf(key), MeteredSteps.ValueOf(key, Bytes))));
         }
 
         _cluster.Tick(20);
@@ -81,5 +82,6 @@ public sealed class ScrubTests : IDisposable
     }
 
     private void Damage(int key) => Assert.Contains(
-        Rot.FilesOf(_node, "snapshots", ".seg"), path => Rot.FlipFirst(_node.Files, path, MeteredSteps.ValueOf(key, 1)));
+        Rot.FilesOf(_node, "snapshots", ".seg"),
+        path => Rot.FlipFirst(_node.Files, path, MeteredSteps.ValueOf(key, 1)));
 }
