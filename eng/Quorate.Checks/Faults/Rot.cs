@@ -123,12 +123,12 @@ internal sealed class Rot(CheckContext context) : ICheck
         var writers = new Writers(origin, _connections, "write");
         writers.Start();
         await origin.WriteUntilTrimmedAsync(node, marked, Patience);
-        await writers.StopAsync();
 
-        // This ends with a checkpoint. Otherwise one may follow the next startup, and replace the damaged file.
-        var compact = context.Build.CommandLine("compact", "--physical", "--endpoints", node.Url);
-        await Checkout.RunAsync(compact[0], compact[1..]);
-        await origin.StopAllAsync();
+        // As long as the first WAL segment exists, the node can rebuild everything from the log.
+        await Cluster.WaitAsync("removal of the first WAL segment", Patience, () =>
+            node.FindFiles("wal/0000000000000001.wal").Count == 0);
+        await writers.StopAsync();
+        await StopAfterCheckpointAsync(origin);
 
         var rows = await Task.WhenAll(_cases
             .Where(static one => one.Kind.Pattern.StartsWith("snapshots", StringComparison.Ordinal))
@@ -151,6 +151,19 @@ internal sealed class Rot(CheckContext context) : ICheck
             lone.Flags = ["--snapshot-count", "2000"];
             return lone;
         }
+    }
+
+    // Otherwise a checkpoint may follow the next startup, and replace the damaged file.
+    private static async Task StopAfterCheckpointAsync(Cluster lone)
+    {
+        var node = lone.Nodes[0];
+        var applied = (await lone.Client.StatusAsync(node.Url))!.Applied;
+        await lone.StopAllAsync();
+        lone.Flags = ["--snapshot-count", "1"];
+        await lone.StartAllAsync();
+        await Cluster.WaitAsync("checkpoint", Patience, () =>
+            node.FindFiles("snapshots/*.snap").Any(root => Convert.ToInt64(root.Name[..16], 16) >= applied));
+        await lone.StopAllAsync();
     }
 
     private async Task<(string Result, bool IsGood)> DamageLoneAsync(
