@@ -9,6 +9,7 @@ internal sealed class AllChecks(CheckContext context) : ICheck
 
     // The short forms mostly wait for timers. The full forms have latency limits, so they need the whole machine.
     private readonly int _parallel = Math.Max(1, context.Number("--parallel", 1, whenShort: 2));
+    private readonly string[] _names = context.Parts([.. Commands.FaultChecks.Select(command => command.Name)]);
     private readonly string _old = context.Text("--old", "");
     private readonly TimeSpan _limit = TimeSpan.FromMinutes(context.Size(120, whenShort: 10));
     private int _passed, _failed, _skipped;
@@ -16,6 +17,7 @@ internal sealed class AllChecks(CheckContext context) : ICheck
     public async Task<bool> RunAsync()
     {
         var runs = from command in Commands.FaultChecks
+                   where _names.Contains(command.Name)
                    from options in VariantsOf(command)
                    select (Command: command, Options: options);
         await Parallel.ForEachAsync(
