@@ -67,9 +67,10 @@ internal sealed class KvCalls(
         Outcome<ApplyResult> outcome;
         try
         {
-            if (await ApplyPrefetch.RunAsync(reads, command, options) is { } unreadable)
+            var unavailable = await attempts.WaitUntilServingAsync(options);
+            if ((unavailable ?? await ApplyPrefetch.RunAsync(reads, command, options)) is { } error)
             {
-                return unreadable;
+                return error;
             }
 
             do
