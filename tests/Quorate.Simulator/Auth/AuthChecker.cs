@@ -15,9 +15,16 @@ internal sealed class AuthChecker(FaultTable table)
     private readonly SortedDictionary<string, SortedSet<string>> _roles = new(StringComparer.Ordinal);
     private readonly List<(UInt128 Token, string User)> _tokens = [];
     private readonly Dictionary<ulong, string> _states = [];
+    private readonly List<AuthState> _history = [AuthState.Empty];
     private ulong _authRevision = 1;
     private long _revision = 1;
     private bool _isEnabled;
+
+    /// <summary>The model at each committed index.</summary>
+    public IReadOnlyList<AuthState> History => _history;
+
+    /// <summary>Called with the key and value of a put that takes effect, and the state before it.</summary>
+    public Action<string, string, AuthState>? PutApplied { get; set; }
 
     /// <summary>A command was seen for the first time, on its way to a disk.</summary>
     public void EntrySeen(EntryId id, ReadOnlySpan<byte> payload)
@@ -31,12 +38,15 @@ internal sealed class AuthChecker(FaultTable table)
     /// <summary>The next entry of the log is committed.</summary>
     public void Committed(EntryId id)
     {
-        if (_seen.Remove(id, out var entry) && IsPermitted(entry.Head, entry.Command) && Apply(entry.Command))
+        var command = _seen.Remove(id, out var entry) && IsPermitted(entry.Head, entry.Command) ? entry.Command : null;
+        var isChanged = command is not null && Apply(command);
+        if (isChanged)
         {
             _authRevision++;
             table.Count(FaultKind.AuthChanged);
         }
 
+        Record(id.Index.Value, command, isChanged);
         _states[id.Index.Value] = Describe(
             (_revision, _isEnabled, _authRevision),
             _users.Select(user => (user.Key, user.Value.Created, user.Value.Password, user.Value.Roles.AsEnumerable())),
@@ -68,10 +78,30 @@ internal sealed class AuthChecker(FaultTable table)
         + $"roles {string.Concat(roles.Select(role => (role.Item1, string.Join('+', role.Item2))))} "
         + $"tokens {string.Concat(tokens)}";
 
+    private void Record(ulong index, Command? command, bool isChanged)
+    {
+        var state = _history[^1];
+        if (command is PutCommand put)
+        {
+            PutApplied?.Invoke(Text(put.Key), Text(put.Value), state);
+            state = state with { Values = state.Values.SetItem(Text(put.Key), Text(put.Value)) };
+        }
+        else if (isChanged || _isEnabled != state.IsEnabled)
+        {
+            var users = _users.ToDictionary(user => user.Key, user => (user.Value.Password, PrefixesOf(user.Value)));
+            state = new AuthState(_isEnabled, index, users, state.Values);
+        }
+
+        _history.Add(state);
+    }
+
+    private string[] PrefixesOf(User user) =>
+        user.Roles.Contains("root") ? [""] : [.. user.Roles.SelectMany(role => _roles[role])];
+
     private bool IsPermitted(CommandHead head, Command command) => !_isEnabled || command is AuthCommand.IssueToken
         || (_users.TryGetValue(head.Principal ?? "", out var user) && user.Password <= head.AuthRevision
             && user.Roles.Any(role => role == "root" || (command is PutCommand put
-                && _roles[role].Contains(Text(put.Key)))));
+                && _roles[role].Any(prefix => Text(put.Key).StartsWith(prefix, StringComparison.Ordinal)))));
 
     // Returns whether the auth revision increases.
     private bool Apply(Command command)

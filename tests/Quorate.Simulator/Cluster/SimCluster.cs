@@ -48,7 +48,7 @@ internal sealed class SimCluster : IDisposable
             FindOperation = Operations.Find,
             Leases = new LeaseChecker(_awake, History, Table),
             LeaseTimes = new LeaseTimeChecker(Events, History),
-            Auth = options.Workload.AuthClients > 0 ? new AuthChecker(Table) : null,
+            Auth = options.Workload.AuthClients + options.Workload.ServiceClients > 0 ? new AuthChecker(Table) : null,
         };
         Atlas = new FaultAtlas(this);
         for (var number = 0; number < Plan.Machines; number++)
@@ -77,6 +77,9 @@ internal sealed class SimCluster : IDisposable
         Transactions = new TxnClients(this, options.Workload.TransactionClients, _random.Fork("transactions"));
         _locks = new LockClients(this, options.Workload.LockClients, _random.Fork("locks"));
         _auth = new AuthClients(this, options.Workload.AuthClients, _random.Fork("auth"));
+        Services = options.Workload.ServiceClients > 0
+            ? new ServiceClients(this, options.Workload.ServiceClients, _random.Fork("services"))
+            : null;
         Network.RefusesAtEmptyAddresses = Plan.Has(FaultKind.ClusterMoved);
         _faults = new FaultDriver(this, _random.Fork("faults"), options.Workload);
     }
@@ -114,6 +117,9 @@ internal sealed class SimCluster : IDisposable
 
     /// <summary>Those who run transactions.</summary>
     public TxnClients Transactions { get; }
+
+    /// <summary>The clients of the service layer; null in workloads without them.</summary>
+    public ServiceClients? Services { get; }
 
     public List<SimNode> Nodes { get; } = [];
 
@@ -164,6 +170,7 @@ internal sealed class SimCluster : IDisposable
             Transactions.Begin();
             _locks.Begin();
             _auth.Begin();
+            Services?.Begin();
             IsFaulty = true;
             Traps.Begin();
             _faults.Begin();
@@ -188,6 +195,7 @@ internal sealed class SimCluster : IDisposable
             Transactions.RequireEnd(core);
             _locks.RequireProgress(core);
             RequireLiveness(core);
+            Services?.RequireService(MembersAmong(core));
             if (round == _options.Workload.Rounds - 1)
             {
                 _abandonedLeases.RequireEnd(core);

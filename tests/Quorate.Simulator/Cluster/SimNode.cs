@@ -87,6 +87,8 @@ internal sealed partial class SimNode : ISimHost, ISimLogDiskOwner, IDisposable
 
     public bool IsUp => Process is { IsAlive: true } && Member is not null;
 
+    public SimTime Time => _time;
+
     public long Now => _cluster.Events.Now;
 
     /// <summary>How often a process was started on it.</summary>
@@ -308,6 +310,7 @@ internal sealed partial class SimNode : ISimHost, ISimLogDiskOwner, IDisposable
         _cluster.DemandSynced(this);
         _hasStarted |= !IsForeign;
         member.FactHappened = fact => FactHappened(member, fact);
+        _cluster.Services?.OnStarted(this, _host!);
     }
 
     private void FactHappened(Member member, RaftFact fact)
@@ -460,6 +463,7 @@ internal sealed partial class SimNode : ISimHost, ISimLogDiskOwner, IDisposable
     {
         using var view = member.OpenView();
         Watched?.Applied(Number, view, mayDiffer: _cluster.Corrupter.HasStruck(this));
+        _cluster.Services?.Checker.OnApplied(this, view.Applied.Index);
     }
 
     // Whatever ends the process ends here: a crash of the seed's, a disk that failed, or a fault of ours.

@@ -35,6 +35,9 @@ internal sealed class Workload
     /// <summary>How many clients manage and use users and roles. If there are any, no other clients run.</summary>
     public int AuthClients { get; init; }
 
+    /// <summary>How many clients call the service layer. If there are any, no other clients run.</summary>
+    public int ServiceClients { get; init; }
+
     /// <summary>For how long faults strike.</summary>
     public int? FaultSeconds { get; init; }
 

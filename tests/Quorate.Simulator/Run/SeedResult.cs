@@ -40,7 +40,7 @@ internal sealed record SeedResult(
         }
 
         var operations = cluster.History.Completed + cluster.Transactions.History.Count
-            + cluster.Table[FaultKind.LockAcquired];
+            + cluster.Table[FaultKind.LockAcquired] + cluster.Table[FaultKind.CallServed];
         return new SeedResult(
             seed, operations, cluster.ElapsedUs, cluster.Hash, cluster.Table, checker,
             objection.Length == 0 ? "" : $"{objection}{Environment.NewLine}  {cluster.Plan}");

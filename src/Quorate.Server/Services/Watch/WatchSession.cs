@@ -97,7 +97,7 @@ internal sealed class WatchSession(
 
         // The hub must not be called during a delivery.
         _consumer!.Denied(watcher, denial);
-        ThreadPool.UnsafeQueueUserWorkItem(hub.Remove, watcher, preferLocal: false);
+        RemoveLater(watcher);
         return true;
     }
 
@@ -112,6 +112,8 @@ internal sealed class WatchSession(
         _consumer!.Unreadable(values.Report(cause));
 
     private static Privilege NeededFor(WatchQuery query) => Privilege.Read(query.Key, query.RangeEnd);
+
+    private void RemoveLater(Watcher watcher) => values.Scheduler.Queue(WorkKind.Brief, () => hub.Remove(watcher));
 
     private void Recheck(Watcher watcher)
     {

@@ -1,0 +1,27 @@
+using System.Collections.Immutable;
+
+namespace Quorate.Simulator;
+
+/// <summary>The model of <see cref="AuthChecker"/> at one log index.</summary>
+/// <param name="IsEnabled">Whether authentication is enabled.</param>
+/// <param name="ChangedAt">The index of the last change to this, to a user or to a role.</param>
+/// <param name="Users">The revision of each user's password, and its key prefixes. Root has the empty prefix.</param>
+/// <param name="Values">The store.</param>
+internal sealed record AuthState(
+    bool IsEnabled, ulong ChangedAt, Dictionary<string, (ulong Password, string[] Prefixes)> Users,
+    ImmutableDictionary<string, string> Values)
+{
+    public static AuthState Empty { get; } = new(IsEnabled: false, ChangedAt: 0, [], []);
+
+    /// <summary>Whether a client may read and write all keys that start with a prefix.</summary>
+    public bool Allows(Login login, string prefix) => !IsEnabled
+        || (Users.TryGetValue(login.User ?? "", out var user)
+            && (login.Token is null || login.Password == user.Password)
+            && user.Prefixes.Any(granted => prefix.StartsWith(granted, StringComparison.Ordinal)));
+}
+
+/// <summary>What a client presents.</summary>
+/// <param name="User">Its user; null if it is anonymous.</param>
+/// <param name="Token">Its token; null if it has a certificate.</param>
+/// <param name="Password">The revision of the password that the token was issued for.</param>
+internal sealed record Login(string? User, string? Token = null, ulong Password = 0);

@@ -1,0 +1,76 @@
+using Quorate.Node;
+using Quorate.Raft;
+
+namespace Quorate.Simulator;
+
+/// <summary>
+/// Checks what the service layer grants against the model. A write needs valid credentials at its own log index. A read
+/// must be both permitted and correct at one index that its member has applied, and that is not before the member
+/// joined, before a change of users that it has ever applied or, if linearizable, before the request.
+/// </summary>
+internal sealed class AccessChecker
+{
+    private readonly AuthChecker _model;
+    private readonly Dictionary<(NodeId, UInt128), ulong> _floors = [];
+    private readonly Dictionary<int, (NodeId, UInt128)> _identities = [];
+    private readonly Dictionary<string, Login> _writers = [];
+    private ulong _appliedAnywhere;
+
+    public AccessChecker(AuthChecker model)
+    {
+        _model = model;
+        model.PutApplied = (key, value, state) =>
+            Require(state.Allows(_writers[value], key), $"{_writers[value]} wrote {key} at {model.History.Count}");
+    }
+
+    /// <summary>A member has started, for the first time or again.</summary>
+    public void OnStarted(SimNode node, Member member)
+    {
+        // A sole voter has nobody to catch up with.
+        var identity = _identities[node.Number] = (member.Self, member.Status().DirectoryId);
+        _floors.TryAdd(identity, member.Raft.Config.Voters.Length == 1 ? 0 : Math.Max(1, _appliedAnywhere));
+    }
+
+    /// <summary>A member has applied the log up to an index.</summary>
+    public void OnApplied(SimNode node, ulong index)
+    {
+        var identity = _identities[node.Number];
+        _floors[identity] = Math.Max(_floors[identity], _model.History[(int)index].ChangedAt);
+        _appliedAnywhere = Math.Max(_appliedAnywhere, index);
+    }
+
+    /// <summary>A unique value that identifies the sender of a put.</summary>
+    public string NewValue(Login login)
+    {
+        var value = $"v{_writers.Count}";
+        _writers.Add(value, login);
+        return value;
+    }
+
+    /// <summary>The least index that a read which starts now may use. No index will do at a removed member.</summary>
+    public ulong FloorOf(SimServer server, bool isLinearizable) => server.Host.Member.NodeState == NodeState.Removed
+        ? ulong.MaxValue
+        : Math.Max(_floors[_identities[server.Node.Number]], isLinearizable ? _appliedAnywhere : 0);
+
+    /// <summary>A read has succeeded.</summary>
+    public void CheckRead(SimServer server, ulong floor, Func<AuthState, bool> explains, string what)
+    {
+        var index = floor;
+        while (index <= server.Applied && !explains(_model.History[(int)index]))
+        {
+            index++;
+        }
+
+        Require(
+            index <= server.Applied,
+            $"n{server.Node.Number + 1} served {what}, which no index from {floor} to {server.Applied} explains");
+    }
+
+    private static void Require(bool holds, string otherwise)
+    {
+        if (!holds)
+        {
+            throw new CheckerException("Access", otherwise);
+        }
+    }
+}
