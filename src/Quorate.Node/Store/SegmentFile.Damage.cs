@@ -90,7 +90,7 @@ internal sealed partial class SegmentFile
         LazyInitializer.EnsureInitialized(ref _faults, () => new SegmentFaults(id, file.Path));
 
     // Reads again block by block after an error, so that a bad block costs only the values that are in it.
-    private int ReadUpToBadBlock(IFile source, long offset, Span<byte> target)
+    private int ReadUpToBadBlock(long offset, Span<byte> target)
     {
         var done = 0;
         try
@@ -98,7 +98,7 @@ internal sealed partial class SegmentFile
             for (var read = -1; read != 0 && done < target.Length; done += read)
             {
                 var length = Math.Min(target.Length - done, BlockBytes - (int)((offset + done) % BlockBytes));
-                read = source.Read(offset + done, target.Slice(done, length));
+                read = file.Read(offset + done, target.Slice(done, length));
             }
         }
         catch (StorageException fault)

@@ -65,9 +65,14 @@ internal sealed partial class SegmentFile(SegmentStore store, ulong id, IFile fi
         {
             return file.Read(offset, target);
         }
-        catch (StorageException fault) when (fault is not DamageException)
+        catch (ReopenException fault)
         {
-            return ReadUpToBadBlock(file, offset, target);
+            // The process may be out of descriptors, which is not damage.
+            throw new DamageException(file.Path, offset, $"it cannot be opened ({fault.Message})", fault);
+        }
+        catch (StorageException)
+        {
+            return ReadUpToBadBlock(offset, target);
         }
     }
 

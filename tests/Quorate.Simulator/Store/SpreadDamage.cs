@@ -1,5 +1,6 @@
 using Quorate.Mvcc;
 using Quorate.Node;
+using Quorate.Storage;
 
 namespace Quorate.Simulator;
 
@@ -117,12 +118,19 @@ internal sealed class SpreadDamage(SimCluster cluster, SimRandom random)
         using var versions = new VersionCursor(view, revision: 0, isScan: true);
         while (versions.MoveNext())
         {
-            var isCorrect = false;
-            var isRead = node.TryRead(view.Root, () => isCorrect = versions.Id.Matches(versions.Read()));
-            if (lost.Contains(versions.Id) ? isRead : !isCorrect)
+            try
             {
-                throw new CheckerException(
-                    "Repair", $"node {node.Number} {(isRead ? "misreads" : "cannot read")} {versions.Id}");
+                if (!versions.Id.Matches(versions.Read()))
+                {
+                    throw new CheckerException("Repair", $"node {node.Number} returns wrong bytes for {versions.Id}");
+                }
+            }
+            catch (DamageException damage)
+            {
+                if (!lost.Contains(versions.Id))
+                {
+                    throw new CheckerException("Repair", $"node {node.Number} fails a read: {damage.What}");
+                }
             }
         }
     }
