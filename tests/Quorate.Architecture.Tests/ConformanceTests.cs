@@ -48,6 +48,6 @@ public sealed partial class ConformanceTests
     [GeneratedRegex(@"^public .*class (?<name>\w+Tests)\b", RegexOptions.Multiline)]
     private static partial Regex TestClass();
 
-    [GeneratedRegex(@"\[(Fact|Theory)\](\s*\[[^\n]*\])*\s*public [\w<>]+( \w+)? (?<name>\w+)\(")]
+    [GeneratedRegex(@"\[(Fact|Theory)(Needing\(.*\))?\](\s*\[[^\n]*\])*\s*public [\w<>]+( \w+)? (?<name>\w+)\(")]
     private static partial Regex TestMethod();
 }
