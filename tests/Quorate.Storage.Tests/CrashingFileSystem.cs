@@ -13,9 +13,12 @@ public sealed class CrashingFileSystem : IFileSystem
 {
     public const int Sector = 512;
 
+    private static readonly Comparer<string> Order =
+        Comparer<string>.Create(static (one, other) => string.CompareOrdinal(Slashes(one), Slashes(other)));
+
     private readonly HashSet<string> _locks = [];
-    private SortedDictionary<string, MemoryFile> _names = new(StringComparer.Ordinal);
-    private readonly SortedDictionary<string, MemoryFile> _durableNames = new(StringComparer.Ordinal);
+    private SortedDictionary<string, MemoryFile> _names = new(Order);
+    private readonly SortedDictionary<string, MemoryFile> _durableNames = new(Order);
 
     /// <summary>Bytes that files may take together.</summary>
     public long Room { get; set; } = long.MaxValue;
@@ -32,7 +35,10 @@ public sealed class CrashingFileSystem : IFileSystem
     /// <summary>Reads of this file fail.</summary>
     public string? Unreadable { get; set; }
 
-    public IEnumerable<string> Paths => _names.Keys;
+    public IEnumerable<string> Paths => _names.Keys.Select(Slashes);
+
+    /// <summary>A path or message with forward slashes, as the tests write them on every system.</summary>
+    public static string Slashes(string path) => path.Replace(Path.DirectorySeparatorChar, '/');
 
     public void CreateDirectory(string path)
     {
@@ -42,8 +48,8 @@ public sealed class CrashingFileSystem : IFileSystem
 
     public IReadOnlyList<string> List(string directory)
     {
-        var prefix = directory + "/";
-        return _names.Keys
+        var prefix = Slashes(directory) + "/";
+        return Paths
             .Where(path => path.StartsWith(prefix, StringComparison.Ordinal))
             .Select(path => path[prefix.Length..].Split('/')[0])
             .Distinct()
@@ -61,12 +67,12 @@ public sealed class CrashingFileSystem : IFileSystem
 
         var file = new MemoryFile();
         _names[path] = file;
-        return new Handle(this, path, file);
+        return new Handle(this, Slashes(path), file);
     }
 
     public IFile Open(string path, bool writable) =>
         _names.TryGetValue(path, out var file)
-            ? new Handle(this, path, file)
+            ? new Handle(this, Slashes(path), file)
             : throw new StorageException(path, $"{path} is not there", inner: null);
 
     public void Rename(string from, string to)
@@ -105,7 +111,7 @@ public sealed class CrashingFileSystem : IFileSystem
             _durableNames[name] = file;
         }
 
-        bool IsInside(string name) => Path.GetDirectoryName(name) == path;
+        bool IsInside(string name) => Order.Compare(Path.GetDirectoryName(name), path) == 0;
     }
 
     public IDisposable? TryLock(string path) => _locks.Add(path) ? new LockHandle(this, path) : null;
@@ -122,7 +128,7 @@ public sealed class CrashingFileSystem : IFileSystem
 
     private void Crash(Action<MemoryFile> crash)
     {
-        _names = new SortedDictionary<string, MemoryFile>(_durableNames, StringComparer.Ordinal);
+        _names = new SortedDictionary<string, MemoryFile>(_durableNames, Order);
         foreach (var file in _names.Values.Distinct())
         {
             crash(file);

@@ -7,9 +7,9 @@ namespace Quorate.Storage;
 public sealed class MemoryFileSystem : IFileSystem
 {
     private readonly Lock _gate = new();
-    private readonly SortedSet<string> _directories = new(StringComparer.Ordinal);
-    private readonly SortedDictionary<string, MemoryFile> _files = new(StringComparer.Ordinal);
-    private readonly HashSet<string> _locked = new(StringComparer.Ordinal);
+    private readonly SortedSet<string> _directories = new(PathOrder.Comparer);
+    private readonly SortedDictionary<string, MemoryFile> _files = new(PathOrder.Comparer);
+    private readonly SortedSet<string> _locked = new(PathOrder.Comparer);
 
     /// <summary>Bytes of memory that the files take.</summary>
     public long Bytes
@@ -140,7 +140,7 @@ public sealed class MemoryFileSystem : IFileSystem
     }
 
     private static IEnumerable<string> NamesIn(IEnumerable<string> paths, string directory) => paths
-        .Where(path => Path.GetDirectoryName(path) == directory)
+        .Where(path => PathOrder.IsDirectlyIn(path, directory))
         .Select(path => Path.GetFileName(path));
 
     private static StorageException Missing(string path) => new(path, $"{path} does not exist.", inner: null);

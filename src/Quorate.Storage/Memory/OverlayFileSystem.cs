@@ -8,9 +8,9 @@ public sealed class OverlayFileSystem(IFileSystem below) : IFileSystem
 {
     private const int CopyBytes = 1024 * 1024;
 
-    private readonly SortedDictionary<string, MemoryFile> _changed = new(StringComparer.Ordinal);
-    private readonly SortedSet<string> _made = new(StringComparer.Ordinal);
-    private readonly HashSet<string> _removed = new(StringComparer.Ordinal);
+    private readonly SortedDictionary<string, MemoryFile> _changed = new(PathOrder.Comparer);
+    private readonly SortedSet<string> _made = new(PathOrder.Comparer);
+    private readonly SortedSet<string> _removed = new(PathOrder.Comparer);
 
     /// <inheritdoc/>
     public void CreateDirectory(string path)
@@ -29,7 +29,7 @@ public sealed class OverlayFileSystem(IFileSystem below) : IFileSystem
     public IReadOnlyList<string> List(string directory)
     {
         var names = new SortedSet<string>(
-            _changed.Keys.Concat(_made).Where(path => Path.GetDirectoryName(path) == directory)
+            _changed.Keys.Concat(_made).Where(path => PathOrder.IsDirectlyIn(path, directory))
                 .Select(path => Path.GetFileName(path)),
             StringComparer.Ordinal);
         if (!_made.Contains(directory))

@@ -12,7 +12,7 @@ namespace Quorate.Storage;
 /// <item>Linux: <c>fsync</c>, or <c>fdatasync</c>, which does not wait for the journal when only timestamps
 /// changed.</item>
 /// <item>macOS: <c>F_FULLFSYNC</c>, because <c>fsync</c> does not flush the drive's cache there.</item>
-/// <item>Windows: <c>FlushFileBuffers</c>. NTFS journals names, and a directory cannot be flushed.</item>
+/// <item>Windows: <c>FlushFileBuffers</c>, which needs write access to a directory too.</item>
 /// </list>
 /// Every method throws <see cref="IOException"/> on failure. On Unix its <see cref="Exception.HResult"/> is the errno.
 /// </summary>
@@ -24,11 +24,16 @@ internal static partial class DiskSync
     private const int FullSyncMac = 51;
     private const int Interrupted = 4;
     private const int InvalidArgument = 22;
+    private const int NoDevice = 19;
+    private const int NoSuchControl = 25;
     private const int NotSupportedMac = 45;
+    private const uint GenericWrite = 0x4000_0000;
+    private const uint BackupSemantics = 0x200_0000;
     private const int InvalidFunctionWindows = unchecked((int)0x8007_0001);
 
     /// <summary>Whether the error means that this kind of file cannot be synced at all, such as a device.</summary>
-    public static bool IsUnsupported(IOException fault) => fault.HResult is InvalidArgument or InvalidFunctionWindows;
+    public static bool IsUnsupported(IOException fault) => fault.HResult is InvalidArgument or InvalidFunctionWindows
+        || (OperatingSystem.IsMacOS() && fault.HResult is NotSupportedMac);
 
     /// <summary>Writes the buffer of a stream to its file, and syncs the file.</summary>
     public static void File(FileStream file)
@@ -57,6 +62,7 @@ internal static partial class DiskSync
     {
         if (OperatingSystem.IsWindows())
         {
+            DirectoryOnWindows(path);
             return;
         }
 
@@ -71,13 +77,42 @@ internal static partial class DiskSync
         Sync(handle);
     }
 
+    /// <summary>Opens a file or directory with access rights that .NET does not offer. It may be invalid.</summary>
+    public static SafeFileHandle OpenOnWindows(string path, uint access)
+    {
+        // The prefix lifts the limit of 260 characters.
+        var full = Path.GetFullPath(path);
+        return CreateFile(
+            full.StartsWith(@"\\", StringComparison.Ordinal) ? full : $@"\\?\{full}", access,
+            FileShare.ReadWrite | FileShare.Delete, security: 0, FileMode.Open, BackupSemantics, template: 0);
+    }
+
+    // Network shares cannot flush a directory, and a parent directory may be read-only or held by another program.
+    private static void DirectoryOnWindows(string path)
+    {
+        const int invalidFunction = 1, accessDenied = 5, inUse = 32, notSupported = 50, invalidParameter = 87;
+        using var handle = OpenOnWindows(path, GenericWrite);
+        if ((handle.IsInvalid || !FlushFileBuffers(handle)) && Marshal.GetLastPInvokeError()
+            is not (invalidFunction or accessDenied or inUse or notSupported or invalidParameter))
+        {
+            throw LastWindowsError();
+        }
+    }
+
+    // Formatting the message may overwrite the last error, so the code is read first.
+    private static IOException LastWindowsError()
+    {
+        var code = Marshal.GetHRForLastWin32Error();
+        return new IOException(Marshal.GetLastPInvokeErrorMessage(), code);
+    }
+
     private static void Sync(SafeFileHandle file)
     {
         if (OperatingSystem.IsWindows())
         {
             if (!FlushFileBuffers(file))
             {
-                throw new IOException(Marshal.GetLastPInvokeErrorMessage(), Marshal.GetHRForLastWin32Error());
+                throw LastWindowsError();
             }
         }
         else if (!OperatingSystem.IsMacOS() || !TryFullSync(file))
@@ -89,13 +124,13 @@ internal static partial class DiskSync
         }
     }
 
-    // False on a file system without F_FULLFSYNC, such as SMB. An I/O error must not fall back to fsync, which would
-    // then succeed.
+    // False on a file system without F_FULLFSYNC, such as SMB, exFAT or FUSE; each has its own errno for that. An I/O
+    // error must not fall back to fsync, which would then succeed.
     private static bool TryFullSync(SafeFileHandle file)
     {
         while (FileControl(file, FullSyncMac) < 0)
         {
-            if (Marshal.GetLastPInvokeError() == NotSupportedMac)
+            if (Marshal.GetLastPInvokeError() is NotSupportedMac or NoSuchControl or InvalidArgument or NoDevice)
             {
                 return false;
             }
@@ -127,6 +162,11 @@ internal static partial class DiskSync
 
     [LibraryImport("libc", EntryPoint = "fcntl", SetLastError = true)]
     private static partial int FileControl(SafeFileHandle file, int command);
+
+    [LibraryImport(
+        "kernel32.dll", EntryPoint = "CreateFileW", SetLastError = true, StringMarshalling = StringMarshalling.Utf16)]
+    private static partial SafeFileHandle CreateFile(
+        string path, uint access, FileShare share, nint security, FileMode mode, uint flags, nint template);
 
     [LibraryImport("kernel32.dll", SetLastError = true)]
     [return: MarshalAs(UnmanagedType.Bool)]

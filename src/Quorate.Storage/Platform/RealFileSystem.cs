@@ -58,7 +58,7 @@ public sealed class RealFileSystem : IFileSystem
 
     /// <inheritdoc/>
     public void Rename(string from, string to) =>
-        SystemFault.Guard(from, "rename", () => File.Move(from, to, overwrite: true));
+        SystemFault.Guard(from, "rename", () => FileRename.Replace(from, to));
 
     /// <inheritdoc/>
     public void Delete(string path) => SystemFault.Guard(path, "delete", () => File.Delete(path));

@@ -10,6 +10,7 @@ internal static class SystemFault
     private const int WindowsError = unchecked((int)0x8007_0000);
     private const int DiskFullWindows = WindowsError | 112;
     private const int HandleDiskFullWindows = WindowsError | 39;
+    private const int QuotaWindows = WindowsError | 1295;
     private const int WouldBlockLinux = 11;
     private const int WouldBlockMac = 35;
     private const int SharingWindows = WindowsError | 32;
@@ -18,7 +19,7 @@ internal static class SystemFault
     /// <summary>Whether the fault means that there is no room; only these may be waited out.</summary>
     public static bool IsDiskFull(IOException fault, SystemKind system) => system switch
     {
-        SystemKind.Windows => fault.HResult is DiskFullWindows or HandleDiskFullWindows,
+        SystemKind.Windows => fault.HResult is DiskFullWindows or HandleDiskFullWindows or QuotaWindows,
         SystemKind.MacOS => fault.HResult is NoSpaceUnix or QuotaMac,
         _ => fault.HResult is NoSpaceUnix or QuotaLinux,
     };
