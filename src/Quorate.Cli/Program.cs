@@ -10,6 +10,7 @@ internal static class Program
     {
         ProcessSetup.EnableSigint(args);
         DescriptorLimit.Raise();
+        using var console = OperatingSystem.IsWindows() ? new WindowsConsole() : null;
         var context = CliContext.OfThisProcess();
         if (ProcessSetup.FindInvalidArgument(args) is not { } invalid)
         {

@@ -48,7 +48,7 @@ public sealed class LogFormatTests
 
     private static string Write<T>(ConsoleFormatter formatter, T state, string message, Exception? exception = null)
     {
-        var output = new StringWriter();
+        var output = new StringWriter { NewLine = "\n" };
         var entry = new LogEntry<T>(LogLevel.Information, "Quorate.Node", default, state, exception, (_, _) => message);
         formatter.Write(in entry, scopeProvider: null, output);
         return output.ToString();

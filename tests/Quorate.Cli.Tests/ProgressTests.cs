@@ -8,8 +8,8 @@ namespace Quorate.Cli.Tests;
 public sealed class ProgressTests
 {
     private const long MiB = 1024 * 1024;
-    private readonly StringWriter _out = new();
-    private readonly StringWriter _error = new();
+    private readonly StringWriter _out = new() { NewLine = "\n" };
+    private readonly StringWriter _error = new() { NewLine = "\n" };
     private readonly Clock _clock = new();
 
     [Theory]

@@ -62,7 +62,7 @@ public sealed class ScreenTests
     public void Dev_prints_lines_into_a_pipe()
     {
         var plan = new DevPlan("/tmp/quorate-dev-Xy12ab", portBase: null);
-        var output = new StringWriter();
+        var output = new StringWriter { NewLine = "\n" };
         using var front = new PlainFront(output);
 
         output.WriteLine(DevText.Begins(plan));
@@ -110,7 +110,7 @@ public sealed class ScreenTests
 
     private static string Paint(int columns, int rows, string noColor)
     {
-        var output = new StringWriter();
+        var output = new StringWriter { NewLine = "\n" };
         var plan = new DevPlan("/tmp/quorate-dev-Xy12ab", portBase: null);
         using var painter = new TerminalPainter(new CliContext
         {

@@ -10,6 +10,7 @@ internal static partial class Posix
     public const int Sigkill = 9;
     public const int Sigterm = 15;
     private const int PrSetPdeathsig = 1;
+    private const short PollWritable = 0x4;
     private const short PollErrorOrHangUp = 0x8 | 0x10;
 
     // Linux and the BSDs, including macOS, number these two differently.
@@ -32,7 +33,8 @@ internal static partial class Posix
     [UnsupportedOSPlatform("windows")]
     public static bool IsOutputClosed()
     {
-        var output = new PollEntry(Descriptor: 1, Wanted: 0, Found: 0);
+        // macOS reports a hang-up only if some event is requested.
+        var output = new PollEntry(Descriptor: 1, Wanted: PollWritable, Found: 0);
         return Poll(ref output, count: 1, timeoutMs: 0) > 0 && (output.Found & PollErrorOrHangUp) != 0;
     }
 

@@ -5,7 +5,11 @@ namespace Quorate.Cli.Common;
 /// <summary>Turns SIGINT, SIGTERM and SIGHUP into a call, instead of the end of the process.</summary>
 internal sealed class StopSignals : IDisposable
 {
-    private static readonly PosixSignal[] Signals = [PosixSignal.SIGINT, PosixSignal.SIGTERM, PosixSignal.SIGHUP];
+    // On Windows SIGQUIT is Ctrl-Break, the only signal that a supervisor can send to a single process group.
+    private static readonly PosixSignal[] Signals = OperatingSystem.IsWindows()
+        ? [PosixSignal.SIGINT, PosixSignal.SIGTERM, PosixSignal.SIGHUP, PosixSignal.SIGQUIT]
+        : [PosixSignal.SIGINT, PosixSignal.SIGTERM, PosixSignal.SIGHUP];
+
     private readonly PosixSignalRegistration[] _registrations;
     private volatile string? _first;
 

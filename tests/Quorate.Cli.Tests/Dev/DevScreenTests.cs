@@ -61,7 +61,7 @@ public sealed class DevScreenTests
     [Fact]
     public void The_last_character_of_a_full_line_is_not_erased()
     {
-        var output = new StringWriter();
+        var output = new StringWriter { NewLine = "\n" };
         using var painter = new TerminalPainter(new CliContext
         {
             Out = output,

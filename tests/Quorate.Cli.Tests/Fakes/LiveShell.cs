@@ -22,7 +22,7 @@ internal sealed class LiveShell : IAsyncDisposable
     private LiveShell(RealNode node, string? variable)
     {
         IsTerminal = variable is not null;
-        var text = TextWriter.Synchronized(new StreamWriter(_output) { AutoFlush = true });
+        var text = TextWriter.Synchronized(new StreamWriter(_output) { AutoFlush = true, NewLine = "\n" });
         var context = new CliContext
         {
             Out = text,

@@ -43,8 +43,8 @@ internal sealed record TestRun(int ExitCode, string Out, string Error)
         params string[] environment)
     {
         var raw = new MemoryStream();
-        var text = new StreamWriter(raw, new UTF8Encoding(encoderShouldEmitUTF8Identifier: false)) { AutoFlush = true };
-        var error = new StringWriter();
+        var text = new StreamWriter(raw) { AutoFlush = true, NewLine = "\n" };
+        var error = new StringWriter { NewLine = "\n" };
         var context = new CliContext
         {
             Out = text,

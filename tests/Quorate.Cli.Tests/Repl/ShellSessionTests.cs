@@ -153,7 +153,7 @@ public sealed class ShellSessionTests(RealNode node) : IClassFixture<RealNode>, 
     [InlineData(false)]
     public async Task Every_help_fits_80_columns_and_its_examples_can_be_read(bool isKvMode)
     {
-        var help = new StringWriter();
+        var help = new StringWriter { NewLine = "\n" };
         var around = CliContext.OfThisProcess() with { Out = help, OutputIsTerminal = false };
         await using var call = new ClientCall(new ConnectionOptions { Endpoints = ["localhost:1"] }, around);
         await using var session = new ReplSession(

@@ -6,7 +6,7 @@ namespace Quorate.Cli.Tests.Typing;
 
 public sealed class LinePainterTests
 {
-    private readonly StringWriter _output = new();
+    private readonly StringWriter _output = new() { NewLine = "\n" };
     private readonly LinePainter _painter;
 
     public LinePainterTests() => _painter = new LinePainter(new CliContext
