@@ -236,21 +236,19 @@ public sealed class ReadView : IDisposable
     }
 
     /// <summary>Copies of all versions that compaction has not given up, oldest first.</summary>
-    public IEnumerable<KeyVersion> ReadVersions()
+    public IEnumerable<KeyVersion> ReadVersions() =>
+        ReadVersions(static (_, _) => true).Select(static one => one.Version);
+
+    /// <summary>The same versions with the lengths of their values instead of the values. It reads no file.</summary>
+    internal IEnumerable<(KeyVersion Version, int ValueLength)> ReadVersionLengths() =>
+        ReadVersions(static (_, _) => false);
+
+    /// <summary>The same versions, with only the values that are selected by revision and sub-revision.</summary>
+    internal IEnumerable<(KeyVersion Version, int ValueLength)> ReadVersions(Func<long, uint, bool> readsValue)
     {
         var scan = new RecordScan(WholeRoot().Records);
         using var values = ValueReader.ForScan(Root.Segments);
-        while (NextKept(ref scan, values) is var (version, _))
-        {
-            yield return version;
-        }
-    }
-
-    /// <summary>The same versions with the lengths of their values instead of the values. It reads no file.</summary>
-    internal IEnumerable<(KeyVersion Version, int ValueLength)> ReadVersionLengths()
-    {
-        var scan = new RecordScan(WholeRoot().Records);
-        while (NextKept(ref scan, values: null) is { } version)
+        while (NextKept(ref scan, values, readsValue) is { } version)
         {
             yield return version;
         }
@@ -262,14 +260,15 @@ public sealed class ReadView : IDisposable
         return Root;
     }
 
-    private unsafe (KeyVersion, int)? NextKept(ref RecordScan scan, ValueReader? values)
+    private unsafe (KeyVersion, int)? NextKept(ref RecordScan scan, ValueReader values, Func<long, uint, bool> reads)
     {
         var compact = CompactRevision.Value;
         while (scan.Next() is var record && record is not null)
         {
             if (Record.IsKept(record, compact))
             {
-                var kv = (values is null ? Record.Show(record, []) : values.Show(record)).ToKeyValue();
+                var value = reads(record->ModRevision, record->SubRevision) ? values.Read(record) : [];
+                var kv = Record.Show(record, value).ToKeyValue();
                 return (new KeyVersion(kv, record->SubRevision, record->IsTombstone), record->ValueLength);
             }
         }

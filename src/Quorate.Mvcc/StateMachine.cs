@@ -262,6 +262,14 @@ public sealed class StateMachine : IDisposable
         Publish();
     }
 
+    /// <summary>Changes the fields of the state without a log entry. Only for a stopped node's damaged data.</summary>
+    internal void Amend(Func<MetaRow, MetaRow> change)
+    {
+        _table.BeginBatch(NextBatch);
+        _batch.Restore(change(MetaRow.Of(_board.Current)), _batch.Tables);
+        Publish();
+    }
+
     /// <summary>A stand-in with everything but the keys; see <see cref="StoreRoot.IsUnloaded"/>.</summary>
     internal StateMachine WithoutKeys()
     {

@@ -45,8 +45,9 @@ public sealed class DamageException : StorageException
     public string What { get; }
 
     private const string Advice =
-        "Keep the directory for inspection, check the disk, and add this node back as a new member with an empty data "
-            + "directory (`quorate reset` clears one whose identity file is intact). Do not delete individual files.";
+        "Keep the data directory: it may hold the only copy. With the node stopped, `quorate db verify DIR` lists the "
+        + "damage, and `quorate db salvage DIR FILE` saves everything readable. If the other members have a healthy "
+        + "quorum, you can instead add this node back as a new member with a new data directory.";
 }
 
 /// <summary>

@@ -42,7 +42,8 @@ internal sealed class OpenedDirectories : IDisposable
 
     /// <summary>Looks into all of them and judges whether the first is the one to go on from.</summary>
     /// <exception cref="RecoveryRefusedException">It is not.</exception>
-    public RecoveryPlan Judge() => RecoveryPlan.Judge(DirectorySurvey.Read(Own), [.. _all.Skip(1).Select(ReadOther)]);
+    public RecoveryPlan Judge() =>
+        RecoveryPlan.Judge(DirectorySurvey.Read(Own, verifiesSegments: false), [.. _all.Skip(1).Select(ReadOther)]);
 
     public void Dispose() => _all.ForEach(directory => directory.Dispose());
 
@@ -50,7 +51,7 @@ internal sealed class OpenedDirectories : IDisposable
     {
         try
         {
-            return DirectorySurvey.Read(directory);
+            return DirectorySurvey.Read(directory, verifiesSegments: false);
         }
         catch (DamageException e)
         {

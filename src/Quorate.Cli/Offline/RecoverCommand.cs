@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Quorate.Cli.Common;
+using Quorate.Cli.Offline.Salvage;
 using Quorate.Node;
 using Quorate.Server;
 using Quorate.Storage;
@@ -33,6 +34,7 @@ internal static class RecoverCommand
                 OfflineCommand.FullPath(parsed.GetRequiredValue(path), context),
                 [.. parsed.GetRequiredValue(survey).Select(other => OfflineCommand.FullPath(other, context))]);
             var plan = directories.Judge();
+            using var state = DamagedSurvivor.Load(plan);
             if (!parsed.GetValue(json))
             {
                 RecoverReport.PrintPlan(context.Out, plan);
@@ -40,8 +42,8 @@ internal static class RecoverCommand
             }
 
             var cluster = QuorumRecovery.Run(
-                directories.Own, plan, new CryptoRandom(), TimeProvider.System.GetUtcNow(), CliVersion.Number,
-                new WalOptions());
+                directories.Own, plan, state.Machine, new CryptoRandom(), TimeProvider.System.GetUtcNow(),
+                CliVersion.Number, new WalOptions());
             if (parsed.GetValue(json))
             {
                 context.Out.WriteLine(RecoverJson.Of(plan, cluster));

@@ -38,11 +38,11 @@ internal static class RecoverReport
         var who = TablePrinter.Printable($"{cluster.Identity}");
         output.WriteLine($"done: {who}, {cluster.Keys} keys, revision {cluster.Revision}.");
         output.WriteLine(
-            "Start the node with its usual flags. To bring the other nodes back, run \"quorate reset\" on their data "
-            + "directories, then add them as new members.");
+            "Start the node with its usual flags. Keep the other nodes' data directories, which may hold later "
+            + "writes: start those nodes with new ones, then add them as new members.");
         output.WriteLine(
-            $"The previous data is still in {plan.Own.Path}. Once the cluster is healthy, delete the file "
-            + "identity-before-recovery there; the next startup then reclaims the space.");
+            $"The previous data is still in {plan.Own.Path}. Once the cluster is healthy and backed up, delete "
+            + "the file identity-before-recovery there; the next startup then reclaims the space.");
     }
 
     private static void Print(TextWriter output, DirectorySurvey survey)

@@ -50,6 +50,9 @@ internal static class ResetReport
             .. survey.Segments.Count > 0 ? [$"segments   {Segments(survey)}"] : Array.Empty<string>(),
             .. survey.Warnings.Select(static warning => $"warning    {TablePrinter.Printable(warning)}"),
             $"members    {Members(survey.Roster)}",
+            .. survey.Roster.Members.Count == 1
+                ? ["warning    no other member has this data; `quorate db salvage DIR FILE` saves a backup"]
+                : Array.Empty<string>(),
         ];
     }
 

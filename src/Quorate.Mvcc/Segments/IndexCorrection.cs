@@ -1,20 +1,20 @@
+using Quorate.Storage;
+
 namespace Quorate.Mvcc;
 
 /// <summary>Corrects one flipped bit in the index of a segment; see docs/adr/0043-value-repair.md.</summary>
 internal static class IndexCorrection
 {
-    private const uint Polynomial = 0x82F63B78;
-
     /// <summary>Corrects an index in place, if one bit explains its checksum and the result is well formed.</summary>
     public static bool TryCorrect(SegmentInfo info, Span<byte> index)
     {
         if (index.Length != info.IndexBytes
-            || FindBit(StateFormat.Checksum(0, index) ^ info.IndexChecksum, index.Length) is not { } bit)
+            || Crc32CErrors.Find(index.Length, StateFormat.Checksum(0, index) ^ info.IndexChecksum)
+                .FindAll(static error => byte.IsPow2(error.Bits)) is not [var (at, mask)])
         {
             return false;
         }
 
-        var (at, mask) = ((int)(bit >> 3), (byte)(1 << (int)(bit & 7)));
         index[at] ^= mask;
         if (StateFormat.Checksum(0, index) == info.IndexChecksum && IsWellFormed(info, index))
         {
@@ -23,22 +23,6 @@ internal static class IndexCorrection
 
         index[at] ^= mask;
         return false;
-    }
-
-    // A CRC is linear: what a flipped bit does to it depends only on the bit's distance from the end.
-    private static long? FindBit(uint difference, int length)
-    {
-        var effect = 1u;
-        for (var bit = (8L * length) - 1; bit >= 0; bit--)
-        {
-            effect = (effect >> 1) ^ ((effect & 1) * Polynomial);
-            if (effect == difference)
-            {
-                return bit;
-            }
-        }
-
-        return null;
     }
 
     // Wider damage can have the checksum of a single flip by chance, but rarely leaves the structure intact.

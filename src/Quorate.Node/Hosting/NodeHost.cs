@@ -391,8 +391,7 @@ public sealed partial class NodeHost : IHostedMember, IDisposable
                 + "reset --data-dir DIR`"),
             NodeState.AloneWithData => ChangeOutcome.NotDone(
                 ChangeRefusal.HasData,
-                $"\"{status.Name}\" already has data: to discard it, stop the node and run `quorate reset --data-dir "
-                + "DIR`"),
+                $"\"{status.Name}\" already has data: {TypedCommand.SetDataAside}"),
             _ => ChangeOutcome.NotDone(
                 ChangeRefusal.Busy, $"\"{status.Name}\" is starting or joining a cluster; try again"),
         };

@@ -11,6 +11,7 @@ internal sealed class MemberChanger(UInt128 cluster, ClusterConfig config)
     public const int MembersMax = 31;
 
     private const string HowToEmpty = "clear its data with `quorate reset --data-dir DIR`, then add it";
+    private const string HowToKeep = $"{TypedCommand.SetDataAside}; then add it";
     private readonly Roster _roster = Roster.Of(config);
 
     /// <summary>The feature level in force: a new member must know it.</summary>
@@ -223,7 +224,7 @@ internal sealed class MemberChanger(UInt128 cluster, ClusterConfig config)
             ChangeRefusal.Busy,
             $"{found} is still starting or joining a cluster, so it is not yet known whether it is empty; try again"),
         { State: NodeState.AloneWithData } when found.ClusterId != cluster => Refuse(
-            ChangeRefusal.HasData, $"{found} already has data, or has a change in progress; {HowToEmpty}"),
+            ChangeRefusal.HasData, $"{found} already has data, or has a change in progress; {HowToKeep}"),
         { State: NodeState.Removed } => Refuse(
             ChangeRefusal.HasData, $"{found} was removed from its cluster and still has data; {HowToEmpty}"),
         _ when found.ClusterId == cluster && _roster.Find(found.Member) is { } lost => Refuse(
@@ -232,7 +233,7 @@ internal sealed class MemberChanger(UInt128 cluster, ClusterConfig config)
             + $"again, then run `{TypedCommand.Replace(NameOf(lost), lost.PeerUrls)}`"),
         _ when found.ClusterId == cluster => Refuse(
             ChangeRefusal.HasData, $"{found} is a former member of this cluster and still has data; {HowToEmpty}"),
-        _ => Refuse(ChangeRefusal.OtherCluster, $"{found} belongs to a different cluster; {HowToEmpty}"),
+        _ => Refuse(ChangeRefusal.OtherCluster, $"{found} belongs to a different cluster; {HowToKeep}"),
     };
 
     private ChangePlan PlanAnnounce(MemberChange.Announce announce, NodeId newId)

@@ -20,8 +20,8 @@ internal static class ClusterMismatch
         var both = $"\"{own.Name}\" and \"{other.Name}\"";
         if (token.Length > 0 && MemberList.HaveSameList(own.ClusterId, other.ClusterId))
         {
-            return $"{both} were not restored from the same snapshot. Restore every member from one file, into an "
-                + "empty data directory";
+            return $"{both} were not restored from the same snapshot. Restore every member from one file, into a "
+                + "new data directory";
         }
 
         var isSameToken = other.Expected == own.Member || members.Any(member => member.Id == other.Member)

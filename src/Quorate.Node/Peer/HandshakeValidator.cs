@@ -52,8 +52,7 @@ internal static class HandshakeValidator
             PeerLink.Succession.IsYounger => Refuse(
                 RefusedBecause.Twin,
                 $"two processes are running as \"{other.Name}\" on copies of the same data directory. Stop the one "
-                + $"that started later, {other}; to make it a separate member, run `quorate reset` on its directory "
-                + $"first"),
+                + $"that started later, {other}; to make it a separate member, start it with a new --data-dir"),
             _ => null,
         };
 
@@ -89,7 +88,7 @@ internal static class HandshakeValidator
             NodeState.AloneWithData when isForUs =>
                 Refuse(
                     RefusedBecause.HasData,
-                    $"{own} already has data, or has a change in progress; clear it with `quorate reset` first"),
+                    $"{own} already has data, or has a change in progress; {TypedCommand.SetDataAside}"),
             NodeState.Unconfigured when other.IsInvitation => Refuse(
                 RefusedBecause.OtherDirectory,
                 $"{other} expects data directory {other.ExpectedDirectory:x32}, but reached {own}; add that node as a "
@@ -102,8 +101,8 @@ internal static class HandshakeValidator
                 Refuse(RefusedBecause.Unconfigured, $"the change that adds {own} is not committed yet"),
             _ => Refuse(
                 RefusedBecause.ForeignCluster,
-                $"{other} and {own} belong to different clusters; to move a node, clear its data with `quorate reset` "
-                + "and add it to the other cluster"),
+                $"{other} and {own} belong to different clusters; to move a node, {TypedCommand.SetDataAside}; "
+                + "then add it to the other cluster"),
         };
     }
 

@@ -74,13 +74,17 @@ public sealed class DirectorySurvey
 
     /// <summary>Reads a directory that nothing else uses. No file is changed.</summary>
     /// <exception cref="StorageException">Log or snapshots cannot be read, or are damaged.</exception>
-    public static DirectorySurvey Read(DataDirectory directory)
+    public static DirectorySurvey Read(DataDirectory directory) => Read(directory, verifiesSegments: true);
+
+    /// <summary>The same. Comparing logs does not need the segments, so it can ignore their damage.</summary>
+    internal static DirectorySurvey Read(DataDirectory directory, bool verifiesSegments)
     {
         ArgumentNullException.ThrowIfNull(directory);
         var (log, facts, snapshots) = directory.Inspect();
         var store = new CheckpointStore(snapshots, new StateMachineOptions(), valueCacheBytes: 0);
         IReadOnlyList<SegmentInfo> segments = [];
-        using (var newest = snapshots.OpenNewest(candidate => segments = VerifySegments(store, candidate.Metadata)))
+        using (var newest = snapshots.OpenNewest(
+            candidate => segments = verifiesSegments ? VerifySegments(store, candidate.Metadata) : []))
         {
             RequireNoGap(log, newest?.Metadata, snapshots, directory);
         }

@@ -26,6 +26,16 @@ public static class QuorumRecovery
     {
         ArgumentNullException.ThrowIfNull(directory);
         ArgumentNullException.ThrowIfNull(plan);
+        using var machine = LogReplay.Load(directory, plan.Own.Last.Index);
+        return Run(directory, plan, machine, random, at, program, log);
+    }
+
+    /// <summary>The same with a state that has been loaded up to the directory's last entry.</summary>
+    internal static RecoveredCluster Run(
+        DataDirectory directory, RecoveryPlan plan, StateMachine machine, IRandomSource random, DateTimeOffset at,
+        string program, WalOptions log)
+    {
+        directory.Migrate(log);
         var identity = new DirectoryIdentity(
             DirectoryIdentity.NewClusterId(random), DirectoryIdentity.NewMemberId(random),
             DirectoryIdentity.NewDirectoryId(random), plan.Name)
@@ -42,7 +52,6 @@ public static class QuorumRecovery
             Doubts = plan.Doubts,
             Program = program,
         };
-        using var machine = LogReplay.Load(directory, plan.Own.Last.Index);
         var start = SnapshotStart.Of(machine, EntryBehind(plan.Own), ConfigOf(plan, identity), note);
         directory.Begin(identity, start with { Log = log });
         return new RecoveredCluster(identity, machine.CurrentRevision, machine.Stats.Keys);

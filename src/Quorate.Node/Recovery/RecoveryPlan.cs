@@ -4,7 +4,7 @@ using Quorate.Storage;
 namespace Quorate.Node;
 
 /// <summary>
-/// What a recovery from a lost quorum would go on from, judged over all directories that were looked at. Immutable.
+/// What a recovery from a lost quorum would go on from, judged over all directories that were looked at.
 /// </summary>
 /// <remarks>
 /// Laws: the own directory holds every entry that any of them knows to be committed. Among the directories that do, its
@@ -50,7 +50,7 @@ public sealed class RecoveryPlan
     public bool HasMajority { get; }
 
     /// <summary>What may be lost, and what could not be known, a sentence each.</summary>
-    public IReadOnlyList<string> Doubts { get; }
+    public IReadOnlyList<string> Doubts { get; private set; }
 
     /// <summary>Judges whether the own directory is the one to go on from.</summary>
     /// <exception cref="RecoveryRefusedException">It is not.</exception>
@@ -73,6 +73,9 @@ public sealed class RecoveryPlan
             $"{own.Path} belongs to the only voter of its cluster, so quorum is not lost: start it normally");
         return new RecoveryPlan(own, others);
     }
+
+    /// <summary>Adds what verifying the values has found.</summary>
+    internal void AddDoubts(IEnumerable<string> doubts) => Doubts = [.. Doubts, .. doubts];
 
     /// <summary>Whether the own log is at least as up to date as everything this directory acknowledged.</summary>
     internal bool IsTrusted(DirectorySurvey survey) => FindDistrust(survey) is null;

@@ -5,6 +5,10 @@ public static class TypedCommand
 {
     private const string NoUrl = "URL";
 
+    /// <summary>How to empty a node whose data may exist nowhere else.</summary>
+    internal const string SetDataAside =
+        "restart it with a new --data-dir and keep the old one, which may hold the only copy of its data";
+
     /// <summary>Takes a node that runs into a cluster; typed at a member of it.</summary>
     public static string Add(string name, IReadOnlyList<string> peerUrls) =>
         $"quorate member add {Word(name)} --peer-urls {Urls(peerUrls)}";

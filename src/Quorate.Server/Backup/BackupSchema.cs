@@ -33,8 +33,14 @@ internal static class BackupSchema
     /// <param name="isOutline">Whether the keys' entries only need the right lengths. That reads no file.</param>
     /// <param name="cancellationToken">Ends the enumerations.</param>
     public static BoltBucket[] BucketsOf(ReadView view, bool isOutline, CancellationToken cancellationToken) =>
+        BucketsOf(view, view.ReadVersions((_, _) => !isOutline), isOutline, cancellationToken);
+
+    /// <summary>The same with another history of the keys than the view's own.</summary>
+    public static BoltBucket[] BucketsOf(
+        ReadView view, IEnumerable<(KeyVersion, int ValueLength)> history, bool isOutline,
+        CancellationToken cancellationToken) =>
     [
-        new(Keys, KeysOf(view, isOutline, cancellationToken)),
+        new(Keys, KeysOf(view, history, isOutline, cancellationToken)),
         new(Leases, view.Leases.Leases.OrderBy(static lease => (ulong)lease.Id).Select(Encode)),
         new(Meta, MetaOf(view)),
         .. BackupAuth.BucketsOf(view.Auth),
@@ -91,14 +97,13 @@ internal static class BackupSchema
         }
     }
 
-    private static IEnumerable<BoltEntry> KeysOf(ReadView view, bool isOutline, CancellationToken cancellationToken)
+    private static IEnumerable<BoltEntry> KeysOf(
+        ReadView view, IEnumerable<(KeyVersion, int)> history, bool isOutline, CancellationToken cancellationToken)
     {
         var marker = new Revision(view.Root.BumpMarker);
         var isMarkerDue = marker.Value > 0;
         byte[] blank = [];
-        foreach (var (version, valueLength) in isOutline
-            ? view.ReadVersionLengths()
-            : view.ReadVersions().Select(static version => (version, version.Kv.Value.Length)))
+        foreach (var (version, valueLength) in history)
         {
             cancellationToken.ThrowIfCancellationRequested();
             if (isMarkerDue && version.Kv.ModRevision >= marker)

@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using Quorate.Mvcc;
+using Quorate.Node;
 using Quorate.Raft;
 using Quorate.Storage;
 
@@ -15,11 +16,23 @@ internal static class BackupStream
     /// from the lengths in memory.
     /// </summary>
     /// <exception cref="DamageException">A value cannot be read. The file has no checksum then.</exception>
-    public static IEnumerable<(byte[] Bytes, long Remaining)> Of(ReadView view, CancellationToken cancellationToken)
+    public static IEnumerable<(byte[] Bytes, long Remaining)> Of(ReadView view, CancellationToken cancellationToken) =>
+        Of(isOutline => BackupSchema.BucketsOf(view, isOutline, cancellationToken));
+
+    /// <summary>Writes the backup of a salvaged data directory, given a view of its state.</summary>
+    public static void Write(Stream target, ReadView view, SalvagedState state, bool keepsUncertain)
     {
-        var file = new BoltWriter(
-            BackupSchema.BucketsOf(view, isOutline: false, cancellationToken),
-            BackupSchema.BucketsOf(view, isOutline: true, cancellationToken));
+        foreach (var (bytes, _) in Of(isOutline => BackupSchema.BucketsOf(
+            view, state.ReadHistory(keepsUncertain, isOutline), isOutline, CancellationToken.None)))
+        {
+            target.Write(bytes);
+        }
+    }
+
+    // The function's argument is true if only the lengths of the entries are needed.
+    private static IEnumerable<(byte[] Bytes, long Remaining)> Of(Func<bool, BoltBucket[]> buckets)
+    {
+        var file = new BoltWriter(buckets(false), buckets(true));
         using var digest = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
         var remaining = file.Bytes;
         foreach (var pages in file.Write().SelectMany(SplitPages).Chunk(PieceBytes / BoltWriter.PageBytes))

@@ -114,6 +114,12 @@ internal static class SegmentHeader
             Recycled: BinaryPrimitives.ReadUInt32LittleEndian(bytes[12..]) == 1);
     }
 
+    /// <summary>The owner and the file length that a header states; null if it is damaged.</summary>
+    public static (LogIdentity Owner, long Length)? TryRead(ReadOnlySpan<byte> bytes) =>
+        Crc32C.Of(bytes[..ChecksumOffset]) == BinaryPrimitives.ReadUInt32LittleEndian(bytes[ChecksumOffset..])
+            ? (LogIdentity.Read(bytes[32..]), BinaryPrimitives.ReadInt64LittleEndian(bytes[24..]))
+            : null;
+
     private static uint VersionOf(int block) => block == FrameHeader.BlockMax ? Version : SmallBlocks;
 
     private static void CheckOwner(ReadOnlySpan<byte> bytes, string path, LogIdentity identity)

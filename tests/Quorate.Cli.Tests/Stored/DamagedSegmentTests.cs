@@ -13,7 +13,7 @@ public sealed class DamagedSegmentTests
         await using var nodes = new StoredNodes(Fixture);
         var (n1, n4) = (nodes.PathOf("n1"), nodes.PathOf("n4"));
         var intact = await TestRun.OfAsync(["db", "inspect", n4]);
-        var identity = File.ReadAllBytes(Path.Combine(n1, "identity"));
+        var before = await TestRun.OfAsync(["db", "inspect", n1]);
         var value = Damage(Path.Combine(n1, "snapshots"), "grüße"u8);
         var index = Damage(Path.Combine(n4, "snapshots-2"), "boundary/text"u8);
 
@@ -22,14 +22,15 @@ public sealed class DamagedSegmentTests
         var older = await TestRun.OfAsync(["db", "inspect", n4]);
         var reset = await TestRun.OfAsync(["reset", "--data-dir", n4, "--yes"]);
 
-        Assert.All(new[] { inspected, recovered }, run =>
+        // The log still has the value, so a recovery loses nothing.
+        Assert.Equal((1, 0), (inspected.ExitCode, recovered.ExitCode));
+        Assert.All(new[] { inspected.Error, recovered.Out }, text =>
         {
-            Assert.Equal(1, run.ExitCode);
-            Assert.Contains($"{value} is damaged", run.Error, StringComparison.Ordinal);
-            Assert.Contains("checksum mismatch in the value of key", run.Error, StringComparison.Ordinal);
+            Assert.Contains($"{value} is damaged", text, StringComparison.Ordinal);
+            Assert.Contains("checksum mismatch in the value of key", text, StringComparison.Ordinal);
         });
-        Assert.Equal(identity, File.ReadAllBytes(Path.Combine(n1, "identity")));
-        Assert.Empty(Directory.GetFiles(Path.Combine(n1, "snapshots-2")));
+        Assert.DoesNotContain("quorate reset", inspected.Error, StringComparison.Ordinal);
+        Assert.Equal(before, await TestRun.OfAsync(["db", "inspect", n1]));
 
         // An older snapshot and the log stand in for a damaged index.
         Assert.Equal((0, intact.Out), (older.ExitCode, older.Out));

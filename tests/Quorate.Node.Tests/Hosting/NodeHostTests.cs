@@ -65,7 +65,7 @@ public sealed class NodeHostTests
         cluster.Until(() => told.IsTold);
 
         Assert.Equal(ChangeRefusal.HasData, told.Outcome.Refused);
-        Assert.Contains("quorate reset", told.Outcome.Words, StringComparison.Ordinal);
+        Assert.Contains("a new --data-dir and keep the old one", told.Outcome.Words, StringComparison.Ordinal);
         Assert.True(node.Holds("key"));
     }
 

@@ -3,6 +3,7 @@ using System.Text;
 using Quorate.Cli.Common;
 using Quorate.Cli.Ctl;
 using Quorate.Cli.Ctl.Printing;
+using Quorate.Cli.Offline.Salvage;
 using Quorate.Cli.Offline.Snapshots;
 using Quorate.Node;
 using Quorate.Storage;
@@ -15,7 +16,12 @@ internal static class DbCommand
     private const string Others = "(others)";
 
     public static Command Create(CliContext context) =>
-        new("db", "Examine a backup or the data directory of a stopped node.") { CreateInspect(context) };
+        new("db", "Examine a backup or the data directory of a stopped node.")
+        {
+            CreateInspect(context),
+            new SalvageCommands(context).CreateVerify(),
+            new SalvageCommands(context).CreateSalvage(),
+        };
 
     private static Command CreateInspect(CliContext context)
     {

@@ -1,0 +1,38 @@
+using Quorate.Cli.Common;
+using Quorate.Node;
+using Quorate.Storage;
+
+namespace Quorate.Cli.Offline.Salvage;
+
+/// <summary>Lets <c>quorate recover</c> continue past damage that costs no current value.</summary>
+internal static class DamagedSurvivor
+{
+    /// <summary>Verifies and loads the directory to recover, and adds its damage to the plan's doubts.</summary>
+    /// <exception cref="RecoveryRefusedException">A current value is lost or uncertain.</exception>
+    public static SalvagedState Load(RecoveryPlan plan)
+    {
+        var source = SalvageSource.Open(new RealFileSystem(), plan.Own.Path);
+        var state = new DirectorySalvage(source).Load(plan.Own.Last.Index);
+        var damage = source.Files.Findings.Select(SalvagePrinter.Describe).ToList();
+        if (!state.Losses.HasAllCurrentValues || state.Machine.Applied.Index != plan.Own.Last.Index.Value)
+        {
+            state.Dispose();
+            var path = ShellLine.Quoted(plan.Own.Path);
+            throw new RecoveryRefusedException(
+                $"{damage.Concat(state.Losses.Gaps).First()}. Current values are affected, so nothing was changed. "
+                + $"Recover another member's directory, or list the damage with `quorate db verify {path}` and save "
+                + $"everything else with `quorate db salvage {path} salvaged.db`");
+        }
+
+        plan.AddDoubts(damage.Select(static finding => $"{finding}; no current value is lost"));
+
+        // Clients continue with the revisions that they know, so they must get an error instead of a wrong history.
+        if (state.Losses.Lost.Max(static lost => lost.SupersededAt) is { } revision)
+        {
+            state.Machine.Amend(meta => meta with { CompactRevision = new Mvcc.Revision(revision) });
+            plan.AddDoubts([$"the history before revision {revision} is compacted, because part of it is damaged"]);
+        }
+
+        return state;
+    }
+}

@@ -1,0 +1,176 @@
+using System.CommandLine;
+using Quorate.Cli.Common;
+using Quorate.Node;
+using Quorate.Server;
+using Quorate.Storage;
+
+namespace Quorate.Cli.Offline.Salvage;
+
+/// <summary><c>quorate db verify</c> and <c>quorate db salvage</c>. Neither changes the data directory.</summary>
+internal sealed class SalvageCommands(CliContext context)
+{
+    private readonly Argument<string?> _path = new("dir")
+    {
+        Description = "The data directory of a stopped node. It is only read.",
+        Arity = ArgumentArity.ZeroOrOne,
+    };
+
+    private readonly Option<string> _dataDirectory = new("--data-dir")
+    {
+        Description = "The same as the dir argument.",
+        HelpName = "DIR",
+    };
+
+    private readonly Option<long> _generation = NumberOption.Create(
+        "--generation", "Read this retained generation; 0 is the current one.", usual: 0, most: int.MaxValue);
+
+    private readonly Option<bool> _json = new("--json") { Description = "Print one JSON object." };
+
+    public Command CreateVerify()
+    {
+        var command = new Command("verify", "List the damage in a data directory by file, key and revision.")
+        {
+            _path, _dataDirectory, _generation, _json,
+        };
+        OfflineCommand.SetBody(command, context, parsed =>
+        {
+            var directory = PathsOf(parsed, last: null) is [var one]
+                ? one
+                : throw CommandException.Usage("give one data directory");
+            using var run = Open(parsed, directory);
+            var report = run.Report(backup: null, keepsUncertain: false);
+            string[] generation = parsed.GetValue(_generation) is > 0 and var n ? [$"--generation={n}"] : [];
+            Print(parsed, report, report.Intact
+                ? [$"No damage found: {report.Keys} keys at revision {report.Revision}."]
+                : [
+                    $"{report.Keys} keys are intact; {Summarize(report)}. If this is the only copy, save them with:",
+                    $"  {ShellLine.Of(context.Called, ["db", "salvage", directory, "salvaged.db", .. generation])}",
+                ]);
+            return report.Intact ? ExitCodes.Ok : ExitCodes.Error;
+        });
+        return command;
+    }
+
+    public Command CreateSalvage()
+    {
+        var file = new Argument<string?>("file")
+        {
+            Description = "The backup to create, preferably on another disk.",
+            Arity = ArgumentArity.ZeroOrOne,
+        };
+        var keep = new Option<bool>("--keep-uncertain")
+        {
+            Description = "Keep the last readable value of each uncertain key, although it may be outdated.",
+        };
+        var command = new Command("salvage", "Write a backup of everything readable in a damaged data directory.")
+        {
+            _path, file, _dataDirectory, keep, _generation, _json,
+        };
+        OfflineCommand.SetBody(command, context, parsed =>
+        {
+            if (PathsOf(parsed, parsed.GetValue(file)) is not [var directory, var backup])
+            {
+                throw CommandException.Usage("give the data directory, and then the backup file to create");
+            }
+
+            RequireNewFile(backup, directory);
+            using var run = Open(parsed, directory);
+            Save(run, backup, parsed.GetValue(keep));
+            var report = run.Report(backup, parsed.GetValue(keep));
+            Print(parsed, report, DescribeBackup(report, parsed.GetValue(keep)));
+            return ExitCodes.Ok;
+        });
+        return command;
+    }
+
+    private static string Summarize(SalvageReport report)
+    {
+        var current = report.Lost.Count(static lost => lost.SupersededAt is null);
+        return report.Lost.Count + report.Gaps.Count + report.Uncertain.Count == 0
+            ? "nothing is lost"
+            : $"damaged values: {current} current, {report.Lost.Count - current} old; gaps in the history: "
+                + $"{report.Gaps.Count}; uncertain keys: {report.Uncertain.Count}";
+    }
+
+    private static void RequireNewFile(string backup, string directory)
+    {
+        var relative = Path.GetRelativePath(directory, backup);
+        if (!Path.IsPathRooted(relative) && relative.Split(Path.DirectorySeparatorChar)[0] != "..")
+        {
+            throw CommandException.Usage($"{backup} must be outside the data directory");
+        }
+
+        if (Path.Exists(backup))
+        {
+            throw new CommandException($"{backup} already exists: choose another name");
+        }
+    }
+
+    private static void Save(SalvageRun run, string backup, bool keepsUncertain)
+    {
+        try
+        {
+            DurableFile.CreateAsync(backup, target =>
+            {
+                using var view = run.State.Machine.OpenView();
+                BackupStream.Write(target, view, run.State, keepsUncertain);
+                return Task.CompletedTask;
+            }).GetAwaiter().GetResult();
+        }
+        catch (IOException fault)
+        {
+            throw new CommandException($"cannot write {backup}: {fault.Message}");
+        }
+    }
+
+    private IEnumerable<string> DescribeBackup(SalvageReport report, bool keepsUncertain)
+    {
+        yield return $"Saved {report.Keys} keys to {report.Backup}; {Summarize(report)}.";
+        if (report.Uncertain.Count > 0)
+        {
+            yield return keepsUncertain
+                ? "The uncertain keys are included, and may be outdated."
+                : "The uncertain keys are deleted in the backup. To keep their last readable values, salvage again "
+                    + "with --keep-uncertain.";
+        }
+
+        // Clients must not resume a watch across changes that they never saw.
+        string[] bump = report.Lost.Count + report.Gaps.Count + report.Uncertain.Count > 0
+            ? ["--bump-revision", "1000000000", "--mark-compacted"]
+            : [];
+        yield return "Keep the old directory, and restore into a new one, adding the member's --name:";
+        yield return "  " + ShellLine.Of(
+            context.Called, ["snapshot", "restore", report.Backup!, "--data-dir", $"{report.DataDir}.new", .. bump]);
+    }
+
+    private string[] PathsOf(ParseResult parsed, string? last) =>
+    [
+        .. new[] { parsed.GetValue(_dataDirectory), parsed.GetValue(_path), last }.OfType<string>()
+            .Select(path => Path.TrimEndingDirectorySeparator(OfflineCommand.FullPath(path, context))),
+    ];
+
+    private SalvageRun Open(ParseResult parsed, string directory) => Directory.Exists(directory)
+        ? new SalvageRun(new RealFileSystem(), directory, parsed.GetValue(_generation) is > 0 and var n ? (int)n : null)
+        : throw new CommandException(
+            File.Exists(directory)
+                ? $"{directory} is not a directory; to verify a backup, use `quorate snapshot status`"
+                : $"directory not found: {directory}")
+        {
+            Code = "not_found",
+        };
+
+    private void Print(ParseResult parsed, SalvageReport report, IEnumerable<string> summary)
+    {
+        if (parsed.GetValue(_json))
+        {
+            context.Out.WriteLine(SalvagePrinter.ToJson(report));
+            return;
+        }
+
+        SalvagePrinter.Print(context.Out, report);
+        foreach (var line in summary)
+        {
+            context.Out.WriteLine(line);
+        }
+    }
+}

@@ -1,0 +1,133 @@
+using Quorate.Mvcc;
+using Quorate.Raft;
+using Quorate.Storage;
+
+namespace Quorate.Node;
+
+/// <summary>Fills an empty state machine from segment files that may be damaged. The values stay on disk.</summary>
+internal sealed class SalvageLoader(SalvageSource source, StateMachine machine, SalvageLosses losses)
+{
+    // As in a restore at an earlier revision: a key whose lease does not exist would never expire.
+    private const long RecreatedLeaseSeconds = 3600;
+
+    private readonly List<Segment> _loaded = [];
+    private readonly List<SegmentSalvage> _unverified = [];
+    private VersionId _last;
+    private long _rows;
+
+    /// <summary>Loads the segments that a root lists.</summary>
+    public void Load(CheckpointRoot root)
+    {
+        machine.BeginRestore();
+        var end = new VersionId(root.Meta.Revision.Value + 1, 0);
+        foreach (var info in root.Segments)
+        {
+            var segment = new SegmentSalvage(source, info.Id, info);
+            if (segment is { IsVerified: true, Rows: [var first, ..] })
+            {
+                AddUnverified(VersionId.Of(segment.Read(first).Version), root.Meta.CompactRevision);
+                Add(segment, end);
+            }
+            else if (info.LiveRows > 0)
+            {
+                _unverified.Add(segment);
+            }
+        }
+
+        AddUnverified(end, root.Meta.CompactRevision);
+        Complete(root.Meta, root.Tables);
+    }
+
+    /// <summary>Loads whatever the segment files hold, because the root that lists them is lost.</summary>
+    /// <param name="ids">The files. They overlap if some were being rewritten.</param>
+    /// <param name="applied">The last entry that the lost root included.</param>
+    /// <param name="older">An older root for the leases, users and roles, if there is one.</param>
+    public void LoadWithoutRoot(IEnumerable<ulong> ids, LogIndex applied, CheckpointRoot? older)
+    {
+        machine.BeginRestore();
+        var tables = older?.Tables ?? ReplicatedTables.Empty(machine.Options);
+        var leases = tables.Leases;
+        foreach (var segment in ids.Select(id => new SegmentSalvage(source, id, info: null))
+            .Where(static segment => segment.Rows.Count > 0)
+            .OrderBy(static segment => segment.Read(segment.Rows[0]).Version.ModRevision)
+            .ThenBy(static segment => segment.Read(segment.Rows[0]).Version.SubRevision))
+        {
+            Add(segment, new VersionId(long.MaxValue, 0));
+            leases = segment.Rows.Select(row => segment.Read(row).Version.Lease).Aggregate(
+                leases,
+                static (table, id) => id == 0 || table.TryGet(id, out _)
+                    ? table
+                    : table.With(new Lease(id, RecreatedLeaseSeconds, RenewedAt: 1)));
+        }
+
+        losses.Doubt(after: default, new VersionId(_last.Revision + 1, 0));
+        losses.Gaps.Add(
+            $"the snapshot at entry {applied} is lost, so its keys cannot be verified and may have been deleted; "
+            + (older is null
+                ? "its users and roles are lost, and AUTHENTICATION MAY BE DISABLED in the backup"
+                : $"users, roles and leases are those of entry {older.Meta.Applied.Index}"));
+        var meta = new MetaRow
+        {
+            Applied = new AppliedId(0, applied.Value),
+            Revision = new Revision(Math.Max(_last.Revision, Revision.Empty.Value)),
+            CompactRevision = Revision.NeverCompacted,
+            FeatureLevel = machine.Options.FeatureLevel,
+            Limits = StateLimits.Default,
+        };
+        Complete(meta, tables.With(tables.Find(leases.Name), leases));
+    }
+
+    // The next verified version bounds the revisions that a damaged index can have held.
+    private void AddUnverified(VersionId before, Revision compact)
+    {
+        if (_unverified.Count == 0)
+        {
+            return;
+        }
+
+        var (after, rows) = (_last, _rows);
+        _unverified.ForEach(segment => Add(segment, before));
+        var total = _unverified.Sum(static segment => (long)segment.Info.LiveRows);
+        var names = string.Join(", ", _unverified.Select(static one => SnapshotFormat.SegmentNameOf(one.Info.Id)));
+        losses.Gaps.Add(
+            $"the index of {names} is damaged: of its {total} versions between revisions {after.Revision} and "
+            + $"{before.Revision}, {total - (_rows - rows)} are lost with their keys, and the rest cannot be verified");
+
+        // Up to the compact revision, the root marks every superseded version as dead. So a live one is not outdated.
+        var newest = before.Sub == 0 ? before.Revision - 1 : before.Revision;
+        losses.Doubt(newest <= compact.Value ? after : default, before);
+        _unverified.Clear();
+    }
+
+    private void Add(SegmentSalvage segment, VersionId before)
+    {
+        var (offsets, firstRow, firstRevision) = (new List<int>(), _rows + 1, 0L);
+        foreach (var place in segment.Rows)
+        {
+            var row = segment.Read(place);
+            var id = VersionId.Of(row.Version);
+            if (_last.IsBefore(id) && id.IsBefore(before))
+            {
+                (_last, firstRevision) = (id, offsets.Count == 0 ? id.Revision : firstRevision);
+                machine.Table.Add(row, ++_rows);
+                offsets.Add(place.ValueOffset);
+                if (!place.IsIntact)
+                {
+                    losses.AddDamaged(id);
+                }
+            }
+        }
+
+        if (offsets.Count > 0)
+        {
+            var file = machine.Options.Store!.Open(segment.Info.Id);
+            _loaded.Add(new Segment(file, segment.Info, firstRevision, firstRow, Rows: null, [.. offsets]));
+        }
+    }
+
+    private void Complete(in MetaRow meta, ReplicatedTables tables)
+    {
+        machine.Table.Segments!.Restore([.. _loaded], meta);
+        machine.EndRestore(meta, tables);
+    }
+}

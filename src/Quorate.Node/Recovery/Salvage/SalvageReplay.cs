@@ -1,0 +1,119 @@
+using Quorate.Mvcc;
+using Quorate.Raft;
+using Quorate.Storage;
+
+namespace Quorate.Node;
+
+/// <summary>
+/// Applies a log that may lack entries to a state that may lack keys. After a gap, a conditional write may take another
+/// branch than it did originally, so every key that it could write is uncertain.
+/// </summary>
+internal sealed class SalvageReplay(StateMachine machine, SalvageLosses losses) : IApplySink
+{
+    private ApplyError _error;
+
+    /// <summary>Applies the entries after the state, up to and including an index.</summary>
+    /// <exception cref="UnknownCommandException">An entry was written by a newer version.</exception>
+    public void Run(IEnumerable<SalvagedRecord> entries, LogIndex last)
+    {
+        foreach (var entry in entries.Where(one => one.Id.Index.Value > machine.Applied.Index && one.Id.Index <= last))
+        {
+            SkipTo(entry.Id.Index.Value - 1);
+            Replay(entry);
+        }
+
+        SkipTo(last.Value);
+    }
+
+    /// <summary>Records that unknown entries are missing at this point.</summary>
+    public void AddGap(string what)
+    {
+        var revision = machine.CurrentRevision.Value;
+        losses.Gaps.Add($"{what}: any key, lease, user or role may have changed after revision {revision}");
+        losses.Doubt(after: default, new VersionId(revision + 1, 0));
+    }
+
+    void IApplySink.Completed(int ordinal, ApplyResult result) => _error = result.Error;
+
+    private static IEnumerable<Command> StepsOf(TxnCommand txn) => txn.Success.Concat(txn.Failure)
+        .Select(static Command? (operation) => operation switch
+        {
+            TxnOperation.Put put => put.Command,
+            TxnOperation.DeleteRange delete => delete.Command,
+            TxnOperation.Txn nested => nested.Command,
+            _ => null,
+        })
+        .OfType<Command>();
+
+    private static bool IsUnconditional(Command command) => command switch
+    {
+        PutCommand put => !put.IgnoreValue && !put.IgnoreLease,
+        TxnCommand txn => txn.Compares.Count == 0 && StepsOf(txn).All(IsUnconditional),
+        CommitCommand commit => commit.Reads.Count + commit.Conditions.Count + commit.Adjusts.Count == 0,
+        _ => command is DeleteRangeCommand,
+    };
+
+    private static IEnumerable<KeySpan> WritesOf(Command command, ReadView view) => command switch
+    {
+        PutCommand put => [new KeySpan(put.Key)],
+        DeleteRangeCommand delete => [new KeySpan(delete.Key, delete.RangeEnd)],
+        TxnCommand txn => StepsOf(txn).SelectMany(step => WritesOf(step, view)),
+        CommitCommand commit => commit.WrittenSpans(),
+        LeaseRevokeCommand revoke => view.FindLeased([revoke.Id]).Select(static key => new KeySpan(key)),
+        _ => [],
+    };
+
+    private static IEnumerable<ReadOnlyMemory<byte>> KeysIn(KeySpan span, ReadView view) => span.RangeEnd.IsEmpty
+        ? [span.Key]
+        : view.Range(new RangeQuery(span.Key, span.RangeEnd) { KeysOnly = true }).Kvs.Select(static kv => kv.Key);
+
+    private void SkipTo(ulong index)
+    {
+        var first = machine.Applied.Index + 1;
+        if (first <= index)
+        {
+            AddGap(first == index ? $"log entry {index} is lost" : $"log entries {first} to {index} are lost");
+
+            // One of them may have raised the feature level.
+            machine.Amend(meta => meta with
+            {
+                Applied = new AppliedId(meta.Applied.Term, index),
+                FeatureLevel = machine.Options.FeatureLevel,
+            });
+        }
+    }
+
+    private void Replay(SalvagedRecord entry)
+    {
+        using var before = machine.OpenView();
+        var isKnown = TryApply(entry) && entry.IsReliable;
+        if ((isKnown && losses.Gaps.Count == 0) || entry.Kind != EntryKind.Command
+            || !CommandCodec.TryRead(entry.Payload.AsMemory(), out var command, out _)
+            || (isKnown && _error == ApplyError.None && IsUnconditional(command)))
+        {
+            return;
+        }
+
+        foreach (var key in WritesOf(command, before).SelectMany(span => KeysIn(span, before)))
+        {
+            losses.Doubt(key, machine.CurrentRevision.Value);
+        }
+    }
+
+    private bool TryApply(SalvagedRecord entry)
+    {
+        var committed = CommittedEntries.Of(entry.Id, entry.Kind, entry.Payload, wantsResult: true);
+        try
+        {
+            machine.Apply([committed], this, defersReads: true);
+            return true;
+        }
+        catch (DamageException)
+        {
+            machine.RollBackEntry();
+            machine.Amend(meta => meta with { Applied = committed.Id });
+            losses.Gaps.Add($"log entry {entry.Id.Index} depends on a damaged value, so it is skipped");
+            return false;
+        }
+    }
+}

@@ -1,0 +1,43 @@
+using Quorate.Mvcc;
+
+namespace Quorate.Node;
+
+/// <summary>What could be read of a data directory.</summary>
+/// <param name="Machine">The state. Reading a damaged value from it throws.</param>
+/// <param name="Losses">What it lacks.</param>
+internal sealed record SalvagedState(StateMachine Machine, SalvageLosses Losses) : IDisposable
+{
+    /// <summary>
+    /// The history for a backup, with the length of each value. A damaged version becomes a delete, so that no older
+    /// value takes its place. Uncertain keys are deleted in one extra revision, so they stay readable as history.
+    /// </summary>
+    /// <param name="keepsUncertain">Whether to leave out that extra revision.</param>
+    /// <param name="isOutline">Whether to leave out the values.</param>
+    public IEnumerable<(KeyVersion Version, int ValueLength)> ReadHistory(bool keepsUncertain, bool isOutline)
+    {
+        using var view = Machine.OpenView();
+        foreach (var (version, length) in view.ReadVersions(
+            (revision, sub) => !isOutline && !Losses.IsDamaged(new VersionId(revision, sub))))
+        {
+            yield return Losses.IsDamaged(VersionId.Of(version))
+                ? Delete(version.Kv.Key, version.Kv.ModRevision, version.SubRevision)
+                : (version, length);
+        }
+
+        foreach (var (sub, key) in Losses.Uncertain.Where(key => !keepsUncertain && key.Revision is not null).Index())
+        {
+            yield return Delete(key.Key, view.Revision.Next, (uint)sub);
+        }
+    }
+
+    /// <summary>The number of keys that exist at the end of that history.</summary>
+    public long CountKeys(bool keepsUncertain) => Machine.Stats.Keys
+        - Losses.Lost.Count(static lost => lost.SupersededAt is null)
+        - Losses.Uncertain.Count(key => !keepsUncertain && key.Revision is not null);
+
+    /// <inheritdoc/>
+    public void Dispose() => Machine.Dispose();
+
+    private static (KeyVersion, int) Delete(ReadOnlyMemory<byte> key, Revision revision, uint sub) =>
+        (new KeyVersion(new KeyValue { Key = key, ModRevision = revision }, sub, IsDelete: true), 0);
+}

@@ -1,0 +1,181 @@
+using System.Buffers.Binary;
+using Quorate.Mvcc;
+using Quorate.Storage;
+
+namespace Quorate.Node;
+
+/// <summary>The versions that can still be read from one segment file; see docs/format/segment.md.</summary>
+internal sealed class SegmentSalvage
+{
+    private static readonly int FixedBytes = SegmentRow.BytesOf(keyLength: 0, valueLength: 0);
+
+    private readonly List<Row> _rows = [];
+    private readonly byte[] _index;
+    private readonly Func<long, int, bool> _isUnreadable;
+
+    /// <summary>Reads a segment, verifies its live values, and reports its damage.</summary>
+    /// <param name="source">The directory.</param>
+    /// <param name="id">The segment.</param>
+    /// <param name="info">Its entry in a checkpoint's root; null if the root is lost.</param>
+    public SegmentSalvage(SalvageSource source, ulong id, SegmentInfo? info)
+    {
+        var path = Path.Join(source.SnapshotPath, SnapshotFormat.SegmentNameOf(id));
+        var (files, bytes) = (source.Files, source.Files.ReadAll(path));
+        var start = info?.IndexOffset ?? FindSuffix(bytes).FirstOrDefault(bytes.Length);
+        Info = info ?? new SegmentInfo(id, Rows: 0, start, bytes.Length - start, IndexChecksum: 0, LiveBytes: 0);
+        if (bytes.Length != Info.FileBytes)
+        {
+            files.Report(path, 0, $"the file has {bytes.Length} bytes instead of {Info.FileBytes}");
+            Array.Resize(ref bytes, (int)Info.FileBytes);
+        }
+        else if (!bytes.AsSpan().StartsWith(SegmentInfo.Magic))
+        {
+            files.Report(path, 0, "invalid segment header");
+        }
+
+        _index = bytes[start..];
+        _isUnreadable = (offset, length) => files.IsUnreadable(path, offset, length);
+        IsVerified = info is not null && VerifyIndex(files, path);
+        if (!IsVerified)
+        {
+            ReadFragments(bytes);
+            return;
+        }
+
+        _rows.AddRange(Locate(bytes, Walk(_index, 0, out _), ordinal: 0, SegmentInfo.Magic.Length));
+        foreach (var row in _rows.Where(static row => !row.IsIntact))
+        {
+            var version = Read(row).Version;
+            files.Report(new DamageFinding(path, row.ValueOffset, "checksum mismatch in the value")
+            {
+                Key = version.Key.ToArray(),
+                Revision = version.ModRevision,
+            });
+        }
+    }
+
+    public SegmentInfo Info { get; }
+
+    /// <summary>Whether the index matches its checksum. If not, rows may be missing or have a wrong key.</summary>
+    public bool IsVerified { get; }
+
+    /// <summary>The versions that compaction has not removed, in the order of the file.</summary>
+    public IReadOnlyList<Row> Rows => _rows;
+
+    public SegmentRow Read(Row row) => SegmentRow.Read(_index.AsSpan(row.At));
+
+    // The positions of consecutive entries that are well-formed and in revision order.
+    private static List<int> Walk(ReadOnlySpan<byte> index, int start, out int end)
+    {
+        var (positions, previous) = (new List<int>(), default(VersionId));
+        for (end = start; IsWellFormed(index[end..]);)
+        {
+            var row = SegmentRow.Read(index[end..]);
+            if (!previous.IsBefore(VersionId.Of(row.Version)))
+            {
+                break;
+            }
+
+            positions.Add(end);
+            (previous, end) = (VersionId.Of(row.Version), end + row.Length);
+        }
+
+        return positions;
+    }
+
+    // The longest run of entries that ends exactly where the file does.
+    private static List<int> FindSuffix(ReadOnlySpan<byte> bytes)
+    {
+        for (var at = 0; at < bytes.Length; at++)
+        {
+            if (IsWellFormed(bytes[at..]) && Walk(bytes, at, out var end) is [.., var last] positions)
+            {
+                if (end == bytes.Length)
+                {
+                    return positions;
+                }
+
+                at = last;
+            }
+        }
+
+        return [];
+    }
+
+    private static bool IsWellFormed(ReadOnlySpan<byte> entry)
+    {
+        if (entry.Length < FixedBytes || BinaryPrimitives.ReadUInt32LittleEndian(entry) > StateFormat.RowBytesMax
+            || KvRow.KeyLengthOf(entry[(FixedBytes - StateFormat.KvFixedBytes)..]) > entry.Length - FixedBytes)
+        {
+            return false;
+        }
+
+        var row = SegmentRow.Read(entry);
+        var version = row.Version;
+        return version.ModRevision > 0 && (version.IsTombstone
+            ? version is { CreateRevision: 0, Version: 0, Lease: 0 } && row.ValueLength == 0
+            : version is { CreateRevision: > 0, Version: > 0 } && version.CreateRevision <= version.ModRevision);
+    }
+
+    private bool VerifyIndex(SalvageFiles files, string path)
+    {
+        var syndrome = StateFormat.Checksum(0, _index) ^ Info.IndexChecksum;
+        var correction = CrcCorrection.Find(_index.Length, syndrome);
+        correction?.Flip(_index);
+        var positions = Walk(_index, 0, out var end);
+        if ((syndrome != 0 && correction is null) || end != _index.Length || positions.Count != Info.Rows
+            || SumValues(positions) != Info.IndexOffset - SegmentInfo.Magic.Length)
+        {
+            correction?.Flip(_index);
+            files.Report(path, Info.IndexOffset, "checksum mismatch in the segment's index");
+            return false;
+        }
+
+        if (correction is { Offset: var offset })
+        {
+            files.Report(path, Info.IndexOffset + offset, "one byte of the index is wrong; its checksum restores it");
+        }
+
+        return true;
+    }
+
+    // Values have no separators. Those before the damage are counted from the start, and the others from the end.
+    private void ReadFragments(byte[] bytes)
+    {
+        var (prefix, suffix) = (Walk(_index, 0, out var end), FindSuffix(_index));
+
+        // The damage may begin inside the last key before it.
+        var whole = prefix.SkipLast(end == _index.Length ? 0 : 1);
+        _rows.AddRange(Locate(bytes, whole, ordinal: 0, SegmentInfo.Magic.Length)
+            .Concat(Locate(bytes, suffix, Info.Rows - suffix.Count, Info.IndexOffset - SumValues(suffix)))
+            .Where(static row => row.IsIntact).OrderBy(static row => row.At).DistinctBy(static row => row.At));
+    }
+
+    private long SumValues(List<int> positions) =>
+        positions.Sum(at => (long)SegmentRow.Read(_index.AsSpan(at)).ValueLength);
+
+    private List<Row> Locate(byte[] bytes, IEnumerable<int> positions, int ordinal, long offset)
+    {
+        var rows = new List<Row>();
+        foreach (var at in positions)
+        {
+            var row = SegmentRow.Read(_index.AsSpan(at));
+            if ((uint)ordinal >= Info.Rows || !Info.IsDead(ordinal))
+            {
+                var isIntact = offset >= 0 && offset + row.ValueLength <= Info.IndexOffset
+                    && !_isUnreadable(offset, row.ValueLength)
+                    && StateFormat.Checksum(0, bytes.AsSpan((int)offset, row.ValueLength)) == row.Checksum;
+                rows.Add(new Row(at, (int)offset, isIntact));
+            }
+
+            (ordinal, offset) = (ordinal + 1, offset + row.ValueLength);
+        }
+
+        return rows;
+    }
+
+    /// <param name="At">Where the entry is in the index.</param>
+    /// <param name="ValueOffset">Where its value is in the file.</param>
+    /// <param name="IsIntact">Whether the value matches its checksum.</param>
+    public readonly record struct Row(int At, int ValueOffset, bool IsIntact);
+}

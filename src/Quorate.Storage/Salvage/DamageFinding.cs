@@ -1,0 +1,18 @@
+namespace Quorate.Storage;
+
+/// <summary>A damaged place in a data directory.</summary>
+/// <param name="Path">The file.</param>
+/// <param name="Offset">Where in the file.</param>
+/// <param name="What">What is wrong there.</param>
+internal sealed record DamageFinding(string Path, long Offset, string What)
+{
+    /// <summary>The key whose value is damaged; null for any other damage.</summary>
+    public byte[]? Key { get; init; }
+
+    /// <summary>The revision of that value.</summary>
+    public long? Revision { get; init; }
+
+    public static DamageFinding Of(StorageException fault) => fault is DamageException damage
+        ? new(damage.Path, damage.Offset, damage.What)
+        : new(fault.Path, 0, fault.Message);
+}

@@ -1,0 +1,137 @@
+using System.Buffers.Binary;
+using Quorate.Raft;
+
+namespace Quorate.Storage;
+
+/// <summary>A log entry or install marker whose checksum matches.</summary>
+/// <param name="Id">Its term and index.</param>
+/// <param name="Kind">Its kind.</param>
+/// <param name="Payload">Its payload.</param>
+/// <param name="IsReliable">False if it matches only after a correction that may be a coincidence.</param>
+internal sealed record SalvagedRecord(EntryId Id, EntryKind Kind, byte[] Payload, bool IsReliable);
+
+/// <summary>One copy of a WAL frame, with the records that could be read.</summary>
+internal sealed record SalvagedFrame(string Path, FrameHeader Header, List<SalvagedRecord> Records)
+{
+    /// <summary>Where the first unreadable record is; null if there is none.</summary>
+    public int? DamagedAt { get; init; }
+}
+
+/// <summary>Finds the frames of one WAL segment without following their chain, so damage hides no later one.</summary>
+internal sealed class FrameSalvage(SalvageSource source, IFile file, ulong id)
+{
+    private const int SegmentIdOffset = 8;
+    private const int PositionOffset = 16;
+
+    private readonly byte[] _bytes = ReadSegment(source.Files, file);
+    private readonly uint _crcStart = source.Identity.CrcStart();
+
+    /// <summary>Whether the file is shorter than it was created.</summary>
+    public bool IsTruncated => file.Length < _bytes.Length;
+
+    public IEnumerable<SalvagedFrame> ReadFrames()
+    {
+        // The segment header, which has the block size, may be damaged. Every block size is a multiple of this one.
+        var segment = new WalSegment(id, file, _bytes.Length, new SegmentForm(FrameHeader.BlockMin, Recycled: true));
+        for (var at = segment.Block; at + segment.Block <= _bytes.Length; at += segment.Block)
+        {
+            if (FrameHeader.TryRead(_bytes, at, segment, _crcStart, out var header)
+                || (TryCorrectHeader(at) && FrameHeader.TryRead(_bytes, at, segment, _crcStart, out header)))
+            {
+                var frame = ReadRecords(header);
+                yield return frame;
+
+                // Later frames may have been written into the space of a torn one.
+                at += frame.DamagedAt is null ? header.Size - segment.Block : 0;
+            }
+        }
+    }
+
+    private static byte[] ReadSegment(SalvageFiles files, IFile file)
+    {
+        var length = SegmentHeader.TryRead(files.Read(file, 0, SegmentHeader.Bytes))?.Length ?? file.Length;
+        return files.Read(file, 0, (int)Math.Clamp(length, SegmentHeader.Bytes, Array.MaxLength));
+    }
+
+    // One damaged byte leaves at least one of the two fields intact.
+    private bool TryCorrectHeader(int at) =>
+        (BinaryPrimitives.ReadUInt64LittleEndian(_bytes.AsSpan(at + SegmentIdOffset)) == id
+            || BinaryPrimitives.ReadInt64LittleEndian(_bytes.AsSpan(at + PositionOffset)) == at)
+        && Correct(at, at + FrameHeader.BytesOf(parts: 1), _crcStart) is not null;
+
+    private SalvagedFrame ReadRecords(FrameHeader header)
+    {
+        var (records, damagedAt) = (new List<SalvagedRecord>(), (int?)null);
+        var at = header.Offset + header.Bytes;
+        var end = at + header.Parts.Span[0].RecordBytes;
+        while (at < end)
+        {
+            if (Read(header, at, end) is { } record)
+            {
+                records.Add(record);
+                at += EntryRecord.SizeOf(record.Payload.Length);
+                continue;
+            }
+
+            var next = FindNext(header, at, end);
+            if (Correct(at, next, Crc32C.Start) is { } correction && Read(header, at, next) is { } corrected)
+            {
+                records.Add(corrected with { IsReliable = correction.IsReliable });
+            }
+            else
+            {
+                damagedAt ??= at;
+            }
+
+            at = next;
+        }
+
+        return new SalvagedFrame(file.Path, header, records) { DamagedAt = damagedAt };
+    }
+
+    // The length field is tried first, because a value may itself contain bytes that look like a record.
+    private int FindNext(FrameHeader header, int damaged, int end)
+    {
+        var stated = (long)damaged + EntryRecord.PeekLength(_bytes.AsSpan(damaged..end));
+        if (stated == end || (stated < end && Read(header, (int)stated, end) is not null))
+        {
+            return (int)stated;
+        }
+
+        var at = Math.Min(end, damaged + EntryRecord.Overhead);
+        while (at < end && Read(header, at, end) is null)
+        {
+            at++;
+        }
+
+        return at;
+    }
+
+    // A recycled segment holds valid records of earlier frames, which have other indexes.
+    private SalvagedRecord? Read(FrameHeader header, int at, int end)
+    {
+        var bytes = _bytes.AsSpan(at..end);
+        if (bytes is not [0, 0, 0, 0, not 0, 0, 0, 0, ..]
+            || !EntryRecord.TryReadKind(bytes, out _, out var entry, out var payload))
+        {
+            return null;
+        }
+
+        var distance = entry.Id.Index - header.Parts.Span[0].Base.Index;
+        var belongs = (byte)entry.Kind == InstallMarker.Kind
+            ? at == header.Offset + header.Bytes
+            : distance > 0 && distance <= header.Records;
+        return belongs ? new SalvagedRecord(entry.Id, entry.Kind, payload.ToArray(), IsReliable: true) : null;
+    }
+
+    private CrcCorrection? Correct(int start, int end, uint crcStart)
+    {
+        var correction = CrcCorrection.TryApply(_bytes.AsSpan(start..end), crcStart);
+        if (correction is { Offset: var offset })
+        {
+            source.Files.Report(file.Path, start + offset, "one byte is wrong; its checksum restores it");
+        }
+
+        return correction;
+    }
+}

@@ -1,0 +1,125 @@
+namespace Quorate.Storage;
+
+/// <summary>Reads files that may be damaged, and collects what is wrong with them. It never writes.</summary>
+internal sealed class SalvageFiles(IFileSystem files)
+{
+    private const int PageBytes = 4096;
+
+    // Reading a bad sector can take seconds, so each is remembered.
+    private readonly HashSet<(string Path, long Page)> _unreadable = [];
+    private readonly HashSet<(string, long, string)> _reported = [];
+    private readonly List<DamageFinding> _findings = [];
+
+    /// <summary>What has been reported, without repetitions.</summary>
+    public IReadOnlyList<DamageFinding> Findings => _findings;
+
+    /// <summary>The same files for code that writes while it opens them. The writes stay in memory.</summary>
+    public IFileSystem CreateOverlay() => new OverlayFileSystem(files);
+
+    public void Report(DamageFinding finding)
+    {
+        if (_reported.Add((finding.Path, finding.Offset, finding.What)))
+        {
+            _findings.Add(finding);
+        }
+    }
+
+    public void Report(string path, long offset, string what) => Report(new DamageFinding(path, offset, what));
+
+    /// <summary>Runs one of the ordinary readers, and reports the damage that stops it.</summary>
+    public void Check(Action read)
+    {
+        try
+        {
+            read();
+        }
+        catch (StorageException fault) when (IsDamage(fault))
+        {
+            Report(DamageFinding.Of(fault));
+        }
+    }
+
+    /// <summary>The names in a directory; none if it is missing.</summary>
+    public IReadOnlyList<string> List(string directory)
+    {
+        IReadOnlyList<string> names = [];
+        if (files.List(Path.GetDirectoryName(directory)!).Contains(Path.GetFileName(directory)))
+        {
+            Check(() => names = files.List(directory));
+        }
+
+        return names;
+    }
+
+    /// <summary>Opens a file, or reports why that fails and returns null.</summary>
+    public IFile? Open(string path)
+    {
+        IFile? file = null;
+        Check(() => file = files.FileExists(path)
+            ? files.Open(path, writable: false)
+            : throw new DamageException(path, 0, "the file is missing"));
+        return file;
+    }
+
+    /// <summary>Reads a whole file, with zeros for unreadable pages. A missing file is empty.</summary>
+    public byte[] ReadAll(string path)
+    {
+        using var file = Open(path);
+        return file is null ? [] : Read(file, 0, (int)Math.Min(file.Length, Array.MaxLength));
+    }
+
+    /// <summary>Reads part of a file, with zeros for unreadable pages and after its end.</summary>
+    public byte[] Read(IFile file, long offset, int length)
+    {
+        var bytes = new byte[length];
+        if (TryRead(file, offset, bytes) is null)
+        {
+            return bytes;
+        }
+
+        for (int at = 0, count; at < length; at += count)
+        {
+            var page = (offset + at) / PageBytes;
+            count = (int)Math.Min(length - at, ((page + 1) * PageBytes) - offset - at);
+            if (!IsUnreadable(file.Path, offset + at) && TryRead(file, offset + at, bytes.AsSpan(at, count)) is { } why)
+            {
+                _unreadable.Add((file.Path, page));
+                Report(file.Path, page * PageBytes, $"the page cannot be read ({why})");
+            }
+        }
+
+        return bytes;
+    }
+
+    /// <summary>Whether a read of any page with these bytes has failed.</summary>
+    public bool IsUnreadable(string path, long offset, int length = 1)
+    {
+        for (var at = offset; _unreadable.Count > 0 && at < offset + length; at += PageBytes - (at % PageBytes))
+        {
+            if (_unreadable.Contains((path, at / PageBytes)))
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
+    // Missing permissions or a newer format must stop the salvage, or it would report intact data as lost.
+    private static bool IsDamage(StorageException fault) =>
+        fault is not IdentityException && !SystemFault.IsForbidden(fault.InnerException);
+
+    private static string? TryRead(IFile file, long offset, Span<byte> target)
+    {
+        try
+        {
+            file.Read(offset, target);
+            return null;
+        }
+        catch (StorageException fault)
+        {
+            target.Clear();
+            return (fault.InnerException ?? fault).Message;
+        }
+    }
+}

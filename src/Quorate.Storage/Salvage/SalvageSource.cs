@@ -1,0 +1,97 @@
+using Quorate.Raft;
+
+namespace Quorate.Storage;
+
+/// <summary>One generation of a data directory that may be damaged, including its identity file.</summary>
+/// <param name="Files">Reads its files.</param>
+/// <param name="Directory">The data directory.</param>
+/// <param name="Generation">Names its WAL and snapshots.</param>
+/// <param name="Identity">What their checksums are bound to.</param>
+/// <param name="LastHeld">See <see cref="DataDirectory.LastHeld"/>.</param>
+internal sealed record SalvageSource(
+    SalvageFiles Files, string Directory, DirectoryLife Generation, LogIdentity Identity, EntryId LastHeld)
+{
+    public string WalPath => Path.Join(Directory, Generation.Wal);
+
+    public string SnapshotPath => Path.Join(Directory, Generation.Snapshots);
+
+    /// <summary>The other generations that the directory retains.</summary>
+    public IReadOnlyList<int> Retained { get; private init; } = [];
+
+    /// <summary>Finds the files of the current generation, or of a retained one. Takes no lock.</summary>
+    /// <exception cref="StorageException">It is not a data directory that this version can read.</exception>
+    public static SalvageSource Open(IFileSystem disk, string path, int? generation = null)
+    {
+        var (files, names) = (new SalvageFiles(disk), disk.List(path));
+        var kept = new DirectoryInventory(disk, path, new FactList()).Kept();
+        var current = ReadIdentity(files, Path.Join(path, IdentityFile.Name));
+        if (current is { IsFormat1: true })
+        {
+            return Open(MigrateInMemory(disk, path), path);
+        }
+
+        var life = generation is { } number
+            ? new DirectoryLife(number)
+            : current?.Life ?? names.Select(DirectoryLife.Of).OfType<DirectoryLife>().Except(kept)
+                .DefaultIfEmpty(DirectoryLife.First).MinBy(static one => one.Number);
+        var content = current?.Life == life ? current : names
+            .Where(name => name == DirectoryInventory.KeptNameOf(life)
+                || name == DirectoryInventory.DamagedNameOf(life))
+            .Select(name => ReadIdentity(files, Path.Join(path, name))).FirstOrDefault();
+        var identity = content?.Identity.Log ?? InferIdentity(files, Path.Join(path, life.Wal))
+            ?? throw new IdentityException(path, generation is null
+                ? $"{path} is not a data directory: it has no valid identity file and no WAL."
+                : $"{path} has no generation {generation}.");
+        if (names.Contains(life.Peers) && Path.Join(path, life.Peers) is var peers)
+        {
+            files.Check(() => PeersFile.Read(peers, files.ReadAll(peers), identity));
+        }
+
+        return new SalvageSource(files, path, life, identity, content?.LastHeld ?? EntryId.Zero)
+        {
+            Retained = [.. kept.Where(other => other != life).Select(static other => other.Number)],
+        };
+    }
+
+    private static OverlayFileSystem MigrateInMemory(IFileSystem disk, string path)
+    {
+        // The lower overlay hides the lock file, which the caller has locked.
+        var (unlocked, lockPath) = (new OverlayFileSystem(disk), Path.Join(path, DirectoryInventory.LockName));
+        if (unlocked.FileExists(lockPath))
+        {
+            unlocked.Delete(lockPath);
+        }
+
+        var migrated = new OverlayFileSystem(unlocked);
+        using var directory = DataDirectory.Open(migrated, path);
+        directory.Migrate(new WalOptions());
+        return migrated;
+    }
+
+    private static IdentityFile? ReadIdentity(SalvageFiles files, string path)
+    {
+        IdentityFile? content = null;
+        files.Check(() => content = IdentityFile.Read(path, files.ReadAll(path)));
+        if (content?.Fault is { } fault)
+        {
+            files.Report(path, 0, $"one of the two copies is damaged: {fault}");
+        }
+
+        return content;
+    }
+
+    // Every WAL segment repeats the identity in its header.
+    private static LogIdentity? InferIdentity(SalvageFiles files, string wal)
+    {
+        foreach (var name in files.List(wal).Where(static name => WalSegment.IdOf(name) is not null))
+        {
+            using var file = files.Open(Path.Join(wal, name));
+            if (file is not null && SegmentHeader.TryRead(files.Read(file, 0, SegmentHeader.Bytes)) is var (owner, _))
+            {
+                return owner;
+            }
+        }
+
+        return null;
+    }
+}

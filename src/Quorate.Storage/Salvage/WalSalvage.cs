@@ -1,0 +1,178 @@
+using Quorate.Raft;
+
+namespace Quorate.Storage;
+
+/// <summary>
+/// The entries that can still be read from a WAL. It never holds an entry that a lost frame may have replaced.
+/// </summary>
+internal sealed class WalSalvage
+{
+    private readonly SalvageSource _source;
+    private readonly List<SalvagedRecord> _entries = [];
+    private readonly List<(ulong Id, long? TruncatedAt)> _segments = [];
+    private LogIndex _committed;
+    private ulong _lastComplete;
+
+    /// <summary>Reads the WAL, and reports its damage.</summary>
+    public WalSalvage(SalvageSource source)
+    {
+        _source = source;
+        var (slot, frames) = (ReadSlot(), ReadFrames());
+        CheckAsAtStartup();
+        if (frames is [.., { DamagedAt: not null } torn] && torn.Header.Number > slot?.Number && !IsCutOff(torn))
+        {
+            HasTornTail = true;
+            frames.RemoveAt(frames.Count - 1);
+        }
+
+        frames.ForEach(Replay);
+        if (slot is { Groups: [var group, ..], Number: var durable } && durable > _lastComplete
+            && (frames.Count == 0 || durable >= frames[^1].Header.Number))
+        {
+            ContinueAfter(group.Last, followsDamage: true);
+        }
+
+        IsEndUnknown = frames.Count == 0 || source.LastHeld > Last || MayContinue(frames[^1], slot?.Number);
+    }
+
+    /// <summary>The entries in ascending order. Indexes that are left out have been trimmed or lost.</summary>
+    public IReadOnlyList<SalvagedRecord> Entries => _entries;
+
+    /// <summary>The last entry that the log is known to have had.</summary>
+    public EntryId Last { get; private set; }
+
+    /// <summary>Whether entries after <see cref="Last"/> may have been lost.</summary>
+    public bool IsEndUnknown { get; }
+
+    /// <summary>Whether the log ends in an incomplete write, which is ignored as it is at startup.</summary>
+    public bool HasTornTail { get; private set; }
+
+    private SalvageFiles Files => _source.Files;
+
+    private SlotState? ReadSlot()
+    {
+        // A copy in memory, so that one unreadable slot does not hide the other.
+        var copy = new MemoryFileSystem();
+        copy.CreateDirectory(_source.WalPath);
+        AtomicFile.Write(
+            copy, _source.WalPath, StateSlots.Name, Files.ReadAll(Path.Join(_source.WalPath, StateSlots.Name)));
+        SlotState? slot = null;
+        Files.Check(() =>
+        {
+            using var slots = StateSlots.Open(copy, _source.WalPath, _source.Identity);
+            slot = slots.Newest;
+        });
+        return slot;
+    }
+
+    private List<SalvagedFrame> ReadFrames()
+    {
+        var frames = new SortedDictionary<ulong, SalvagedFrame>();
+        foreach (var id in Files.List(_source.WalPath).Select(WalSegment.IdOf).OfType<ulong>())
+        {
+            using var file = Files.Open(Path.Join(_source.WalPath, WalSegment.NameOf(id)));
+            var segment = file is null ? null : new FrameSalvage(_source, file, id);
+            _segments.Add((id, segment is { IsTruncated: false } ? null : file?.Length ?? 0));
+            foreach (var frame in segment?.ReadFrames() ?? [])
+            {
+                if (frame.DamagedAt is null || !frames.ContainsKey(frame.Header.Number))
+                {
+                    frames[frame.Header.Number] = frame;
+                }
+            }
+        }
+
+        // A torn write shares its number with the frame that replaced it, but the next frame is not chained to it.
+        return
+        [
+            .. frames.Values.Where(frame => !frames.TryGetValue(frame.Header.Number + 1, out var next)
+                || next.Header.PreviousHash == frame.Header.Hash()),
+        ];
+    }
+
+    // This also finds damage that costs no entry: in segment headers, padding and second copies.
+    private void CheckAsAtStartup() => Files.Check(() =>
+    {
+        if (_segments.Count == 0)
+        {
+            throw new DamageException(_source.WalPath, 0, "the WAL is missing");
+        }
+
+        using var wal = Wal.Open(new WalOptions(), Files.CreateOverlay(), _source.WalPath, _source.Identity);
+        foreach (var fact in wal.RecoveryFacts)
+        {
+            HasTornTail |= fact is StorageFact.WalTailCut;
+            if (fact is StorageFact.FrameCopyBad copy)
+            {
+                Files.Report(copy.Path, copy.Offset, $"one of the two copies of batch {copy.Batch} is damaged");
+            }
+            else if (fact is StorageFact.SlotBad slot)
+            {
+                Files.Report(slot.Path, 0, "one of the two slots is damaged");
+            }
+        }
+    });
+
+    private void Replay(SalvagedFrame frame)
+    {
+        var (header, part) = (frame.Header, frame.Header.Parts.Span[0]);
+        ContinueAfter(part.Base, followsDamage: header.Number != _lastComplete + 1 || frame.DamagedAt is not null);
+        var markers = 0;
+        foreach (var record in frame.Records)
+        {
+            if ((byte)record.Kind == InstallMarker.Kind)
+            {
+                var keepsSuffix = InstallMarker.Read(record.Id, record.Payload)?.KeepSuffix == true;
+                _entries.RemoveAll(entry => !keepsSuffix || entry.Id.Index <= record.Id.Index);
+                markers++;
+            }
+            else if (record.Id.Index > Last.Index)
+            {
+                _entries.Add(record);
+                Last = record.Id;
+            }
+        }
+
+        _committed = LogIndex.Max(_committed, part.CommitHint);
+        if (frame.DamagedAt is { } offset)
+        {
+            var lost = header.Records - frame.Records.Count;
+            Files.Report(frame.Path, offset, $"batch {header.Number} has lost {lost} of its {header.Records} records");
+            Last = new EntryId(part.HardState.Term, part.Base.Index + (header.Records - markers));
+        }
+        else
+        {
+            _lastComplete = header.Number;
+        }
+    }
+
+    // A leader never replaces its own entries. After a change of term, a lost frame may have replaced uncommitted ones.
+    private void ContinueAfter(EntryId previous, bool followsDamage)
+    {
+        while (_entries is [.., var last] && (last.Id.Index > previous.Index
+            || (followsDamage && last.Id.Term != previous.Term && last.Id.Index > _committed)))
+        {
+            _entries.RemoveAt(_entries.Count - 1);
+        }
+
+        Last = previous;
+    }
+
+    // A crash tears a write, but neither truncates the file nor makes it unreadable.
+    private bool IsCutOff(SalvagedFrame frame) =>
+        TruncatedAt(frame) < frame.Header.Offset + frame.Header.Size
+        || Files.IsUnreadable(frame.Path, frame.Header.Offset, frame.Header.Size);
+
+    private long? TruncatedAt(SalvagedFrame frame) => _segments.Find(one => one.Id == frame.Header.Segment).TruncatedAt;
+
+    // Whether the place where a further frame would be is missing or unreadable. The slot accounts for the frame that
+    // it names, and naming the last one means that the node was idle.
+    private bool MayContinue(SalvagedFrame last, ulong? durable)
+    {
+        var (id, number) = (last.Header.Segment, last.Header.Number);
+        var next = last.Header.Offset + FrameHeader.SizeOf(1, last.Header.RecordBytes, FrameHeader.BlockMax);
+        return TruncatedAt(last) < next + last.Header.Bytes
+            || (!(durable > number) && Files.IsUnreadable(last.Path, next))
+            || (durable != number && _segments.Exists(one => one.Id > id) && !_segments.Contains((id + 1, null)));
+    }
+}

@@ -1,0 +1,139 @@
+using Quorate.Mvcc;
+using Quorate.Node;
+using Quorate.Raft;
+using Quorate.Storage;
+using static Quorate.Server.Tests.Salvage.DamagedDisk;
+using static Quorate.Server.Tests.Salvage.StoppedNode;
+
+namespace Quorate.Server.Tests.Salvage;
+
+/// <summary>Exactly what each kind of damage costs.</summary>
+public sealed class SalvageTests
+{
+    private readonly MemoryFileSystem _files = new();
+    private readonly StoppedNode _node;
+    private readonly DamagedDisk _disk;
+
+    public SalvageTests() => (_node, _disk) = (new StoppedNode(_files, Root), new DamagedDisk(_files));
+
+    [Fact]
+    public void Damaged_value_is_taken_from_the_log_if_that_still_has_it()
+    {
+        _node.Write(Put("a", "precious")).Checkpoint(isOnlyCopy: false).Stop();
+
+        var (report, history) = _disk.Erase(".seg", "precious").Salvage();
+
+        Assert.Equal(["a=precious"], Current(history));
+        Assert.Equal((1, 0), (report.Damage.Count, report.Lost.Count));
+    }
+
+    [Theory]
+    [InlineData(CompareRelation.Equal, "precious", "b=2 c=1", "")]
+    [InlineData(CompareRelation.Equal, "other", "b=1 c=1", "")]
+    [InlineData(CompareRelation.Greater, "other", "c=1", "b")]
+    public void Compare_on_a_damaged_value_is_decided_by_its_checksum_or_is_uncertain(
+        CompareRelation relation, string operand, string kept, string uncertain)
+    {
+        _node.Write(Put("a", "old"), Put("a", "precious"), Put("b", "1"), Put("c", "1")).Checkpoint();
+        _node.Write(PutIf("a", relation, operand, Put("b", "2"))).Stop();
+
+        var (report, history) = _disk.Erase(".seg", "precious").Salvage();
+
+        Assert.Equal((kept, uncertain), (string.Join(' ', Current(history)), UncertainKeys(report)));
+    }
+
+    [Fact]
+    public void Lost_log_entry_makes_earlier_keys_and_later_conditional_writes_uncertain()
+    {
+        _node.Write(
+            Put("a", "old"), Put("a", "precious"), Put("b", "1"), Put("c", "1"),
+            PutIf("a", CompareRelation.Equal, "old", Put("c", "never written"))).Stop();
+
+        var (report, history) = _disk.Erase(".wal", "precious").Salvage();
+
+        Assert.Equal(["b=1"], Current(history));
+        Assert.Equal("a c", UncertainKeys(report));
+        Assert.StartsWith("log entry 4 is lost", Assert.Single(report.Gaps), StringComparison.Ordinal);
+        Assert.Contains("a=old", Current(_disk.Salvage(keepsUncertain: true).History));
+    }
+
+    [Fact]
+    public void Entry_that_a_lost_frame_has_replaced_is_not_applied()
+    {
+        _node.WriteUncommitted(Put("a", "uncommitted")).Write(Put("a", "precious")).Write(Put("b", "1")).Stop();
+
+        var (report, history) = _disk.Erase(".wal", "precious", wholePage: true).Salvage();
+
+        Assert.Equal(["b=1"], Current(history));
+        Assert.Single(report.Gaps);
+    }
+
+    [Fact]
+    public void Missing_start_of_the_log_is_damage()
+    {
+        _node.Write(Put("a", "1")).Write(Put("b", new string('x', 9000))).Stop();
+        _disk.Replace(_disk.Paths.First(static path => Path.GetExtension(path) == ".wal"), content: null);
+
+        Assert.StartsWith("neither a snapshot nor the WAL", Assert.Single(_disk.Salvage().Report.Damage).What);
+    }
+
+    [Fact]
+    public void Torn_last_write_is_not_damage()
+    {
+        _node.Write(Put("a", "1")).Write(Put("a", "unacknowledged")).Stop(seals: false);
+
+        var (report, history) = _disk.Erase(".wal", "unacknowledged").Salvage();
+
+        Assert.Equal(["a=1"], Current(history));
+        Assert.Equal((true, 1), (report.Intact, report.Notes.Count));
+    }
+
+    [Theory]
+    [InlineData(false, "d=1", "a b c")]
+    [InlineData(true, "a=1 d=1", "b c")]
+    public void Damaged_index_makes_older_keys_uncertain_unless_a_compaction_has_confirmed_them(
+        bool compacts, string kept, string uncertain)
+    {
+        _node.Write(Put("a", "1")).Checkpoint();
+        _node.Write(Put("b", "1"), Put("precious", "lost value"), Put("c", "1")).Checkpoint();
+        _node.Write([.. compacts ? new[] { new CompactCommand() } : [], Put("d", "1")]).Checkpoint().Stop();
+
+        var (report, history) = _disk.Erase(".seg", "precious").Erase(".seg", "lost value").Salvage();
+
+        Assert.Equal((kept, uncertain), (string.Join(' ', Current(history)), UncertainKeys(report)));
+        Assert.Equal(["a=1", "b=1", "c=1", "d=1"], Current(_disk.Salvage(keepsUncertain: true).History));
+    }
+
+    [Fact]
+    public void Segments_are_readable_without_their_root()
+    {
+        _node.Write(new LeaseGrantCommand(5, 60), Put("a", "1") with { Lease = 5 }, Put("b", "1")).Checkpoint();
+        var truth = _node.Write(Put("b", "2")).Checkpoint().Write(Put("c", "1") with { Lease = 5 }).Stop();
+
+        var (report, history) = _disk.Erase(".snap", "QRMCHKP1").Salvage(keepsUncertain: true);
+
+        Assert.Equal(Current(truth), Current(history));
+        Assert.Equal("a b", UncertainKeys(report));
+        Assert.Contains("AUTHENTICATION", Assert.Single(report.Gaps), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Generation_that_a_member_has_set_aside_can_be_salvaged()
+    {
+        _node.Write(Put("a", "1")).Checkpoint().Stop();
+        using (var directory = DataDirectory.Open(_files, Root))
+        {
+            var held = new LogRemains(default, new EntryId(new Term(2), new LogIndex(11)), Config: null);
+            directory.BeginAgain(held, new DamageException(Root, 0, "rot"), new() { SegmentBytes = 64 << 10 });
+        }
+
+        var current = _disk.Salvage().Report;
+
+        Assert.False(current.Intact);
+        Assert.Contains("--generation 1", Assert.Single(current.Notes), StringComparison.Ordinal);
+        Assert.Equal(["a=1"], Current(_disk.Salvage(generation: 1).History));
+    }
+
+    private static string UncertainKeys(SalvageReport report) =>
+        string.Join(' ', report.Uncertain.Select(static key => Text(key.Key)));
+}
