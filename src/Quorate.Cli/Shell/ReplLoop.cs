@@ -36,7 +36,11 @@ internal sealed class ReplLoop(ReplSession session, ReplCommands commands)
             args[0] = args[0].ToLowerInvariant();
         }
 
-        var parsed = command.Syntax.Parse([command.Syntax.Name, .. args], CommandParser.Configuration);
+        // The parser drops a first word whose file name is the command's name. On Windows, \timing is a path.
+        string[] typed = Path.GetFileName(command.Syntax.Name) == command.Syntax.Name
+            ? [command.Syntax.Name, .. args]
+            : args;
+        var parsed = command.Syntax.Parse(typed, CommandParser.Configuration);
         var (at, faults) = UsageErrors.Of(parsed, args);
         return faults.Count == 0
             ? parsed
