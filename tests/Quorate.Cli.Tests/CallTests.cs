@@ -82,7 +82,8 @@ public sealed class CallTests
         var run = await TestRun.OfAsync(args);
 
         Assert.Equal((2, ""), (run.ExitCode, run.Out));
-        Assert.Contains(expected, run.Error);
+        Assert.Contains(
+            OperatingSystem.IsWindows() ? expected.Replace("'my data'", "\"my data\"") : expected, run.Error);
         Assert.Single(run.Error.Split('\n', StringSplitOptions.RemoveEmptyEntries));
     }
 

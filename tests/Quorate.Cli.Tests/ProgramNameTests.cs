@@ -35,11 +35,12 @@ public sealed class ProgramNameTests : IDisposable
     {
         var here = Path.Combine(".", Script);
         var above = Path.Combine("..", Script);
+        var far = Path.GetTempPath() + string.Concat(Enumerable.Repeat("a/", 50));
 
         Assert.Equal(here, ProgramName.Of("dotnet", Build, _clone));
         Assert.Equal(here, ProgramName.Of(Path.Combine(Build, "quorate"), Build, _clone));
         Assert.Equal(above, ProgramName.Of("dotnet", Build, Path.Combine(_clone, "src")));
-        Assert.Equal(Path.Combine(_clone, Script), ProgramName.Of("dotnet", Build, Path.GetTempPath() + "a/b/c/d/e/f"));
+        Assert.Equal(ShellLine.Quoted(Path.Combine(_clone, Script)), ProgramName.Of("dotnet", Build, far));
     }
 
     [Fact]

@@ -63,7 +63,7 @@ public sealed class ListenUrlTests
             fault.Message);
     }
 
-    [Fact]
+    [FactNeeding(Needs.Unix)]
     public void A_stale_socket_file_is_replaced_but_a_live_one_or_a_regular_file_is_not()
     {
         using var directory = new TempDirectory();

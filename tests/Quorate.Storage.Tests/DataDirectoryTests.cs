@@ -1,4 +1,5 @@
 using Quorate.Raft;
+using static Quorate.Storage.Tests.CrashingFileSystem;
 
 namespace Quorate.Storage.Tests;
 
@@ -19,8 +20,8 @@ public sealed class DataDirectoryTests
         using var directory = DataDirectory.Open(_disk, "data");
 
         Assert.Equal(identity, directory.Identity);
-        Assert.Equal("data/wal", directory.WalPath);
-        Assert.Equal("data/snapshots", directory.SnapshotPath);
+        Assert.Equal("data/wal", Slashes(directory.WalPath));
+        Assert.Equal("data/snapshots", Slashes(directory.SnapshotPath));
         Assert.Empty(directory.Peers);
         Assert.Null(directory.Recovery);
         Assert.Empty(directory.TakeFacts());
@@ -125,7 +126,8 @@ public sealed class DataDirectoryTests
 
                 Assert.Equal("näme", directory.Identity.Name);
                 Assert.Equal(
-                    "data/identity", Assert.Single(directory.TakeFacts().OfType<StorageFact.DamageMended>()).Path);
+                    "data/identity",
+                Slashes(Assert.Single(directory.TakeFacts().OfType<StorageFact.DamageMended>()).Path));
                 Assert.Equal(whole, _disk.Content("data/identity"));
             }
         }
@@ -269,7 +271,7 @@ public sealed class DataDirectoryTests
             _disk.Paths.Order(StringComparer.Ordinal));
         Assert.Equal(
             ["data/lock.tmp", "data/mine", "data/wal-02"],
-            directory.TakeFacts().OfType<StorageFact.UnknownFile>().Select(fact => fact.Path));
+            directory.TakeFacts().OfType<StorageFact.UnknownFile>().Select(fact => Slashes(fact.Path)));
     }
 
     [Theory]
@@ -371,7 +373,7 @@ public sealed class DataDirectoryTests
                 Assert.Empty(directory.Peers);
                 Assert.Equal(
                     "data/peers.damaged",
-                    Assert.Single(directory.TakeFacts().OfType<StorageFact.DamageFound>()).Path);
+                    Slashes(Assert.Single(directory.TakeFacts().OfType<StorageFact.DamageFound>()).Path));
                 directory.NotePeer(new PeerNote(new NodeId(9), 1));
             }
 

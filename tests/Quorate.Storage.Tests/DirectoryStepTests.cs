@@ -1,4 +1,5 @@
 using Quorate.Raft;
+using static Quorate.Storage.Tests.CrashingFileSystem;
 
 namespace Quorate.Storage.Tests;
 
@@ -133,7 +134,7 @@ public sealed class DirectoryStepTests
         Assert.Equal(
             new DirectoryIdentity(42, new NodeId(8), Old.Directory, "given") { Alias = "n1" }, again.Identity);
         Assert.Equal([new PeerNote(new NodeId(5), 55)], again.Peers);
-        Assert.Equal("data/wal-2", again.WalPath);
+        Assert.Equal("data/wal-2", Slashes(again.WalPath));
     }
 
     [Fact]
@@ -197,7 +198,7 @@ public sealed class DirectoryStepTests
         Assert.Equal<UInt128>(78, again.Recovery!.Cluster);
         Assert.True(disk.FileExists("data/identity-before-recovery-1"));
         Assert.True(disk.FileExists("data/identity-before-recovery-2"));
-        Assert.Equal("data/wal-3", again.WalPath);
+        Assert.Equal("data/wal-3", Slashes(again.WalPath));
     }
 
     [Fact]

@@ -1,4 +1,5 @@
 using Quorate.Raft;
+using static Quorate.Storage.Tests.CrashingFileSystem;
 
 namespace Quorate.Storage.Tests;
 
@@ -23,7 +24,7 @@ public sealed class OverlayFileSystemTests
             Assert.Equal("t2 vote=n7 log=(0@0)..3@2", wal.OpenGroup(GroupId.First).Recovered.ToString());
             Assert.Empty(directory.OpenSnapshots().List());
             directory.TakeOver(42, new NodeId(8), "given", Options);
-            Assert.Equal("data/wal-2", directory.WalPath);
+            Assert.Equal("data/wal-2", Slashes(directory.WalPath));
             directory.OpenLog(Options).Dispose();
         }
 

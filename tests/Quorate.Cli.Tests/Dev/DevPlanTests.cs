@@ -47,6 +47,8 @@ public sealed class DevPlanTests
     [Fact]
     public void A_typed_command_can_be_pasted_into_a_shell()
     {
-        Assert.Equal("./quorate serve 'a b' 'it'\\''s'", ShellLine.Of("./quorate", ["serve", "a b", "it's"]));
+        Assert.Equal(
+            OperatingSystem.IsWindows() ? "./quorate serve \"a b\" \"it's\"" : "./quorate serve 'a b' 'it'\\''s'",
+            ShellLine.Of("./quorate", ["serve", "a b", "it's"]));
     }
 }

@@ -271,6 +271,7 @@ public sealed class RangeCommandTests
         var piped = await TestRun.OfAsync(words);
         await node.DisposeAsync();
 
+        hint = OperatingSystem.IsWindows() ? hint.Replace('\'', '"') : hint;
         Assert.Equal((0, "", $"key not found{hint}"), (shown.ExitCode, shown.Out, shown.Error));
         Assert.Equal((0, "", ""), (piped.ExitCode, piped.Out, piped.Error));
     }

@@ -52,7 +52,7 @@ public sealed class TextStaysTextTests(RealNode node) : IClassFixture<RealNode>
         Assert.DoesNotContain(ClearScreen, run.Out + run.Error);
     }
 
-    [Fact]
+    [FactNeeding(Needs.Unix)]
     public async Task Suggested_command_keeps_a_control_character_visible_and_exact()
     {
         await node.RunAsync("put", $"it's{ClearScreen}/1", "v");

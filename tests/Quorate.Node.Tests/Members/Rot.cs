@@ -9,7 +9,7 @@ internal static class Rot
     public static string[] FilesOf(TestNode node, string folder, string extension) =>
         [.. node.Files.List($"{TestNode.Path}/{folder}")
             .Where(name => name.EndsWith(extension, StringComparison.Ordinal))
-            .Select(name => $"{TestNode.Path}/{folder}/{name}")];
+            .Select(name => Path.Join(TestNode.Path, folder, name))];
 
     /// <summary>Turns over a byte in the middle of a file.</summary>
     public static void FlipMiddle(IFileSystem files, string path)

@@ -105,7 +105,7 @@ public sealed class PeerTlsTests : IDisposable
         Assert.Equal(expected, hello.Message);
     }
 
-    [Fact]
+    [FactNeeding(Needs.Unix)]
     public async Task A_missing_socket_file_means_that_the_process_is_gone()
     {
         await using var client = TcpParts.Bind();

@@ -48,7 +48,8 @@ internal sealed class SegmentChecker(SimCluster cluster)
     {
         var probe = new StoreProbe(node.Member!);
         var roots = probe.Store.Snapshots;
-        var files = node.Disk.List(roots.Location).Select(SnapshotFormat.SegmentIdOf).OfType<ulong>().ToList();
+        var files = node.Disk.List(SimFileSystem.Normal(roots.Location))
+            .Select(SnapshotFormat.SegmentIdOf).OfType<ulong>().ToList();
         var held = probe.Segments.Select(static segment => segment.Info.Id).ToList();
         var listed = roots.List().Select(root => ListSegments(node, roots, root.Last)).ToList();
 

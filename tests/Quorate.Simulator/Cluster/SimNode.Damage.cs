@@ -17,11 +17,12 @@ internal sealed partial class SimNode
     private bool _isDamaged;
 
     /// <summary>Whether a segment that it may still read has rotted.</summary>
-    public bool HasRottedSegment => _isDamaged && new StoreProbe(Member!).Store.Snapshots.Location + "/" is var folder
+    public bool HasRottedSegment => _isDamaged
+        && SimFileSystem.Normal(new StoreProbe(Member!).Store.Snapshots.Location) + "/" is var folder
         && Disk.RottedFiles().Any(path => SimDisk.IsSegment(path) && path.StartsWith(folder, StringComparison.Ordinal));
 
     /// <summary>Whether this file has rotted. It may have been deleted since.</summary>
-    public bool HasRotted(string path) => _rotted.Contains(path);
+    public bool HasRotted(string path) => _rotted.Contains(SimFileSystem.Normal(path));
 
     /// <summary>Whether a finding names a segment that has rotted.</summary>
     public bool IsRottedSegmentIn(string finding) =>

@@ -150,8 +150,8 @@ internal sealed class SimFileSystem(SimDisk disk, SimProcess process, DiskFaults
 
     private static StorageException Missing(string path) => new(path, $"{path} does not exist.", inner: null);
 
-    // One spelling of a path on every system that the simulator runs on.
-    private static string Normal(string path)
+    /// <summary>The path as the simulated disk stores it, with forward slashes on every system.</summary>
+    public static string Normal(string path)
     {
         var normal = path.Replace('\\', '/').TrimEnd('/');
         return normal.Length == 0 ? "/" : normal;

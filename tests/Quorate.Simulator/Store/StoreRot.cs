@@ -21,7 +21,7 @@ internal static class StoreRot
 
         var info = random.Pick(probe.Segments).Info;
         var file = kind == FaultKind.RootRotted
-            ? disk.Find($"{probe.Store.Snapshots.Location}/{SnapshotFormat.NameOf(newest.Last)}")!
+            ? disk.Find($"{FolderOf(probe)}/{SnapshotFormat.NameOf(newest.Last)}")!
             : FileOf(disk, probe, info);
         var (start, end) = kind switch
         {
@@ -53,7 +53,7 @@ internal static class StoreRot
     }
 
     public static SimInode FileOf(SimDisk disk, StoreProbe probe, SegmentInfo info) =>
-        disk.Find($"{probe.Store.Snapshots.Location}/{SnapshotFormat.SegmentNameOf(info.Id)}")
+        disk.Find($"{FolderOf(probe)}/{SnapshotFormat.SegmentNameOf(info.Id)}")
         ?? throw new CheckerException("Segments", $"segment {info.Id} is in use, but its file is gone");
 
     public static bool IsIntact(SimInode file, int offset, ValueId id) =>
@@ -77,4 +77,6 @@ internal static class StoreRot
 
         return isDamaged;
     }
+
+    private static string FolderOf(StoreProbe probe) => SimFileSystem.Normal(probe.Store.Snapshots.Location);
 }

@@ -1,4 +1,5 @@
 using Quorate.Raft;
+using static Quorate.Storage.Tests.CrashingFileSystem;
 
 namespace Quorate.Storage.Tests;
 
@@ -100,7 +101,7 @@ public sealed class SnapshotTests
         Assert.Equal(
             [$"unfinished {Path}/0000000000000003-0000000000000001.snap.1.tmp removed",
              $"ignored unknown file {Path}/notes.txt"],
-            facts);
+            facts.Select(static fact => Slashes($"{fact}")));
     }
 
     [Fact]

@@ -398,8 +398,8 @@ public sealed class WalRecoveryTests
         log.Reopen();
 
         var facts = log.Wal.RecoveryFacts;
-        Assert.Contains(new StorageFact.UnknownFile("data/wal/notes.txt"), facts);
-        Assert.Contains(new StorageFact.TempFileRemoved("data/wal/0000000000000009.wal.tmp"), facts);
+        Assert.Contains(new StorageFact.UnknownFile(Path.Join("data/wal", "notes.txt")), facts);
+        Assert.Contains(new StorageFact.TempFileRemoved(Path.Join("data/wal", "0000000000000009.wal.tmp")), facts);
         Assert.Contains("data/wal/notes.txt", log.Disk.Paths);
     }
 

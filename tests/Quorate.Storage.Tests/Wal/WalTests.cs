@@ -1,4 +1,5 @@
 using Quorate.Raft;
+using static Quorate.Storage.Tests.CrashingFileSystem;
 
 namespace Quorate.Storage.Tests;
 
@@ -319,7 +320,7 @@ public sealed class WalTests
                 "no space left for data/wal/0000000000000002.wal.tmp; free some space (retrying)",
                 "disk space is available again", "segment 2 created, 4096 bytes",
             ],
-            log.Wal.TakeFacts().Skip(1).Select(fact => fact.ToString()!));
+            log.Wal.TakeFacts().Skip(1).Select(fact => Slashes($"{fact}")));
         log.ReopenAndCheck();
     }
 
