@@ -5,4 +5,14 @@ namespace Quorate.Server;
 /// </summary>
 /// <param name="CommonName">The user it names; null unless client certificate authentication is on.</param>
 /// <param name="IsPeer">Whether it is a node's certificate that the peer port would accept from this address.</param>
-internal sealed record VerifiedCertificate(string? CommonName, bool IsPeer);
+internal sealed record VerifiedCertificate(string? CommonName, bool IsPeer)
+{
+    /// <summary>Whether it is a peer certificate that no client has, so its holder may speak for other users.</summary>
+    public bool IsMember { get; init; }
+
+    /// <summary>The common name of a peer certificate, for the audit log.</summary>
+    public string? PeerName { get; init; }
+
+    /// <summary>Finds out through DNS whether it is a peer's; null if that is already known.</summary>
+    public Lazy<Task<VerifiedCertificate>>? PeerLookup { get; init; }
+}

@@ -51,15 +51,15 @@ public sealed class PemTests : IDisposable
             "x", new PbeParameters(PbeEncryptionAlgorithm.Aes128Cbc, HashAlgorithmName.SHA256, 1));
         (ClientTlsOptions Options, string Expected)[] cases =
         [
-            (new() { CaFile = own.CertFile + ".gone" }, ".gone': it does not exist"),
-            (new() { CaFile = _ca.Directory }, "it is a directory"),
-            (new() { CaFile = own.KeyFile }, "a private key but no certificate"),
-            (new() { CaFile = _ca.Write("crt", "") }, "contains no PEM certificate"),
-            (new() { CaFile = _ca.Write("crt", pem + pem[..100]) }, "a damaged certificate"),
+            (new() { CaFile = own.CertFile + ".gone" }, ".gone does not exist"),
+            (new() { CaFile = _ca.Directory }, "is a directory"),
+            (new() { CaFile = own.KeyFile }, "has no CERTIFICATE block, only PRIVATE KEY"),
+            (new() { CaFile = _ca.Write("crt", "") }, ".crt is empty"),
+            (new() { CaFile = _ca.Write("crt", pem + pem[..100]) }, "an incomplete PEM block"),
             (new() { CaCertificates = [] }, "CaCertificates is empty"),
-            (new() { CertFile = own.CertFile }, "contains no PEM private key"),
-            (new() { CertFile = own.CertFile, KeyFile = other.KeyFile }, "does not contain the RSA or EC key"),
-            (new() { CertFile = own.CertFile, KeyFile = _ca.Write("key", encrypted) }, "an encrypted key"),
+            (new() { CertFile = own.CertFile }, "has no PRIVATE KEY block"),
+            (new() { CertFile = own.CertFile, KeyFile = other.KeyFile }, "does not match the certificate"),
+            (new() { CertFile = own.CertFile, KeyFile = _ca.Write("key", encrypted) }, "is encrypted"),
             (new() { CertFile = own.CertFile, KeyFile = File.ReadAllText(own.KeyFile) }, "as a path"),
             (new() { KeyFile = own.KeyFile }, "needs a certificate file"),
             (new() { Certificate = X509Certificate2.CreateFromPem(pem) }, "has no private key"),

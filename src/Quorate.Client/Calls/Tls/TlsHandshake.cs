@@ -25,9 +25,9 @@ internal sealed partial class TlsHandshake(EndpointAddress address, TlsSettings 
             TargetHost = _host,
             ApplicationProtocols = [protocol],
             ClientCertificateContext = _identity,
-            CertificateChainPolicy = CreatePolicy(),
-            RemoteCertificateValidationCallback = (_, certificate, chain, errors) => settings.Options.InsecureSkipVerify
-                || (_rejection = Check(certificate as X509Certificate2, chain, errors)) is null,
+            CertificateChainPolicy = ChainVerifier.OfflinePolicy(),
+            RemoteCertificateValidationCallback = (_, certificate, chain, _) => settings.Options.InsecureSkipVerify
+                || (_rejection = Check(certificate as X509Certificate2, chain)) is null,
 
             // A resumed session would keep using a certificate that has been replaced.
             AllowTlsResume = false,
@@ -86,62 +86,20 @@ internal sealed partial class TlsHandshake(EndpointAddress address, TlsSettings 
         : certificate.NotBefore > DateTime.Now ? $"is not valid until {certificate.NotBefore.ToUniversalTime():u}"
         : null;
 
-    private static string NamesOf(X509Certificate2 certificate)
-    {
-        var names = certificate.Extensions.OfType<X509SubjectAlternativeNameExtension>().SelectMany(static names =>
-            names.EnumerateDnsNames().Concat(names.EnumerateIPAddresses().Select(static ip => $"{ip}")));
-        return string.Join(", ", names.DefaultIfEmpty($"\"{certificate.Subject}\""));
-    }
-
-    private X509ChainPolicy CreatePolicy()
-    {
-        // A certificate must not make the client fetch URLs of the server's choice.
-        var policy = new X509ChainPolicy
-        {
-            RevocationMode = X509RevocationMode.NoCheck,
-            DisableCertificateDownloads = true,
-            TrustMode = _authorities.Count > 0 ? X509ChainTrustMode.CustomRootTrust : X509ChainTrustMode.System,
-        };
-        policy.CustomTrustStore.AddRange(_authorities);
-        return policy;
-    }
-
     // Returns why the server's certificate is rejected, or null.
-    private string? Check(X509Certificate2? certificate, X509Chain? chain, SslPolicyErrors errors)
+    private string? Check(X509Certificate2? certificate, X509Chain? chain)
     {
         if (certificate is null || chain is null)
         {
             return "the server sent no certificate";
         }
 
-        const X509ChainStatusFlags Untrusted = X509ChainStatusFlags.PartialChain | X509ChainStatusFlags.UntrustedRoot;
-        var links = chain.ChainElements.Select(static element => element.Certificate).ToArray();
-        var problems = chain.ChainStatus.Aggregate(X509ChainStatusFlags.NoError, static (all, one) => all | one.Status);
-        var hasChainErrors = errors.HasFlag(SslPolicyErrors.RemoteCertificateChainErrors);
-
-        // .NET trusts only self-signed roots. As in etcd, an intermediate in the CA file is a trust anchor too.
-        if ((problems & Untrusted) != 0 && links.Any(IsAuthority))
-        {
-            problems &= ~Untrusted;
-            hasChainErrors = problems != 0;
-        }
-
-        if (!hasChainErrors)
-        {
-            return errors.HasFlag(SslPolicyErrors.RemoteCertificateNameMismatch)
-                ? $"the server's certificate is valid for {NamesOf(certificate)}, not for {_host}"
-                : null;
-        }
-
-        return links.FirstOrDefault(static link => CheckDates(link) is not null) is { } dated
-                ? $"the server's certificate \"{dated.Subject}\" {CheckDates(dated)}"
-            : (problems & (Untrusted | X509ChainStatusFlags.NotSignatureValid)) != 0
-                ? $"the server's certificate is signed by an unknown authority (\"{certificate.Issuer}\")"
-            : problems.HasFlag(X509ChainStatusFlags.NotValidForUsage)
-                ? "the server's certificate is not valid for server authentication"
-            : $"the server's certificate is invalid ({problems})";
+        var server = new PresentedCertificate(certificate, chain.ChainPolicy.ExtraStore);
+        var verifier = new ChainVerifier(
+            _authorities.Count > 0 ? _authorities : null, [CertificateRules.ServerAuth], DateTimeOffset.UtcNow);
+        return verifier.Verify(server) is { } error ? $"the server's {error.Message}"
+            : server.IsFor(_host) ? null
+            : server.HasSans ? $"the server's certificate is valid for {server.Hosts}, not for {_host}"
+            : $"the server's certificate is not valid for {_host}: {server.SansText}";
     }
-
-    private bool IsAuthority(X509Certificate2 link) =>
-        _authorities.Any(authority => authority.RawDataMemory.Span.SequenceEqual(link.RawDataMemory.Span));
 }

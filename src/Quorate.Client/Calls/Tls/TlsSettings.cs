@@ -19,19 +19,31 @@ internal sealed class TlsSettings
         Require(options.CaCertificates is not [], "CaCertificates is empty; use null for the system's trust store");
         Require(options.ServerName is not "", "the server name is empty; use null for the endpoint's host");
         Options = options;
-        Authorities = new(
-            () => options.CaFile is { } path ? [PemFile.Read("CA file", path)] : [],
-            files => [.. files.SelectMany(static file => file.ReadCertificates()), .. options.CaCertificates ?? []]);
-        Identity = new(ReadIdentity, ParseIdentity);
+        try
+        {
+            Authorities = new(
+                files => [.. files.SelectMany(CertificateFiles.LoadCertificates), .. options.CaCertificates ?? []],
+                Source("the CA file", options.CaFile));
+            Identity = new(
+                LoadIdentity,
+                [.. Source("the certificate file", options.CertFile), .. Source("the key file", options.KeyFile)])
+            {
+                Test = static identity => HandshakeProbe.Run(identity!),
+            };
+        }
+        catch (IOException invalid)
+        {
+            throw new ArgumentException(invalid.Message.TrimEnd('.'));
+        }
     }
 
     public ClientTlsOptions Options { get; }
 
     /// <summary>The trusted certificates; empty for the system's trust store.</summary>
-    public Reloaded<X509Certificate2Collection> Authorities { get; }
+    public Reloading<X509Certificate2Collection> Authorities { get; }
 
     /// <summary>The client certificate and its chain, if there is one.</summary>
-    public Reloaded<SslStreamCertificateContext?> Identity { get; }
+    public Reloading<SslStreamCertificateContext?> Identity { get; }
 
     /// <exception cref="ArgumentException">The options or their files are invalid.</exception>
     public static TlsSettings Of(ClientTlsOptions? options) =>
@@ -45,19 +57,10 @@ internal sealed class TlsSettings
         }
     }
 
-    private PemFile[] ReadIdentity() => (Options.CertFile, Options.KeyFile) switch
-    {
-        (null, _) => [],
-        (var both, null) => [PemFile.Read("certificate file", both)],
-        var (certificate, key) => [PemFile.Read("certificate file", certificate), PemFile.Read("key file", key)],
-    };
+    private static (string, string)[] Source(string setting, string? path) => path is null ? [] : [(setting, path)];
 
-    private SslStreamCertificateContext? ParseIdentity(PemFile[] files)
-    {
-        var chain = files.Length > 0 ? files[0].ReadCertificates() : [];
-        return (files.Length > 0 ? files[^1].AttachKeyTo(files[0]) : Options.Certificate) is { } certificate
-            ? SslStreamCertificateContext.Create(
-                certificate, [.. chain.Skip(1), .. Options.IntermediateCertificates ?? []], offline: true)
-            : null;
-    }
+    private SslStreamCertificateContext? LoadIdentity(TlsFile[] files) =>
+        files.Length > 0 ? CertificateFiles.LoadKeyPair(files[0], files[^1], Options.IntermediateCertificates)
+        : Options.Certificate is { } own ? OwnCertificate.CreateContext(own, Options.IntermediateCertificates ?? [])
+        : null;
 }

@@ -1,70 +1,51 @@
-using System.Formats.Asn1;
 using System.Net;
-using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Microsoft.Extensions.Logging;
-using static Quorate.Server.TlsText;
+using static Shared.TlsText;
 
 namespace Quorate.Server;
 
 /// <summary>
-/// Verifies the other side's certificate against one role's CAs, CRLs and allowed names. It never downloads
-/// certificates or CRLs. Each check returns null if the certificate passes.
+/// Verifies the other side's certificate against one role's CAs, CRLs and allowed names. Each check returns null if the
+/// certificate passes.
 /// </summary>
 internal sealed class CertificateVerifier
 {
-    /// <summary>The extended key usage of a TLS server.</summary>
-    public const string ServerAuth = "1.3.6.1.5.5.7.3.1";
-
-    /// <summary>The extended key usage of a TLS client.</summary>
-    public const string ClientAuth = "1.3.6.1.5.5.7.3.2";
-
-    private const string AnyUsage = "2.5.29.37.0";
-    private const X509ChainStatusFlags NoRoot = X509ChainStatusFlags.PartialChain | X509ChainStatusFlags.UntrustedRoot;
-
     private readonly TlsRole _role;
     private readonly TlsOptions _options;
+    private readonly ILogger _logger;
     private readonly TimeProvider _time;
-    private readonly Reloading<RevocationList>? _revoked;
+    private readonly Reloading<RevocationList[]>? _lists;
 
     /// <summary>Loads the CA bundle and the CRLs.</summary>
     /// <exception cref="IOException">A file is missing or invalid.</exception>
     public CertificateVerifier(TlsRole role, TlsOptions options, ILogger logger, TimeProvider time)
     {
-        (_role, _options, _time) = (role, options, time);
-        Authorities = options is { TrustedCaFile: { Length: > 0 } ca, IsSelfSigned: false }
-            ? new(static files => CertificateFiles.LoadCertificates(files[0]), logger, (role.CaFlag, ca))
-            : null;
-        _revoked = options.CrlFile is { Length: > 0 } crl
-            ? new(static files => RevocationList.Load(files[0]), logger, (role.CrlFlag, crl))
-            : null;
+        (_role, _options, _logger, _time) = (role, options, logger, time);
+        Authorities = options.IsSelfSigned
+            ? null
+            : Load(role.CaFlag, options.TrustedCaFile, CertificateFiles.LoadCertificates);
+        _lists = Load(role.CrlFlag, options.CrlFile, RevocationList.Load);
+        LogForeignLists();
     }
 
     /// <summary>The trusted CAs; null for those of the system.</summary>
     public Reloading<X509Certificate2Collection>? Authorities { get; }
 
-    /// <summary>A policy that trusts nothing and never uses the network.</summary>
-    public static X509ChainPolicy OfflinePolicy() => new()
-    {
-        RevocationMode = X509RevocationMode.NoCheck,
-        DisableCertificateDownloads = true,
-        TrustMode = X509ChainTrustMode.CustomRootTrust,
-    };
+    /// <summary>Matches a peer's address with the DNS names in its certificate.</summary>
+    public PeerNames Names { get; set; } = PeerNames.OfSystem;
 
     /// <summary>Reloads the files that have changed.</summary>
     public void Refresh()
     {
-        Authorities?.Refresh();
-        _revoked?.Refresh();
+        Authorities?.Get();
+        _lists?.Get();
     }
 
-    /// <summary>Checks the certificate of an incoming connection.</summary>
+    /// <summary>Checks the certificate of an incoming connection, apart from its source address.</summary>
     /// <param name="certificate">The certificate; null if there is none.</param>
-    /// <param name="remote">Its source, which only the peer role checks.</param>
     /// <param name="usages">The extended key usages that it must allow.</param>
-    /// <param name="cancellationToken">Cancels DNS lookups.</param>
-    public async ValueTask<TlsFailure?> CheckClientAsync(
-        PresentedCertificate? certificate, EndPoint? remote, string[] usages, CancellationToken cancellationToken)
+    public TlsFailure? CheckClient(PresentedCertificate? certificate, string[] usages)
     {
         if (certificate is null)
         {
@@ -72,115 +53,89 @@ internal sealed class CertificateVerifier
             return new(TlsFailure.NoCertificate, $"no client certificate was presented, and {flag} requires one");
         }
 
-        if (Guard(certificate, () => CheckChain(certificate, usages) ?? CheckAllowed(certificate)) is { } failure)
-        {
-            // etcd's words, which operators search for.
-            return failure.Reason == TlsFailure.NotAllowed
-                ? failure with { Message = $"client certificate authentication failed: {failure.Message}" }
-                : failure;
-        }
+        // These are etcd's words, which operators search for.
+        return CheckChain(certificate, usages) ?? (CheckAllowed(certificate) is { } failure
+            ? failure with { Message = $"client certificate authentication failed: {failure.Message}" }
+            : null);
+    }
 
-        return _role == TlsRole.Peer && !_options.SkipClientSanVerification
-            && remote is IPEndPoint { Address: var from } && !await certificate.IsFromAsync(from, cancellationToken)
+    /// <summary>Checks the certificate of an incoming connection, and for a peer also its source address.</summary>
+    public async ValueTask<TlsFailure?> CheckClientAsync(
+        PresentedCertificate? certificate, EndPoint? remote, string[] usages, CancellationToken cancellationToken) =>
+        CheckClient(certificate, usages)
+        ?? (FindUnlistedAddress(certificate!, remote) is { } from
+            && !await Names.MatchAsync(certificate!.DnsNames, from, cancellationToken)
                 ? new(
                     TlsFailure.NameMismatch,
-                    $"{Name(certificate.Leaf)} has no SAN for the address {PresentedCertificate.Normalize(from)} "
-                    + $"({certificate.SansText}); add one, or use --peer-skip-client-san-verification")
-                : null;
-    }
+                    $"{Name(certificate.Leaf)} has no SAN for the address {from} ({certificate.SansText}); add one, or "
+                    + "use --peer-skip-client-san-verification")
+                : null);
+
+    /// <summary>
+    /// A peer's address if only DNS can match it with the certificate; otherwise null. As in etcd, a certificate
+    /// without SANs may connect from anywhere.
+    /// </summary>
+    public IPAddress? FindUnlistedAddress(PresentedCertificate certificate, EndPoint? remote) =>
+        _role == TlsRole.Peer && !_options.SkipClientSanVerification && certificate.HasSans
+        && remote is IPEndPoint source && PresentedCertificate.Normalize(source.Address) is var address
+        && !certificate.Addresses.Contains(address)
+            ? address
+            : null;
 
     /// <summary>Checks the certificate of a host that this node has connected to.</summary>
     public TlsFailure? CheckServer(PresentedCertificate certificate, string host, bool checkAllowed) =>
-        Guard(certificate, () => CheckChain(certificate, [ServerAuth])
-            ?? (!certificate.IsFor(host)
-                ? new(TlsFailure.NameMismatch, $"{Name(certificate.Leaf)} has no SAN for {Quote(host)} "
-                    + $"({certificate.SansText})")
-                : checkAllowed ? CheckAllowed(certificate) : null));
+        CheckChain(certificate, [CertificateRules.ServerAuth])
+        ?? (!certificate.IsFor(host)
+            ? new(TlsFailure.NameMismatch, $"{Name(certificate.Leaf)} has no SAN for {Quote(host)} "
+                + $"({certificate.SansText})")
+            : checkAllowed ? CheckAllowed(certificate) : null);
 
-    /// <summary>Checks certificates against the CRLs only.</summary>
-    public TlsFailure? CheckRevocation(IEnumerable<X509Certificate2> chain) =>
-        _revoked is not null && chain.FirstOrDefault(_revoked.Value.Contains) is { } revoked
-            ? new(
-                TlsFailure.Revoked, $"{Name(revoked)} (serial {revoked.SerialNumber}) is revoked by {_role.CrlFlag}")
-            : null;
+    /// <summary>Checks everything that the other side has sent against the CRLs only.</summary>
+    public TlsFailure? CheckRevocation(PresentedCertificate certificate) =>
+        certificate.Intermediates.Prepend(certificate.Leaf).Select(FindRevocation).OfType<CertificateError>()
+            .Select(static error => new TlsFailure(TlsFailure.Revoked, error.Message)).FirstOrDefault();
 
-    // .NET decodes names and extensions on demand, and throws if they are malformed.
-    private static TlsFailure? Guard(PresentedCertificate certificate, Func<TlsFailure?> check)
+    private Reloading<T>? Load<T>(string flag, string? path, Func<TlsFile, T> load) =>
+        string.IsNullOrEmpty(path) ? null : new(files => load(files[0]), (flag, path))
+        {
+            OnFailed = _logger.TlsReloadFailed,
+            OnReloaded = files =>
+            {
+                _logger.TlsFilesReloaded(files);
+                LogForeignLists();
+            },
+        };
+
+    private void LogForeignLists()
     {
-        try
+        foreach (var list in (_lists?.Value ?? []).Where(list => Authorities?.Value.Any(list.IsFrom) == false))
         {
-            _ = (certificate.CommonName, certificate.HasSans);
-            return check();
-        }
-        catch (Exception fault) when (fault is CryptographicException or AsnContentException)
-        {
-            return new(TlsFailure.BadCertificate, $"the certificate is malformed ({Quote(fault.Message)})");
+            _logger.ForeignRevocationList(_role.CrlFlag, Quote(list.Issuer), _role.CaFlag);
         }
     }
 
-    // A certificate without the extension may be used for anything. That of a CA restricts what it issues.
-    private static TlsFailure? CheckUsage(X509Certificate2 certificate, string usage) =>
-        certificate.Extensions.OfType<X509EnhancedKeyUsageExtension>().All(
-            allowed => allowed.EnhancedKeyUsages.Cast<Oid>().Any(oid => oid.Value == usage || oid.Value == AnyUsage))
-            ? null
-            : new(TlsFailure.KeyUsage, $"{Name(certificate)} has the wrong key usage: its extended key usage lacks "
-                + (usage == ServerAuth ? "serverAuth" : "clientAuth"));
+    private CertificateError? FindRevocation(X509Certificate2 one) =>
+        _lists?.Value.Any(list => list.Revokes(one, Authorities?.Value ?? [])) == true
+            ? new(CertificateProblem.Revoked, one, $"(serial {one.SerialNumber}) is revoked by {_role.CrlFlag}")
+            : null;
 
     private TlsFailure? CheckChain(PresentedCertificate certificate, string[] usages)
     {
-        var (trusted, now) = (Authorities?.Value, _time.GetUtcNow());
-        using var chain = new X509Chain { ChainPolicy = OfflinePolicy() };
-        chain.ChainPolicy.TrustMode = trusted is null ? X509ChainTrustMode.System : X509ChainTrustMode.CustomRootTrust;
-        chain.ChainPolicy.CustomTrustStore.AddRange(trusted ?? []);
-        chain.ChainPolicy.ExtraStore.AddRange(certificate.Intermediates);
-        (chain.ChainPolicy.VerificationTime, chain.ChainPolicy.VerificationTimeIgnored) = (now.LocalDateTime, false);
-        chain.Build(certificate.Leaf);
-        var elements = chain.ChainElements.ToList();
-        try
+        var chains = new ChainVerifier(Authorities?.Value, usages, _time.GetUtcNow())
         {
-            // As in etcd, any certificate in the bundle is a trust anchor. X509Chain accepts only self-signed ones.
-            var anchor = trusted is null
-                ? chain.ChainStatus.Any(static status => (status.Status & NoRoot) != 0) ? -1 : elements.Count - 1
-                : elements.FindIndex(element => trusted.Any(ca => AreSame(ca, element.Certificate)));
-            if (anchor < 0)
-            {
-                return UnknownAuthority(certificate);
-            }
-
-            var path = elements[..(anchor + 1)];
-            return path
-                .Select(element => CheckDates(element.Certificate, now))
-                .Concat(path.Select((element, at) => CheckStatus(certificate, element, isAnchor: at == anchor)))
-                .Append(CheckRevocation(path.Select(static element => element.Certificate)))
-                .Concat(path.SelectMany(element => usages.Select(usage => CheckUsage(element.Certificate, usage))))
-                .FirstOrDefault(static failure => failure is not null);
-        }
-        finally
+            CheckRevocation = FindRevocation,
+        };
+        var error = chains.Verify(certificate);
+        return error?.Problem switch
         {
-            elements.ForEach(static element => element.Certificate.Dispose());
-        }
-    }
-
-    private static bool AreSame(X509Certificate2 one, X509Certificate2 other) =>
-        one.RawDataMemory.Span.SequenceEqual(other.RawDataMemory.Span);
-
-    private static TlsFailure? CheckDates(X509Certificate2 certificate, DateTimeOffset now) =>
-        now > certificate.NotAfter
-            ? new(TlsFailure.Expired, $"{Name(certificate)} expired at {Date(certificate.NotAfter)}")
-        : now < certificate.NotBefore
-            ? new(TlsFailure.NotYetValid, $"{Name(certificate)} is not yet valid: it starts at "
-                + $"{Date(certificate.NotBefore)}; check the clocks")
-        : null;
-
-    private TlsFailure? CheckStatus(PresentedCertificate certificate, X509ChainElement element, bool isAnchor)
-    {
-        // Dates have their own check, and it does not matter who issued the anchor.
-        var flags = element.ChainElementStatus.Aggregate(
-            X509ChainStatusFlags.NoError, static (all, one) => all | one.Status);
-        flags &= ~(X509ChainStatusFlags.NotTimeValid | (isAnchor ? NoRoot : 0));
-        return flags == 0 ? null
-            : (flags & (NoRoot | X509ChainStatusFlags.NotSignatureValid)) != 0 ? UnknownAuthority(certificate)
-            : new(TlsFailure.BadCertificate, $"{Name(element.Certificate)} is invalid: {flags}");
+            null => CheckRevocation(certificate),
+            CertificateProblem.UnknownAuthority => UnknownAuthority(certificate),
+            CertificateProblem.Expired => new(TlsFailure.Expired, error.Message),
+            CertificateProblem.NotYetValid => new(TlsFailure.NotYetValid, error.Message),
+            CertificateProblem.Revoked => new(TlsFailure.Revoked, error.Message),
+            CertificateProblem.KeyUsage => new(TlsFailure.KeyUsage, error.Message),
+            _ => new(TlsFailure.BadCertificate, error.Message),
+        };
     }
 
     private TlsFailure UnknownAuthority(PresentedCertificate certificate) => new(

@@ -13,8 +13,8 @@ internal sealed class NodeTls : IDisposable
 {
     private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan WarningInterval = TimeSpan.FromDays(1);
-    private static readonly string[] ClientUsage = [CertificateVerifier.ClientAuth];
-    private static readonly string[] NodeUsages = [CertificateVerifier.ClientAuth, CertificateVerifier.ServerAuth];
+    private static readonly string[] ClientUsage = [CertificateRules.ClientAuth];
+    private static readonly string[] NodeUsages = [CertificateRules.ClientAuth, CertificateRules.ServerAuth];
 
     private static readonly List<SslApplicationProtocol> HttpVersions =
         [SslApplicationProtocol.Http2, SslApplicationProtocol.Http11];
@@ -44,6 +44,11 @@ internal sealed class NodeTls : IDisposable
 
     /// <summary>Whether the client port asks for a certificate, which may be optional.</summary>
     public bool RequestsCertificates => Client.Options.RequiresCertificate || Peer.Options.RequiresCertificate;
+
+    /// <summary>Whether the peer port accepts the certificates of clients, because nothing tells them apart.</summary>
+    public bool AcceptsClientsAsPeers => Peer.Options is { AllowedCommonNames.Count: 0, AllowedHostnames.Count: 0 }
+        && Client.Verifier.Authorities?.Value is { } clients && Peer.Verifier.Authorities?.Value is { } peers
+        && clients.Any(one => peers.Any(other => CertificateRules.AreSame(one, other)));
 
     /// <summary>When each certificate file expires.</summary>
     public IEnumerable<CertificateExpiry> Expiries => Client.Expiries.Concat(Peer.Expiries);
@@ -101,18 +106,44 @@ internal sealed class NodeTls : IDisposable
         PresentedCertificate? certificate, EndPoint? remote, CancellationToken cancellationToken)
     {
         var isRequired = Client.Options.RequiresCertificate;
-        var failure = isRequired
-            ? await Client.Verifier.CheckClientAsync(certificate, remote, ClientUsage, cancellationToken)
-            : null;
+        var failure = isRequired ? Client.Verifier.CheckClient(certificate, ClientUsage) : null;
         if (certificate is null)
         {
             return (null, failure);
         }
 
-        var isPeer = await IsPeerAsync(certificate, remote, cancellationToken);
         var isClient = isRequired && failure is null;
         var user = isClient && Client.Options.ClientCertAuth ? certificate.CommonName : null;
-        return isClient || isPeer ? (new VerifiedCertificate(user, isPeer), null) : (null, failure);
+        var asClient = new VerifiedCertificate(user, IsPeer: false);
+        if (!IsNodeCertificate(certificate))
+        {
+            return (isClient ? asClient : null, failure);
+        }
+
+        var asPeer = asClient with
+        {
+            IsPeer = true,
+            IsMember = IsMemberCertificate(certificate),
+            PeerName = certificate.CommonName,
+        };
+        if (Peer.Verifier.FindUnlistedAddress(certificate, remote) is not { } address)
+        {
+            return (asPeer, null);
+        }
+
+        var (names, dns) = (certificate.DnsNames, Peer.Verifier.Names);
+        if (failure is not null || names.Length == 0)
+        {
+            return await dns.MatchAsync(names, address, cancellationToken)
+                ? (asPeer, null)
+                : (isClient ? asClient : null, failure);
+        }
+
+        // The connection is accepted either way, so DNS is queried only if a request needs the result.
+        return (asClient with { PeerLookup = new(() => Task.Run(LookUpAsync, CancellationToken.None)) }, null);
+
+        async Task<VerifiedCertificate> LookUpAsync() =>
+            await dns.MatchAsync(names, address, CancellationToken.None) ? asPeer : asClient;
     }
 
     /// <summary>
@@ -145,7 +176,7 @@ internal sealed class NodeTls : IDisposable
             var failures = both.Where(static verifier => verifier.Authorities is not null).DefaultIfEmpty(both[0])
                 .Select(verifier => verifier.CheckServer(server, host, checkAllowed: false)).ToList();
             return failures.Contains(null)
-                ? both.Select(verifier => verifier.CheckRevocation([server.Leaf, .. server.Intermediates]))
+                ? both.Select(verifier => verifier.CheckRevocation(server))
                     .FirstOrDefault(static revoked => revoked is not null)
                 : failures.Find(static failure => failure!.Reason != TlsFailure.UnknownCa) ?? failures[0];
         }
@@ -185,8 +216,7 @@ internal sealed class NodeTls : IDisposable
 
     // A client certificate from a CA that also issues peer certificates must not count, so a node's certificate is one
     // that could also serve: it allows serverAuth and names a host. The CRL of this port applies to it as well.
-    private async Task<bool> IsPeerAsync(
-        PresentedCertificate certificate, EndPoint? remote, CancellationToken cancellationToken)
+    private bool IsNodeCertificate(PresentedCertificate certificate)
     {
         if (!Peer.Options.RequiresCertificate)
         {
@@ -194,10 +224,16 @@ internal sealed class NodeTls : IDisposable
         }
 
         Peer.Verifier.Refresh();
-        return await Peer.Verifier.CheckClientAsync(certificate, remote, NodeUsages, cancellationToken) is null
-            && certificate.HasSans
-            && Client.Verifier.CheckRevocation([certificate.Leaf, .. certificate.Intermediates]) is null;
+        return Peer.Verifier.CheckClient(certificate, NodeUsages) is null && certificate.HasSans
+            && Client.Verifier.CheckRevocation(certificate) is null;
     }
+
+    // Many CAs give clients both usages and a SAN, so more than that is needed to speak for other users.
+    private bool IsMemberCertificate(PresentedCertificate certificate) =>
+        Peer.Options.AllowedCommonNames.Count + Peer.Options.AllowedHostnames.Count > 0
+        || Peer.Members.Contains(certificate)
+        || (Peer.ClientCertificate is { } own
+            && MemberCertificates.HaveSameIdentity(certificate, new(own.TargetCertificate, [])));
 
     // Handshakes reload files too. This keeps status and metrics current on a node that has no new connections.
     private void CheckFiles()

@@ -6,51 +6,23 @@ using System.Security.Cryptography.X509Certificates;
 namespace Quorate.Server;
 
 /// <summary>
-/// The certificates that the CRLs in one file revoke. As in etcd, the file is trusted like any other configuration, so
-/// signatures and update times are not checked.
+/// A certificate revocation list (CRL). As in etcd, its file is trusted like any other configuration, so the signature
+/// and the update times are not checked.
 /// </summary>
 internal sealed class RevocationList
 {
-    private readonly HashSet<(string Issuer, BigInteger Serial)> _revoked = [];
+    /// <summary>The label of its PEM block.</summary>
+    public const string Label = "X509 CRL";
 
-    private RevocationList()
-    {
-    }
+    private const string AuthorityKeyId = "2.5.29.35";
 
-    /// <summary>Loads one DER list, or any number of PEM lists.</summary>
-    /// <exception cref="IOException">The file is invalid.</exception>
-    public static RevocationList Load(TlsFile file)
-    {
-        List<byte[]> lists = [file.Bytes];
-        if (!file.IsDer)
-        {
-            var blocks = file.Blocks();
-            lists = [.. blocks.Where(static block => block.Label == "X509 CRL").Select(file.Decode)];
-            if (lists.Count == 0)
-            {
-                throw CertificateFiles.Missing(file, blocks, "X509 CRL");
-            }
-        }
-
-        try
-        {
-            var loaded = new RevocationList();
-            lists.ForEach(loaded.Add);
-            return loaded;
-        }
-        catch (Exception fault) when (fault is AsnContentException or CryptographicException)
-        {
-            throw file.Error("is not a valid certificate revocation list");
-        }
-    }
-
-    /// <summary>Whether a certificate is revoked.</summary>
-    public bool Contains(X509Certificate2 certificate) => _revoked.Contains(
-        (certificate.IssuerName.Name, new BigInteger(certificate.SerialNumberBytes.Span, isBigEndian: true)));
+    private readonly HashSet<BigInteger> _serials = [];
+    private readonly string? _issuerKeyId;
 
     // RFC 5280, 5.1. .NET can build a CRL, but cannot list the entries of one.
-    private void Add(byte[] der)
+    private RevocationList(byte[] der)
     {
+        Der = der;
         var outer = new AsnReader(der, AsnEncodingRules.BER);
         var list = outer.ReadSequence().ReadSequence();
         outer.ThrowIfNotEmpty();
@@ -60,7 +32,7 @@ internal sealed class RevocationList
         }
 
         list.ReadSequence();
-        var issuer = new X500DistinguishedName(list.ReadEncodedValue().Span).Name;
+        Issuer = new X500DistinguishedName(list.ReadEncodedValue().Span).Name;
         if (!TrySkipTime(list))
         {
             throw new AsnContentException();
@@ -70,8 +42,90 @@ internal sealed class RevocationList
         var entries = list.HasData && list.PeekTag() == Asn1Tag.Sequence ? list.ReadSequence() : null;
         while (entries is { HasData: true })
         {
-            _revoked.Add((issuer, entries.ReadSequence().ReadInteger()));
+            _serials.Add(NumberOf(entries.ReadSequence().ReadIntegerBytes().Span));
         }
+
+        _issuerKeyId = list.HasData
+            ? ReadKeyId(list.ReadSequence(new Asn1Tag(TagClass.ContextSpecific, 0)).ReadSequence())
+            : null;
+    }
+
+    /// <summary>The encoded list.</summary>
+    public byte[] Der { get; }
+
+    /// <summary>The name of the CA, as the list spells it.</summary>
+    public string Issuer { get; }
+
+    /// <summary>Loads one DER list, or any number of PEM lists.</summary>
+    /// <exception cref="IOException">The file is invalid.</exception>
+    public static RevocationList[] Load(TlsFile file)
+    {
+        var blocks = file.IsDer ? [] : file.Blocks();
+        byte[][] lists = file.IsDer
+            ? [file.Bytes]
+            : [.. blocks.Where(static block => block.Label == Label).Select(file.Decode)];
+        try
+        {
+            return lists.Length > 0
+                ? Array.ConvertAll(lists, static der => new RevocationList(der))
+                : throw CertificateFiles.Missing(file, blocks, Label);
+        }
+        catch (Exception fault) when (fault is AsnContentException or CryptographicException)
+        {
+            throw file.Error("is not a valid certificate revocation list");
+        }
+    }
+
+    /// <summary>Whether it names a CA as its issuer, by name or by key identifier.</summary>
+    public bool IsFrom(X509Certificate2 authority) => Issuer == authority.Subject
+        || (_issuerKeyId is not null && _issuerKeyId == CertificateRules.KeyIdOf(authority));
+
+    /// <summary>Whether it has an entry for a serial number.</summary>
+    public bool Contains(ReadOnlySpan<byte> serial) => _serials.Contains(NumberOf(serial));
+
+    /// <summary>
+    /// Whether it revokes a certificate. Some tools spell the issuer's name differently in a list, so as in etcd the
+    /// serial number is enough, unless the list is known to come from another CA.
+    /// </summary>
+    public bool Revokes(X509Certificate2 certificate, X509Certificate2Collection trusted)
+    {
+        if (!Contains(certificate.SerialNumberBytes.Span))
+        {
+            return false;
+        }
+
+        if (Issuer == certificate.Issuer)
+        {
+            return true;
+        }
+
+        if (_issuerKeyId is not null && CertificateRules.IssuerKeyIdOf(certificate) is { } keyId)
+        {
+            return keyId == _issuerKeyId;
+        }
+
+        // A root often has the same serial number as the first certificate that it issued.
+        var issuers = trusted.Where(IsFrom).ToList();
+        return !trusted.Any(ca => ca.Subject == ca.Issuer && CertificateRules.AreSame(ca, certificate))
+            && (issuers.Count == 0 || issuers.Exists(ca => ca.Subject == certificate.Issuer));
+    }
+
+    // Some CAs omit the zero byte that keeps a serial number positive.
+    private static BigInteger NumberOf(ReadOnlySpan<byte> serial) => new(serial, isUnsigned: true, isBigEndian: true);
+
+    private static string? ReadKeyId(AsnReader extensions)
+    {
+        while (extensions.HasData)
+        {
+            var extension = extensions.ReadSequence();
+            if (extension.ReadObjectIdentifier() == AuthorityKeyId && extension.PeekTag() != Asn1Tag.Boolean
+                && new X509AuthorityKeyIdentifierExtension(extension.ReadOctetString()).KeyIdentifier is { } id)
+            {
+                return Convert.ToHexString(id.Span);
+            }
+        }
+
+        return null;
     }
 
     private static bool TrySkipTime(AsnReader list)

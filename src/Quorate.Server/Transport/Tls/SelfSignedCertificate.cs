@@ -94,7 +94,7 @@ internal sealed record SelfSignedCertificate(string? Directory, IReadOnlyList<st
                 names.Build(),
                 X509BasicConstraintsExtension.CreateForEndEntity(),
                 new X509EnhancedKeyUsageExtension(
-                    [new(CertificateVerifier.ServerAuth), new(CertificateVerifier.ClientAuth)], critical: false),
+                    [new(CertificateRules.ServerAuth), new(CertificateRules.ClientAuth)], critical: false),
             },
         };
     }

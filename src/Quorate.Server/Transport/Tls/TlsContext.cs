@@ -31,19 +31,41 @@ internal sealed class TlsContext
         (Role, _options, _time, Limits) = (role, options, time, limits ?? new HandshakeLimits());
         (_accepted, _started) = (new(Limits.AcceptedMax), new(Limits.StartedMax));
         _suites = TlsProtocols.Policy(options);
-        _certificate = Load(role.CertFlag, options.CertFile, role.KeyFlag, options.KeyFile);
+        _certificate = Load(role.CertFlag, options.CertFile, role.KeyFlag, options.KeyFile, _suites);
+
+        // A cipher suite restricts only the key type of the server.
         _clientCertificate =
-            Load(role.ClientCertFlag, options.ClientCertFile, role.ClientKeyFlag, options.ClientKeyFile);
+            Load(role.ClientCertFlag, options.ClientCertFile, role.ClientKeyFlag, options.ClientKeyFile, suites: null);
         Verifier = new CertificateVerifier(role, options, logger, time);
         Failures = new HandshakeFailures(role, logger, time);
         _selfSigned = options.IsSelfSigned
             ? (selfSigned ?? new(null, [])).Open(role, options.SelfSignedCertValidityYears, time.GetUtcNow(), logger)
             : null;
 
-        Reloading<SslStreamCertificateContext>? Load(string certFlag, string? cert, string keyFlag, string? key) =>
-            string.IsNullOrEmpty(cert) ? null : new(
-                static files => CertificateFiles.LoadKeyPair(files[0], files[1]), logger, (certFlag, cert),
-                (keyFlag, key!));
+        Reloading<SslStreamCertificateContext>? Load(
+            string certFlag, string? cert, string keyFlag, string? key, CipherSuitesPolicy? suites)
+        {
+            if (string.IsNullOrEmpty(cert))
+            {
+                return null;
+            }
+
+            var pair = new Reloading<SslStreamCertificateContext>(
+                static files => CertificateFiles.LoadKeyPair(files[0], files[1]), (certFlag, cert), (keyFlag, key!))
+            {
+                Test = loaded => HandshakeProbe.Run(loaded, TlsProtocols.Versions(options), suites),
+                OnReloaded = logger.TlsFilesReloaded,
+                OnFailed = logger.TlsReloadFailed,
+            };
+
+            // The node still starts: its other ports work, and a reload repairs this one.
+            if (pair.Test(pair.Value) is { } problem)
+            {
+                logger.UnusableCertificate(certFlag, cert, problem);
+            }
+
+            return pair;
+        }
     }
 
     /// <summary>Decides on the other side's certificate, which is null if it has none. Null accepts it.</summary>
@@ -59,6 +81,9 @@ internal sealed class TlsContext
     public CertificateVerifier Verifier { get; }
 
     public HandshakeFailures Failures { get; }
+
+    /// <summary>The certificates that this node has seen at the peer URLs that it dials.</summary>
+    public MemberCertificates Members { get; } = new();
 
     /// <summary>The number of incoming handshakes that have begun and not finished.</summary>
     public int StartedHandshakes => _started.Count;
@@ -94,8 +119,8 @@ internal sealed class TlsContext
     /// <summary>Reloads the files that have changed. Each handshake does this first.</summary>
     public void Refresh()
     {
-        _certificate?.Refresh();
-        _clientCertificate?.Refresh();
+        _certificate?.Get();
+        _clientCertificate?.Get();
         Verifier.Refresh();
     }
 
@@ -107,7 +132,7 @@ internal sealed class TlsContext
         AcceptAsync(
             stream, remote, protocols: null,
             _options.RequiresCertificate
-                ? (client, token) => Verifier.CheckClientAsync(client, remote, [CertificateVerifier.ClientAuth], token)
+                ? (client, token) => Verifier.CheckClientAsync(client, remote, [CertificateRules.ClientAuth], token)
                 : null,
             cancellationToken);
 
@@ -136,7 +161,7 @@ internal sealed class TlsContext
                 ApplicationProtocols = protocols,
                 EnabledSslProtocols = TlsProtocols.Versions(_options),
                 CipherSuitesPolicy = _suites,
-                CertificateChainPolicy = CertificateVerifier.OfflinePolicy(),
+                CertificateChainPolicy = ChainVerifier.OfflinePolicy(),
                 RemoteCertificateValidationCallback = handshake.Capture,
                 AllowRenegotiation = false,
 
@@ -163,11 +188,23 @@ internal sealed class TlsContext
     /// <param name="host">The name or address that the server's certificate must have.</param>
     /// <param name="cancellationToken">Cancels the handshake.</param>
     /// <exception cref="TlsException">The handshake failed, which has been logged.</exception>
-    public Task<SslStream> ConnectAsync(Stream stream, string host, CancellationToken cancellationToken) =>
-        ConnectAsync(
+    public Task<SslStream> ConnectAsync(Stream stream, string host, CancellationToken cancellationToken)
+    {
+        return ConnectAsync(
             stream, host, protocols: null, () => ClientCertificate,
-            server => _options.IsSelfSigned ? null : Verifier.CheckServer(server, host, checkAllowed: true),
-            cancellationToken);
+            server => _options.IsSelfSigned ? null : CheckMember(server), cancellationToken);
+
+        TlsFailure? CheckMember(PresentedCertificate server)
+        {
+            var failure = Verifier.CheckServer(server, host, checkAllowed: true);
+            if (failure is null)
+            {
+                Members.Add(server);
+            }
+
+            return failure;
+        }
+    }
 
     /// <summary>Performs the client's side of a handshake with a given certificate and check.</summary>
     /// <exception cref="TlsException">The handshake failed, which has been logged.</exception>
@@ -189,7 +226,7 @@ internal sealed class TlsContext
                 ApplicationProtocols = protocols,
                 EnabledSslProtocols = TlsProtocols.Versions(_options),
                 CipherSuitesPolicy = _suites,
-                CertificateChainPolicy = CertificateVerifier.OfflinePolicy(),
+                CertificateChainPolicy = ChainVerifier.OfflinePolicy(),
                 RemoteCertificateValidationCallback = handshake.Capture,
                 AllowRenegotiation = false,
                 AllowTlsResume = false,

@@ -28,4 +28,11 @@ internal static partial class TlsLog
 
     [LoggerMessage(2207, LogLevel.Warning, "{Warning}")]
     public static partial void InsecureListener(this ILogger logger, string warning);
+
+    [LoggerMessage(2208, LogLevel.Warning, "{Flag} has a revocation list from {Issuer}, which is not a CA in {CaFlag}. "
+        + "Unless that is an intermediate CA or another spelling of a trusted one, this may be the wrong file.")]
+    public static partial void ForeignRevocationList(this ILogger logger, string flag, string issuer, string caFlag);
+
+    [LoggerMessage(2209, LogLevel.Error, "{Flag} {Path} cannot be used for TLS: {Cause}. Replace the file.")]
+    public static partial void UnusableCertificate(this ILogger logger, string flag, string path, string cause);
 }

@@ -1,9 +1,9 @@
 using System.Text.RegularExpressions;
 
-namespace Quorate.Server;
+namespace Shared;
 
-/// <summary>The content of a certificate, key or CRL file, with the flag that names it in errors.</summary>
-internal sealed partial record TlsFile(string Flag, string Path, byte[] Bytes)
+/// <summary>The content of a certificate, key or CRL file, with the setting that names it in errors.</summary>
+internal sealed partial record TlsFile(string Setting, string Path, byte[] Bytes)
 {
     private const int BytesMax = 64 << 20;
     private const byte DerSequence = 0x30;
@@ -11,39 +11,57 @@ internal sealed partial record TlsFile(string Flag, string Path, byte[] Bytes)
     /// <summary>Whether the content looks like binary DER, which includes PKCS#12.</summary>
     public bool IsDer => Bytes is [DerSequence, ..] && Bytes.AsSpan().IndexOf("-----BEGIN "u8) < 0;
 
+    /// <summary>Whether it came from a pipe, which can be read only once.</summary>
+    public bool IsPipe { get; private init; }
+
     /// <summary>Reads a file, following symbolic links.</summary>
     /// <exception cref="IOException">It cannot be read.</exception>
-    public static TlsFile Read(string flag, string path)
+    public static TlsFile Read(string setting, string path)
     {
-        var file = new TlsFile(flag, path, []);
+        // Errors show the path, so it must not be a private key.
+        if (path.Contains("-----BEGIN", StringComparison.Ordinal))
+        {
+            throw new IOException($"{setting} must be given as a path, not as PEM text.");
+        }
+
+        var file = new TlsFile(setting, path, []);
         try
         {
             // Windows lets another process replace the file only if it is shared this way.
             using var stream = new FileStream(
                 path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete, bufferSize: 0);
-            if (stream.CanSeek && stream.Length <= BytesMax)
+            using var content = new MemoryStream();
+            Span<byte> block = stackalloc byte[8192];
+            while (content.Length <= BytesMax && stream.Read(block) is > 0 and var count)
             {
-                var bytes = new byte[stream.Length];
-                stream.ReadExactly(bytes);
-                return file with { Bytes = bytes };
+                content.Write(block[..count]);
+            }
+
+            if (content.Length <= BytesMax)
+            {
+                return file with { Bytes = content.ToArray(), IsPipe = !stream.CanSeek };
             }
         }
         catch (Exception fault) when (fault is IOException or UnauthorizedAccessException or ArgumentException)
         {
-            throw file.Error(fault switch
+            var problem = fault switch
             {
                 FileNotFoundException or DirectoryNotFoundException => "does not exist",
                 _ when Directory.Exists(path) => "is a directory, not a file",
                 UnauthorizedAccessException => "cannot be read: permission denied",
                 _ => $"cannot be read: {fault.Message.TrimEnd('.')}",
-            });
+            };
+            throw file.Error(problem, fault);
         }
 
-        throw file.Error($"is not a regular file of at most {BytesMax >> 20} MiB");
+        throw file.Error($"is larger than {BytesMax >> 20} MiB");
     }
 
-    /// <summary>Creates an error that names the flag and the file.</summary>
-    public IOException Error(string problem) => new($"{Flag} {Path} {problem}.");
+    /// <summary>Creates an error that names the setting and the file.</summary>
+    public IOException Error(string problem, Exception? cause = null) => new($"{this} {problem}.", cause);
+
+    /// <summary>The setting and the path.</summary>
+    public override string ToString() => $"{Setting} {Path}";
 
     /// <summary>
     /// Returns the PEM blocks. It ignores the text between them, lines that start with <c>#</c>, byte order marks and
@@ -65,7 +83,7 @@ internal sealed partial record TlsFile(string Flag, string Path, byte[] Bytes)
             .ToList();
         return blocks.Count == text.AsSpan().Count("-----BEGIN") && blocks.TrueForAll(static b => b.Label == b.End)
             ? blocks.ConvertAll(static block => (block.Label, block.Value))
-            : throw Error("has an incomplete PEM block: a BEGIN line has no matching END line");
+            : throw Error("has an incomplete PEM block: its END line is missing or does not match");
     }
 
     /// <summary>Decodes the body of a block.</summary>

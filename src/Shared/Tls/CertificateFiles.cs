@@ -2,7 +2,7 @@ using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 
-namespace Quorate.Server;
+namespace Shared;
 
 /// <summary>Loads certificates and keys from PEM files.</summary>
 internal static class CertificateFiles
@@ -29,18 +29,14 @@ internal static class CertificateFiles
 
     /// <summary>Loads a certificate with its key and its intermediate certificates.</summary>
     /// <exception cref="IOException">A file is invalid, or the key does not match.</exception>
-    public static SslStreamCertificateContext LoadKeyPair(TlsFile certificateFile, TlsFile keyFile)
+    public static SslStreamCertificateContext LoadKeyPair(
+        TlsFile certificateFile, TlsFile keyFile, X509Certificate2Collection? moreIntermediates = null)
     {
         var chain = LoadCertificates(certificateFile);
         using var key = LoadKey(keyFile);
         var leaf = chain.Select(certificate => WithKey(certificate, key)).FirstOrDefault(static one => one is not null)
-            ?? throw keyFile.Error($"does not match the certificate in {certificateFile.Flag} {certificateFile.Path}");
-
-        // Windows cannot use a key that exists only in memory for TLS; importing PKCS#12 gives it a container.
-        leaf = OperatingSystem.IsWindows()
-            ? X509CertificateLoader.LoadPkcs12(leaf.Export(X509ContentType.Pkcs12), password: null)
-            : leaf;
-        return SslStreamCertificateContext.Create(leaf, chain, offline: true);
+            ?? throw keyFile.Error($"does not match the certificate in {certificateFile}");
+        return OwnCertificate.CreateContext(leaf, [.. chain, .. moreIntermediates ?? []]);
     }
 
     /// <summary>Creates the error for a file that lacks a kind of block.</summary>
@@ -49,7 +45,9 @@ internal static class CertificateFiles
             : blocks.Count == 0 ? $"is not a PEM file: it has no line -----BEGIN {label}-----"
             : $"has no {label} block, only {string.Join(", ", blocks.Select(static block => block.Label).Distinct())}");
 
-    private static AsymmetricAlgorithm LoadKey(TlsFile file)
+    /// <summary>Loads the first private key in a file.</summary>
+    /// <exception cref="IOException">There is none, or it is invalid or encrypted.</exception>
+    public static AsymmetricAlgorithm LoadKey(TlsFile file)
     {
         var blocks = file.Blocks();
         var block = blocks.Find(static block => block.Label.EndsWith("PRIVATE KEY", StringComparison.Ordinal));

@@ -1,9 +1,8 @@
 using System.Formats.Asn1;
 using System.Net;
-using System.Net.Sockets;
 using System.Security.Cryptography.X509Certificates;
 
-namespace Quorate.Server;
+namespace Shared;
 
 /// <summary>A certificate from the other side, which is not verified yet.</summary>
 /// <param name="Leaf">The certificate.</param>
@@ -11,8 +10,6 @@ namespace Quorate.Server;
 internal sealed record PresentedCertificate(X509Certificate2 Leaf, X509Certificate2Collection Intermediates)
 {
     private const string CommonNameOid = "2.5.4.3";
-
-    private static readonly TimeSpan LookupTimeout = TimeSpan.FromSeconds(3);
 
     /// <summary>The subject's common name; null if it has none. As in etcd, the last of several counts.</summary>
     public string? CommonName
@@ -47,9 +44,12 @@ internal sealed record PresentedCertificate(X509Certificate2 Leaf, X509Certifica
     /// <summary>Whether it names any host.</summary>
     public bool HasSans => DnsNames.Length + Addresses.Length > 0;
 
+    /// <summary>The DNS names and addresses, separated by commas.</summary>
+    public string Hosts => string.Join(", ", [.. DnsNames, .. Addresses.Select(static address => $"{address}")]);
+
     /// <summary>Describes the SANs for a message.</summary>
     public string SansText => HasSans
-        ? $"its SANs are {TlsText.Quote(string.Join(", ", [.. DnsNames, .. Addresses.Select(static a => $"{a}")]))}"
+        ? $"its SANs are {TlsText.Quote(Hosts)}"
         : "it has no SANs, and the common name is not used";
 
     private X509SubjectAlternativeNameExtension? Sans =>
@@ -64,54 +64,6 @@ internal sealed record PresentedCertificate(X509Certificate2 Leaf, X509Certifica
         ? Addresses.Contains(Normalize(address))
         : Uri.CheckHostName(host) == UriHostNameType.Dns
             && Leaf.MatchesHostname(host, allowWildcards: true, allowCommonName: false);
-
-    /// <summary>
-    /// Whether a peer with this certificate may connect from an address, by etcd's rule: it has no SANs, a SAN is the
-    /// address or resolves to it, or the address resolves to a SAN.
-    /// </summary>
-    public async Task<bool> IsFromAsync(IPAddress address, CancellationToken cancellationToken)
-    {
-        address = Normalize(address);
-        if (!HasSans || Addresses.Contains(address))
-        {
-            return true;
-        }
-
-        if (DnsNames is not { Length: > 0 } names)
-        {
-            return false;
-        }
-
-        var forward = names.Where(static name => !name.StartsWith('*')).Select(name => LookUpAsync(async () =>
-            (await Dns.GetHostAddressesAsync(name, cancellationToken)).Select(Normalize).Contains(address)));
-        await foreach (var lookup in Task.WhenEach(forward))
-        {
-            if (await lookup)
-            {
-                return true;
-            }
-        }
-
-        return await LookUpAsync(async () =>
-            await Dns.GetHostEntryAsync(address) is var entry
-            && entry.Aliases.Prepend(entry.HostName).Any(found => names.Any(name => Covers(name, found.TrimEnd('.')))));
-
-        async Task<bool> LookUpAsync(Func<Task<bool>> lookup)
-        {
-            try
-            {
-                return await lookup().WaitAsync(LookupTimeout, cancellationToken);
-            }
-            catch (Exception fault) when (fault is SocketException or ArgumentException or TimeoutException)
-            {
-                return false;
-            }
-        }
-    }
-
-    private static bool Covers(string san, string name) => san.StartsWith("*.", StringComparison.Ordinal)
-        ? name.EndsWith(san[1..], StringComparison.OrdinalIgnoreCase)
-        : name.Equals(san, StringComparison.OrdinalIgnoreCase);
 
     private static string? ReadText(AsnReader value)
     {

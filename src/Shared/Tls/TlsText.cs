@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Security.Cryptography.X509Certificates;
 
-namespace Quorate.Server;
+namespace Shared;
 
 /// <summary>Formats names and dates for messages. The other side chooses the names in its certificate.</summary>
 internal static class TlsText

@@ -1,0 +1,44 @@
+namespace Quorate.Server;
+
+/// <summary>
+/// The identities that members have presented at their peer URLs. An identity is a subject with its SANs, so it
+/// survives a renewal while the peer connection stays open. Thread-safe.
+/// </summary>
+internal sealed class MemberCertificates
+{
+    private const int IdentitiesMax = 1024;
+
+    private readonly Lock _gate = new();
+    private readonly List<(string, string)> _identities = [];
+
+    /// <summary>Whether two certificates name the same holder.</summary>
+    public static bool HaveSameIdentity(PresentedCertificate one, PresentedCertificate other) =>
+        IdentityOf(one) == IdentityOf(other);
+
+    /// <summary>Records a verified certificate. At the limit, the one seen least recently is dropped.</summary>
+    public void Add(PresentedCertificate certificate)
+    {
+        var identity = IdentityOf(certificate);
+        lock (_gate)
+        {
+            if (!_identities.Remove(identity) && _identities.Count == IdentitiesMax)
+            {
+                _identities.RemoveAt(0);
+            }
+
+            _identities.Add(identity);
+        }
+    }
+
+    /// <summary>Whether a verified certificate has the identity of a member.</summary>
+    public bool Contains(PresentedCertificate certificate)
+    {
+        lock (_gate)
+        {
+            return _identities.Contains(IdentityOf(certificate));
+        }
+    }
+
+    private static (string, string) IdentityOf(PresentedCertificate certificate) =>
+        (certificate.Leaf.Subject, certificate.Hosts);
+}

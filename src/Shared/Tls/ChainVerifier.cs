@@ -1,0 +1,152 @@
+using System.Formats.Asn1;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using static Shared.CertificateRules;
+
+namespace Shared;
+
+/// <summary>
+/// Verifies a certificate as Go does: it is accepted if any path to any trusted certificate is valid.
+/// <see cref="X509Chain"/> checks signatures and constraints, but it builds only one path, so after a failure it gets
+/// the certificates of each candidate path in turn. Nothing is downloaded.
+/// </summary>
+/// <param name="trusted">The trust anchors, which need not be roots; null for those of the system.</param>
+/// <param name="usages">The extended key usages that the path must allow.</param>
+/// <param name="now">The current time.</param>
+internal sealed class ChainVerifier(X509Certificate2Collection? trusted, string[] usages, DateTimeOffset now)
+{
+    // The other side chooses the intermediates, so the total length of the paths that are tried is limited.
+    private const int SearchStepsMax = 100;
+
+    private const X509ChainStatusFlags NoRoot = X509ChainStatusFlags.PartialChain | X509ChainStatusFlags.UntrustedRoot;
+
+    /// <summary>Checks whether a certificate of a path is revoked.</summary>
+    public Func<X509Certificate2, CertificateError?>? CheckRevocation { get; init; }
+
+    /// <summary>A policy that trusts nothing and never uses the network.</summary>
+    public static X509ChainPolicy OfflinePolicy()
+    {
+        UserStores.Prepare();
+        return new()
+        {
+            RevocationMode = X509RevocationMode.NoCheck,
+            DisableCertificateDownloads = true,
+            TrustMode = X509ChainTrustMode.CustomRootTrust,
+        };
+    }
+
+    /// <summary>Returns null if there is a valid path. The leaf's names can then be read without an error.</summary>
+    public CertificateError? Verify(PresentedCertificate certificate)
+    {
+        try
+        {
+            // .NET decodes names and extensions on demand, and throws if they are malformed.
+            _ = (certificate.CommonName, certificate.HasSans);
+            return Build(certificate.Leaf, certificate.Intermediates, trusted) is { } error
+                ? Search(certificate, error)
+                : null;
+        }
+        catch (Exception fault) when (fault is CryptographicException or AsnContentException)
+        {
+            return new(CertificateProblem.Invalid, $"certificate is malformed ({TlsText.Quote(fault.Message)})");
+        }
+    }
+
+    private static bool MayHaveIssued(X509Certificate2 issuer, X509Certificate2 issued) =>
+        issuer.Subject == issued.Issuer
+        && (KeyIdOf(issuer) is not { } own || IssuerKeyIdOf(issued) is not { } wanted || own == wanted);
+
+    private static CertificateError UnknownAuthority(X509Certificate2 leaf) => new(
+        CertificateProblem.UnknownAuthority, leaf, $"is signed by an unknown authority ({TlsText.Quote(leaf.Issuer)})");
+
+    private static CertificateError? CheckStatus(X509Certificate2 leaf, X509ChainElement element, bool isAnchor)
+    {
+        // Dates have their own check, and it does not matter who issued the anchor.
+        var flags = element.ChainElementStatus.Aggregate(
+            X509ChainStatusFlags.NoError, static (all, one) => all | one.Status);
+        flags &= ~(X509ChainStatusFlags.NotTimeValid | (isAnchor ? NoRoot : 0));
+        return flags == 0 ? null
+            : (flags & (NoRoot | X509ChainStatusFlags.NotSignatureValid)) != 0 ? UnknownAuthority(leaf)
+            : new(CertificateProblem.Invalid, element.Certificate, $"is invalid: {flags}");
+    }
+
+    private bool IsAnchor(X509Certificate2 certificate) => trusted?.Any(ca => AreSame(ca, certificate)) == true;
+
+    // Tries the shortest paths first. If all fail, the error of one that reaches an anchor is the most useful.
+    private CertificateError? Search(PresentedCertificate certificate, CertificateError error)
+    {
+        X509Certificate2[] issuers = [.. trusted ?? [], .. certificate.Intermediates.Where(one => !IsAnchor(one))];
+        var (paths, steps) = (new Queue<X509Certificate2[]>([[certificate.Leaf]]), 0);
+        while (paths.TryDequeue(out var path) && (steps += path.Length) <= SearchStepsMax)
+        {
+            if (trusted is null || IsAnchor(path[^1]))
+            {
+                if (Build(path[0], [.. path[1..]], trusted is null ? null : [path[^1]]) is not { } found)
+                {
+                    return null;
+                }
+
+                error = error.Problem == CertificateProblem.UnknownAuthority ? found : error;
+            }
+
+            foreach (var next in issuers.Where(one => MayHaveIssued(one, path[^1]) && !path.Any(p => AreSame(p, one))))
+            {
+                paths.Enqueue([.. path, next]);
+            }
+        }
+
+        return error.Problem == CertificateProblem.UnknownAuthority ? CheckNamesake(certificate.Leaf) ?? error : error;
+    }
+
+    // OpenSSL takes such a certificate to be self-signed, and never tries the CA's key.
+    private CertificateError? CheckNamesake(X509Certificate2 leaf) =>
+        leaf.Subject == leaf.Issuer && IssuerKeyIdOf(leaf) is null
+        && trusted?.Any(ca => MayHaveIssued(ca, leaf)) == true
+            ? new(CertificateProblem.Invalid, leaf, "has the subject of a trusted CA and no key identifiers, so it "
+                + "cannot be verified; reissue it with a subject of its own")
+            : null;
+
+    private CertificateError? Build(
+        X509Certificate2 leaf, X509Certificate2Collection intermediates, X509Certificate2Collection? anchors)
+    {
+        var policy = OfflinePolicy();
+        policy.CustomTrustStore.AddRange(anchors ?? []);
+        policy.ExtraStore.AddRange(intermediates);
+        (policy.VerificationTime, policy.VerificationTimeIgnored) = (now.LocalDateTime, false);
+        if (anchors is null)
+        {
+            // The system may trust a root for some purposes only.
+            policy.TrustMode = X509ChainTrustMode.System;
+            Array.ForEach(usages, usage => policy.ApplicationPolicy.Add(new Oid(usage)));
+        }
+
+        using var chain = new X509Chain { ChainPolicy = policy };
+        var isValid = chain.Build(leaf);
+        var elements = chain.ChainElements.ToList();
+        try
+        {
+            // X509Chain accepts only self-signed anchors, so its verdict counts only for the system's.
+            var anchor = anchors is not null ? elements.FindIndex(element => IsAnchor(element.Certificate))
+                : chain.ChainStatus.Any(static status => (status.Status & NoRoot) != 0) ? -1
+                : elements.Count - 1;
+            return anchor < 0 ? UnknownAuthority(leaf)
+                : CheckPath(leaf, elements[..(anchor + 1)])
+                    ?? (anchors is null && !isValid ? UnknownAuthority(leaf) : null);
+        }
+        finally
+        {
+            elements.ForEach(static element => element.Certificate.Dispose());
+        }
+    }
+
+    private CertificateError? CheckPath(X509Certificate2 leaf, List<X509ChainElement> elements)
+    {
+        var (path, last) = (elements.ConvertAll(static element => element.Certificate), elements.Count - 1);
+        return path.Select(one => CheckDates(one, now))
+            .Concat(path.Select((one, at) => CheckStrength(one, isAnchor: at == last)))
+            .Concat(elements.Select((element, at) => CheckStatus(leaf, element, isAnchor: at == last)))
+            .Concat(path.Select(one => CheckRevocation?.Invoke(one)))
+            .Concat(path.SelectMany(one => usages.Select(usage => CheckUsage(one, usage))))
+            .FirstOrDefault(static error => error is not null);
+    }
+}

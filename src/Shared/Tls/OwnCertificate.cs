@@ -1,0 +1,83 @@
+using System.Collections.ObjectModel;
+using System.Net.Security;
+using System.Runtime.CompilerServices;
+using System.Runtime.Versioning;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+
+namespace Shared;
+
+/// <summary>Prepares the certificate that this side presents for the platform's TLS library.</summary>
+internal static class OwnCertificate
+{
+    /// <summary>Creates a context that sends the leaf and then the other certificates, in their order.</summary>
+    /// <param name="leaf">The certificate with its private key.</param>
+    /// <param name="chain">The certificates to send. They may include the leaf.</param>
+    public static SslStreamCertificateContext CreateContext(X509Certificate2 leaf, X509Certificate2Collection chain)
+    {
+        UserStores.Prepare();
+        X509Certificate2[] others = [.. chain.Where(one => !CertificateRules.AreSame(one, leaf))];
+        if (OperatingSystem.IsWindows())
+        {
+            // SChannel always builds the chain itself, from the store to which this adds the intermediates.
+            return SslStreamCertificateContext.Create(WithKeyContainer(leaf), [.. others], offline: true);
+        }
+
+        var built = Create();
+        if (others.Length == 0 || others.SequenceEqual(built.IntermediateCertificates))
+        {
+            return built;
+        }
+
+        // .NET keeps one path, but the other side may need another, such as the one through a cross-signed CA. If the
+        // TLS library rejects one of the additional certificates, one path is better than none.
+        var whole = Create();
+        return TrySetIntermediates(whole, others) && HandshakeProbe.Run(whole) is null ? whole : built;
+
+        SslStreamCertificateContext Create() => SslStreamCertificateContext.Create(leaf, [.. others], offline: true);
+    }
+
+    private static bool TrySetIntermediates(SslStreamCertificateContext context, X509Certificate2[] intermediates)
+    {
+        try
+        {
+            IntermediatesOf(context) = intermediates.AsReadOnly();
+            return true;
+        }
+        catch (MissingMemberException)
+        {
+            return false;
+        }
+    }
+
+    // There is no public way to set them. A test fails if a new runtime renames the field.
+    [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "<IntermediateCertificates>k__BackingField")]
+    private static extern ref ReadOnlyCollection<X509Certificate2> IntermediatesOf(SslStreamCertificateContext context);
+
+    // SChannel signs in another process, so it cannot use a key that exists only in memory. A PKCS#12 import puts the
+    // key in a temporary container. macOS needs no such step: CopyWithPrivateKey creates a temporary keychain.
+    [SupportedOSPlatform("windows")]
+    private static X509Certificate2 WithKeyContainer(X509Certificate2 leaf)
+    {
+        using var key = (AsymmetricAlgorithm?)leaf.GetRSAPrivateKey() ?? leaf.GetECDsaPrivateKey();
+        if (key is not (RSACng { Key.IsEphemeral: true } or ECDsaCng { Key.IsEphemeral: true }))
+        {
+            return leaf;
+        }
+
+        var exported = leaf.Export(X509ContentType.Pkcs12);
+        try
+        {
+            return X509CertificateLoader.LoadPkcs12(exported, password: null, X509KeyStorageFlags.UserKeySet);
+        }
+        catch (CryptographicException)
+        {
+            // A service account may have no user profile.
+            return X509CertificateLoader.LoadPkcs12(exported, password: null, X509KeyStorageFlags.MachineKeySet);
+        }
+        finally
+        {
+            CryptographicOperations.ZeroMemory(exported);
+        }
+    }
+}
