@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Security.Cryptography;
 using Quorate.Cli.Common;
 using Quorate.Server;
 
@@ -44,34 +45,41 @@ internal static class CertCommand
             "Create a CA with node and client certificates. By default they are for three local nodes and the user "
             + "root.")
         {
-            path, nodes, clients, renew, lifetime,
+            path, nodes, clients, renew, lifetime, RevokeCommand.Create(context, path),
         };
-        command.SetAction(parsed =>
+        command.SetAction(parsed => Run(context, () =>
         {
-            try
+            var named = SubjectParser.Parse(parsed.GetValue(nodes) ?? [], parsed.GetValue(clients) ?? []);
+            var directory = Open(parsed.GetRequiredValue(path), context);
+            var issuer = new CertificateIssuer(directory, context.Time.GetUtcNow())
             {
-                var named = SubjectParser.Parse(parsed.GetValue(nodes) ?? [], parsed.GetValue(clients) ?? []);
-                var directory = Open(parsed.GetRequiredValue(path), context);
-                var issuer = new CertificateIssuer(directory, context.Time.GetUtcNow())
-                {
-                    Lifetime = ParseLifetime(parsed.GetRequiredValue(lifetime)),
-                    RenewBefore = parsed.GetValue(renew) ? DateTimeOffset.MaxValue : DateTimeOffset.MinValue,
-                };
-                var subjects = Choose(directory, named, parsed.GetValue(renew));
-                new CertificateReport(context, directory).Print(issuer.Run(subjects));
-                return ExitCodes.Ok;
-            }
-            catch (Exception e) when (e is CommandException or IOException or UnauthorizedAccessException)
-            {
-                var fault = e as CommandException ?? new CommandException(e.Message);
-                CommandError.Of(fault).Print(context);
-                return fault.ExitCode;
-            }
-        });
+                Lifetime = ParseLifetime(parsed.GetRequiredValue(lifetime)),
+                RenewBefore = parsed.GetValue(renew) ? DateTimeOffset.MaxValue : DateTimeOffset.MinValue,
+            };
+            var subjects = Choose(directory, named, parsed.GetValue(renew));
+            new CertificateReport(context, directory).Print(issuer.Run(subjects));
+        }));
         return command;
     }
 
-    private static CertificateDirectory Open(string path, CliContext context)
+    /// <summary>Runs an action, prints its error if it fails, and returns the exit code.</summary>
+    public static int Run(CliContext context, Action action)
+    {
+        try
+        {
+            action();
+            return ExitCodes.Ok;
+        }
+        catch (Exception e)
+            when (e is CommandException or IOException or UnauthorizedAccessException or CryptographicException)
+        {
+            var fault = e as CommandException ?? new CommandException(e.Message);
+            CommandError.Of(fault).Print(context);
+            return fault.ExitCode;
+        }
+    }
+
+    public static CertificateDirectory Open(string path, CliContext context)
     {
         var expanded = HomePath.ExpandNew("--dir", path.Trim(), context.Environment);
         return expanded.Length == 0 ? throw CommandException.Usage("--dir is empty")

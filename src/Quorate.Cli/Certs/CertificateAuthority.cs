@@ -1,4 +1,5 @@
 using System.Net;
+using System.Numerics;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 
@@ -7,7 +8,6 @@ namespace Quorate.Cli.Certs;
 /// <summary>Signs node and client certificates. It works in memory and does not own the key.</summary>
 internal sealed class CertificateAuthority(X509Certificate2 certificate, AsymmetricAlgorithm key)
 {
-    private const int SerialBytes = 16;
     private static readonly TimeSpan AuthorityLifetime = TimeSpan.FromDays(3650);
 
     // A machine whose clock is behind must accept a new certificate at once.
@@ -33,7 +33,7 @@ internal sealed class CertificateAuthority(X509Certificate2 certificate, Asymmet
         request.CertificateExtensions.Add(identifier);
         request.CertificateExtensions.Add(
             X509AuthorityKeyIdentifierExtension.CreateFromSubjectKeyIdentifier(identifier));
-        return request.Create(name, SignerOf(key), now - Backdating, now + AuthorityLifetime, NewSerial());
+        return request.Create(name, SignerOf(key), now - Backdating, now + AuthorityLifetime, SerialNumbers.New());
     }
 
     /// <summary>Whether a certificate names this CA as its issuer.</summary>
@@ -53,11 +53,10 @@ internal sealed class CertificateAuthority(X509Certificate2 certificate, Asymmet
 
     /// <summary>Issues a certificate, which never outlives the CA.</summary>
     public X509Certificate2 Issue(
-        CertificateSubject subject, PublicKey publicKey, DateTimeOffset now, TimeSpan lifetime)
+        CertificateSubject subject, PublicKey publicKey, DateTimeOffset now, TimeSpan lifetime, byte[] serial)
     {
         var request = new CertificateRequest(NameOf(subject.CommonName), publicKey, HashAlgorithmName.SHA256);
         var extensions = request.CertificateExtensions;
-        var hasIdentifier = KeyIdentifierOf(certificate) is not null;
         var isRsa = publicKey.Oid.FriendlyName == "RSA";
         extensions.Add(X509BasicConstraintsExtension.CreateForEndEntity(critical: true));
         extensions.Add(new X509KeyUsageExtension(
@@ -65,8 +64,7 @@ internal sealed class CertificateAuthority(X509Certificate2 certificate, Asymmet
         extensions.Add(new X509EnhancedKeyUsageExtension(
             subject.IsNode ? [ServerAuthentication, ClientAuthentication] : [ClientAuthentication], critical: false));
         extensions.Add(new X509SubjectKeyIdentifierExtension(publicKey, critical: false));
-        extensions.Add(X509AuthorityKeyIdentifierExtension.CreateFromCertificate(
-            certificate, includeKeyIdentifier: hasIdentifier, includeIssuerAndSerial: !hasIdentifier));
+        extensions.Add(Identifier());
         if (subject.IsNode)
         {
             extensions.Add(AlternativeNames(subject.Hosts.Union(CertificateSubject.Loopback)));
@@ -74,7 +72,19 @@ internal sealed class CertificateAuthority(X509Certificate2 certificate, Asymmet
 
         var remaining = new DateTimeOffset(certificate.NotAfter) - now;
         var expiry = now + (lifetime < remaining ? lifetime : remaining);
-        return request.Create(certificate.SubjectName, SignerOf(key), now - Backdating, expiry, NewSerial());
+        return request.Create(certificate.SubjectName, SignerOf(key), now - Backdating, expiry, serial);
+    }
+
+    /// <summary>Signs a revocation list, which is valid for as long as the CA.</summary>
+    public byte[] Sign(CertificateRevocationListBuilder list, BigInteger number, DateTimeOffset now) => list.Build(
+        certificate.SubjectName, SignerOf(key), number, certificate.NotAfter, HashAlgorithmName.SHA256, Identifier(),
+        now - Backdating);
+
+    private X509AuthorityKeyIdentifierExtension Identifier()
+    {
+        var hasIdentifier = KeyIdentifierOf(certificate) is not null;
+        return X509AuthorityKeyIdentifierExtension.CreateFromCertificate(
+            certificate, includeKeyIdentifier: hasIdentifier, includeIssuerAndSerial: !hasIdentifier);
     }
 
     private static X509SubjectKeyIdentifierExtension? KeyIdentifierOf(X509Certificate2 authority) =>
@@ -108,6 +118,4 @@ internal sealed class CertificateAuthority(X509Certificate2 certificate, Asymmet
     private static X509SignatureGenerator SignerOf(AsymmetricAlgorithm key) => key is RSA rsa
         ? X509SignatureGenerator.CreateForRSA(rsa, RSASignaturePadding.Pkcs1)
         : X509SignatureGenerator.CreateForECDsa((ECDsa)key);
-
-    private static byte[] NewSerial() => RandomNumberGenerator.GetBytes(SerialBytes);
 }

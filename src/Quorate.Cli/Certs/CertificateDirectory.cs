@@ -2,6 +2,8 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using Quorate.Cli.Common;
+using Quorate.Server;
+using Shared;
 
 namespace Quorate.Cli.Certs;
 
@@ -9,7 +11,7 @@ namespace Quorate.Cli.Certs;
 /// <param name="Path">Where.</param>
 /// <param name="Pem">The content, without a final line feed.</param>
 /// <param name="IsKey">Whether only its owner may read it.</param>
-/// <param name="Replaces">Whether it replaces an existing file, which only a renewed certificate does.</param>
+/// <param name="Replaces">Whether it replaces an existing file, which a key never does.</param>
 internal sealed record PemFile(string Path, string Pem, bool IsKey, bool Replaces = false);
 
 /// <summary>Reads and writes the PEM files of a CA and its certificates.</summary>
@@ -17,12 +19,13 @@ internal sealed class CertificateDirectory(string path)
 {
     public const string AuthorityStem = "ca";
     private const string CertificateExtension = ".crt";
-    private const long FileBytesMax = 1024 * 1024;
 
     /// <summary>The path as the user gave it, so that printed commands stay short.</summary>
     public string Path { get; } = path;
 
     public string AuthorityFile => CertificateFile(AuthorityStem);
+
+    public string RevocationFile => System.IO.Path.Join(Path, $"{AuthorityStem}.crl");
 
     public string CertificateFile(string stem) => System.IO.Path.Join(Path, stem + CertificateExtension);
 
@@ -38,11 +41,21 @@ internal sealed class CertificateDirectory(string path)
 
     /// <summary>Returns null if the file does not exist.</summary>
     public X509Certificate2? ReadCertificate(string stem) => Read(
-        CertificateFile(stem), "a PEM certificate", static pem => X509Certificate2.CreateFromPem(pem));
+        CertificateFile(stem), "a PEM certificate", static file => CertificateFiles.LoadCertificates(file)[0]);
 
     /// <summary>Returns null if the file does not exist.</summary>
     public AsymmetricAlgorithm? ReadKey(string stem) =>
-        Read(KeyFile(stem), "an unencrypted EC or RSA private key in PEM format", ParseKey);
+        Read(KeyFile(stem), "an unencrypted EC or RSA private key in PEM format", CertificateFiles.LoadKey);
+
+    /// <summary>Returns null if the file does not exist.</summary>
+    /// <exception cref="IOException">It is invalid, or belongs to another CA.</exception>
+    public RevocationList? ReadRevocations(X509Certificate2 authority)
+    {
+        var file = System.IO.Path.Exists(RevocationFile) ? TlsFile.Read("the revocation list", RevocationFile) : null;
+        return file is null ? null
+            : RevocationList.Load(file) is [var list] && list.IsFrom(authority) ? list
+            : throw file.Error($"must contain one list, from {AuthorityFile}");
+    }
 
     /// <summary>Writes each file atomically. If one fails, the files that this call created are removed.</summary>
     /// <exception cref="CommandException">A file could not be written.</exception>
@@ -91,42 +104,18 @@ internal sealed class CertificateDirectory(string path)
         }
     }
 
-    private static T? Read<T>(string file, string expected, Func<string, T> parse)
+    private static T? Read<T>(string file, string expected, Func<TlsFile, T> parse)
         where T : class
     {
         try
         {
-            return !System.IO.Path.Exists(file) ? null
-                : parse(new FileInfo(file) is { Exists: true, Length: <= FileBytesMax } ? File.ReadAllText(file) : "");
+            return System.IO.Path.Exists(file) ? parse(TlsFile.Read("", file)) : null;
         }
-        catch (Exception fault) when (fault is CryptographicException or ArgumentException)
+        catch (IOException fault)
         {
-            throw new CommandException($"{file} is not {expected}; restore it, or move it away to get a new one");
-        }
-        catch (UnauthorizedAccessException)
-        {
-            throw new CommandException($"cannot read {file}: permission denied; run this command as the file's owner");
-        }
-    }
-
-    private static AsymmetricAlgorithm ParseKey(string pem)
-    {
-        try
-        {
-            return Import(ECDsa.Create());
-        }
-        catch (Exception fault) when (fault is CryptographicException or ArgumentException)
-        {
-            return Import(RSA.Create());
-        }
-
-        AsymmetricAlgorithm Import(AsymmetricAlgorithm key)
-        {
-            key.ImportFromPem(pem);
-
-            // Throws for a public key, which the import accepts too.
-            CryptographicOperations.ZeroMemory(key.ExportPkcs8PrivateKey());
-            return key;
+            throw new CommandException(fault.InnerException is UnauthorizedAccessException && File.Exists(file)
+                ? $"cannot read {file}: permission denied; run this command as the file's owner"
+                : $"{file} is not {expected}; restore it, or move it away to get a new one");
         }
     }
 

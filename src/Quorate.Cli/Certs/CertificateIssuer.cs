@@ -59,6 +59,13 @@ internal sealed class CertificateIssuer(CertificateDirectory directory, DateTime
     {
         using var existing = directory.ReadCertificate(subject.FileStem);
         using var key = directory.ReadKey(subject.FileStem) ?? (existing is null ? NewKey(subject.FileStem) : null);
+        if (existing is not null && directory.ReadRevocations(authority) is { } revoked
+            && revoked.Contains(existing.SerialNumberBytes.Span))
+        {
+            throw new CommandException(
+                $"{directory.CertificateFile(subject.FileStem)} is revoked; move it and its key away for a new pair");
+        }
+
         if (existing is not null && existing.NotAfter >= RenewBefore)
         {
             RequireMatch(subject, existing, key, authority);
@@ -68,8 +75,10 @@ internal sealed class CertificateIssuer(CertificateDirectory directory, DateTime
         // The key may have moved to its node. Renewal needs only the public half, which the old certificate has.
         var publicKey = key is null ? existing!.PublicKey : new PublicKey(key);
         subject = subject.Hosts.Count > 0 ? subject : subject with { Hosts = HostsOf(subject, existing) };
+        var serial = existing is null ? SerialNumbers.New() : SerialNumbers.After(existing);
         using var issued = Add(
-            subject.FileStem, signer().Issue(subject, publicKey, now, Lifetime), replaces: existing is not null);
+            subject.FileStem, signer().Issue(subject, publicKey, now, Lifetime, serial),
+            replaces: existing is not null);
         return new(subject, existing is null ? CertificateAction.Created : CertificateAction.Renewed, issued.NotAfter);
     }
 
@@ -97,7 +106,8 @@ internal sealed class CertificateIssuer(CertificateDirectory directory, DateTime
         }
     }
 
-    private CertificateAuthority Signer(X509Certificate2 authority, AsymmetricAlgorithm? key)
+    /// <exception cref="CommandException">The CA cannot sign.</exception>
+    public CertificateAuthority Signer(X509Certificate2 authority, AsymmetricAlgorithm? key)
     {
         var (file, keyFile) = (directory.AuthorityFile, directory.KeyFile(Authority));
         var isAuthority = authority.Extensions.OfType<X509BasicConstraintsExtension>()

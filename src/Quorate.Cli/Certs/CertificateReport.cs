@@ -45,6 +45,26 @@ internal sealed class CertificateReport(CliContext context, CertificateDirectory
         }
     }
 
+    public void PrintRevoked(IReadOnlyList<string> files, IReadOnlyList<CertificateSubject> retired)
+    {
+        var list = directory.RevocationFile;
+        context.Out.WriteLine(TerminalText.EscapeLines(
+            files.Count == 0 ? "No certificate was added to the list." : $"Revoked {string.Join(", ", files)}."));
+        Paragraph($"Copy {list} to every node. A node reloads it if it was started with these flags:");
+        PrintLines([Join(["--client-crl-file", list, "--peer-crl-file", list])], indent: "  ");
+        if (files.Count > 0)
+        {
+            Paragraph("Open connections stay open. To close them, restart the members one at a time.");
+        }
+
+        foreach (var subject in retired)
+        {
+            Paragraph(
+                $"The files of {subject.Name} now end in {CertificateRevoker.Suffix}. To issue a new key and "
+                + $"certificate, run `{context.Called} cert` with {(subject.IsNode ? "--node" : "--client")} again.");
+        }
+    }
+
     private TableRow RowOf(IssuedCertificate certificate)
     {
         var left = certificate.Expiry - context.Time.GetUtcNow();
