@@ -42,6 +42,7 @@ public sealed class FixtureTests
         ["auth-delete-role"] = new AuthCommand.DeleteRole("app"),
         ["auth-grant-permission"] = new AuthCommand.GrantPermission("app", AuthStore.Allow(KeyAccess.Write, "a", "b")),
         ["auth-revoke-permission"] = new AuthCommand.RevokePermission("app", Bytes("a"), Bytes("b")),
+        ["renew-tokens"] = new AuthCommand.RenewTokens([new(new TokenHash(1, 2), UsedAt: 900)]),
         ["issue-token"] = new AuthCommand.IssueToken(new TokenHash(1, 2), "bob", 900, PasswordRevision: 4),
         ["txn"] = new TxnCommand(
             [new TxnCompare(Bytes("k"), default, CompareTarget.Version, CompareRelation.Greater, Number: 3)],

@@ -64,4 +64,10 @@ internal abstract record AuthCommand : Command
     /// since, the command fails with <see cref="ApplyError.AuthFailed"/>.
     /// </param>
     public sealed record IssueToken(TokenHash Hash, string User, long IssuedAt, ulong PasswordRevision) : AuthCommand;
+
+    /// <summary>
+    /// Advances the <see cref="SimpleToken.IssuedAt"/> of tokens that are in use. It ignores unknown tokens, does not
+    /// change the auth revision, and needs <see cref="AuthTable.RenewalLevel"/>.
+    /// </summary>
+    public sealed record RenewTokens(IReadOnlyList<TokenUse> Uses) : AuthCommand;
 }

@@ -20,6 +20,7 @@ internal sealed partial class AuthTable
             AuthCommand.GrantPermission grant => GrantPermission(grant.Role, grant.Permission),
             AuthCommand.RevokePermission revoke => RevokePermission(revoke),
             AuthCommand.IssueToken issue => IssueToken(issue, index),
+            AuthCommand.RenewTokens renew => RenewTokens(renew.Uses),
             _ => ApplyError.Malformed,
         };
         error = change.Table is { IsOverLimit: true } ? ApplyError.AuthTableFull : change.Error;
@@ -158,6 +159,9 @@ internal sealed partial class AuthTable
         : Users.Find(issue.User) is not { NoPassword: false } user || user.PasswordRevision != issue.PasswordRevision
             || Tokens.Find(issue.Hash) is not null ? ApplyError.AuthFailed
         : new AuthTable(this) { Tokens = Tokens.With(new SimpleToken(issue.Hash, user.Name, issue.IssuedAt, index)) };
+
+    private AuthTable RenewTokens(IReadOnlyList<TokenUse> uses) =>
+        new(this) { Tokens = uses.Aggregate(Tokens, static (tokens, use) => tokens.Renew(use)) };
 
     /// <summary>The next table, or the reason why there is none.</summary>
     private readonly record struct Change(AuthTable? Table, ApplyError Error)

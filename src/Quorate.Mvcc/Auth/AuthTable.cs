@@ -12,6 +12,9 @@ internal sealed partial class AuthTable : ReplicatedTable
     /// <summary>The feature level that introduces this table; see the remarks on <see cref="AuthCommand"/>.</summary>
     public const uint FeatureLevel = 5;
 
+    /// <summary>The feature level of <see cref="AuthCommand.RenewTokens"/>.</summary>
+    public const uint RenewalLevel = 6;
+
     /// <summary>The name of the administrator, and of the role that allows everything.</summary>
     public const string Root = "root";
 
@@ -92,7 +95,11 @@ internal sealed partial class AuthTable : ReplicatedTable
         : UserPermissions.None;
 
     /// <inheritdoc/>
-    internal override bool Applies(byte kind) => kind is CommandFormat.Auth or CommandFormat.IssueToken;
+    internal override bool Applies(byte kind) =>
+        kind is CommandFormat.Auth or CommandFormat.IssueToken or CommandFormat.RenewTokens;
+
+    /// <inheritdoc/>
+    internal override uint LevelOf(byte kind) => kind == CommandFormat.RenewTokens ? RenewalLevel : Level;
 
     private static bool IsValidName(string name) =>
         name.Length > 0 && !IsReserved(name) && Encoding.UTF8.GetByteCount(name) <= AuthLimits.NameBytesMax;

@@ -22,12 +22,18 @@ internal readonly record struct TokenHash(UInt128 High, UInt128 Low)
 /// <summary>A simple token.</summary>
 /// <param name="Hash">Identifies it.</param>
 /// <param name="User">The user who logged in.</param>
-/// <param name="IssuedAt">The proposer's wall clock, in Unix seconds.</param>
+/// <param name="IssuedAt">The login or the last replicated use, in Unix seconds by the proposer's clock.</param>
 /// <param name="Index">The log index of the entry that issued it.</param>
 internal sealed record SimpleToken(TokenHash Hash, string User, long IssuedAt, ulong Index);
 
+/// <summary>The last use of a token at a member, in Unix seconds.</summary>
+internal readonly record struct TokenUse(TokenHash Hash, long UsedAt)
+{
+    public const int Bytes = TokenHash.Bytes + sizeof(long);
+}
+
 /// <summary>The replicated simple tokens. Immutable.</summary>
-/// <remarks>Each node tracks their sliding expiry by itself, so an expired token stays until it is evicted.</remarks>
+/// <remarks>Each node checks their expiry by its own clock, so an expired token stays until it is evicted.</remarks>
 internal sealed class SimpleTokens
 {
     public static readonly SimpleTokens Empty = new(
@@ -53,7 +59,7 @@ internal sealed class SimpleTokens
     /// <summary>The token with this hash, or null. O(log n), and it does not allocate.</summary>
     public SimpleToken? Find(TokenHash hash) => _byHash.TryGetValue(hash, out var token) ? token : null;
 
-    /// <summary>Adds a token that is newer than all others. At a limit, it evicts the oldest.</summary>
+    /// <summary>Adds a token. At a limit, it evicts the oldest.</summary>
     public SimpleTokens With(SimpleToken token)
     {
         var (first, count) = RangeOf(token.User);
@@ -62,6 +68,11 @@ internal sealed class SimpleTokens
             : this;
         return new(kept._byHash.Add(token.Hash, token), kept._byIndex.Add(token), kept._byUser.Add(token));
     }
+
+    /// <summary>Records a use, unless the token is unknown or has a later time.</summary>
+    public SimpleTokens Renew(TokenUse use) => Find(use.Hash) is { } token && token.IssuedAt < use.UsedAt
+        ? Without([token]).With(token with { IssuedAt = use.UsedAt })
+        : this;
 
     public SimpleTokens WithoutUser(string user)
     {

@@ -134,7 +134,7 @@ internal sealed class CommandApplier(WriteBatch batch)
         CommandHead.TryRead(payload, out _, out var kind) > 0 && kind is CommandFormat.Alarm or CommandFormat.AnyAlarm
             or CommandFormat.MemberPublish or CommandFormat.FeatureLevel or CommandFormat.LeaseRenew
             or CommandFormat.LeaseRenewBatch or CommandFormat.LeaseCheckpoint or CommandFormat.Release
-            or CommandFormat.Forget or CommandFormat.Auth or CommandFormat.IssueToken;
+            or CommandFormat.Forget or CommandFormat.Auth or CommandFormat.IssueToken or CommandFormat.RenewTokens;
 
     private ApplyResult ApplyConfig(in CommittedEntry entry)
     {

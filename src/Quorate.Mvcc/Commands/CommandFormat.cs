@@ -40,6 +40,7 @@ internal static class CommandFormat
     public const byte LeaseCheckpoint = 27;
     public const byte Auth = 28;
     public const byte IssueToken = 29;
+    public const byte RenewTokens = 30;
 
     public const byte IgnoreValueFlag = 1;
     public const byte IgnoreLeaseFlag = 2;

@@ -43,6 +43,9 @@ internal partial struct CommandReader
 
     private AuthCommand.IssueToken ReadIssueToken() => new(ReadTokenHash(), Name(), Int64(), (ulong)Int64());
 
+    private AuthCommand.RenewTokens ReadRenewTokens() =>
+        new(ReadList(TokenUse.Bytes, static (ref reader) => new TokenUse(reader.ReadTokenHash(), reader.Int64())));
+
     private AuthUser ReadUser()
     {
         var user = new AuthUser(Name(), Bytes(Length()).ToArray(), Flag(), (ulong)Int64(), (ulong)Int64());

@@ -60,6 +60,7 @@ internal partial struct CommandReader(ReadOnlyMemory<byte> source)
         CommandFormat.LeaseCheckpoint => new LeaseCheckpointCommand((ulong)Int64(), Int64(), (ulong)Int64(), Int64()),
         CommandFormat.Auth => ReadAuth(),
         CommandFormat.IssueToken => ReadIssueToken(),
+        CommandFormat.RenewTokens => ReadRenewTokens(),
         _ => throw UnknownCommandException.Kind(kind),
     };
 

@@ -115,6 +115,16 @@ internal ref partial struct CommandWriter
         Int64((long)issue.PasswordRevision);
     }
 
+    private void WriteRenewTokens(AuthCommand.RenewTokens renew)
+    {
+        Int32(renew.Uses.Count);
+        foreach (var use in renew.Uses)
+        {
+            use.Hash.Write(Take(TokenHash.Bytes));
+            Int64(use.UsedAt);
+        }
+    }
+
     private void WriteRole(AuthRole role)
     {
         Byte((byte)AuthRowType.Role);

@@ -29,6 +29,7 @@ internal ref partial struct CommandWriter(Span<byte> target)
         LeaseCheckpointCommand => 4 * sizeof(long),
         LeaseGrantCommand or LeaseRevokeCommand => 2 * sizeof(long),
         AuthCommand.IssueToken issue => IssueTokenLength(issue),
+        AuthCommand.RenewTokens renew => sizeof(int) + (renew.Uses.Count * TokenUse.Bytes),
         AuthCommand auth => AuthLength(auth),
         _ => throw new ArgumentException($"No format for {command.GetType().Name}.", nameof(command)),
     };
@@ -107,6 +108,9 @@ internal ref partial struct CommandWriter(Span<byte> target)
             case AuthCommand.IssueToken issue:
                 WriteIssueToken(issue);
                 break;
+            case AuthCommand.RenewTokens tokens:
+                WriteRenewTokens(tokens);
+                break;
             case AuthCommand auth:
                 WriteAuth(auth);
                 break;
@@ -133,6 +137,7 @@ internal ref partial struct CommandWriter(Span<byte> target)
         LeaseRenewBatchCommand => CommandFormat.LeaseRenewBatch,
         LeaseCheckpointCommand => CommandFormat.LeaseCheckpoint,
         AuthCommand.IssueToken => CommandFormat.IssueToken,
+        AuthCommand.RenewTokens => CommandFormat.RenewTokens,
         AuthCommand => CommandFormat.Auth,
         _ => CommandFormat.FeatureLevel,
     };

@@ -9,15 +9,14 @@ internal static class HttpCallers
     /// <summary>The credentials in the headers and the connection of a request.</summary>
     /// <param name="http">The request.</param>
     /// <param name="token">Overrides the <c>Authorization</c> header.</param>
-    /// <param name="usesCertificate">Whether the connection's certificate counts.</param>
-    public static Credentials CredentialsOf(HttpContext http, string? token = null, bool usesCertificate = true)
+    public static Credentials CredentialsOf(HttpContext http, string? token = null)
     {
         var headers = http.Request.Headers;
 
         // A host application's unix socket has no remote address.
         return Credentials.Of(
             http.Connection.RemoteIpAddress ?? System.Net.IPAddress.None,
-            usesCertificate ? http.Features.Get<VerifiedCertificate>() : null,
+            http.Features.Get<VerifiedCertificate>(),
             token ?? headers.Authorization, headers[Credentials.ForwardedHeader]);
     }
 

@@ -28,8 +28,8 @@ internal sealed class Router(WebAccess access, HttpApi api, GrpcApi grpc)
 
         if (!_takesAnyHost && !request.IsHttps && !IsListed(access.Hosts, HostOf(request).Trim('[', ']')))
         {
-            return PlainText.SendAsync(
-                http.Response, StatusCodes.Status421MisdirectedRequest,
+            return DenyAsync(
+                http, StatusCodes.Status421MisdirectedRequest,
                 $"The Host header was unrecognized: add \"{HostOf(request)}\" to --host-whitelist if it is a name of "
                 + "this node. The list guards against \"DNS Rebinding\" attacks (CVE-2018-5702).");
         }
@@ -44,8 +44,8 @@ internal sealed class Router(WebAccess access, HttpApi api, GrpcApi grpc)
 
         if (IsForbiddenWrite(http, isForGateway, isOriginAllowed))
         {
-            return PlainText.SendAsync(
-                http.Response, StatusCodes.Status403Forbidden,
+            return DenyAsync(
+                http, StatusCodes.Status403Forbidden,
                 request.Headers.Origin.Count > 0
                     ? $"Cross-origin requests from {request.Headers.Origin} are not allowed; add the origin to --cors."
                     : "This request from a browser has no origin and may come from another site; send it with curl.");
@@ -76,6 +76,12 @@ internal sealed class Router(WebAccess access, HttpApi api, GrpcApi grpc)
 
     private static bool IsListed(IReadOnlyList<string> list, string text) =>
         list.Contains(text, StringComparer.OrdinalIgnoreCase);
+
+    private Task DenyAsync(HttpContext http, int status, string message)
+    {
+        HttpAudit.RecordUnrouted(api.Audit, http, status);
+        return PlainText.SendAsync(http.Response, status, message);
+    }
 
     private bool IsMonitoring(HttpContext http) => FindRouteName(http) is "metrics" or "health" or "livez" or "readyz";
 

@@ -16,12 +16,16 @@ internal sealed partial class AuditLog : IAsyncDisposable
 
     private const int QueuedMax = 10_000, TextMax = 512;
 
+    private static readonly TimeSpan FlushInterval = TimeSpan.FromSeconds(1);
+
     private readonly Channel<byte[]> _lines = Channel.CreateBounded<byte[]>(QueuedMax);
     private readonly Lock _gate = new();
     private readonly string _path;
     private readonly TimeProvider _time;
     private readonly ILogger _logger;
     private readonly Task _writing;
+    private readonly ITimer _timer;
+    private (AuditEvent Event, DateTimeOffset At)? _lastDropped;
     private long _second;
     private int _denials;
     private long _dropped;
@@ -41,6 +45,7 @@ internal sealed partial class AuditLog : IAsyncDisposable
         }
 
         _writing = WriteAllAsync();
+        _timer = time.CreateTimer(_ => FlushDropped(isFinal: false), null, FlushInterval, FlushInterval);
     }
 
     /// <summary>Queues an event. If it has to be dropped, a later line counts it.</summary>
@@ -56,12 +61,15 @@ internal sealed partial class AuditLog : IAsyncDisposable
 
             var isOverRate = entry.IsDenied && ++_denials > DenialsPerSecond;
             _dropped = !isOverRate && _lines.Writer.TryWrite(Format(entry, now, _dropped)) ? 0 : _dropped + 1;
+            _lastDropped = _dropped > 0 ? (entry, now) : null;
         }
     }
 
     /// <summary>Writes what is queued.</summary>
     public async ValueTask DisposeAsync()
     {
+        _timer.Dispose();
+        FlushDropped(isFinal: true);
         _lines.Writer.TryComplete();
         await _writing;
     }
@@ -69,17 +77,18 @@ internal sealed partial class AuditLog : IAsyncDisposable
     // The default encoder escapes control characters and everything outside ASCII.
     private static byte[] Format(AuditEvent entry, DateTimeOffset now, long dropped)
     {
-        var line = new ArrayBufferWriter<byte>();
+        var (line, certificate) = (new ArrayBufferWriter<byte>(), entry.Credentials.Presented);
         using (var json = new Utf8JsonWriter(line))
         {
             json.WriteStartObject();
             json.WriteString("time"u8, now.UtcDateTime);
             json.WriteString("user"u8, Shorten(entry.User));
-            json.WriteString("certificate"u8, Shorten(entry.Credentials.Certificate?.CommonName));
+            json.WriteString("claimed"u8, Shorten(entry.Credentials.ClaimedUser));
+            json.WriteString("certificate"u8, Shorten(certificate?.CommonName ?? certificate?.PeerName));
             json.WriteString("source"u8, entry.Credentials.ToString());
-            json.WriteString("action"u8, entry.Action);
+            json.WriteString("action"u8, Shorten(entry.Action));
             json.WriteString("target"u8, Shorten(entry.Target));
-            json.WriteString("result"u8, entry.IsDenied ? "denied" : entry.Error is null ? "ok" : "failed");
+            json.WriteString("result"u8, entry.Result);
             json.WriteString("error"u8, Shorten(entry.Error));
             json.WriteNumber("dropped"u8, dropped);
             json.WriteEndObject();
@@ -92,6 +101,19 @@ internal sealed partial class AuditLog : IAsyncDisposable
 
     [LoggerMessage(2260, LogLevel.Error, "Cannot write the audit log; events are lost until this is fixed: {Reason}")]
     private static partial void LogWriteFailed(ILogger logger, string reason);
+
+    // The last event of a flood is written after all, because no later line may come to count the others.
+    private void FlushDropped(bool isFinal)
+    {
+        lock (_gate)
+        {
+            if (_lastDropped is var (entry, at) && (isFinal || _second != _time.GetUtcNow().ToUnixTimeSeconds())
+                && _lines.Writer.TryWrite(Format(entry, at, _dropped - 1)))
+            {
+                (_lastDropped, _dropped) = (null, 0);
+            }
+        }
+    }
 
     private async Task WriteAllAsync()
     {

@@ -1,6 +1,8 @@
+using System.Runtime.InteropServices;
 using Quorate.Mvcc;
 using Quorate.Node;
 using Quorate.Raft;
+using Quorate.Storage;
 
 namespace Quorate.Server;
 
@@ -29,6 +31,11 @@ internal sealed class Authenticator(
     /// </remarks>
     public ValueTask<Caller> AuthenticateAsync(Credentials credentials, CancellationToken cancellationToken)
     {
+        if (credentials is { Forwarded: not null, Presented.PeerLookup: { } lookup })
+        {
+            return AuthenticateForwardedAsync(credentials, lookup.Value, cancellationToken);
+        }
+
         if (credentials is { Token: null, Basic: null })
         {
             return new(OfCertificate(credentials));
@@ -57,6 +64,10 @@ internal sealed class Authenticator(
 
     private static Caller Reject(in Credentials credentials, Failure error) => new(credentials) { Error = error };
 
+    private async ValueTask<Caller> AuthenticateForwardedAsync(
+        Credentials credentials, Task<VerifiedCertificate> sender, CancellationToken cancellationToken) =>
+        await AuthenticateAsync(credentials with { Presented = await sender }, cancellationToken);
+
     // Null if the decision needs a signature check, bcrypt or a newer table.
     private Caller? FindKnown(in Credentials credentials, AuthTable table)
     {
@@ -68,7 +79,7 @@ internal sealed class Authenticator(
         if (credentials.Token is not { } token)
         {
             return credentials.TryGetPassword(out var name, out var password) && table.Users.Find(name) is { } known
-                && passwords.IsCached(password, known.PasswordHash.Span)
+                && passwords.IsCached(credentials.Address, name, password, known.PasswordHash.Span)
                     ? Accept(credentials, known.Name, table.Revision)
                     : null;
         }
@@ -88,7 +99,7 @@ internal sealed class Authenticator(
 
     private int SlotOf(in Credentials credentials, out int code)
     {
-        code = (credentials.Token ?? credentials.Basic!).GetHashCode(StringComparison.Ordinal);
+        code = (int)Crc32C.Of(MemoryMarshal.AsBytes((credentials.Token ?? credentials.Basic!).AsSpan()));
         return code & (_ignored.Length - 1);
     }
 
@@ -139,8 +150,10 @@ internal sealed class Authenticator(
     private async Task<Caller> CheckSimpleAsync(
         Credentials credentials, string token, CancellationToken cancellationToken)
     {
-        var isCurrent = !(SimpleTokenTracker.IndexOf(token) > member.Raft.Applied.Value)
-            || await CatchUpAsync(cancellationToken);
+        // Another member may have issued or renewed the token a moment ago.
+        var mayBeNewer = SimpleTokenTracker.IndexOf(token) > member.Raft.Applied.Value
+            || simple.HasExpired(token, member.Auth);
+        var isCurrent = !mayBeNewer || await CatchUpAsync(cancellationToken);
         var table = member.Auth;
         return simple.Touch(token, table) is { } user
             ? Accept(credentials, user, table.Revision)

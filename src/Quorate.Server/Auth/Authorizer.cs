@@ -58,13 +58,15 @@ internal sealed class Authorizer(IHostedMember member, Authenticator authenticat
     /// <summary>Null if the caller has the access, else the error.</summary>
     public ValueTask<Failure?> AuthorizeAsync(Caller caller, Access access, CancellationToken callerGone) =>
         Table is { IsEnabled: true } table
-            ? new(access switch
+            ? access switch
             {
-                Access.Anyone or Access.ScopedPerRequest => null,
-                Access.Join or Access.UserOrPeer when caller.Credentials.Certificate is { IsPeer: true } => null,
-                Access.User or Access.UserOrPeer or Access.Scoped => Check(caller, Privilege.AnyUser, table, null),
-                _ => Check(caller, Privilege.Root, table, null),
-            })
+                Access.Anyone or Access.ScopedPerRequest => default,
+                Access.Join => PeerAccess.AuthorizeAsync(caller, table, Check(caller, Privilege.Root, table, null)),
+                Access.UserOrPeer =>
+                    PeerAccess.AuthorizeAsync(caller, table, Check(caller, Privilege.AnyUser, table, null)),
+                Access.User or Access.Scoped => new(Check(caller, Privilege.AnyUser, table, null)),
+                _ => new(Check(caller, Privilege.Root, table, null)),
+            }
             : access is Access.Admin or Access.Setup or Access.Join
                 ? guard.AuthorizeAsync(caller.Credentials, access, callerGone)
                 : default;

@@ -24,8 +24,29 @@ internal readonly record struct Credentials(IPAddress? Address)
     /// <summary>The encoded user and password of HTTP basic authentication.</summary>
     public string? Basic { get; private init; }
 
-    /// <summary>The verified certificate of the original caller.</summary>
-    public VerifiedCertificate? Certificate { get; private init; }
+    /// <summary>The verified certificate of the connection.</summary>
+    public VerifiedCertificate? Presented { get; init; }
+
+    /// <summary>Whether <see cref="Presented"/> is only audited, and grants nothing.</summary>
+    public bool IgnoresCertificate { get; init; }
+
+    /// <summary>The value of <see cref="ForwardedHeader"/>, which anyone can send.</summary>
+    public string? Forwarded { get; private init; }
+
+    /// <summary>
+    /// The verified certificate of the original caller. A forwarded request never gets the identity of its connection,
+    /// and only a member may name its user.
+    /// </summary>
+    public VerifiedCertificate? Certificate => IgnoresCertificate ? null
+        : Forwarded is null ? Presented
+        : Presented is { IsPeer: true } peer && After(UserPrefix, Forwarded) is { } user
+            ? new VerifiedCertificate(peer.IsMember ? Uri.UnescapeDataString(user) : null, IsPeer: false)
+            : null;
+
+    /// <summary>The user in basic credentials or in <see cref="Forwarded"/>, whether or not that is true.</summary>
+    public string? ClaimedUser => TryGetPassword(out var name, out _) ? name
+        : After(UserPrefix, Forwarded) is { } user ? Uri.UnescapeDataString(user)
+        : null;
 
     /// <summary>Reads the credentials of a request.</summary>
     /// <param name="address">The remote address; null for a caller in this process.</param>
@@ -42,12 +63,8 @@ internal readonly record struct Credentials(IPAddress? Address)
             Token = basic is null && authorization is { Length: > 0 }
                 ? After(BearerScheme, authorization) ?? authorization
                 : null,
-
-            // The certificate of a forwarded request is the member's. Only a peer may vouch for the original one.
-            Certificate = forwarded is null ? certificate
-                : certificate is { IsPeer: true } && After(UserPrefix, forwarded) is { } user
-                    ? new VerifiedCertificate(Uri.UnescapeDataString(user), IsPeer: false)
-                    : null,
+            Presented = certificate,
+            Forwarded = forwarded,
         };
     }
 
@@ -57,7 +74,7 @@ internal readonly record struct Credentials(IPAddress? Address)
     /// </summary>
     /// <param name="isDashboard">Whether the page is known to be this node's dashboard.</param>
     public Credentials FromWebPage(bool isDashboard = false) =>
-        new(Address) { IsWebPage = !isDashboard, Token = Token };
+        new(Address) { IsWebPage = !isDashboard, Token = Token, Presented = Presented, IgnoresCertificate = true };
 
     /// <summary>The headers that carry these credentials to another member.</summary>
     public IEnumerable<(string Name, string Value)> ToForwardedHeaders()

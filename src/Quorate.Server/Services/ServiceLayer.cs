@@ -36,6 +36,7 @@ internal sealed class ServiceLayer : IDisposable
         var passwords = new PasswordChecker(options.Auth.BcryptCost, UsualTimeout, time);
         var jwt = jwtKeys is null ? null : new JwtTokens(jwtKeys, options.Auth.Jwt!.Ttl, time);
         var simpleTokens = new SimpleTokenTracker(options.Auth.SimpleTokenTtl, time);
+        Tokens = new TokenRenewer(member, simpleTokens, options.Auth.SimpleTokenTtl, time);
         var authenticator = new Authenticator(member, passwords, simpleTokens, jwt);
         Authorizer = new Authorizer(member, authenticator, guard);
         var attempts = new Attempts(member, time, _stopping.Token);
@@ -94,6 +95,9 @@ internal sealed class ServiceLayer : IDisposable
     /// <summary>Users, roles and logins.</summary>
     public AuthCalls Users { get; }
 
+    /// <summary>Keeps simple tokens valid while they are in use.</summary>
+    public TokenRenewer Tokens { get; }
+
     /// <summary>Leases.</summary>
     public LeaseCalls Leases { get; }
 
@@ -151,6 +155,7 @@ internal sealed class ServiceLayer : IDisposable
     /// <inheritdoc/>
     public void Dispose()
     {
+        Tokens.Dispose();
         LongCalls.Dispose();
         Watches.Dispose();
         _stopping.Dispose();

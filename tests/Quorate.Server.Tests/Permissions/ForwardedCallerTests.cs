@@ -5,7 +5,7 @@ namespace Quorate.Server.Tests.Permissions;
 /// <summary>A forwarded request is the original caller's, and never the forwarding member's.</summary>
 public sealed class ForwardedCallerTests
 {
-    private static readonly VerifiedCertificate Member = new("root", IsPeer: true);
+    private static readonly VerifiedCertificate Member = new("root", IsPeer: true) { IsMember = true };
 
     [Theory]
     [InlineData("token.1", "token.1", null)]

@@ -191,7 +191,7 @@ public sealed class PermissionTests(SecuredNode node) : IClassFixture<SecuredNod
             + "Readwrite keys [audited/, audited0) ok",
             "audited 127.0.0.1 /etcdserverpb.KV/Put key x\n denied",
             " 127.0.0.1 /etcdserverpb.Auth/Authenticate user audited denied",
-            "audited 127.0.0.1 GET /set  denied",
+            "audited 127.0.0.1 GET /set key x denied",
         ];
 
         var text = "";

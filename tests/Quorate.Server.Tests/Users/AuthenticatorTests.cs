@@ -35,7 +35,7 @@ public sealed class AuthenticatorTests : IDisposable
             return new ReadOutcome(Confirmed: true, Refused: null, new LogIndex((ulong)_member.Log.Count));
         };
         _member.Log.Add(new CommittedEntry(
-            new(3, 1), CommittedKind.Command, CommandCodec.ToBytes(new FeatureLevelCommand(AuthTable.FeatureLevel)),
+            new(3, 1), CommittedKind.Command, CommandCodec.ToBytes(new FeatureLevelCommand(AuthTable.RenewalLevel)),
             WantsResult: false));
         Commit(new AuthCommand.AddUser("root", default), new AuthCommand.GrantRole("root", "root"));
         _member.ApplyLog();
@@ -69,6 +69,33 @@ public sealed class AuthenticatorTests : IDisposable
         _clock.Seconds += 301;
 
         Assert.Equal(AuthFailures.InvalidToken, (await CheckAsync(token)).Error);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Token_in_use_at_another_member_is_valid_here_until_a_ttl_after_its_last_use(bool byStream)
+    {
+        var (token, other) = (CommitLogin(), new SimpleTokenTracker(Ttl, _clock));
+        var caller = await CheckAsync(token);
+        Assert.Equal("root", other.Touch(token, Table));
+        using (byStream ? other.Hold(caller) : null)
+        {
+            for (var i = 0; i < 4; i++)
+            {
+                _clock.Seconds += 200;
+                Assert.True(byStream || other.Touch(token, Table) is not null);
+                Commit(new AuthCommand.RenewTokens(other.CollectRenewals(() => Table)));
+            }
+        }
+
+        // This member has applied none of the renewals yet.
+        _member.Status = _member.Status with { Raft = _member.Raft with { Applied = new LogIndex(5) } };
+        _clock.Seconds += 300;
+        Assert.Equal("root", (await CheckAsync(token)).User);
+        Assert.Empty(other.CollectRenewals(() => Table));
+        _clock.Seconds++;
+        Assert.Null(other.Touch(token, Table));
     }
 
     [Fact]

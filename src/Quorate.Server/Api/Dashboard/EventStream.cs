@@ -46,7 +46,12 @@ internal sealed class EventStream(HttpContext http, CancellationToken closing) :
 
     /// <summary>Sends an event whose data is an error object of the HTTP API.</summary>
     public Task SendErrorAsync(string type, Failure failure) =>
-        SendAsync(type, json => json.WriteRawValue(ApiError.Of(failure).ToJson()));
+        SendAsync(type, json =>
+        {
+            // For the audit log. Only one event is written at a time.
+            http.Features.Set(ApiError.Of(failure));
+            json.WriteRawValue(ApiError.Of(failure).ToJson());
+        });
 
     /// <inheritdoc/>
     public void Dispose() => _writing.Dispose();

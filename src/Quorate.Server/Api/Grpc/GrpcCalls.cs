@@ -85,6 +85,7 @@ internal sealed class GrpcCalls(ServiceLayer services, TimeProvider time)
         var needs = StreamNeeds.Changes | StreamNeeds.EventualLeader;
         using var call = services.LongCalls.Begin(
             WantsLeader(context) ? needs | StreamNeeds.Leader : needs, context.CancellationToken);
+        using var token = services.Tokens.Hold(GrpcCallers.CallerOf(context));
         var ends = call.Token;
         try
         {

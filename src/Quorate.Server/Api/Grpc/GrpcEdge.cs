@@ -176,6 +176,7 @@ internal sealed class GrpcEdge(
         try
         {
             await AdmitAsync(call);
+            using var token = services.Tokens.Hold(GrpcCallers.CallerOf(context));
             await ServeAsync(context, serve);
             End(call, StatusCode.OK);
         }
@@ -227,8 +228,8 @@ internal sealed class GrpcEdge(
 
     private TimeSpan End(in Call call, StatusCode status, RpcException? error = null)
     {
-        var context = call.Context;
-        RpcAudit.Record(services.Audit, context, call.Access, call.Request, error?.Status ?? new Status(status, ""));
+        var (context, request) = (call.Context, call.Request ?? RpcAudit.RequestOf(error));
+        RpcAudit.Record(services.Audit, context, call.Access, request, error?.Status ?? new Status(status, ""));
         var elapsed = time.GetElapsedTime(call.StartedAt);
         call.Stats.End(status, elapsed);
         metrics.RequestAnswered(context.Method, (int)status, elapsed);

@@ -20,6 +20,7 @@ internal static class GrpcErrors
     private const string Prefix = "etcdserver: ";
     private const string NoUser = Prefix + "user name is empty", OldRevision = Prefix + "revision of auth store is old";
     private const string WrongPassword = Prefix + "authentication failed, invalid user ID or password";
+    private const string TimedOut = Prefix + "request timed out";
     private const string Ellipsis = "...";
 
     /// <summary>A refusal of the service layer, to be thrown.</summary>
@@ -59,7 +60,7 @@ internal static class GrpcErrors
             FailureCode.NoLeader or FailureCode.Unconfigured => (StatusCode.Unavailable, Prefix + "no leader"),
             FailureCode.NotLeader => (StatusCode.Unavailable, Prefix + "leader changed"),
             FailureCode.ShuttingDown => (StatusCode.Unavailable, Prefix + "server stopped"),
-            FailureCode.Timeout => (StatusCode.Unavailable, Prefix + "request timed out" + CauseOf(refusal)),
+            FailureCode.Timeout => (StatusCode.Unavailable, TimedOut + CauseOf(refusal)),
             FailureCode.Internal => (StatusCode.Internal, refusal.Message),
             _ => (StatusCode.FailedPrecondition, refusal.Message),
         };
@@ -93,7 +94,14 @@ internal static class GrpcErrors
     /// <summary>Whether a status reports invalid credentials or a missing permission.</summary>
     public static bool IsDenial(Status status) =>
         status.StatusCode is StatusCode.PermissionDenied or StatusCode.Unauthenticated
-        || status.Detail is NoUser or OldRevision or WrongPassword;
+        || status.Detail is NoUser or OldRevision or WrongPassword
+        || status.Detail == UserFailures.NoPassword.Message;
+
+    /// <summary>Whether a call that was started and ended with this status may have taken effect.</summary>
+    public static bool IsUnknownOutcome(Status status) =>
+        status is { StatusCode: StatusCode.Cancelled or StatusCode.DeadlineExceeded or StatusCode.Internal }
+            or { StatusCode: StatusCode.Unknown, Detail: "" }
+        || status.Detail.StartsWith(TimedOut, StringComparison.Ordinal);
 
     private static (StatusCode Code, string Text) AuthErrorOf(Failure failure) =>
         failure.Reason == AuthFailures.Anonymous.Reason ? (StatusCode.InvalidArgument, NoUser)

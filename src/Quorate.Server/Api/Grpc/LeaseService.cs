@@ -139,6 +139,11 @@ internal sealed class LeaseService(ServiceLayer services, GrpcCalls calls, Leade
         {
             return await RenewAtLeaderAsync(id, own, context);
         }
+        catch (RpcException failed)
+        {
+            RpcAudit.SetRequest(failed, new LeaseKeepAliveRequest { ID = id });
+            throw;
+        }
     }
 
     private Task<LeaseKeepAliveResponse> RenewAtLeaderAsync(

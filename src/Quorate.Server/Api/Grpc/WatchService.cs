@@ -40,7 +40,10 @@ internal sealed class WatchService(ServiceLayer services, GrpcCalls calls, TimeP
         using var session = opened;
         using var over = CancellationTokenSource.CreateLinkedTokenSource(ends);
         var stream = new WatchStream(
-            session, calls, limits.RequestBytes, GrpcCalls.UnsentOf(context), GrpcCalls.MemoryOf(context));
+            session, calls, limits.RequestBytes, GrpcCalls.UnsentOf(context), GrpcCalls.MemoryOf(context))
+        {
+            OnDenied = RpcAudit.ForWatchers(services.Audit, context),
+        };
         var interval = NextInterval();
         await using var notes = time.CreateTimer(
             static state => ((WatchStream)state!).AskForNotes(), stream, interval, interval);

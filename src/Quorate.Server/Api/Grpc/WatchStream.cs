@@ -49,6 +49,9 @@ internal sealed class WatchStream(
     private LinkedListNode<Action>? _place;
     private TaskCompletionSource? _waiting;
 
+    /// <summary>Called once for each watcher that is cancelled because its user has lost the permission.</summary>
+    public Action<WatchQuery, Status>? OnDenied { get; init; }
+
     /// <inheritdoc/>
     public IReadOnlyList<Watcher> Watchers
     {
@@ -266,7 +269,13 @@ internal sealed class WatchStream(
     }
 
     /// <inheritdoc/>
-    public void Denied(Watcher watcher, Failure reason) => CancelRemoved(watcher, GrpcErrors.ToCancelReason(reason));
+    public void Denied(Watcher watcher, Failure reason)
+    {
+        if (CancelRemoved(watcher, GrpcErrors.ToCancelReason(reason)))
+        {
+            OnDenied?.Invoke(watcher.Query, GrpcErrors.Of(reason).Status);
+        }
+    }
 
     /// <inheritdoc/>
     /// <remarks>Clients give up a cancelled watcher, but resume the watchers of a failed stream.</remarks>
@@ -317,13 +326,16 @@ internal sealed class WatchStream(
     }
 
     // For a watcher that the hub or the session removes.
-    private void CancelRemoved(Watcher watcher, string reason)
+    private bool CancelRemoved(Watcher watcher, string reason)
     {
-        if (Find(watcher) is { Id: var id } && Forget(id) is not null)
+        if (Find(watcher) is not { Id: var id } || Forget(id) is null)
         {
-            var header = calls.HeaderAt(Revision.None);
-            Send(new WatchResponse { Header = header, WatchId = id, Canceled = true, CancelReason = reason });
+            return false;
         }
+
+        var header = calls.HeaderAt(Revision.None);
+        Send(new WatchResponse { Header = header, WatchId = id, Canceled = true, CancelReason = reason });
+        return true;
     }
 
     private string OverBudgetReason() => GrpcErrors.ToCancelReason(_memory!.Budget.Reject());

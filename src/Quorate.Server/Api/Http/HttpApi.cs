@@ -83,12 +83,16 @@ internal sealed class HttpApi
     /// <summary>What it answers.</summary>
     public RouteTable Routes { get; }
 
+    /// <inheritdoc cref="ServiceLayer.Audit"/>
+    public AuditLog? Audit => _services.Audit;
+
     /// <summary>Answers one request.</summary>
     public async Task HandleAsync(HttpContext http)
     {
         var startedAt = _time.GetTimestamp();
         using var span = ServerTraces.AreWanted ? ServerTraces.Begin("HTTP", http.Request.Headers.TraceParent) : null;
         Route? route = null;
+        var isAbandoned = false;
         try
         {
             await AnswerAsync(http, out route);
@@ -104,6 +108,7 @@ internal sealed class HttpApi
         }
         catch (Exception exception) when (IsCallerGone(http, exception))
         {
+            isAbandoned = !http.Response.HasStarted;
             http.Abort();
         }
         catch (Exception exception)
@@ -118,15 +123,15 @@ internal sealed class HttpApi
             await SendLateErrorAsync(http, ApiError.Of(Failed));
         }
 
-        Count(http, route, span, _time.GetElapsedTime(startedAt));
+        var status = isAbandoned ? StatusCodes.Status499ClientClosedRequest : http.Response.StatusCode;
+        Count(http, route, status, span, _time.GetElapsedTime(startedAt));
     }
 
-    private void Count(HttpContext http, Route? route, Activity? span, TimeSpan elapsed)
+    private void Count(HttpContext http, Route? route, int status, Activity? span, TimeSpan elapsed)
     {
-        var status = http.Response.StatusCode;
         if (_services.Audit is { } audit && route?.Find(http.Request.Method) is { } verb)
         {
-            Audit(audit, http, route, verb);
+            HttpAudit.Record(audit, http, route, verb, status);
         }
 
         route?.Answered.Add(elapsed);
@@ -136,22 +141,6 @@ internal sealed class HttpApi
             span.DisplayName = $"{http.Request.Method} {route?.Path}";
             span.SetTag("http.response.status_code", status);
             span.SetStatus(status >= StatusCodes.Status500InternalServerError ? ActivityStatusCode.Error : default);
-        }
-    }
-
-    // Without the query, which may hold a value.
-    private static void Audit(AuditLog log, HttpContext http, Route route, Verb verb)
-    {
-        var status = http.Response.StatusCode;
-        var isDenied = status is StatusCodes.Status401Unauthorized or StatusCodes.Status403Forbidden;
-        if (isDenied || verb.Access is Access.Admin or Access.Setup or Access.Join)
-        {
-            var user = http.Features.Get<Caller>()?.User;
-            log.Record(new AuditEvent(HttpCallers.CredentialsOf(http), user, $"{verb.Method} {route.Path}", isDenied)
-            {
-                Target = route.HasStar ? RawTarget.Of(http).Split('?')[0] : http.Features.Get<AuditTarget>()?.Text,
-                Error = status < StatusCodes.Status300MultipleChoices ? null : $"HTTP status {status}",
-            });
         }
     }
 

@@ -1,3 +1,5 @@
+using System.Runtime.InteropServices;
+using System.Text;
 using System.Text.Json;
 using Microsoft.AspNetCore.Http;
 
@@ -27,11 +29,15 @@ internal sealed class JsonFields
             ? $"unknown field \"{unknown}\"; valid fields: {string.Join(", ", _asked)}"
             : null);
 
-    /// <summary>Reads the body; an empty one is an object without fields.</summary>
+    /// <summary>Reads the body, and notes its audit target. An empty body is an object without fields.</summary>
     public static async ValueTask<JsonFields> ReadAsync(HttpContext http)
     {
         using var body = await RequestBody.RequireAsync(http.Request, BodyBytesMax, http.RequestAborted);
-        return Parse(body.Text);
+        var fields = Parse(body.Text);
+        var named = HttpAudit.TargetNames.Where(fields._fields.ContainsKey)
+            .Select(name => $"{name}={Encoding.UTF8.GetString(JsonMarshal.GetRawUtf8Value(fields._fields[name]))}");
+        http.Features.Set(AuditKeys.Join(named) is { } target ? new AuditTarget(target) : null);
+        return fields;
     }
 
     /// <summary>Reads a text that is at hand.</summary>

@@ -143,6 +143,7 @@ internal sealed class Responder(ClusterCalls cluster)
     {
         var status = cluster.Status;
         var response = http.Response;
+        http.Features.Set(error);
         response.StatusCode = error.Status;
         StampMember(response, status.Raft);
         if (error.SaysWhen)

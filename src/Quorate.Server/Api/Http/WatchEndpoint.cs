@@ -63,6 +63,7 @@ internal sealed class WatchEndpoint(
     private async Task StreamAsync(HttpContext http, LongCall call, WatchReader reader, long from, bool wantsBase64)
     {
         using var watching = reader;
+        using var token = services.Tokens.Hold(HttpCallers.CallerOf(http));
         var (response, gone) = (http.Response, http.RequestAborted);
         responder.StampMember(response, services.Cluster.Raft);
         responder.StampRevision(response, reader.BeganAt);
@@ -90,6 +91,7 @@ internal sealed class WatchEndpoint(
         {
             var reason = reader.HasOverflowed ? services.Memory.Reject()
                 : reader.Error ?? call.Error ?? LongCall.Replaced;
+            http.Features.Set(ApiError.Of(reason));
             var error = Encoding.UTF8.GetString(ApiError.Of(services.Cluster.Explain(reason)).ToJson());
             await response.WriteAsync($"event: error\ndata: {error}\n\n", gone);
         }

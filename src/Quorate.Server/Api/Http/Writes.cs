@@ -34,11 +34,17 @@ internal sealed class Writes(
             return;
         }
 
+        if (command is CompactCommand)
+        {
+            HttpAudit.SetTarget(http, command);
+        }
+
         var outcome = await (command is CommitCommand commit
             ? transactions.CommitAsync(commit, options)
             : kv.WriteAsync(command, options));
         if (!outcome.TryGet(out var result, out var refused))
         {
+            HttpAudit.SetTarget(http, asked);
             await RefuseAsync(http, refused, query);
             return;
         }
@@ -67,6 +73,7 @@ internal sealed class Writes(
     {
         if (kv.Validate(command, options).Refused is { } fault)
         {
+            HttpAudit.SetTarget(http, command);
             await responder.SendErrorAsync(http, fault);
             return true;
         }

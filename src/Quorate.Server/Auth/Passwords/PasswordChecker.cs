@@ -1,7 +1,4 @@
-using System.Collections.Concurrent;
 using System.Net;
-using System.Security.Cryptography;
-using System.Text;
 
 namespace Quorate.Server;
 
@@ -11,8 +8,6 @@ namespace Quorate.Server;
 /// <param name="time">The clock.</param>
 internal sealed class PasswordChecker(int cost, TimeSpan waitMax, TimeProvider time)
 {
-    private const int CachedMax = 10_000;
-
     // For this long after a failed check, hashing yields the CPU to all other work.
     private static readonly TimeSpan Suspicion = TimeSpan.FromSeconds(2);
 
@@ -20,10 +15,7 @@ internal sealed class PasswordChecker(int cost, TimeSpan waitMax, TimeProvider t
         FailureCode.TooManyRequests, "too many passwords are waiting to be checked; try again later");
 
     private readonly byte[] _decoy = Bcrypt.Decoy(cost);
-    private readonly byte[] _cacheKey = RandomNumberGenerator.GetBytes(32);
-
-    // Keyed digests of a stored hash and its password. A new password has a new hash, so no entry can be outdated.
-    private readonly ConcurrentDictionary<(UInt128, UInt128), bool> _verified = [];
+    private readonly PasswordCache _cache = new(time);
     private long _failedAt;
 
     /// <summary>The bcrypt cost of new hashes.</summary>
@@ -38,8 +30,9 @@ internal sealed class PasswordChecker(int cost, TimeSpan waitMax, TimeProvider t
         return hasRun ? hash : Overloaded;
     }
 
-    /// <summary>Whether this password has been verified against this hash before.</summary>
-    public bool IsCached(string password, ReadOnlySpan<byte> hash) => _verified.ContainsKey(DigestOf(hash, password));
+    /// <inheritdoc cref="PasswordCache.Accepts"/>
+    public bool IsCached(IPAddress? source, string user, string password, ReadOnlySpan<byte> hash) =>
+        _cache.Accepts(source, user, password, hash);
 
     /// <summary>Checks a password; null if it is correct.</summary>
     /// <param name="source">The client's address.</param>
@@ -50,9 +43,9 @@ internal sealed class PasswordChecker(int cost, TimeSpan waitMax, TimeProvider t
     public async ValueTask<Failure?> CheckAsync(
         IPAddress? source, string user, string password, ReadOnlyMemory<byte> hash, CancellationToken cancellationToken)
     {
-        var isCorrect = IsCached(password, hash.Span);
+        var isCorrect = IsCached(source, user, password, hash.Span);
         var isDecided = isCorrect
-            || await TryRunAsync(source, user, () => isCorrect = Verify(password, hash.Span), cancellationToken);
+            || await TryRunAsync(source, user, () => isCorrect = Verify(user, password, hash.Span), cancellationToken);
         return !isDecided ? Overloaded : isCorrect ? null : AuthFailures.WrongPassword;
     }
 
@@ -73,10 +66,10 @@ internal sealed class PasswordChecker(int cost, TimeSpan waitMax, TimeProvider t
     private bool HasFailedRecently() =>
         Volatile.Read(ref _failedAt) is not 0 and var failedAt && time.GetElapsedTime(failedAt) < Suspicion;
 
-    private bool Verify(string password, ReadOnlySpan<byte> hash)
+    private bool Verify(string user, string password, ReadOnlySpan<byte> hash)
     {
         // When many clients of one user connect at once, only the first needs bcrypt.
-        if (IsCached(password, hash))
+        if (_cache.Contains(user, password, hash))
         {
             return true;
         }
@@ -88,20 +81,7 @@ internal sealed class PasswordChecker(int cost, TimeSpan waitMax, TimeProvider t
             return false;
         }
 
-        if (_verified.Count >= CachedMax)
-        {
-            _verified.Clear();
-        }
-
-        return _verified[DigestOf(hash, password)] = true;
-    }
-
-    private (UInt128, UInt128) DigestOf(ReadOnlySpan<byte> hash, string password)
-    {
-        Span<byte> digest = stackalloc byte[HMACSHA256.HashSizeInBytes];
-        byte[] message =
-            [.. BitConverter.GetBytes(hash.Length), .. hash, .. Encoding.UTF8.GetBytes(Bcrypt.Significant(password))];
-        HMACSHA256.HashData(_cacheKey, message, digest);
-        return (BitConverter.ToUInt128(digest), BitConverter.ToUInt128(digest[16..]));
+        _cache.Add(user, password, hash);
+        return true;
     }
 }

@@ -10,15 +10,14 @@ namespace Quorate.Server;
 /// Checks simple tokens against the replicated table, and tracks when each was last used at this member. A token is 16
 /// random letters, a dot, and the log index of the entry that issued it.
 /// </summary>
+/// <remarks>The TTL counts from a token's last use here or its time in the table, whichever is later.</remarks>
 internal sealed class SimpleTokenTracker(TimeSpan ttl, TimeProvider time)
 {
     private const string Letters = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ";
     private const int SecretLength = 16;
-    private const int AddedPerSweep = 4096;
 
-    // Only tokens from the table are added, so its limit and the sweeps bound this too.
+    // Only tokens from the table are added, so its limit and CollectRenewals bound this too.
     private readonly ConcurrentDictionary<string, Use> _uses = new(StringComparer.Ordinal);
-    private int _added;
 
     /// <summary>Creates the random part of a token.</summary>
     public static string NewSecret() => RandomNumberGenerator.GetString(Letters, SecretLength);
@@ -41,55 +40,98 @@ internal sealed class SimpleTokenTracker(TimeSpan ttl, TimeProvider time)
     /// <summary>The user of a valid token, whose time to live restarts; otherwise null.</summary>
     public string? Touch(string token, AuthTable table)
     {
-        if (!_uses.TryGetValue(token, out var use))
-        {
-            return TouchFirst(token, table);
-        }
-
         var now = time.GetTimestamp();
-        if (!IsValid(use, table, now))
+        if (!_uses.TryGetValue(token, out var use) || !IsActive(use, now))
         {
-            return null;
+            if (Find(token, table) is not { } issued || AgeOf(issued) > ttl.TotalSeconds)
+            {
+                return null;
+            }
+
+            use = _uses.GetOrAdd(token, new Use(issued.Hash) { LastAt = now });
         }
 
         use.LastAt = now;
-        return use.Token.User;
+        return table.Tokens.Find(use.Hash)?.User;
     }
 
-    private bool IsValid(Use use, AuthTable table, long now) =>
-        time.GetElapsedTime(use.LastAt, now) <= ttl && table.Tokens.Find(use.Token.Hash) is not null;
+    /// <summary>Whether the table has the token, but no use of it within the TTL.</summary>
+    public bool HasExpired(string token, AuthTable table) =>
+        Find(token, table) is { } issued && AgeOf(issued) > ttl.TotalSeconds;
 
-    private string? TouchFirst(string token, AuthTable table)
+    /// <summary>Keeps a caller's token in use until the result is disposed; null if it has no valid one.</summary>
+    public IDisposable? Hold(Caller caller) =>
+        caller.Credentials.Token is { } token && _uses.TryGetValue(token, out var use)
+        && IsActive(use, time.GetTimestamp())
+            ? new Holder(use, time)
+            : null;
+
+    /// <summary>
+    /// Returns the uses that other members need to know of: those of tokens whose time in the table is a third of the
+    /// TTL ago. It also forgets tokens that have expired or been revoked.
+    /// </summary>
+    /// <param name="table">Returns the current table.</param>
+    public List<TokenUse> CollectRenewals(Func<AuthTable> table)
     {
-        // The issue time is rounded down to a second, so the age is too.
-        if (IndexOf(token) is not { } index || table.Tokens.Find(HashOf(token[..SecretLength])) is not { } issued
-            || issued.Index != index || time.GetUtcNow().ToUnixTimeSeconds() - issued.IssuedAt > ttl.TotalSeconds)
+        var due = new List<TokenUse>();
+        foreach (var (token, use) in _uses)
         {
-            return null;
+            if (!IsActive(use, time.GetTimestamp()) || table().Tokens.Find(use.Hash) is not { } issued)
+            {
+                _uses.TryRemove(token, out _);
+                continue;
+            }
+
+            var idle = use.IsHeld ? TimeSpan.Zero : time.GetElapsedTime(use.LastAt);
+            var usedAt = (time.GetUtcNow() - idle).ToUnixTimeSeconds();
+            if (usedAt > issued.IssuedAt && AgeOf(issued) >= ttl.TotalSeconds / 3)
+            {
+                due.Add(new TokenUse(use.Hash, usedAt));
+            }
         }
 
-        _uses[token] = new Use(issued) { LastAt = time.GetTimestamp() };
-        if (Interlocked.Increment(ref _added) % AddedPerSweep == 0)
-        {
-            ThreadPool.UnsafeQueueUserWorkItem(Sweep, table, preferLocal: false);
-        }
-
-        return issued.User;
+        return due;
     }
 
-    // A token that is newer than the table is dropped too. That is harmless, because it was issued a moment ago.
-    private void Sweep(AuthTable table)
-    {
-        foreach (var pair in _uses.Where(pair => !IsValid(pair.Value, table, time.GetTimestamp())))
-        {
-            _uses.TryRemove(pair);
-        }
-    }
+    private static SimpleToken? Find(string token, AuthTable table) =>
+        IndexOf(token) is { } index && table.Tokens.Find(HashOf(token[..SecretLength])) is { } issued
+        && issued.Index == index
+            ? issued
+            : null;
 
-    private sealed class Use(SimpleToken token)
+    private bool IsActive(Use use, long now) => use.IsHeld || time.GetElapsedTime(use.LastAt, now) <= ttl;
+
+    // The time in the table is rounded down to a second, so the age is in whole seconds too.
+    private long AgeOf(SimpleToken token) => time.GetUtcNow().ToUnixTimeSeconds() - token.IssuedAt;
+
+    private sealed class Use(TokenHash hash)
     {
-        public SimpleToken Token => token;
+        private int _holders;
+
+        public TokenHash Hash => hash;
+
+        public bool IsHeld => Volatile.Read(ref _holders) > 0;
 
         public long LastAt { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
+        public void AddHolders(int count) => Interlocked.Add(ref _holders, count);
+    }
+
+    private sealed class Holder : IDisposable
+    {
+        private readonly Use _use;
+        private readonly TimeProvider _time;
+
+        public Holder(Use use, TimeProvider time)
+        {
+            (_use, _time) = (use, time);
+            use.AddHolders(1);
+        }
+
+        public void Dispose()
+        {
+            _use.LastAt = _time.GetTimestamp();
+            _use.AddHolders(-1);
+        }
     }
 }

@@ -39,7 +39,11 @@ internal static class GatewayHeaders
         var token = headers.GetCommaSeparatedValues(HeaderNames.SecWebSocketProtocol) is [Bearer, var offered]
             ? offered
             : (string?)headers[$"Grpc-Metadata-{GrpcCallers.Token}"];
-        var credentials = HttpCallers.CredentialsOf(http, token, usesCertificate: false) with { IsEtcdClient = true };
+        var credentials = HttpCallers.CredentialsOf(http, token) with
+        {
+            IsEtcdClient = true,
+            IgnoresCertificate = true,
+        };
         var deadline = GrpcTimeout.DeadlineOf(headers.GrpcTimeout);
         var memory = http.Features.Get<MemoryReservation>();
         memory?.Weight = JsonWeight;

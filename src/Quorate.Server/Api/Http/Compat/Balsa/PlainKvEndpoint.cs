@@ -32,6 +32,7 @@ internal sealed class PlainKvEndpoint(
     {
         var parameters = await Parameters.OfAsync(http, query, wantsValue ? ["key", "value"] : ["key"]);
         var key = Encoding.UTF8.GetBytes(parameters.Text("key") ?? "");
+        http.Features.Set(new AuditTarget(AuditKeys.Of(key)));
         var fault = parameters.Fault
             ?? (key.Length == 0 ? $"the key is missing: {example}" : null)
             ?? (wantsValue && parameters.Text("value") is null ? $"the value is missing: {example}" : null);

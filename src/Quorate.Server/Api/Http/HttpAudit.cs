@@ -1,0 +1,82 @@
+using Microsoft.AspNetCore.Http;
+using Quorate.Mvcc;
+
+namespace Quorate.Server.Api.Http;
+
+/// <summary>
+/// Records admin requests and denied requests of the HTTP API in the audit log. Handlers leave what the URL and the
+/// status do not show in the request's features: an <see cref="AuditTarget"/> and an <see cref="ApiError"/>.
+/// </summary>
+internal static class HttpAudit
+{
+    /// <summary>The parameters and JSON fields that name a target. Others may hold a value or a password.</summary>
+    public static IReadOnlyList<string> TargetNames { get; } =
+    [
+        "key", "prefix", "start", "end", "changes", "name", "id", "nodeId", "to", "address", "peerUrls", "leaderId",
+        "clientIds",
+    ];
+
+    /// <summary>Records a request that has ended, if it belongs in the log.</summary>
+    public static void Record(AuditLog log, HttpContext http, Route route, Verb verb, int status)
+    {
+        var (error, caller) = (http.Features.Get<ApiError>(), http.Features.Get<Caller>());
+        var isAdmin = verb.Access is Access.Admin or Access.Setup or Access.Join;
+        status = error?.Status ?? status;
+        if (!isAdmin && status < StatusCodes.Status400BadRequest)
+        {
+            return;
+        }
+
+        // A password that was abandoned or dropped from the queue counts as a failed login.
+        var credentials = HttpCallers.CredentialsOf(http);
+        var isAbandoned = status == StatusCodes.Status499ClientClosedRequest;
+        var isUnchecked = (isAbandoned || status == StatusCodes.Status429TooManyRequests)
+            && (route.Name == "ui_login" || (credentials.Basic is not null && caller is not { Error: null }));
+        var isDenied = isUnchecked || status is StatusCodes.Status401Unauthorized or StatusCodes.Status403Forbidden
+            || error?.Message == Services.UserFailures.NoPassword.Message;
+        if (isDenied || isAdmin)
+        {
+            log.Record(new AuditEvent(credentials, caller?.User, $"{verb.Method} {route.Path}", isDenied)
+            {
+                Target = route.HasStar && PathOf(http) != route.Path.TrimEnd('*')
+                    ? PathOf(http)
+                    : http.Features.Get<AuditTarget>()?.Text ?? QueryOf(http),
+                IsUnknown = caller is not null && (isAbandoned || error?.Outcome == "unknown"),
+                Error = isAbandoned ? AuditEvent.Abandoned
+                    : status < StatusCodes.Status300MultipleChoices ? null
+                    : $"HTTP status {status}",
+            });
+        }
+    }
+
+    /// <summary>Records a request that the rules for browsers have rejected before it was routed.</summary>
+    public static void RecordUnrouted(AuditLog? log, HttpContext http, int status) => log?.Record(
+        new AuditEvent(HttpCallers.CredentialsOf(http), null, $"{http.Request.Method} {PathOf(http)}", IsDenied: true)
+        {
+            Target = QueryOf(http),
+            Error = $"HTTP status {status}",
+        });
+
+    /// <summary>Makes what a command applies to the target of its request.</summary>
+    public static void SetTarget(HttpContext http, Command command) =>
+        http.Features.Set(TargetOf(command) is { } text ? new AuditTarget(text) : null);
+
+    private static string? TargetOf(Command command) => command switch
+    {
+        PutCommand put => AuditKeys.Of(put.Key),
+        DeleteRangeCommand delete => AuditKeys.Of(delete.Key, delete.RangeEnd),
+        CompactCommand { Revision: { } revision } => $"revision {revision}",
+        TxnCommand txn => AuditKeys.Join(txn.Success.OfType<TxnOperation.Put>().Select(put => TargetOf(put.Command))),
+        CommitCommand commit => AuditKeys.Join(commit.Puts.Select(static put => AuditKeys.Of(put.Key))
+            .Concat(commit.Adjusts.Select(static adjust => AuditKeys.Of(adjust.Key)))
+            .Concat(commit.Conditions.Select(static compare => AuditKeys.Of(compare.Key, compare.RangeEnd)))
+            .Concat(commit.Removes.Concat(commit.Reads).Select(static span => AuditKeys.Of(span.Key, span.RangeEnd)))),
+        _ => null,
+    };
+
+    private static string PathOf(HttpContext http) => RawTarget.Of(http).Split('?')[0];
+
+    private static string? QueryOf(HttpContext http) => RawTarget.Of(http).Split('?', 2) is [_, var query]
+        ? AuditKeys.Join(query.Split('&').Where(static pair => TargetNames.Contains(pair.Split('=')[0])))
+        : null;
+}

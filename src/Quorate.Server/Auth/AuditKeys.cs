@@ -1,0 +1,21 @@
+using System.Text;
+
+namespace Quorate.Server;
+
+/// <summary>Formats keys for <see cref="AuditEvent.Target"/>.</summary>
+internal static class AuditKeys
+{
+    // More than the log records, so that it still marks the text as truncated.
+    private const int KeyBytesMax = 2048, ItemsMax = 128;
+
+    /// <summary>A key or a range.</summary>
+    public static string Of(ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> rangeEnd = default) =>
+        rangeEnd.IsEmpty ? $"key {Text(key.Span)}" : $"keys [{Text(key.Span)}, {Text(rangeEnd.Span)})";
+
+    /// <summary>Several targets without repetitions; null if there are none.</summary>
+    public static string? Join(IEnumerable<string?> targets) =>
+        string.Join(", ", targets.OfType<string>().Distinct().Take(ItemsMax)) is { Length: > 0 } text ? text : null;
+
+    private static string Text(ReadOnlySpan<byte> key) =>
+        Encoding.UTF8.GetString(key[..Math.Min(key.Length, KeyBytesMax)]);
+}

@@ -1,0 +1,24 @@
+using Quorate.Mvcc;
+
+namespace Quorate.Server;
+
+/// <summary>Lets a node join and read the status with its peer certificate, in place of a user's credentials.</summary>
+internal static class PeerAccess
+{
+    /// <summary>Null if the caller has the access as a user or as a node, else the error.</summary>
+    /// <param name="caller">The caller.</param>
+    /// <param name="table">The users.</param>
+    /// <param name="denial">The result of authorizing the caller as a user.</param>
+    public static async ValueTask<Failure?> AuthorizeAsync(Caller caller, AuthTable table, Failure? denial)
+    {
+        if (denial is null || caller.Credentials.Certificate is not { } certificate)
+        {
+            return denial;
+        }
+
+        // With a shared CA, a user's certificate may look like a node's. Joining would give that user all keys.
+        certificate = certificate.PeerLookup is { } lookup ? await lookup.Value : certificate;
+        var isRestrictedUser = table.Users.Find(certificate.PeerName)?.Roles.Contains(AuthTable.Root) == false;
+        return certificate.IsPeer && (certificate.IsMember || !isRestrictedUser) ? null : denial;
+    }
+}

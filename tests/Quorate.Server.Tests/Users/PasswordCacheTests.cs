@@ -1,0 +1,46 @@
+using System.Net;
+
+namespace Quorate.Server.Tests.Users;
+
+/// <summary>The cache must not let a client test passwords faster than bcrypt does.</summary>
+public sealed class PasswordCacheTests
+{
+    private readonly ManualClock _clock = new();
+
+    [Fact]
+    public async Task Abandoned_guess_sends_the_next_attempt_of_its_source_through_the_queue()
+    {
+        var checker = new PasswordChecker(cost: 4, TimeSpan.FromMinutes(10), _clock);
+        var hash = (await checker.HashAsync(source: null, "u", "right", default)).Value;
+        Assert.Null(await CheckAsync(source: 1, "right", waits: true));
+        Assert.Null(await CheckAsync(source: 1, "right", waits: false));
+
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => CheckAsync(source: 1, "wrong", waits: false));
+
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => CheckAsync(source: 1, "right", waits: false));
+        Assert.Null(await CheckAsync(source: 1, "right", waits: true));
+        Assert.Null(await CheckAsync(source: 2, "right", waits: false));
+        _clock.Seconds += 2;
+        Assert.Null(await CheckAsync(source: 1, "right", waits: false));
+
+        Task<Failure?> CheckAsync(int source, string password, bool waits) =>
+            checker.CheckAsync(new IPAddress(source), "u", password, hash, new CancellationToken(!waits)).AsTask();
+    }
+
+    [Fact]
+    public void Guesses_from_many_sources_suspend_the_cache_for_that_user_only()
+    {
+        var cache = new PasswordCache(_clock);
+        cache.Add("a", "right", [1]);
+        cache.Add("b", "right", [2]);
+
+        for (var i = 0; i < PasswordCache.SourcesMax; i++)
+        {
+            Assert.True(cache.Accepts(IPAddress.Loopback, "a", "right", [1]));
+            Assert.False(cache.Accepts(new IPAddress(i), "a", "wrong", [1]));
+        }
+
+        Assert.False(cache.Accepts(IPAddress.Loopback, "a", "right", [1]));
+        Assert.True(cache.Accepts(new IPAddress(0), "b", "right", [2]));
+    }
+}

@@ -1,0 +1,30 @@
+using Quorate.Server.Tests.Nodes;
+using Quorate.Server.Tests.Permissions;
+
+namespace Quorate.Server.Tests.Users;
+
+[Trait("Tier", "System")]
+public sealed class TokenRenewalTests : IAsyncLifetime
+{
+    private readonly SecuredNode _node = new();
+
+    public Task InitializeAsync()
+    {
+        _node.Node.Auth = _node.Node.Auth with { SimpleTokenTtl = TimeSpan.FromSeconds(15) };
+        return _node.InitializeAsync();
+    }
+
+    public Task DisposeAsync() => _node.DisposeAsync();
+
+    [Fact]
+    public async Task Open_keep_alive_stream_renews_its_token_through_the_log()
+    {
+        using var stream = _node.Leases.LeaseKeepAlive(_node.Root);
+        await stream.RequestStream.WriteAsync(new() { ID = SecuredNode.SecretLease });
+        Assert.True(await stream.ResponseStream.MoveNext(default));
+        var lastRequestAt = DateTimeOffset.UtcNow.ToUnixTimeSeconds();
+
+        await Eventually.HoldsAsync(() => Task.FromResult(
+            _node.Node.Server.Services.Authorizer.Table.Tokens.All[0].IssuedAt > lastRequestAt));
+    }
+}
