@@ -101,7 +101,8 @@ internal sealed class DiskSpace(
     public void OnCheckpointBegun() => _isCheckpointing = true;
 
     /// <summary>A checkpoint has succeeded, or has failed for another reason than space.</summary>
-    public void OnCheckpointEnded() => (_isCheckpointing, _isExhausted, _measured) = (false, false, null);
+    public void OnCheckpointEnded() =>
+        (_isCheckpointing, _isExhausted, _measured, _resizeTick) = (false, false, null, 0);
 
     /// <summary>A checkpoint did not fit. Returns whether the ballast was released for another attempt.</summary>
     public bool OnCheckpointOutOfSpace()

@@ -53,7 +53,7 @@ internal sealed class SegmentMaker : IDisposable
     /// </summary>
     public long? GrowthBytesMax { get; set; }
 
-    /// <summary>Whether to delete all prepared segments but one. Belongs to the thread that steps.</summary>
+    /// <summary>Whether to delete prepared segments until one is awaited. Belongs to the thread that steps.</summary>
     public bool ShedsPrepared { get; set; }
 
     private string TempPath => PathOf(_nextId) + AtomicFile.TempExtension;
@@ -152,8 +152,9 @@ internal sealed class SegmentMaker : IDisposable
         unfit = null;
         lock (_gate)
         {
+            var ahead = ShedsPrepared && _waitingBytes == 0 ? 0 : GrowthBytesMax is null ? _options.SegmentsAhead : 1;
             if (_prepared.TryPeek(out var next)
-                && (next.Length < LengthFor(_waitingBytes, next.Block) || (ShedsPrepared && _prepared.Count > 1)))
+                && (next.Length < LengthFor(_waitingBytes, next.Block) || (ShedsPrepared && _prepared.Count > ahead)))
             {
                 // Nothing behind it is taken before its name is gone for good.
                 _unfitLeaves = true;
@@ -161,7 +162,7 @@ internal sealed class SegmentMaker : IDisposable
                 return 0;
             }
 
-            if (_prepared.Count >= (GrowthBytesMax is null ? _options.SegmentsAhead : 1))
+            if (_prepared.Count >= ahead)
             {
                 return 0;
             }
