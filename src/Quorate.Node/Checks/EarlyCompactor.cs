@@ -11,6 +11,10 @@ internal sealed class EarlyCompactor(GroupContext context, ILogger logger) : IPr
 {
     // The compact revision, and an index at which it was in force. Vitals from before that are out of date.
     private (Revision Compact, ulong Index) _seen;
+
+    // A view from before the newest compaction keeps memory from being freed. So the next one waits for a while, or
+    // until the history has as many revisions again.
+    private (long Tick, long Revisions) _next;
     private volatile bool _isUnderWay;
 
     /// <summary>The command to propose in this round, or null. Report its outcome to this object.</summary>
@@ -22,13 +26,15 @@ internal sealed class EarlyCompactor(GroupContext context, ILogger logger) : IPr
         var revision = Math.Min(
             (view.CompactRevision.Value + view.Revision.Value + 1) / 2,
             view.Claims.OldestPin?.Revision.Value ?? long.MaxValue);
+        var (now, revisions) = (context.Clock.Now, view.Revision.Value - view.CompactRevision.Value);
         if (low is null || _isUnderWay || !context.Options.HasDefaultHistory || view.Alarms.StopsWrites
-            || revision <= view.CompactRevision.Value)
+            || revision <= view.CompactRevision.Value || (now < _next.Tick && revisions < _next.Revisions))
         {
             return null;
         }
 
         _isUnderWay = true;
+        _next = (now + (2 * context.Options.ElectionTicks), revisions);
         var name = context.Facts.Members.FirstOrDefault(member => member.Id == low.Member)?.Name;
         logger.CompactingEarly(revision, name ?? $"{low.Member}");
         return new CompactCommand(revision);

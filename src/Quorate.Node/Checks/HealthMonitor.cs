@@ -92,6 +92,7 @@ internal sealed class HealthMonitor(
             now - known.Tick > RoundsRemembered * _roundTicks || !config.Contains(known.Vitals.Member));
         using var view = state.OpenView();
         Memory.Measure(view.Stats, isCompacted: view.CompactRevision == view.Revision);
+        state.IsMemoryLow = Memory.WantsCompaction;
         var own = ComputeVitals(view);
         var cluster = new ClusterVitals(config, [own, .. _heard.Select(static known => known.Vitals)]);
         if (_corruption is null && !isExtra

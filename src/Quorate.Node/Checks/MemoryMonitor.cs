@@ -22,7 +22,7 @@ internal sealed class MemoryMonitor(MemberOptions options, long? limitBytes, ILo
     private const long BurstBytesMax = 64 << 20;
 
     private const int WarningPercent = 80;
-    private const int CompactionPercent = 70;
+    private const int CompactionPercent = 50;
 
     // Less history than this share of the memory in use is not worth giving up.
     private const int HistoryShareMin = 10;

@@ -11,12 +11,20 @@ internal sealed class StateInUse(StateMachine machine) : IDisposable
     private static readonly Revision FirstRevision = new(1);
     private StateMachine _machine = machine;
     private volatile bool _isStuck;
+    private volatile bool _isMemoryLow;
 
     /// <summary>Whether apply is waiting, because the next entry needs a value that is damaged.</summary>
     public bool IsStuck
     {
         get => _isStuck;
         set => _isStuck = value;
+    }
+
+    /// <summary>Whether memory is waiting to be freed by a compaction, so that views should not be held long.</summary>
+    public bool IsMemoryLow
+    {
+        get => _isMemoryLow;
+        set => _isMemoryLow = value;
     }
 
     /// <summary>The replicated state. Views of it may be opened on any thread.</summary>

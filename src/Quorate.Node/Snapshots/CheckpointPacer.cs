@@ -26,7 +26,7 @@ internal sealed class CheckpointPacer(MemberOptions options, int segmentBytes)
     private long _written;
     private int _ticksSinceArrival = options.HeartbeatTicks;
 
-    /// <summary>Whether disk space is waiting for the checkpoint, so that it is not paced.</summary>
+    /// <summary>Whether disk space or memory is waiting for the checkpoint, so that it is not paced.</summary>
     public bool IsUrgent { get; set; }
 
     /// <summary>Whether a step may be taken now.</summary>

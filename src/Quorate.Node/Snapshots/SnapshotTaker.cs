@@ -58,7 +58,7 @@ internal sealed class SnapshotTaker(
         _backOff.Tick();
         _rewriteBackOff.Tick();
         _isWanted |= space.TakeCheckpointRequest();
-        _pacer.IsUrgent = space.Pressure != DiskPressure.None;
+        _pacer.IsUrgent = space.Pressure != DiskPressure.None || state.IsMemoryLow;
         if (!(_backOff.IsOver && MayRewrite) && !IsUnderWay && MayFitNow())
         {
             _backOff.Skip();
