@@ -1,6 +1,7 @@
 using Grpc.Core;
 using Grpc.Net.Client;
 using Quorate.Mvcc;
+using Quorate.Node;
 using Quorate.Protocol;
 using Quorate.Server.Tests.Http;
 using static Quorate.Protocol.Compare.Types;
@@ -25,6 +26,7 @@ public sealed class CompareLimitTests
     {
         await using var api = await ApiUnderTest.StartAsync();
         using var channel = GrpcChannel.ForAddress(api.Url);
+        api.Member.Propose = static () => ProposeOutcome.Done(new ApplyResult { Txn = new(false, []) }, default);
         api.Member.Store("large"u8.ToArray(), new byte[1 << 20]);
         for (byte i = 0; i < CompareCost.ValuesMax / 64; i++)
         {
