@@ -47,6 +47,12 @@ internal sealed class OperationBook(SeedPlan plan, FaultTable table)
             return _leases.Draw(client, id, clientNumber, node, now);
         }
 
+        // Only a value comparison makes apply wait for a repair.
+        if (plan.Has(FaultKind.SeveralDamaged) && client.Chance(0.3))
+        {
+            return Txn(client, id, clientNumber, node, now, revision);
+        }
+
         switch (client.Below(20))
         {
             case < 8:
@@ -225,7 +231,7 @@ internal sealed class OperationBook(SeedPlan plan, FaultTable table)
         var guards = new Guard[client.Between(1, 3)];
         for (var i = 0; i < guards.Length; i++)
         {
-            var target = client.Pick(GuardTargets);
+            var target = plan.Has(FaultKind.SeveralDamaged) ? CompareTarget.Value : client.Pick(GuardTargets);
             var number = target switch
             {
                 CompareTarget.Value => 0,

@@ -27,6 +27,7 @@ internal sealed class SpreadDamage(SimCluster cluster, SimRandom random)
                 {
                     var node = random.Pick(cluster.Nodes);
                     Strike(node, mayLoseIndex: false, id => IsKeptElsewhere(node, id));
+                    StrikeCurrentValues(node);
                     Begin();
                 }
             });
@@ -78,7 +79,7 @@ internal sealed class SpreadDamage(SimCluster cluster, SimRandom random)
         {
             var (segment, offset) = segments.Locate(versions.Row);
             var file = values is [.., var last] && last.Segment == segment.Info.Id ? last.File : FileOf(node, segment);
-            values.Add(new Stored(versions.Id, segment.Info.Id, file, offset));
+            values.Add(new Stored(versions.Id, segment.Info.Id, file, offset, versions.SupersededAt is null));
         }
 
         return values.FindAll(static value => value.Id.Length > 0);
@@ -138,6 +139,19 @@ internal sealed class SpreadDamage(SimCluster cluster, SimRandom random)
     private bool IsKeptElsewhere(SimNode node, ValueId id) =>
         cluster.Nodes[(int)(id.Revision / RevisionsPerKeeper % cluster.Nodes.Count)] is { IsUp: true } keeper
         && keeper != node && keeper.Member!.Machine.CurrentRevision.Value >= id.Revision;
+
+    // Apply reads only current values, and a random strike rarely hits one.
+    private void StrikeCurrentValues(SimNode node)
+    {
+        var values = node.IsUp && random.Chance(0.5)
+            ? ListValues(node).FindAll(value => value.IsCurrent && IsKeptElsewhere(node, value.Id))
+            : [];
+        if (values.Count > 0)
+        {
+            values.ForEach(value => Flip(value.File, value.Offset + random.Below(value.Id.Length)));
+            node.NoteRot(FaultKind.ValueRotted);
+        }
+    }
 
     // Returns the values that have no intact copy left.
     private HashSet<ValueId> StrikeAll(bool mayLoseIndex)
@@ -223,7 +237,7 @@ internal sealed class SpreadDamage(SimCluster cluster, SimRandom random)
         }
     }
 
-    private sealed record Stored(ValueId Id, ulong Segment, SimInode File, int Offset)
+    private sealed record Stored(ValueId Id, ulong Segment, SimInode File, int Offset, bool IsCurrent)
     {
         public bool IsIntact => StoreRot.IsIntact(File, Offset, Id);
     }
