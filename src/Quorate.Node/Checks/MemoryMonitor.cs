@@ -71,7 +71,8 @@ internal sealed class MemoryMonitor(MemberOptions options, long? limitBytes, ILo
         IsShort = _usedBytes >= _extendedBytes && Exceeds(usual, wasShort);
         _extendedBytes = IsShort ? 0 : _extendedBytes;
         _recordBytes = store.RecordBytes;
-        WantsCompaction = options.HasDefaultHistory && _usedBytes >= usual / 100 * CompactionPercent
+        WantsCompaction = options.HasDefaultHistory
+            && Math.Max(_usedBytes, store.RecordBytes + store.IndexBytes) >= usual / 100 * CompactionPercent
             && store.KeptBytes - store.LiveBytes >= _usedBytes / HistoryShareMin;
 
         var alarm = Math.Max(usual, _extendedBytes);

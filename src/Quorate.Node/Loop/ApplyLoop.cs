@@ -16,6 +16,7 @@ internal sealed class ApplyLoop : IApplySink, IDisposable
 {
     // A chunk is rewritten when a quarter of it can go: to free as much as is written, this much more is looked at.
     private const int LookedAtPerWritten = 4;
+    private const int LowMemorySpeedup = 8;
     private const int StallElectionsUnlogged = 3;
 
     private readonly Lock _gate = new();
@@ -210,7 +211,8 @@ internal sealed class ApplyLoop : IApplySink, IDisposable
         if (_compacting && _uncompactedBytes * LookedAtPerWritten >= _context.Options.CompactStepBytes)
         {
             // Entries that come without a pause must not hold it up.
-            _uncompactedBytes -= _context.Options.CompactStepBytes / LookedAtPerWritten;
+            _uncompactedBytes -= _context.Options.CompactStepBytes / LookedAtPerWritten
+                / (_state.IsMemoryLow ? LowMemorySpeedup : 1);
             return StepCompaction();
         }
 

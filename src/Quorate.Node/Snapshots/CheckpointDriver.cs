@@ -20,6 +20,7 @@ internal sealed class CheckpointDriver(
     Action? trimMemory)
 {
     // With this many segments' worth of values in memory, apply waits for the checkpoint that is under way.
+    // When memory is low, one is enough, because the checkpoint keeps compacted records from being freed.
     private const int ThrottleSegments = 4;
 
     // An idle member saves this share of a segment, so that a restart has little to replay.
@@ -92,7 +93,7 @@ internal sealed class CheckpointDriver(
         var machine = state.Machine;
         var (applied, unflushed) = (new LogIndex(machine.Applied.Index), machine.Stats.UnflushedBytes);
         _mostMemorySinceTrim = Math.Max(_mostMemorySinceTrim, machine.Stats.NativeBytes);
-        _isOverLimit = unflushed >= (long)ThrottleSegments * machine.Options.SegmentBytes;
+        _isOverLimit = unflushed >= (state.IsMemoryLow ? 1L : ThrottleSegments) * machine.Options.SegmentBytes;
         var isDue = isWanted || unflushed >= machine.Options.SegmentBytes || IsReclaimDue(machine)
             || _schedule.IsDue(applied, snapshots.NewestBytes);
         if (isDue && applied != LogIndex.Zero && snapshots.MayTake)
