@@ -6,6 +6,8 @@ internal sealed class Thread(Action body)
 {
     private Schedule.Actor? _actor;
 
+    public static System.Threading.Thread CurrentThread => System.Threading.Thread.CurrentThread;
+
     public string Name { get; init; } = "";
 
     public bool IsBackground { get; init; }
