@@ -2,7 +2,7 @@ using Quorate.Storage;
 
 namespace Quorate.Mvcc;
 
-/// <summary>Corrects one flipped bit in the index of a segment; see docs/adr/0043-value-repair.md.</summary>
+/// <summary>Corrects one flipped bit in the index of a segment; see docs/adr/0040-value-repair.md.</summary>
 internal static class IndexCorrection
 {
     /// <summary>Corrects an index in place, if one bit explains its checksum and the result is well formed.</summary>

@@ -7,7 +7,7 @@ namespace Quorate.Node;
 
 /// <summary>
 /// Repairs damaged segment files: it finds all damaged values of a file, fetches copies, and requests the checkpoint
-/// that rewrites the file. Stepped by the background loop; see docs/adr/0043-value-repair.md.
+/// that rewrites the file. Stepped by the background loop; see docs/adr/0040-value-repair.md.
 /// </summary>
 /// <remarks>Its iterators yield true after a bounded step, and false while they wait for a peer.</remarks>
 internal sealed class ValueRepairer(

@@ -6,7 +6,7 @@ namespace Quorate.Node;
 
 /// <summary>
 /// Keeps enough disk space for the checkpoint that makes a delete and a compaction free more; see
-/// docs/adr/0044-full-disks.md. It belongs to the background loop, and does nothing if the disk cannot be measured.
+/// docs/adr/0041-full-disks.md. It belongs to the background loop, and does nothing if the disk cannot be measured.
 /// </summary>
 /// <param name="context">The group's settings and clock.</param>
 /// <param name="state">The state in use.</param>

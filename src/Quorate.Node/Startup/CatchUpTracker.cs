@@ -4,7 +4,7 @@ using Quorate.Storage;
 
 namespace Quorate.Node;
 
-/// <summary>Decides whether a member has caught up; see docs/adr/0040-when-a-member-serves.md. Thread-safe.</summary>
+/// <summary>Decides whether a member has caught up; see docs/adr/0038-when-a-member-serves.md. Thread-safe.</summary>
 /// <param name="state">The member's state.</param>
 /// <param name="atStartup">Its core before the first input.</param>
 /// <param name="lastHeld">See <see cref="RecoveredGroup.LastHeld"/>.</param>

@@ -4,7 +4,7 @@ using Quorate.Raft;
 namespace Quorate.Server.Services;
 
 /// <summary>
-/// The first step of every read, watch and write: may this member serve? See docs/adr/0040-when-a-member-serves.md.
+/// The first step of every read, watch and write: may this member serve? See docs/adr/0038-when-a-member-serves.md.
 /// </summary>
 internal static class ServingGate
 {

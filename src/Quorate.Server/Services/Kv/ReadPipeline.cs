@@ -8,7 +8,7 @@ namespace Quorate.Server.Services;
 /// <summary>
 /// The only path from a client's request to a view of the store: confirm freshness, check that the member may serve,
 /// open a view, authorize against it, restrict it to the caller's keys, schedule, read.
-/// See docs/adr/0039-one-read-pipeline.md.
+/// See docs/adr/0037-one-read-pipeline.md.
 /// </summary>
 /// <param name="member">The local member.</param>
 /// <param name="auth">Authorizes reads.</param>
