@@ -51,9 +51,11 @@ data-dir: /var/lib/quorate/data
 #auto-compaction-retention: 1h
 
 # Scheduled backups. For a directory on another disk, add ReadWritePaths=DIR with `systemctl edit quorate`.
+# For s3://BUCKET/PREFIX, add an EnvironmentFile= with the AWS_* variables instead.
 #backup-dir: /var/lib/quorate/backups
 #backup-interval: 1h
 #backup-keep: 24
+#backup-gzip: false
 
 ## Monitoring
 

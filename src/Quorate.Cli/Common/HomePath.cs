@@ -1,3 +1,5 @@
+using Quorate.Server;
+
 namespace Quorate.Cli.Common;
 
 /// <summary>
@@ -23,9 +25,14 @@ internal static class HomePath
             : path;
 
     /// <summary>Expands a path that may be created, and never creates <c>~bob</c> or <c>$HOME</c>.</summary>
-    /// <exception cref="CommandException">The path does not exist and starts with other shell syntax.</exception>
+    /// <exception cref="CommandException">The path does not exist and is a URL or other shell syntax.</exception>
     public static string ExpandNew(string flag, string path, Func<string, string?> environment)
     {
+        if (BackupUrl.IsUrl(path) && !Path.Exists(path))
+        {
+            throw CommandException.Usage($"{flag} must be a local path, not a URL");
+        }
+
         var expanded = Expand(path, environment);
         return ShellPrefix(expanded) is { } prefix && !Path.Exists(expanded)
             ? throw CommandException.Usage(

@@ -56,6 +56,9 @@ public sealed record NodeStatus
     /// <summary>Problems that do not stop the node, such as an insecure listener or an expiring certificate.</summary>
     public IReadOnlyList<string> Warnings { get => field ?? []; init; }
 
+    /// <summary>The state of its scheduled backups; null if they are off.</summary>
+    public BackupStatus? Backup { get; init; }
+
     /// <summary>The TLS certificates in use, and when they expire.</summary>
     public IReadOnlyList<CertificateStatus> Certificates { get => field ?? []; init; }
 

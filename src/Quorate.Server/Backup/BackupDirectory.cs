@@ -1,34 +1,18 @@
-using System.Globalization;
-using System.Text.RegularExpressions;
-using Quorate.Raft;
 using Quorate.Storage;
 
 namespace Quorate.Server;
 
-/// <summary>A backup in a <see cref="BackupDirectory"/>. It got its name only after it was verified.</summary>
-internal sealed record SavedBackup(string Path, DateTimeOffset TakenAt, long Revision, long Bytes);
-
-/// <summary>
-/// The directory of scheduled backups. Members may share one: each touches only the files with its own id in their
-/// names. File operations throw <see cref="IOException"/> or <see cref="UnauthorizedAccessException"/>.
-/// </summary>
-internal sealed partial class BackupDirectory
+/// <summary>Backups in a directory. A file gets its name only after it has been synced and verified.</summary>
+internal sealed class BackupDirectory(string path) : IBackupDestination
 {
-    private const string TimeFormat = "yyyyMMdd'T'HHmmss'Z'";
+    private const string PartialSuffix = ".partial";
 
-    // One large fsync at the end would delay those of the WAL, if they share a disk.
-    private const long SyncEveryBytes = 1 << 20;
-
-    private readonly string _path;
-    private readonly long _reserveBytes;
-
-    private BackupDirectory(string path, long reserveBytes) => (_path, _reserveBytes) = (path, reserveBytes);
+    public bool IsShared => false;
 
     /// <summary>Creates the directory if necessary, and checks that it is writable.</summary>
     /// <param name="path">The directory.</param>
     /// <param name="dataDirectory">The node's data directory, which must not contain it.</param>
-    /// <param name="reserveBytes">The free space that a backup must leave on its disk.</param>
-    public static BackupDirectory Open(string path, string dataDirectory, long reserveBytes)
+    public static BackupDirectory Open(string path, string dataDirectory)
     {
         path = Path.GetFullPath(path);
         var relative = Path.GetRelativePath(dataDirectory, path);
@@ -47,39 +31,29 @@ internal sealed partial class BackupDirectory
             throw new IOException($"cannot write to --backup-dir {path}: {error.Message}", error);
         }
 
-        return new BackupDirectory(path, reserveBytes);
+        return new BackupDirectory(path);
     }
 
-    /// <summary>A member's backups, by descending revision and time.</summary>
-    public List<SavedBackup> List(NodeId member) =>
+    public string PathOf(string name) => Path.Combine(path, name);
+
+    // Another member may delete a file while it is being listed.
+    public IReadOnlyList<StoredFile> List(CancellationToken cancellationToken) =>
     [
-        .. new DirectoryInfo(_path).EnumerateFiles($"{PrefixOf(member)}*").Select(Parse).OfType<SavedBackup>()
-            .OrderByDescending(static backup => (backup.Revision, backup.TakenAt)),
+        .. from file in new DirectoryInfo(path).EnumerateFiles()
+           where file.Exists && !file.Name.EndsWith(PartialSuffix, StringComparison.Ordinal)
+           select new StoredFile(file.Name, file.Length, file.LastWriteTimeUtc),
     ];
 
-    /// <summary>Writes, syncs and verifies a backup, and only then gives it its name.</summary>
-    /// <exception cref="InvalidDataException">The file did not read back correctly.</exception>
-    public SavedBackup Save(
-        NodeId member, DateTimeOffset now, long revision, IEnumerable<(byte[] Bytes, long Remaining)> pieces,
-        CancellationToken cancellationToken)
+    public long Save(string name, Action<Stream> write, CancellationToken cancellationToken)
     {
-        var partial = Path.Combine(_path, $".{PrefixOf(member)}partial");
-        var time = now.UtcDateTime.ToString(TimeFormat, CultureInfo.InvariantCulture);
-        var path = Path.Combine(_path, $"{PrefixOf(member)}{time}-r{revision}.db");
+        var partial = PathOf($".{name}{PartialSuffix}");
         try
         {
-            // A crash may have left one.
-            File.Delete(partial);
-            var bytes = Write(partial, pieces);
-            using (var file = new RealFileSystem().Open(partial, writable: false))
-            {
-                new BackupFile(file, cancellationToken)
-                    .VerifyDigest(_ => cancellationToken.ThrowIfCancellationRequested());
-            }
-
-            File.Move(partial, path, overwrite: true);
-            DiskSync.Directory(_path);
-            return new SavedBackup(path, now, revision, bytes);
+            Write(partial, write);
+            Verify(partial, name, cancellationToken);
+            File.Move(partial, PathOf(name), overwrite: true);
+            DiskSync.Directory(path);
+            return new FileInfo(PathOf(name)).Length;
         }
         finally
         {
@@ -87,33 +61,24 @@ internal sealed partial class BackupDirectory
         }
     }
 
-    /// <summary>
-    /// Deletes all but the newest backups. Those with a higher revision than the latest are neither counted nor
-    /// deleted: they predate a restore or a loss of data, and may be the only copies.
-    /// </summary>
-    public void Prune(NodeId member, SavedBackup latest, int keep)
+    public void Delete(string name, CancellationToken cancellationToken) => File.Delete(PathOf(name));
+
+    public void DeleteUnfinished(Func<string, bool> isAbandoned, CancellationToken cancellationToken)
     {
-        var older = List(member).Where(backup => backup.Revision <= latest.Revision && backup.Path != latest.Path);
-        foreach (var backup in older.Skip(keep - 1))
+        foreach (var file in new DirectoryInfo(path).GetFiles($".quorate-*{PartialSuffix}"))
         {
-            File.Delete(backup.Path);
+            if (isAbandoned(file.Name[1..^PartialSuffix.Length]))
+            {
+                file.Delete();
+            }
         }
     }
 
-    private static string PrefixOf(NodeId member) => $"quorate-{member.Value:x16}-";
+    public void Dispose()
+    {
+    }
 
-    private static SavedBackup? Parse(FileInfo file) =>
-        NamePattern().Match(file.Name) is { Success: true, Groups: var parts }
-        && DateTimeOffset.TryParseExact(
-            parts[1].Value, TimeFormat, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var time)
-        && long.TryParse(parts[2].Value, CultureInfo.InvariantCulture, out var revision)
-            ? new SavedBackup(file.FullName, time, revision, file.Length)
-            : null;
-
-    [GeneratedRegex(@"^quorate-[0-9a-f]{16}-(\w+)-r([0-9]+)\.db\z")]
-    private static partial Regex NamePattern();
-
-    private long Write(string path, IEnumerable<(byte[] Bytes, long Remaining)> pieces)
+    private static void Write(string partial, Action<Stream> write)
     {
         var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write, BufferSize = 0 };
         if (!OperatingSystem.IsWindows())
@@ -121,36 +86,20 @@ internal sealed partial class BackupDirectory
             options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
         }
 
-        using var file = new FileStream(path, options);
-        var synced = 0L;
-        foreach (var (bytes, remaining) in pieces)
-        {
-            if (file.Position == 0)
-            {
-                RequireSpace(bytes.Length + remaining);
-            }
-
-            file.Write(bytes);
-            if (file.Position - synced >= SyncEveryBytes)
-            {
-                DiskSync.File(file);
-                synced = file.Position;
-            }
-        }
-
+        using var file = new FileStream(partial, options);
+        write(new SyncingStream(file));
         DiskSync.File(file);
-        return file.Position;
     }
 
-    // If the disk is also that of the data, using its reserve would stop all puts.
-    private void RequireSpace(long bytes)
+    private static void Verify(string partial, string name, CancellationToken cancellationToken)
     {
-        if (DiskRoom.Measure(_path) is { } disk && bytes + disk.Reserve(_reserveBytes) is var needed
-            && disk.FreeBytes < needed)
+        using var stored = File.OpenRead(partial);
+        BackupContent.Verify(name, stored, cancellationToken);
+        if (!BackupContent.IsGzip(name))
         {
-            throw new IOException(
-                $"{_path} has {disk.FreeBytes >> 20} MiB free, but the backup and --disk-reserve-bytes need "
-                + $"{(needed >> 20) + 1} MiB; free some space, or lower --backup-keep and delete old backups");
+            // Opening it validates every page, which needs random access.
+            using var file = new RealFileSystem().Open(partial, writable: false);
+            _ = new BackupFile(file, cancellationToken);
         }
     }
 }

@@ -44,7 +44,7 @@ public sealed class QuorateServer : INodeControl, IAsyncDisposable
 
     private QuorateServer(
         ServerOptions options, MemberOptions settings, NodeProcess node, NodeTls tls, ServerListeners listeners,
-        StartupProgress progress, JwtKeys? jwtKeys, AuditLog? audit, BackupDirectory? backups, ILoggerFactory loggers,
+        StartupProgress progress, JwtKeys? jwtKeys, AuditLog? audit, BackupCatalog? backups, ILoggerFactory loggers,
         IMeterFactory? meters)
     {
         _options = options;
@@ -221,9 +221,7 @@ public sealed class QuorateServer : INodeControl, IAsyncDisposable
             audit = options.AuditLogFile is { } path
                 ? new AuditLog(path, TimeProvider.System, loggers.CreateLogger("Quorate.Server"))
                 : null;
-            var backups = options.Backup.Directory is { } directory
-                ? BackupDirectory.Open(directory, settings.DataDirectory, settings.DiskReserveBytes)
-                : null;
+            var backups = BackupCatalog.Open(options.Backup, settings, loggers.CreateLogger("Quorate.Server"));
             listeners = new ServerListeners(options, settings, clientPorts, metricsPorts, tls, loggers);
             var node = await listeners.WhileLoadingAsync(
                 progress, () => NodeProcess.StartAsync(options, settings, tls.Peer, progress, loggers, meters));

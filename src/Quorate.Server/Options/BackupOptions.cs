@@ -12,11 +12,23 @@ public sealed record BackupOptions
     /// <summary>Gets how many of its backups the node keeps. The default is 24.</summary>
     public int Keep { get; init; } = 24;
 
+    /// <summary>Gets whether backups are compressed with gzip.</summary>
+    public bool Gzip { get; init; }
+
+    /// <summary>Opens <see cref="Directory"/> if it is a URL. Only the executable has the AWS SDK for that.</summary>
+    internal Func<IBackupDestination>? OpenRemote { get; init; }
+
     internal IEnumerable<string> Faults()
     {
         if (Directory is not null && string.IsNullOrWhiteSpace(Directory))
         {
             yield return "--backup-dir must not be empty";
+        }
+
+        if (BackupUrl.IsUrl(Directory) && OpenRemote is null)
+        {
+            yield return "--backup-dir must be a local directory in an embedded node; to back it up to S3, run "
+                + "`quorate snapshot save s3://BUCKET/NAME.db`";
         }
 
         if (Interval < TimeSpan.FromSeconds(1) || Interval > TimeSpan.FromDays(31))

@@ -25,7 +25,7 @@ internal sealed class ServiceLayer : IDisposable
     /// <param name="scheduler">Decides where work runs; null for threads.</param>
     public ServiceLayer(
         IHostedMember member, ServerOptions options, MemberOptions settings, TimeProvider time, INodeControl node,
-        ILogger logger, JwtKeys? jwtKeys = null, BackupDirectory? backups = null, ConnectionLimit? connections = null,
+        ILogger logger, JwtKeys? jwtKeys = null, BackupCatalog? backups = null, ConnectionLimit? connections = null,
         WorkScheduler? scheduler = null)
     {
         UsualTimeout = options.RequestTimeout ?? TimeSpan.FromSeconds(5) + 2 * settings.ElectionTimeout;

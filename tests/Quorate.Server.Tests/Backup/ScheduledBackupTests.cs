@@ -1,4 +1,3 @@
-using Quorate.Raft;
 using Quorate.Server.Tests.Nodes;
 using Quorate.Storage;
 
@@ -65,10 +64,13 @@ public sealed class ScheduledBackupTests : IAsyncLifetime
         Directory.Move(Backups, Backups + ".away");
         await Eventually.HoldsAsync(async () => await MetricAsync("quorate_backup_failures_total") != "0");
         await _node.PostAsync("/key?wait=1m", """{"a":"1"}""");
+        Assert.Equal("1", await MetricAsync("quorate_backup_failing"));
+        Assert.Contains("Scheduled backups are failing", await _node.Client.GetStringAsync("/status"));
 
         Directory.CreateDirectory(Backups);
 
         await Eventually.HoldsAsync(() => Task.FromResult(Directory.GetFiles(Backups, "*-r2.db").Length > 0));
+        await Eventually.HoldsAsync(async () => await MetricAsync("quorate_backup_failing") == "0");
     }
 
     [Theory]
@@ -83,39 +85,46 @@ public sealed class ScheduledBackupTests : IAsyncLifetime
     }
 
     [Fact]
-    public void Pruning_spares_other_files_other_members_and_higher_revisions()
+    public async Task Embedded_node_rejects_a_url()
     {
-        var directory = BackupDirectory.Open(Backups, "data", reserveBytes: 0);
-        string[] kept =
-        [
-            NameOf(1, "01", 900), NameOf(1, "03", 4), NameOf(1, "04", 5), NameOf(1, "02", 3) + ".copy",
-            NameOf(2, "01", 1),
-        ];
-        foreach (var path in kept.Append(NameOf(1, "02", 3)))
-        {
-            File.WriteAllText(path, "");
-        }
+        var embedded = new EmbeddedNodeOptions { Backup = new BackupOptions { Directory = "s3://bucket/x" } };
+        _node.Backup = embedded.ToServerOptions(_temp.Path).Backup;
 
-        directory.Prune(new NodeId(1), new SavedBackup(kept[2], default, Revision: 5, Bytes: 0), keep: 2);
-
-        Assert.Equal(kept.Order(StringComparer.Ordinal), Files);
-
-        string NameOf(int member, string day, int revision) =>
-            Path.Combine(Backups, $"quorate-{member:x16}-203001{day}T000000Z-r{revision}.db");
+        Assert.Contains("local directory", (await Assert.ThrowsAsync<ArgumentException>(_node.StartAsync)).Message);
     }
 
     [Fact]
-    public void Backup_that_is_damaged_or_too_large_leaves_no_file()
+    public async Task Rollback_is_backed_up_at_once_and_only_the_partial_file_is_deleted()
     {
-        var directory = BackupDirectory.Open(Backups, "data", reserveBytes: 0);
-        byte[] database = [.. new BoltWriter([new("key", [])]).Write().SelectMany(static pages => pages)];
+        _node.Backup = _node.Backup with { Interval = TimeSpan.FromDays(1), Keep = 1, Gzip = true };
+        await _node.StartAsync();
+        await Eventually.HoldsAsync(async () => await MetricAsync("quorate_backup_age_seconds") != "+Inf");
+        await _node.StopAsync();
+        var name = BackupName.Parse(Path.GetFileName(Assert.Single(Files)))!;
+        var lost = Path.Combine(Backups, $"{name with { Revision = 900, TakenAt = name.TakenAt.AddHours(-1) }}");
+        File.Move(Files[0], lost);
+        await File.WriteAllTextAsync(Path.Combine(Backups, $".{name}.partial"), "");
 
-        Assert.Contains("SHA-256", Assert.Throws<InvalidDataException>(() => Save(remaining: 0)).Message);
-        Assert.Contains("MiB free", Assert.Throws<IOException>(() => Save(remaining: 1L << 60)).Message);
+        await _node.StartAsync();
+        await Eventually.HoldsAsync(() => Task.FromResult(Directory.GetFiles(Backups, "*-r1.db.gz").Length > 0));
+        await _node.StopAsync();
+
+        Assert.Equal((2, lost), (Files.Length, Files[0]));
+    }
+
+    [Fact]
+    public void Backup_that_is_damaged_or_incomplete_leaves_no_file()
+    {
+        using var directory = BackupDirectory.Open(Backups, "data");
+        byte[] damaged = [.. new BoltWriter([new("key", [])]).Write().SelectMany(pages => pages), .. new byte[32]];
+
+        var fault = Assert.Throws<InvalidDataException>(() => Save(file => file.Write(damaged)));
+        Assert.Throws<IOException>(() => Save(_ => throw new IOException()));
+
+        Assert.Contains("SHA-256", fault.Message);
         Assert.Empty(Files);
 
-        void Save(long remaining) => directory.Save(
-            new NodeId(1), default, revision: 1, [(database, remaining), (new byte[32], 0)], CancellationToken.None);
+        void Save(Action<Stream> write) => directory.Save("x.db", write, CancellationToken.None);
     }
 
     private async Task<string> MetricAsync(string name) =>

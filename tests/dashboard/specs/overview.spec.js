@@ -1,4 +1,8 @@
+import { mkdtemp, rename, rm } from 'node:fs/promises';
 import { request } from 'node:http';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { Cluster } from '../support/cluster.js';
 import { expect, expectAccessible, memberRow, open, test } from '../support/fixtures.js';
 import { withSite } from '../support/site.js';
 
@@ -29,6 +33,24 @@ test('the overview shows the members, their logs and this node\'s load', async (
 
   await page.setViewportSize({ width: 360, height: 740 });
   expect(await page.evaluate(() => document.documentElement.scrollWidth)).toBe(360);
+});
+
+test('the overview shows the last backup, and the failures of every member', async ({ page }) => {
+  const folder = await mkdtemp(join(tmpdir(), 'quorate-backups-'));
+  const cluster = await Cluster.start(
+    { names: ['n1', 'n2'], args: ['--backup-dir', join(folder, 'backups'), '--backup-interval', '1s'] });
+  try {
+    await open(page, cluster.nodes[0]);
+    await expect(page.locator('.stat', { hasText: 'Last backup' })).toContainText(/s ago.*KiB at revision 1/);
+
+    await rename(join(folder, 'backups'), join(folder, 'gone'));
+
+    await expect(page.getByText(/Scheduled backups are failing: /)).toBeVisible();
+    await expect(page.getByText('Scheduled backups are failing on n2')).toBeVisible();
+  } finally {
+    await cluster.stop();
+    await rm(folder, { recursive: true });
+  }
 });
 
 test('an alarm shows a command that clears it', async ({ page, cluster }) => {

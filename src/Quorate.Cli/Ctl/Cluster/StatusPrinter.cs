@@ -89,6 +89,7 @@ internal sealed class StatusPrinter(ClientCall call, ClusterSurvey survey)
             call.Print(CertificateColumns, certificates);
         }
 
+        BackupReport.PrintTable(call, survey.Nodes);
         foreach (var quorum in survey.Quorums)
         {
             var style = quorum is { HasQuorum: true, Down: [] } ? LineStyle.Good : LineStyle.Bad;
@@ -183,6 +184,7 @@ internal sealed class StatusPrinter(ClientCall call, ClusterSurvey survey)
             + (status.Alarms.Count > 0 ? $" alarms={Word(string.Join(',', status.Alarms))}" : "")
             + (status.Damaged is { } damaged ? $" damaged={damaged.Files}" : "")
             + (status.Certificates.MinBy(file => file.NotAfter) is { } first ? $" cert-expires={Date(first)}" : "")
+            + BackupReport.Fields(status.Backup)
             + (status.IsUnconfigured || status.IsRemoved ? $" state={status.NodeState}" : "")
             + (status.WaitingFor.Count > 0 ? $" waiting-for={Word(string.Join(',', status.WaitingFor))}" : "");
 

@@ -14,7 +14,7 @@ internal static class SaveCommand
 
     public static Argument<string> FileArgument()
     {
-        var file = new Argument<string>("FILE") { Description = "The snapshot file." };
+        var file = new Argument<string>("FILE") { Description = "A file, s3://BUCKET/KEY, or - for a pipe." };
         CommandParser.RejectEmpty(file);
         return file;
     }
@@ -22,7 +22,7 @@ internal static class SaveCommand
     public static Command Create(CliContext context)
     {
         var (file, options) = (FileArgument(), new ClientOptions(context, UsualTimeout) { FailsOverEarly = true });
-        var command = new Command("save", "Save a snapshot from one running member to a file.") { file };
+        var command = new Command("save", "Save a snapshot from one running member; *.gz is compressed.") { file };
         options.AddTo(command);
         ClientCommand.SetBody(command, options, context, async (parsed, call, cancellationToken) =>
         {
@@ -33,11 +33,14 @@ internal static class SaveCommand
                     $"a snapshot needs exactly one endpoint, such as --endpoints {call.Client.Endpoints[0]}");
             }
 
-            using var stop = new Interruption(context, cancellationToken);
             try
             {
-                var fullPath = Path.GetFullPath(HomePath.Expand(path, context.Environment));
-                Print(call, path, await SaveAsync(call, endpoint, fullPath, stop.Token));
+                using var output = new SnapshotOutput(path, context);
+
+                // A pipe leaves nothing to clean up, and a write to it may block, so signals keep their usual effect.
+                using var stop = output.IsStream ? null : new Interruption(context, cancellationToken);
+                var saved = await SaveAsync(call, endpoint, output, stop?.Token ?? cancellationToken);
+                Print(call, output.IsStandardOutput ? context.Error : context.Out, path, saved);
                 return ExitCodes.Ok;
             }
             catch (QuorateException fault)
@@ -45,10 +48,12 @@ internal static class SaveCommand
                 CommandError.Of(fault).Print(context);
             }
             catch (Exception fault) when (
-                fault is IOException or UnauthorizedAccessException or OperationCanceledException)
+                fault is IOException or UnauthorizedAccessException or InvalidDataException
+                    or OperationCanceledException)
             {
-                var why = stop.HasCome ? "interrupted" : fault.Message;
-                new CommandError("precondition_failed", $"{path} was not saved: {why}").Print(context);
+                var why = fault is OperationCanceledException ? "interrupted" : fault.Message;
+                var what = path == "-" ? "the snapshot" : path;
+                new CommandError("precondition_failed", $"{what} was not saved: {why}").Print(context);
             }
 
             return ExitCodes.NotSaved;
@@ -57,25 +62,39 @@ internal static class SaveCommand
     }
 
     private static async Task<SavedSnapshot> SaveAsync(
-        ClientCall call, string endpoint, string path, CancellationToken cancellationToken)
+        ClientCall call, string endpoint, SnapshotOutput output, CancellationToken cancellationToken)
     {
         using var progress = new ProgressDisplay(call.Context);
-        SavedSnapshot saved = default!;
-        await DurableFile.ReplaceAsync(path, async file => saved = await call.AskAsync(
-            client =>
+        var hasBegun = false;
+        return await call.AskAsync(client => Task.Run(() => Save(client), cancellationToken), cancellationToken);
+
+        SavedSnapshot Save(IQuorateClient client)
+        {
+            try
             {
-                // An earlier attempt may have written a part.
-                file.SetLength(0);
-                return client.Maintenance.SaveSnapshotAsync(
-                    endpoint, file, (done, total) => progress.Report("saving", done, total), cancellationToken);
-            },
-            cancellationToken));
-        return saved;
+                SavedSnapshot saved = default!;
+                output.Write(
+                    target => saved = client.Maintenance.SaveSnapshotAsync(endpoint, target, Report, cancellationToken)
+                        .GetAwaiter().GetResult(),
+                    cancellationToken);
+                return saved;
+            }
+            catch (QuorateException fault) when (hasBegun && output.IsStream)
+            {
+                // A retry would append a second snapshot to the part that was sent.
+                throw new IOException(fault.Message, fault);
+            }
+        }
+
+        void Report(long done, long total)
+        {
+            hasBegun = true;
+            progress.Report("saving", done, total);
+        }
     }
 
-    private static void Print(ClientCall call, string path, SavedSnapshot saved)
+    private static void Print(ClientCall call, TextWriter output, string path, SavedSnapshot saved)
     {
-        var output = call.Context.Out;
         if (call.WantsJson)
         {
             output.WriteLine(EtcdJson.Object(json =>
@@ -87,7 +106,7 @@ internal static class SaveCommand
             return;
         }
 
-        output.WriteLine($"Snapshot saved at {path}");
+        output.WriteLine(path == "-" ? "Snapshot written to standard output" : $"Snapshot saved at {path}");
         if (saved.StorageVersion.Length > 0)
         {
             output.WriteLine($"Server version {saved.StorageVersion}");

@@ -49,7 +49,8 @@ internal static class DbCommand
                 _ => throw CommandException.Usage("give one snapshot file or data directory"),
             };
             var under = Encoding.UTF8.GetBytes(parsed.GetValue(prefix) ?? "");
-            return WithHistory(context, OfflineCommand.FullPath(given, context), history =>
+            var source = SnapshotInput.IsPath(given) ? OfflineCommand.FullPath(given, context) : given;
+            return WithHistory(context, source, history =>
             {
                 var groups = PrefixUsage.Measure(history, under, parsed.GetValue(depth), (int)parsed.GetValue(limit));
                 Listing().Print(context, options.FormOf(parsed.CommandResult), groups);
@@ -63,7 +64,7 @@ internal static class DbCommand
     {
         if (!Directory.Exists(path))
         {
-            return SnapshotCommand.WithFile(path, backup => use(backup.Versions));
+            return new SnapshotInput(context, path).Use(backup => use(backup.Versions));
         }
 
         // The overlay keeps recovery and migration from changing any file.

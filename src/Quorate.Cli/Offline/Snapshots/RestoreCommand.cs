@@ -33,7 +33,7 @@ internal static class RestoreCommand
         {
             var path = HomePath.Expand(parsed.GetRequiredValue(file), context.Environment);
             var member = options.ReadMember(parsed, context);
-            return SnapshotCommand.WithFile(path, backup =>
+            return new SnapshotInput(context, path, member.DataDirectory).Use(backup =>
             {
                 var state = options.ReadState(parsed, backup);
                 if (!parsed.GetValue(skip))

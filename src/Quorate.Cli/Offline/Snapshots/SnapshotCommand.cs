@@ -3,48 +3,26 @@ using Quorate.Cli.Common;
 using Quorate.Cli.Ctl;
 using Quorate.Cli.Ctl.Maintenance;
 using Quorate.Cli.Ctl.Printing;
-using Quorate.Mvcc;
 using Quorate.Server;
-using Quorate.Storage;
-using Command = System.CommandLine.Command;
 
 namespace Quorate.Cli.Offline.Snapshots;
 
-/// <summary><c>quorate snapshot save|status|restore</c>: backups, in the file format of etcd.</summary>
+/// <summary><c>quorate snapshot save|list|status|restore</c>: backups, in the file format of etcd.</summary>
 internal static class SnapshotCommand
 {
     public static Command Create(CliContext context) =>
         new("snapshot", "Save, inspect and restore backups in etcd's snapshot format.")
         {
-            SaveCommand.Create(context), CreateStatus(context), RestoreCommand.Create(context),
+            SaveCommand.Create(context), ListCommand.Create(context), CreateStatus(context),
+            RestoreCommand.Create(context),
         };
-
-    /// <summary>Opens a snapshot file, and names it in whatever is found to be wrong with it.</summary>
-    public static int WithFile(string path, Func<BackupFile, int> use)
-    {
-        if (!File.Exists(path))
-        {
-            throw new CommandException($"file not found: {path}") { Code = "not_found" };
-        }
-
-        try
-        {
-            using var file = new RealFileSystem().Open(path, writable: false);
-            return use(new BackupFile(file));
-        }
-        catch (Exception fault) when (fault is InvalidDataException or StateFormatException)
-        {
-            throw new CommandException(
-                $"{path} is not a valid snapshot: {fault.Message.TrimEnd('.')}; use another copy, or save a new one");
-        }
-    }
 
     private static Command CreateStatus(CliContext context)
     {
         var (file, options) = (SaveCommand.FileArgument(), new ClientOptions(context) { HasFields = true });
         var command = new Command("status", "Verify a snapshot and show its hash, revision, keys and size.") { file };
         options.AddFormsTo(command);
-        OfflineCommand.SetBody(command, context, parsed => WithFile(PathOf(parsed), backup =>
+        OfflineCommand.SetBody(command, context, parsed => new SnapshotInput(context, PathOf(parsed)).Use(backup =>
         {
             if (backup.HasDigest)
             {

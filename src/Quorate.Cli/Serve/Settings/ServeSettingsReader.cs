@@ -1,6 +1,7 @@
 using System.Text;
 using Microsoft.Extensions.Logging;
 using Quorate.Cli.Common;
+using Quorate.Cli.Common.S3;
 using Quorate.Node;
 using Quorate.Server;
 
@@ -199,6 +200,12 @@ internal sealed class ServeSettingsReader(
 
     private void ResolveBackup()
     {
+        if (BackupUrl.IsUrl(_node.Backup.Directory))
+        {
+            ResolveBackupUrl(_node.Backup.Directory!);
+            return;
+        }
+
         if (_node.Backup.Directory is { } path)
         {
             var expanded = HomePath.ExpandNew(raw.SourceOf("backup-dir"), path, environment);
@@ -206,9 +213,23 @@ internal sealed class ServeSettingsReader(
             return;
         }
 
-        foreach (var flag in (string[])["backup-interval", "backup-keep"])
+        foreach (var flag in (string[])["backup-interval", "backup-keep", "backup-gzip"])
         {
             raw.Require(raw.Find(flag) is null, $"{raw.SourceOf(flag)} needs --backup-dir");
+        }
+    }
+
+    private void ResolveBackupUrl(string text)
+    {
+        try
+        {
+            var url = S3Url.Parse(text);
+            _ = S3Connection.ReadEndpoint(environment);
+            _node.Backup = _node.Backup with { OpenRemote = () => new S3Destination(url, environment) };
+        }
+        catch (CommandException fault)
+        {
+            raw.Require(false, $"{raw.SourceOf("backup-dir")}: {fault.Message}");
         }
     }
 

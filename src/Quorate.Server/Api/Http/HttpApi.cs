@@ -65,7 +65,8 @@ internal sealed class HttpApi
             new CompactEndpoint(options, _time, usualTimeout, _responder, writes),
             new AlarmsEndpoint(services.Alarms, cluster, _responder),
             new StatusEndpoint(
-                cluster, services.Transactions, options, settings, usualTimeout, _responder, tools.Security),
+                cluster, services.Transactions, options, settings, usualTimeout, _responder, tools.Security,
+                services.Backups),
             new HealthEndpoints(services.Health, _responder, _metrics),
             new MetricsEndpoint(services, _metrics, () => Routes!.All, tools.Security?.Tls),
             requests,

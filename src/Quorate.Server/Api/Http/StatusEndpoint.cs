@@ -16,7 +16,8 @@ internal sealed class StatusEndpoint(
     MemberOptions settings,
     TimeSpan usualTimeout,
     Responder responder,
-    SecurityStatus? security)
+    SecurityStatus? security,
+    BackupScheduler? backups)
 {
     /// <summary>Answers the request.</summary>
     public Task GetAsync(HttpContext http, ReadOnlySpan<char> rest, ReadOnlySpan<char> query)
@@ -39,6 +40,7 @@ internal sealed class StatusEndpoint(
         TransactionJson.WriteStatus(json, transactions, status.Claims);
         WriteElection(json, status.Raft, LeaderInfo.NameOf(status, status.Raft.HardState.Vote));
         WriteNode(json, status);
+        BackupStatusJson.Write(json, backups);
         WriteCertificates(json);
         WriteWarnings(json, status.Memory);
         json.WriteEndObject();
@@ -243,6 +245,7 @@ internal sealed class StatusEndpoint(
                 + $"{StoreMemory.Remedy}.");
         }
 
+        BackupStatusJson.WriteWarning(json, backups);
         foreach (var warning in security?.Warnings ?? [])
         {
             json.WriteStringValue(warning);

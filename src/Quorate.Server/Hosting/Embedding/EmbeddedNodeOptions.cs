@@ -245,7 +245,7 @@ public sealed class EmbeddedNodeOptions
             },
             InsecureAdmin = InsecureAdmin,
             AuditLogFile = Full(AuditLogFile),
-            Backup = Backup with { Directory = Full(Backup.Directory) },
+            Backup = BackupUrl.IsUrl(Backup.Directory) ? Backup : Backup with { Directory = Full(Backup.Directory) },
             Web = Web,
             Compat = Compat,
             Limits = Limits,

@@ -136,12 +136,14 @@ internal static class SettingTable
             (o, v) => o.History = o.History with { Period = v == TimeSpan.Zero ? null : v },
             o => o.History.Period.GetValueOrDefault()),
         Row("backup-dir", "Backup:Directory", OptionalText("DIR"),
-            "Write verified backups to this directory on a schedule.",
+            "Write verified backups on a schedule, to a directory or to s3://BUCKET/PREFIX.",
             (o, v) => o.Backup = o.Backup with { Directory = v }),
         Row("backup-interval", "Backup:Interval", Duration, "Time between scheduled backups.",
             (o, v) => o.Backup = o.Backup with { Interval = v }, o => o.Backup.Interval),
         Row("backup-keep", "Backup:Keep", Number(1), "Number of scheduled backups to keep.",
             (o, v) => o.Backup = o.Backup with { Keep = v }, o => o.Backup.Keep),
+        Row("backup-gzip", "Backup:Gzip", Switch, "Compress scheduled backups with gzip.",
+            (o, v) => o.Backup = o.Backup with { Gzip = v }, o => o.Backup.Gzip),
     ];
 
     private static Setting[] LimitRows() =>

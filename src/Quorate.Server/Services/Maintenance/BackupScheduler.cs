@@ -1,126 +1,152 @@
 using Microsoft.Extensions.Logging;
 using Quorate.Node;
+using Quorate.Raft;
 using Quorate.Storage;
 
 namespace Quorate.Server.Services;
 
-/// <summary>Writes a backup at every interval. A failure is logged and retried, and never stops the node.</summary>
+/// <summary>
+/// Writes a backup whenever the newest one in the destination is an interval old, so the schedule survives restarts and
+/// elections. Only the leader writes to a shared destination. A failure is retried, and never stops the node.
+/// </summary>
 internal sealed partial class BackupScheduler(
-    BackupDirectory directory, BackupOptions options, IHostedMember member, KvCalls kv, ClusterCalls cluster,
+    BackupCatalog catalog, BackupOptions options, IHostedMember member, KvCalls kv, ClusterCalls cluster,
     TimeProvider time, ILogger logger)
 {
-    private static readonly TimeSpan RetryAfter = TimeSpan.FromMinutes(1);
-    private volatile SavedBackup? _latest;
+    // Beyond this, uploads can be neither verified nor deleted, and quick retries would only fill the bucket.
+    private const int UnverifiedMax = 2;
+
+    private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan PauseMax = TimeSpan.FromMinutes(1);
+    private readonly long _started = time.GetTimestamp();
+    private volatile string? _error;
     private long _failures;
 
+    public IBackupDestination Destination => catalog.Destination;
+
+    public TimeSpan Interval => options.Interval;
+
+    /// <summary>Whether this member leaves the backups to the leader.</summary>
+    public bool IsStandby => Destination.IsShared && member.Raft.Role != RaftRole.Leader;
+
     /// <summary>The last good backup, which may be from before a restart; null if there is none.</summary>
-    public SavedBackup? Latest => _latest;
+    public SavedBackup? Latest => catalog.Latest;
 
     /// <summary>The age of <see cref="Latest"/>; infinite if there is none.</summary>
-    public double AgeSeconds =>
-        _latest is { } latest ? (time.GetUtcNow() - latest.TakenAt).TotalSeconds : double.PositiveInfinity;
+    public double AgeSeconds => Latest is { } latest ? AgeOf(latest).TotalSeconds : double.PositiveInfinity;
 
     /// <summary>How many attempts have failed since startup.</summary>
     public long Failures => Interlocked.Read(ref _failures);
 
-    /// <summary>Runs until it is cancelled. The schedule continues from the newest backup in the directory.</summary>
-    public async Task RunAsync(CancellationToken stopping)
+    /// <summary>Why the last attempt failed; null if it succeeded.</summary>
+    public string? Error => _error;
+
+    /// <summary>Whether two backups in a row are missing. A standby sees a new one only at its next listing.</summary>
+    public bool IsOverdue => (Latest is { } latest ? AgeOf(latest) : Uptime) > (2 * Interval) + PauseMax;
+
+    private TimeSpan Uptime => time.GetElapsedTime(_started);
+
+    private TimeSpan Pause => Interval < PauseMax ? Interval : PauseMax;
+
+    private TimeSpan UntilDue => Latest is { } latest ? Interval - AgeOf(latest) : TimeSpan.Zero;
+
+    public TimeSpan AgeOf(SavedBackup backup) =>
+        TimeSpan.FromTicks(Math.Max(0, (time.GetUtcNow() - backup.Name.TakenAt).Ticks));
+
+    /// <summary>Runs on its own thread until it is cancelled, and then disposes the destination.</summary>
+    public Task RunAsync(CancellationToken stopping) => Task.Factory.StartNew(
+        () => Run(stopping), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+
+    private void Run(CancellationToken stopping)
     {
+        Thread.CurrentThread.Name = "quorate-backup";
+        SegmentFile.WaitForRepairsOnThisThread();
+        using var destination = Destination;
+        var (next, wasStandby) = (TimeSpan.Zero, IsStandby);
         while (!stopping.IsCancellationRequested)
         {
-            var pause = await TryRunAsync(stopping);
-            await Task.Delay(pause, time, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            var isStandby = IsStandby;
+            var isAttempt = Uptime >= next || isStandby != wasStandby;
+            try
+            {
+                if (isAttempt)
+                {
+                    next = Attempt(stopping) + Uptime;
+                }
+
+                catalog.YieldSpace(stopping);
+            }
+            catch (Exception error)
+            {
+                // A failure between attempts is reported by the next one, so that it does not flood the log.
+                next = isAttempt && !stopping.IsCancellationRequested ? OnFailed(error) + Uptime : next;
+            }
+
+            wasStandby = isStandby;
+            Task.Delay(Tick, time, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing)
+                .GetAwaiter().GetResult();
         }
     }
 
     // Returns how long to wait until the next attempt.
-    private async Task<TimeSpan> TryRunAsync(CancellationToken stopping)
+    private TimeSpan Attempt(CancellationToken stopping)
     {
-        try
+        catalog.Refresh(member.Status, time.GetUtcNow(), stopping);
+        if (!IsStandby && IsDue(member.Status.Revision.Value))
         {
-            if (_latest is null && await OnOwnThread(FindLatest) is { } found)
+            try
             {
-                _latest = found;
-                return TimeUntilDue(found);
+                Save(stopping);
             }
-
-            var saved = _latest = await SaveAsync(stopping);
-            LogSaved(logger, saved.Path, saved.Revision, saved.Bytes);
-            if (await OnOwnThread(() => TryPrune(saved)) is { } reason)
+            catch (Exception error) when (error is IOException or OperationCanceledException && IsStandby)
             {
-                LogNotPruned(logger, reason);
+                LogLeftToLeader(logger);
             }
-
-            return TimeUntilDue(saved);
         }
-        catch (Exception error)
-        {
-            var pause = options.Interval < RetryAfter ? options.Interval : RetryAfter;
-            if (!stopping.IsCancellationRequested)
-            {
-                Interlocked.Increment(ref _failures);
-                var unexpected = error is IOException or UnauthorizedAccessException or StorageException ? null : error;
-                LogFailed(logger, unexpected, error.Message.TrimEnd('.'), (long)pause.TotalSeconds);
-            }
 
-            return pause;
-        }
+        _error = null;
+        return IsStandby || UntilDue > Pause ? Pause : UntilDue;
     }
 
+    // A rollback of the disks is recorded at once, before new writes can hide it from the retention.
+    private bool IsDue(long revision) => UntilDue <= TimeSpan.Zero || revision < Latest?.Name.Revision;
+
     // The read is linearizable, so that a partitioned member does not replace good backups with stale ones.
-    private async Task<SavedBackup> SaveAsync(CancellationToken stopping)
+    private void Save(CancellationToken stopping)
     {
-        var call = new CallOptions(Deadline.After(time, RetryAfter), Caller.Node)
+        var call = new CallOptions(Deadline.After(time, PauseMax), Caller.Node)
         {
-            Wait = RetryAfter,
+            Wait = PauseMax,
             CallerGone = stopping,
         };
-        if (!(await kv.ViewAsync(Privilege.Root, call)).TryGet(out var view, out var failure))
+        if (!kv.ViewAsync(Privilege.Root, call).AsTask().GetAwaiter().GetResult().TryGet(out var view, out var failure))
         {
             throw new IOException(cluster.Explain(failure).Message);
         }
 
-        using (var backup = new OpenBackup(view, member, kv.Values))
+        using var backup = new OpenBackup(view, member, kv.Values);
+        if (!IsStandby && IsDue(view.Revision.Value))
         {
-            var (self, now) = (member.Raft.Self, time.GetUtcNow());
-            return await OnOwnThread(() =>
-            {
-                SegmentFile.WaitForRepairsOnThisThread();
-                return directory.Save(self, now, view.Revision.Value, backup.Read(stopping), stopping);
-            });
+            var pieces = backup.Read(stopping)
+                .Select(piece => IsStandby ? throw new OperationCanceledException("leadership was lost") : piece);
+            catalog.Save(member.Status, time.GetUtcNow(), view.Revision.Value, pieces, stopping);
         }
     }
 
-    // A time in the future means that the clock was wrong then, or is now. It must not postpone backups.
-    private SavedBackup? FindLatest() => directory.List(member.Raft.Self)
-        .Where(backup => backup.TakenAt <= time.GetUtcNow()).MaxBy(static backup => backup.TakenAt);
-
-    private string? TryPrune(SavedBackup latest)
+    private TimeSpan OnFailed(Exception error)
     {
-        try
-        {
-            directory.Prune(member.Raft.Self, latest, options.Keep);
-            return null;
-        }
-        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
-        {
-            return error.Message.TrimEnd('.');
-        }
+        var (reason, pause) = (error.Message.TrimEnd('.'), catalog.Unverified > UnverifiedMax ? Interval : Pause);
+        var isExpected = error is IOException or UnauthorizedAccessException or StorageException
+            or InvalidDataException or OperationCanceledException;
+        _error = reason;
+        Interlocked.Increment(ref _failures);
+        LogFailed(logger, isExpected ? null : error, reason, (long)pause.TotalSeconds);
+        return pause;
     }
-
-    private TimeSpan TimeUntilDue(SavedBackup latest) => TimeSpan.FromTicks(
-        Math.Clamp((latest.TakenAt + options.Interval - time.GetUtcNow()).Ticks, 0, options.Interval.Ticks));
-
-    // The directory may be on a slow network file system.
-    private static Task<T> OnOwnThread<T>(Func<T> work) => Task.Factory.StartNew(
-        work, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
-
-    [LoggerMessage(2270, LogLevel.Information, "Saved the backup {Path} (revision {Revision}, {Bytes} bytes).")]
-    private static partial void LogSaved(ILogger logger, string path, long revision, long bytes);
 
     [LoggerMessage(2271, LogLevel.Error, "The scheduled backup failed: {Reason}. Retrying in {Seconds} s.")]
     private static partial void LogFailed(ILogger logger, Exception? exception, string reason, long seconds);
 
-    [LoggerMessage(2272, LogLevel.Warning, "Failed to delete old backups: {Reason}.")]
-    private static partial void LogNotPruned(ILogger logger, string reason);
+    [LoggerMessage(2274, LogLevel.Information, "Stopped the backup after losing leadership; the leader repeats it.")]
+    private static partial void LogLeftToLeader(ILogger logger);
 }

@@ -10,6 +10,8 @@ internal static class BackupSeries
     {
         page.Gauge("quorate_backup_age_seconds", "Age of the last good backup; +Inf if none.", backups.AgeSeconds);
         page.Gauge("quorate_backup_size_bytes", "Size of the last good backup.", backups.Latest?.Bytes ?? 0);
+        page.Gauge("quorate_backup_interval_seconds", "Time between backups.", backups.Interval.TotalSeconds);
+        page.Gauge("quorate_backup_failing", "1 if the last backup attempt failed.", backups.Error is null ? 0 : 1);
         page.Counter("quorate_backup_failures_total", "Number of failed scheduled backups.", backups.Failures);
     }
 }

@@ -21,6 +21,8 @@ import { onEvent } from './stream.js';
  * @property {string | null} trouble
  * @property {string[]} warnings
  * @property {{files: number, latest: string} | null} damaged
+ * @property {{destination: string, error: string | null, overdue: boolean,
+ *   latest: {ageSeconds: number, revision: number, bytes: number} | null} | null} [backup]
  * @property {boolean} changing
  * @property {boolean} noSpace
  * @property {string} version

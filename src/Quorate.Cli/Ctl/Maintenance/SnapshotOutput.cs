@@ -1,0 +1,135 @@
+using Quorate.Cli.Common;
+using Quorate.Cli.Common.S3;
+using Quorate.Server;
+
+namespace Quorate.Cli.Ctl.Maintenance;
+
+/// <summary>
+/// Where <c>snapshot save</c> writes. A file or an S3 object is replaced only by a complete one. Pipes and devices are
+/// written in place, and links are followed.
+/// </summary>
+internal sealed class SnapshotOutput : IDisposable
+{
+    private const int LinksMax = 40;
+
+    private readonly CliContext _context;
+    private readonly string _name;
+    private readonly string _path = "";
+    private readonly S3Url? _url;
+    private readonly FileStream? _pipe;
+
+    /// <summary>Opens the output. For a named pipe, this waits for a reader.</summary>
+    public SnapshotOutput(string name, CliContext context)
+    {
+        (_name, _context) = (name, context);
+        if (BackupUrl.IsUrl(name))
+        {
+            _url = S3Url.Parse(name) is { Name.Length: > 0 } url
+                ? url
+                : throw CommandException.Usage($"name the object to create, such as {name.TrimEnd('/')}/backup.db");
+            return;
+        }
+
+        _path = name == "-" ? name : FollowLinks(HomePath.Expand(name, context.Environment));
+        IsStandardOutput = _path is "-" or "/dev/stdout" or "/dev/fd/1" or "/proc/self/fd/1";
+        if (IsStandardOutput && context.OutputIsTerminal)
+        {
+            throw CommandException.Usage("a snapshot is binary: redirect standard output to a file or a pipe");
+        }
+
+        _pipe = IsStandardOutput ? null : OpenIfPipe(new FileInfo(_path));
+    }
+
+    public bool IsStandardOutput { get; }
+
+    /// <summary>Whether bytes cannot be taken back once they are written.</summary>
+    public bool IsStream => IsStandardOutput || _pipe is not null;
+
+    /// <summary>Blocks until the content is written.</summary>
+    public void Write(Action<Stream> write, CancellationToken cancellationToken)
+    {
+        if (_url is not null)
+        {
+            using var bucket = new S3Destination(_url.Parent, _context.Environment);
+            bucket.Save(_url.Name, target => BackupContent.Write(_url.Name, target, write), cancellationToken);
+            DeleteEarlierAttempts(bucket, _url.Name, cancellationToken);
+        }
+        else if (IsStream)
+        {
+            BackupContent.Write(_name, _pipe ?? (Stream)new StandardOutput(_context), write);
+        }
+        else
+        {
+            DurableFile.ReplaceAsync(_path, file =>
+            {
+                var target = BackupContent.IsGzip(_name) ? new SyncingStream((FileStream)file) : file;
+                BackupContent.Write(_name, target, write);
+                return Task.CompletedTask;
+            }).GetAwaiter().GetResult();
+        }
+    }
+
+    public void Dispose() => _pipe?.Dispose();
+
+    private static void DeleteEarlierAttempts(S3Destination bucket, string name, CancellationToken cancellationToken)
+    {
+        try
+        {
+            bucket.DeleteUnfinished(other => other == name, cancellationToken);
+        }
+        catch (Exception fault) when (fault is IOException or OperationCanceledException)
+        {
+            // The snapshot is saved, and the credentials need not allow listing.
+        }
+    }
+
+    // A descriptor is a link too, but its target, such as pipe:[7], is not a path.
+    private static string FollowLinks(string path)
+    {
+        var file = new FileInfo(path);
+        for (var links = 0; !IsDevice(file) && file.LinkTarget is { } target; links++)
+        {
+            file = links < LinksMax
+                ? new FileInfo(Path.Combine(file.DirectoryName!, target))
+                : throw new IOException("too many levels of symbolic links");
+        }
+
+        return file.FullName;
+    }
+
+    private static bool IsDevice(FileInfo file) => file.DirectoryName?.Split('/') is
+        ["", "dev"] or ["", "dev", "fd" or "pts"] or ["", "proc", _, "fd"];
+
+    // .NET does not report file types, but a named pipe has no length and cannot seek.
+    private static FileStream? OpenIfPipe(FileInfo file)
+    {
+        if (!file.Exists || (file.Length > 0 && !IsDevice(file)))
+        {
+            return null;
+        }
+
+        var stream = new FileStream(file.FullName, FileMode.Open, FileAccess.Write, FileShare.ReadWrite, bufferSize: 0);
+        if (IsDevice(file) || !stream.CanSeek)
+        {
+            return stream;
+        }
+
+        stream.Dispose();
+        return null;
+    }
+
+    // .NET ignores a broken pipe on standard output.
+    private sealed class StandardOutput(CliContext context) : SequentialStream(FileAccess.Write)
+    {
+        public override void Write(ReadOnlySpan<byte> buffer)
+        {
+            if (context.IsOutputClosed())
+            {
+                throw new IOException("the reader closed the pipe");
+            }
+
+            context.RawOut.Write(buffer);
+            context.RawOut.Flush();
+        }
+    }
+}

@@ -1,0 +1,86 @@
+using System.CommandLine;
+using Quorate.Cli.Common;
+using Quorate.Cli.Common.S3;
+using Quorate.Cli.Ctl;
+using Quorate.Cli.Ctl.Printing;
+using Quorate.Server;
+
+namespace Quorate.Cli.Offline.Snapshots;
+
+/// <summary><c>quorate snapshot list DIR</c>: the backups in a directory or under an S3 prefix.</summary>
+internal static class ListCommand
+{
+    public static Command Create(CliContext context)
+    {
+        var folder = new Argument<string>("DIR") { Description = "A directory, or s3://BUCKET/PREFIX." };
+        CommandParser.RejectEmpty(folder);
+        var command = new Command("list", "List the backups in a directory or in S3, oldest first.") { folder };
+        var options = new ClientOptions(context) { HasFields = true };
+        options.AddFormsTo(command);
+        OfflineCommand.SetBody(command, context, parsed =>
+        {
+            var location = HomePath.Expand(parsed.GetRequiredValue(folder), context.Environment);
+            var (backups, form) = (Find(location, context), options.FormOf(parsed.CommandResult));
+            if (backups.Length == 0 && form != OutputFormat.Json)
+            {
+                context.Error.WriteLine(TerminalText.Escape($"{location} contains no *.db or *.db.gz files"));
+                return ExitCodes.Ok;
+            }
+
+            // A path that is cut to the width of the terminal could not be restored.
+            var isTable = form == OutputFormat.Usual && context.OutputIsTerminal;
+            Listing().Print(context, isTable ? OutputFormat.Wide : form, backups);
+            return ExitCodes.Ok;
+        });
+        return command;
+    }
+
+    private static Backup[] Find(string location, CliContext context)
+    {
+        using IBackupDestination destination = BackupUrl.IsUrl(location)
+            ? new S3Destination(S3Url.Parse(location), context.Environment)
+            : Directory.Exists(location) ? new BackupDirectory(location)
+            : throw new CommandException($"directory not found: {location}") { Code = "not_found" };
+        try
+        {
+            return
+            [
+                .. from file in destination.List(CancellationToken.None)
+                   where file.Name.Split('.') is [_, .., "db"] or [_, .., "db", "gz"]
+                   let name = BackupName.Parse(file.Name)
+                   let time = (name?.TakenAt ?? file.ModifiedAt).UtcDateTime
+                   orderby time, name?.Revision, file.Name
+                   select new Backup(destination.PathOf(file.Name), $"{time:s}Z", name?.Revision, file.Bytes),
+            ];
+        }
+        catch (Exception fault) when (fault is IOException or UnauthorizedAccessException)
+        {
+            throw new CommandException(fault.Message);
+        }
+    }
+
+    private static Listing<Backup> Listing() => new(
+        [new("path"), new("time"), new("revision") { IsNumber = true }, new("size") { IsNumber = true }],
+        static backup => [backup.Path, backup.Time, $"{backup.Revision}", GoUnits.Size(backup.Bytes)],
+        static (fields, backup) =>
+        {
+            fields.Print("Path", backup.Path);
+            fields.Print("Time", backup.Time);
+            fields.Print("Revision", backup.Revision ?? 0);
+            fields.Print("Size", backup.Bytes);
+        },
+        static (json, backup) =>
+        {
+            json.WriteString("path", backup.Path);
+            json.WriteString("takenAt", backup.Time);
+            if (backup.Revision is { } revision)
+            {
+                json.WriteNumber("revision", revision);
+            }
+
+            json.WriteNumber("bytes", backup.Bytes);
+        });
+
+    // Only the name of a scheduled backup has a revision.
+    private sealed record Backup(string Path, string Time, long? Revision, long Bytes);
+}

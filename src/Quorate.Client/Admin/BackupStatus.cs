@@ -1,0 +1,26 @@
+namespace Quorate.Client.Admin;
+
+/// <summary>The state of a node's scheduled backups.</summary>
+public sealed class BackupStatus
+{
+    /// <summary>The directory or S3 URL.</summary>
+    public string? Destination { get; init; }
+
+    /// <summary>Whether the node leaves the uploads to the leader.</summary>
+    public bool Standby { get; init; }
+
+    /// <summary>The last good backup; null if the node knows of none.</summary>
+    public BackupDetails? Latest { get; init; }
+
+    /// <summary>The number of failed attempts since the node started.</summary>
+    public long Failures { get; init; }
+
+    /// <summary>Why the last attempt failed; null if it succeeded.</summary>
+    public string? Error { get; init; }
+
+    /// <summary>Whether two backups in a row are missing.</summary>
+    public bool Overdue { get; init; }
+
+    /// <summary>Whether the last attempt failed or backups are overdue.</summary>
+    public bool IsFailing => Error is not null || Overdue;
+}

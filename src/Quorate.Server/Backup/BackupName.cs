@@ -1,0 +1,41 @@
+using System.Globalization;
+using System.Text.RegularExpressions;
+using Quorate.Raft;
+
+namespace Quorate.Server;
+
+/// <summary>The file name of a scheduled backup.</summary>
+/// <param name="Member">The member that wrote it.</param>
+/// <param name="Directory">The low bits of that member's data directory id; null in names of earlier builds.</param>
+/// <param name="TakenAt">When it was started.</param>
+/// <param name="Revision">The revision of the store.</param>
+/// <param name="IsGzip">Whether it is compressed.</param>
+internal sealed partial record BackupName(
+    NodeId Member, uint? Directory, DateTimeOffset TakenAt, long Revision, bool IsGzip)
+{
+    private const string TimeFormat = "yyyyMMdd'T'HHmmss'Z'";
+    private static readonly CultureInfo Plain = CultureInfo.InvariantCulture;
+
+    /// <summary>Returns null for the name of any other file.</summary>
+    public static BackupName? Parse(string name) =>
+        Pattern().Match(name) is { Success: true, Groups: var parts }
+        && DateTimeOffset.TryParseExact(parts[2].Value, TimeFormat, Plain, DateTimeStyles.AssumeUniversal, out var time)
+        && long.TryParse(parts[4].Value, Plain, out var revision)
+            ? new BackupName(
+                new NodeId(Convert.ToUInt64(parts[1].Value, 16)),
+                parts[3].Success ? Convert.ToUInt32(parts[3].Value, 16) : null, time, revision, parts[5].Success)
+            : null;
+
+    /// <summary>
+    /// Member and cluster ids repeat when a backup is restored twice or a cluster is bootstrapped again. Directory ids
+    /// are random, so they distinguish those histories.
+    /// </summary>
+    public bool IsFrom(NodeId member, UInt128 directory) => Member == member && Directory == (uint)directory;
+
+    public override string ToString() =>
+        $"quorate-{Member.Value:x16}-{TakenAt.UtcDateTime.ToString(TimeFormat, Plain)}"
+        + $"{(Directory is null ? "" : $"-{Directory:x8}")}-r{Revision}.db{(IsGzip ? ".gz" : "")}";
+
+    [GeneratedRegex(@"^quorate-([0-9a-f]{16})-([0-9TZ]+)(?:-([0-9a-f]{8}))?-r([1-9][0-9]*)\.db(\.gz)?\z")]
+    private static partial Regex Pattern();
+}

@@ -1,0 +1,63 @@
+using Quorate.Storage;
+
+namespace Quorate.Server;
+
+/// <summary>Decides how much of a local disk backups may use. On the data's own disk, the data comes first.</summary>
+/// <param name="path">The backup directory.</param>
+/// <param name="dataDirectory">The node's data directory.</param>
+/// <param name="reserveBytes">The free space below which the node rejects puts.</param>
+/// <param name="measure">Measures the file system of a directory.</param>
+internal sealed class BackupSpace(string path, string dataDirectory, long reserveBytes, Func<string, DiskRoom?> measure)
+{
+    private const long HeadroomBytesMax = 2L << 30;
+    private const long ToleranceBytes = 1 << 20;
+
+    /// <summary>Returns the oldest backups to delete so that a new one of this size fits.</summary>
+    /// <exception cref="IOException">Deleting all that may be deleted would not be enough.</exception>
+    public IReadOnlyList<SavedBackup> PlanFor(long bytes, BackupHistory history)
+    {
+        if (Measure() is not var (free, floor, isDataDisk))
+        {
+            return [];
+        }
+
+        var victims = isDataDisk ? Oldest(history, floor + bytes - free) : [];
+        return free + victims.Sum(static backup => backup.Bytes) >= floor + bytes
+            ? victims
+            : throw new IOException(
+                $"{path} has {free >> 20} MiB free, but the backup needs {(bytes >> 20) + 1} MiB more and must leave "
+                + $"{floor >> 20} MiB{(isDataDisk ? " for the data on the same disk" : "")}; free some space, or move "
+                + "--backup-dir to another disk or to S3");
+    }
+
+    /// <summary>Returns the oldest backups to delete because the data has grown.</summary>
+    public IReadOnlyList<SavedBackup> PlanForData(BackupHistory history) =>
+        Measure() is (var free, var floor, IsDataDisk: true) ? Oldest(history, floor - free) : [];
+
+    private static List<SavedBackup> Oldest(BackupHistory history, long bytes)
+    {
+        var victims = new List<SavedBackup>();
+        foreach (var backup in history.Superseded.TakeWhile(_ => bytes > 0))
+        {
+            victims.Add(backup);
+            bytes -= backup.Bytes;
+        }
+
+        return victims;
+    }
+
+    // Comparing free space, unlike comparing devices, also recognizes subvolumes and datasets that share a pool.
+    private (long Free, long Floor, bool IsDataDisk)? Measure()
+    {
+        var (before, backups, after) = (measure(dataDirectory), measure(path), measure(dataDirectory));
+        if (backups is not { TotalBytes: > 0 } disk)
+        {
+            return null;
+        }
+
+        var isDataDisk = before is { FreeBytes: var first } && after is { FreeBytes: var second }
+            && Math.Abs(disk.FreeBytes - first) <= Math.Abs(second - first) + ToleranceBytes;
+        var headroom = isDataDisk ? Math.Min(disk.TotalBytes / 4, HeadroomBytesMax) : 0;
+        return (disk.FreeBytes, disk.Reserve(reserveBytes) + headroom, isDataDisk);
+    }
+}

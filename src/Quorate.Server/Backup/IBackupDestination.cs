@@ -1,0 +1,28 @@
+namespace Quorate.Server;
+
+/// <summary>A complete file in an <see cref="IBackupDestination"/>.</summary>
+internal sealed record StoredFile(string Name, long Bytes, DateTimeOffset ModifiedAt);
+
+/// <summary>
+/// A directory, or a prefix in a bucket, that holds backups. Its methods block, so call them on a dedicated thread.
+/// They fail with <see cref="IOException"/> or <see cref="UnauthorizedAccessException"/>.
+/// </summary>
+internal interface IBackupDestination : IDisposable
+{
+    /// <summary>Whether all members see the same files, so that one of them can write for the cluster.</summary>
+    bool IsShared { get; }
+
+    /// <summary>The full path or URL of a file, or of the destination itself if the name is empty.</summary>
+    string PathOf(string name);
+
+    IReadOnlyList<StoredFile> List(CancellationToken cancellationToken);
+
+    /// <summary>Stores a backup, reads it back, and returns its size. An incomplete one never gets the name.</summary>
+    /// <exception cref="InvalidDataException">It did not read back correctly.</exception>
+    long Save(string name, Action<Stream> write, CancellationToken cancellationToken);
+
+    void Delete(string name, CancellationToken cancellationToken);
+
+    /// <summary>Deletes what interrupted saves have left behind, for the names that the predicate accepts.</summary>
+    void DeleteUnfinished(Func<string, bool> isAbandoned, CancellationToken cancellationToken);
+}

@@ -1,0 +1,154 @@
+using Microsoft.Extensions.Logging;
+using Quorate.Node;
+using Quorate.Storage;
+
+namespace Quorate.Server.Services;
+
+/// <summary>
+/// Adds scheduled backups to a destination and deletes old ones. It never deletes a backup that was written from a data
+/// directory outside the current cluster. Its methods block, and only one may run at a time.
+/// </summary>
+/// <param name="destination">Where the backups are.</param>
+/// <param name="space">The limits of a local disk; null for a remote destination.</param>
+/// <param name="options">The schedule and retention.</param>
+/// <param name="logger">Receives saves, early deletions and failed cleanups.</param>
+internal sealed partial class BackupCatalog(
+    IBackupDestination destination, BackupSpace? space, BackupOptions options, ILogger logger)
+{
+    private const long MeasureEveryBytes = 1 << 20;
+    private static readonly TimeSpan AbandonedAfter = TimeSpan.FromDays(1);
+
+    // A save can fail after its file has appeared, for example while an object is read back.
+    private readonly HashSet<string> _unverified = [];
+    private volatile BackupHistory _history = new([]);
+
+    public IBackupDestination Destination => destination;
+
+    /// <summary>The last good backup. Any thread may read it.</summary>
+    public SavedBackup? Latest => _history.Latest;
+
+    /// <summary>The number of failed saves whose files may still exist.</summary>
+    public int Unverified => _unverified.Count;
+
+    /// <summary>Returns null if backups are off. An unreachable remote destination does not fail startup.</summary>
+    /// <exception cref="IOException">A local directory cannot be used.</exception>
+    public static BackupCatalog? Open(BackupOptions options, MemberOptions settings, ILogger logger) => options switch
+    {
+        { OpenRemote: { } open } => new(open(), space: null, options, logger),
+        { Directory: { } path } => new(
+            BackupDirectory.Open(path, settings.DataDirectory),
+            new BackupSpace(path, settings.DataDirectory, settings.DiskReserveBytes, DiskRoom.Measure),
+            options, logger),
+        _ => null,
+    };
+
+    /// <summary>Lists the destination again.</summary>
+    public void Refresh(MemberStatus status, DateTimeOffset now, CancellationToken cancellationToken)
+    {
+        var files = destination.List(cancellationToken);
+        _unverified.IntersectWith(files.Select(static file => file.Name));
+
+        // A time far in the future means that a clock was wrong. It must not postpone backups.
+        _history = new BackupHistory(
+            from file in files
+            let name = BackupName.Parse(file.Name)
+            where name is not null && IsOwn(name, status) && name.TakenAt <= now + options.Interval
+                && !_unverified.Contains(file.Name)
+            select new SavedBackup(name, file.Bytes));
+        foreach (var name in _unverified)
+        {
+            CleanUp(() => destination.Delete(name, cancellationToken));
+        }
+    }
+
+    /// <summary>Saves a backup, and only then applies the retention.</summary>
+    public void Save(
+        MemberStatus status, DateTimeOffset now, long revision, IEnumerable<(byte[] Bytes, long Remaining)> pieces,
+        CancellationToken cancellationToken)
+    {
+        CleanUp(() => destination.DeleteUnfinished(IsAbandoned, cancellationToken));
+        var name = new BackupName(status.Raft.Self, (uint)status.DirectoryId, now, revision, options.Gzip);
+        var file = name.ToString();
+        _unverified.Add(file);
+        var bytes = destination.Save(
+            file,
+            target => BackupContent.Write(file, target, content => Copy(pieces, content, cancellationToken)),
+            cancellationToken);
+        _unverified.Remove(file);
+        _history = _history.With(new SavedBackup(name, bytes));
+        LogSaved(logger, destination.PathOf(file), revision, bytes);
+        CleanUp(() => Delete(_history.Beyond(options.Keep), cancellationToken));
+
+        bool IsAbandoned(string unfinished) => BackupName.Parse(unfinished) is { } other
+            && (other.Member == status.Raft.Self || IsOwn(other, status) || now - other.TakenAt > AbandonedAfter);
+    }
+
+    /// <summary>Deletes old backups if the data on the same disk needs the space.</summary>
+    public void YieldSpace(CancellationToken cancellationToken) =>
+        Evict(space?.PlanForData(_history) ?? [], cancellationToken);
+
+    private bool IsOwn(BackupName name, MemberStatus status) => name.IsFrom(status.Raft.Self, status.DirectoryId)
+        || (destination.IsShared && status.Members.Any(member => name.IsFrom(member.Id, member.Directory)));
+
+    // The disk is measured throughout, because the data and other members write to it too.
+    private void Copy(
+        IEnumerable<(byte[] Bytes, long Remaining)> pieces, Stream target, CancellationToken cancellationToken)
+    {
+        var unmeasured = MeasureEveryBytes;
+        foreach (var (bytes, remaining) in pieces)
+        {
+            if (space is not null && (unmeasured += bytes.Length) >= MeasureEveryBytes)
+            {
+                // The compressed size is not known in advance.
+                var needed = bytes.Length + (options.Gzip ? Math.Min(remaining, MeasureEveryBytes) : remaining);
+                Evict(space.PlanFor(needed, _history), cancellationToken);
+                unmeasured = 0;
+            }
+
+            target.Write(bytes);
+        }
+    }
+
+    private void Evict(IReadOnlyList<SavedBackup> backups, CancellationToken cancellationToken)
+    {
+        if (backups.Count > 0)
+        {
+            Delete(backups, cancellationToken);
+            LogEvicted(logger, backups.Count);
+        }
+    }
+
+    private void Delete(IEnumerable<SavedBackup> backups, CancellationToken cancellationToken)
+    {
+        foreach (var backup in backups)
+        {
+            destination.Delete(backup.Name.ToString(), cancellationToken);
+            _history = _history.Without(backup);
+        }
+    }
+
+    // A bucket may forbid deletes on purpose, and that must not stop backups.
+    private void CleanUp(Action delete)
+    {
+        try
+        {
+            delete();
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+        {
+            LogNotPruned(logger, error.Message.TrimEnd('.'));
+        }
+    }
+
+    [LoggerMessage(2270, LogLevel.Information, "Saved the backup {Path} (revision {Revision}, {Bytes} bytes).")]
+    private static partial void LogSaved(ILogger logger, string path, long revision, long bytes);
+
+    [LoggerMessage(2272, LogLevel.Warning, "Failed to delete old or unfinished backups: {Reason}.")]
+    private static partial void LogNotPruned(ILogger logger, string reason);
+
+    [LoggerMessage(
+        2273, LogLevel.Warning,
+        "Deleted {Count} of the oldest backups early, because they share a disk with the data and it is filling up. "
+        + "Move --backup-dir to another disk or to S3, or lower --backup-keep.")]
+    private static partial void LogEvicted(ILogger logger, int count);
+}

@@ -1,0 +1,206 @@
+using Microsoft.Extensions.Logging.Abstractions;
+using Quorate.Node;
+using Quorate.Raft;
+using Quorate.Server.Services;
+using Quorate.Server.Tests.Nodes;
+using Quorate.Storage;
+
+namespace Quorate.Server.Tests.Backup;
+
+/// <summary>Which backups are deleted, on a destination and a disk in memory.</summary>
+public sealed class BackupRetentionTests : IAsyncLifetime
+{
+    private const long MiB = 1 << 20;
+    private readonly Destination _destination = new();
+    private DateTimeOffset _now = DateTimeOffset.UnixEpoch;
+    private MemberStatus _status = null!;
+    private long _dataBytes;
+
+    private long FreeBytes => (100 * MiB) - _dataBytes - _destination.Files.Values.Sum();
+
+    private IEnumerable<long> Revisions =>
+        _destination.Files.Keys.Select(static name => BackupName.Parse(name)!.Revision).Order();
+
+    public async Task InitializeAsync()
+    {
+        using var temp = new TempDirectory();
+        await using var node = RunningNode.Lone(temp.Path, Compat.None, "n1")[0];
+        await node.StartAsync();
+        _status = node.Server.Member.Status();
+    }
+
+    public Task DisposeAsync() => Task.CompletedTask;
+
+    // The model records which writes each backup holds. Member and cluster ids never change, as in a repeated restore.
+    [Fact]
+    public void No_backed_up_write_is_lost_through_elections_failures_restores_and_rollbacks()
+    {
+        _destination.IsShared = true;
+        for (var seed = 0; seed < 100; seed++)
+        {
+            _destination.Files.Clear();
+            var (random, held) = (new Random(seed), new Dictionary<string, int[]>());
+            var (keep, generation, nextWrite) = (random.Next(1, 4), 0, 1);
+            List<int> writes = [0];
+            var catalogs = Enumerable.Range(0, 3).Select(_ => NewCatalog(keep)).ToArray();
+            for (var step = 0; step < 40; step++)
+            {
+                if (random.Next(6) == 0 && held.Count > 0 && writes.Count > 1)
+                {
+                    var isRollback = random.Next(2) == 0;
+                    BackUp(failureRate: 0);
+                    writes = writes[..random.Next(1, writes.Count)];
+                    generation += isRollback ? 0 : 1;
+                    BackUp(failureRate: isRollback ? 0 : 1);
+                }
+
+                writes.AddRange(Enumerable.Range(nextWrite += 100, random.Next(20)));
+                BackUp(failureRate: 0.3);
+            }
+
+            // Without further faults, the number of backups stops growing.
+            var counts = Enumerable.Range(0, 12).Select(at => BackUp(failureRate: 0, at % 3)).ToArray();
+            Assert.Equal(counts[^4], counts[^1]);
+
+            int BackUp(double failureRate, int? member = null)
+            {
+                var leader = member ?? random.Next(3);
+                _status = StatusOf(leader, generation);
+                _destination.Fails = () => random.NextDouble() < failureRate;
+                if (Record.Exception(() => Save(catalogs[leader], writes.Count, bytes: 1)) is { } fault)
+                {
+                    Assert.IsType<IOException>(fault);
+                }
+                else
+                {
+                    held[catalogs[leader].Latest!.Name.ToString()] = [.. writes];
+                }
+
+                var kept = _destination.Files.Keys.SelectMany(name => held.GetValueOrDefault(name, []));
+                Assert.True(kept.ToHashSet().IsSupersetOf(held.Values.SelectMany(static all => all)), $"seed {seed}");
+                return _destination.Files.Count;
+            }
+        }
+    }
+
+    [Fact]
+    public void Pruning_spares_other_files_other_members_and_other_data_directories()
+    {
+        _status = StatusOf(member: 0, generation: 0);
+        var own = new BackupName(_status.Raft.Self, (uint)_status.DirectoryId, _now, Revision: 1, IsGzip: false);
+        var peer = own with { Member = _status.Members[1].Id, Directory = (uint)_status.Members[1].Directory };
+        string[] spared =
+            [$"{own}.copy", $"{peer}", $"{own with { Directory = 77 }}", $"{own with { Directory = null }}"];
+        Array.ForEach([.. spared, $"{own}"], name => _destination.Files[name] = 1);
+        var catalog = NewCatalog(keep: 1);
+
+        Save(catalog, revision: 5, bytes: 1);
+
+        Assert.Equal(spared.Append($"{catalog.Latest!.Name}").Order(), _destination.Files.Keys.Order());
+    }
+
+    // The disk has 100 MiB, of which 5 are the reserve and 25 the headroom for the data.
+    [Fact]
+    public void Backups_on_the_data_disk_yield_to_the_data_but_the_newest_stays()
+    {
+        var catalog = NewCatalog(keep: 24, _ => new DiskRoom(FreeBytes, 100 * MiB));
+        for (var revision = 1; revision <= 6; revision++)
+        {
+            Save(catalog, revision, 20 * MiB);
+        }
+
+        Assert.Contains("for the data", Assert.Throws<IOException>(() => Save(catalog, 7, 51 * MiB)).Message);
+        Assert.Equal([4, 5, 6], Revisions);
+
+        _dataBytes = 11 * MiB;
+        catalog.YieldSpace(CancellationToken.None);
+        Assert.Equal([5, 6], Revisions);
+
+        _dataBytes = 60 * MiB;
+        catalog.YieldSpace(CancellationToken.None);
+        Assert.Equal([6], Revisions);
+    }
+
+    [Fact]
+    public void Backups_on_another_disk_are_not_deleted_early()
+    {
+        var catalog = NewCatalog(keep: 24, path => new DiskRoom(path == "data" ? 0 : FreeBytes, 100 * MiB));
+        Save(catalog, 1, 45 * MiB);
+        Save(catalog, 2, 45 * MiB);
+
+        Assert.Contains("10 MiB free", Assert.Throws<IOException>(() => Save(catalog, 3, 6 * MiB)).Message);
+        catalog.YieldSpace(CancellationToken.None);
+
+        Assert.Equal([1, 2], Revisions);
+    }
+
+    private MemberStatus StatusOf(int member, int generation)
+    {
+        var members = Enumerable.Range(1, 3)
+            .Select(id => new MemberInfo(new NodeId((ulong)id), "", []) { Directory = (uint)((3 * generation) + id) })
+            .ToArray();
+        return _status with
+        {
+            Members = members,
+            DirectoryId = members[member].Directory,
+            Raft = _status.Raft with { Self = members[member].Id },
+        };
+    }
+
+    private BackupCatalog NewCatalog(int keep, Func<string, DiskRoom?>? measure = null) => new(
+        _destination, measure is null ? null : new BackupSpace("backups", "data", 5 * MiB, measure),
+        new BackupOptions { Keep = keep }, NullLogger.Instance);
+
+    private void Save(BackupCatalog catalog, long revision, long bytes)
+    {
+        (_now, _destination.NextBytes) = (_now.AddHours(1), bytes);
+        catalog.Refresh(_status, _now, CancellationToken.None);
+        catalog.Save(_status, _now, revision, [([], bytes)], CancellationToken.None);
+    }
+
+    private sealed class Destination : IBackupDestination
+    {
+        public SortedDictionary<string, long> Files { get; } = new(StringComparer.Ordinal);
+
+        public Func<bool> Fails { get; set; } = static () => false;
+
+        public long NextBytes { get; set; }
+
+        public bool IsShared { get; set; }
+
+        public string PathOf(string name) => name;
+
+        public IReadOnlyList<StoredFile> List(CancellationToken cancellationToken)
+        {
+            MayFail();
+            return [.. Files.Select(static file => new StoredFile(file.Key, file.Value, default))];
+        }
+
+        // A save that fails leaves a file, which the model counts as holding nothing.
+        public long Save(string name, Action<Stream> write, CancellationToken cancellationToken)
+        {
+            write(Stream.Null);
+            Files[name] = NextBytes;
+            MayFail();
+            return NextBytes;
+        }
+
+        public void Delete(string name, CancellationToken cancellationToken)
+        {
+            MayFail();
+            Files.Remove(name);
+        }
+
+        public void DeleteUnfinished(Func<string, bool> isAbandoned, CancellationToken cancellationToken) => MayFail();
+
+        public void Dispose() => Files.Clear();
+
+        private void MayFail()
+        {
+            if (Fails())
+            {
+                throw new IOException("injected");
+            }
+        }
+    }
+}
