@@ -31,6 +31,7 @@ public static class Commands
     [
         .. FaultChecks,
         new("all", 28_000, c => new AllChecks(c), "Run all of the above."),
+        new("large-upload", 26_300, c => new LargeUpload(c), "Upload a backup that is larger than memory to S3."),
         new("bench", 24_990, c => new Bench(c), "Measure three nodes: table, million, restart or values."),
         new("background", 26_100, c => new Background(c), "Measure latency during background work."),
         new("dashboard", 26_800, c => new Dashboard(c), "Measure the dashboard with a large store."),
