@@ -9,29 +9,32 @@ namespace Quorate.DistributedLock;
 /// </summary>
 public class QuorateDistributedLockHandle : IDistributedSynchronizationHandle
 {
-    private readonly CancellationTokenSource _lost = new();
-    private readonly CancellationTokenRegistration _leaseLost;
-    private readonly Lazy<Task> _monitor;
+    // After this time, the client continues the release in the background.
+    private static readonly TimeSpan ReleaseWait = TimeSpan.FromSeconds(5);
+
+    private readonly CancellationSignal _lost;
     private readonly Lazy<Task> _release;
     private volatile bool _isDisposed;
 
-    private protected QuorateDistributedLockHandle(IQuorateClient client, Ticket ticket)
+    private protected QuorateDistributedLockHandle(Hold hold)
     {
-        Ticket = ticket;
-        _leaseLost = ticket.LeaseLost.Register(() => _ = _lost.CancelAsync());
-        _monitor = new(() => Task.Run(
-            () => KeyLoss.MonitorAsync(client, ticket.Key, ticket.Fence, _lost, ticket.LeaseLost)));
-        _release = new(ticket.ReleaseAsync);
+        Hold = hold;
+        _lost = new CancellationSignal(hold.Signal);
+        _release = new(() => Outage.IgnoreErrorsAsync(hold.DisposeAsync().AsTask().WaitAsync(ReleaseWait)));
     }
+
+    /// <summary>Releases the lock of a handle that was never disposed, after canceling its token.</summary>
+    ~QuorateDistributedLockHandle() =>
+        ThreadPool.UnsafeQueueUserWorkItem(static hold => hold.DisposeAsync().AsTask(), Hold, preferLocal: false);
 
     /// <summary>
     /// Gets a number that is greater than that of every earlier exclusive holder. Send it with writes to other systems,
     /// so that they can reject a former holder that was paused.
     /// </summary>
-    public long FencingToken => Ticket.Fence;
+    public long FencingToken => Hold.Fence;
 
     /// <summary>Gets a transaction condition that is true only while this handle holds the lock.</summary>
-    public Compare IsHeld => new Compare.CreateRevision(Ticket.Key, CompareResult.Equal, Ticket.Fence);
+    public Compare IsHeld => Hold.IsHeld;
 
     /// <summary>
     /// Gets a token that is canceled before the lease can expire, or when the lock's key is deleted. Disposing the
@@ -43,19 +46,18 @@ public class QuorateDistributedLockHandle : IDistributedSynchronizationHandle
         get
         {
             ThrowIfDisposed();
-            _ = _monitor.Value;
             return _lost.Token;
         }
     }
 
-    private protected Ticket Ticket { get; }
+    private protected Hold Hold { get; }
 
     /// <summary>Releases the lock. If the cluster is unavailable, the client retries in the background.</summary>
     public ValueTask DisposeAsync()
     {
         GC.SuppressFinalize(this);
         _isDisposed = true;
-        _leaseLost.Unregister();
+        _lost.Dispose();
         return new ValueTask(_release.Value);
     }
 
@@ -66,8 +68,7 @@ public class QuorateDistributedLockHandle : IDistributedSynchronizationHandle
         Blocking.Run(() => DisposeAsync().AsTask());
     }
 
-    internal static IDistributedSynchronizationHandle Create(IQuorateClient client, Ticket ticket) =>
-        new QuorateDistributedLockHandle(client, ticket);
+    internal static IDistributedSynchronizationHandle Create(Hold hold) => new QuorateDistributedLockHandle(hold);
 
     private protected void ThrowIfDisposed() => ObjectDisposedException.ThrowIf(_isDisposed, this);
 }

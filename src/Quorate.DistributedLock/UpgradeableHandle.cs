@@ -5,17 +5,14 @@ using Quorate.Extensions;
 namespace Quorate.DistributedLock;
 
 /// <summary>An upgradeable read lock. An upgrade rewrites its key and keeps its place in the queue.</summary>
-internal sealed class UpgradeableHandle(IQuorateClient client, Ticket ticket)
-    : QuorateDistributedLockHandle(client, ticket), IDistributedLockUpgradeableHandle
+internal sealed class UpgradeableHandle(Hold hold)
+    : QuorateDistributedLockHandle(hold), IDistributedLockUpgradeableHandle
 {
-    private static readonly TimeSpan UndoWait = TimeSpan.FromSeconds(5);
-
     private Task _undoing = Task.CompletedTask;
     private bool _isUpgraded;
 
-    /// <summary>Creates the handle for a ticket that holds the lock.</summary>
-    public static new IDistributedLockUpgradeableHandle Create(IQuorateClient client, Ticket ticket) =>
-        new UpgradeableHandle(client, ticket);
+    /// <summary>Creates the handle for an acquired lock.</summary>
+    public static new IDistributedLockUpgradeableHandle Create(Hold hold) => new UpgradeableHandle(hold);
 
     /// <inheritdoc/>
     public bool TryUpgradeToWriteLock(TimeSpan timeout = default, CancellationToken cancellationToken = default) =>
@@ -53,19 +50,22 @@ internal sealed class UpgradeableHandle(IQuorateClient client, Ticket ticket)
     private async Task<bool> UpgradeAsync(WaitLimit limit, CancellationToken cancellationToken)
     {
         using var timeout = limit.Start(cancellationToken);
+        using var firstAttempt = limit.StartFirstAttempt(cancellationToken);
         var isHeld = false;
         try
         {
-            await _undoing.WaitAsync(timeout.Token).ConfigureAwait(false);
-            await Ticket.RewriteAsync(LockMode.Upgraded, cancellationToken).ConfigureAwait(false);
-            if (!await Ticket.IsFirstAsync(LockMode.Upgraded, cancellationToken).ConfigureAwait(false))
+            await _undoing.WaitAsync(limit.Waits ? firstAttempt.Token : timeout.Token).ConfigureAwait(false);
+            await Hold.Ticket.RewriteAsync(LockMode.Upgraded, firstAttempt.Token).ConfigureAwait(false);
+            if (!await Hold.Ticket.IsFirstAsync(LockMode.Upgraded, firstAttempt.Token).ConfigureAwait(false))
             {
-                await Ticket.WaitAsync(LockMode.Upgraded, timeout.Token).ConfigureAwait(false);
+                await Hold.WaitAsync(LockMode.Upgraded, onWaiting: null, timeout.Token).ConfigureAwait(false);
             }
 
+            Hold.ThrowIfLost();
             return isHeld = true;
         }
-        catch (OperationCanceledException) when (timeout.IsCancellationRequested)
+        catch (OperationCanceledException)
+            when (timeout.IsCancellationRequested || firstAttempt.IsCancellationRequested)
         {
             cancellationToken.ThrowIfCancellationRequested();
             return false;
@@ -75,8 +75,7 @@ internal sealed class UpgradeableHandle(IQuorateClient client, Ticket ticket)
             if (!isHeld)
             {
                 _undoing = UndoAsync(_undoing);
-                await _undoing.WaitAsync(UndoWait, CancellationToken.None)
-                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await Outage.WaitForCleanupAsync(_undoing).ConfigureAwait(false);
                 Volatile.Write(ref _isUpgraded, false);
             }
         }
@@ -86,16 +85,16 @@ internal sealed class UpgradeableHandle(IQuorateClient client, Ticket ticket)
     private async Task UndoAsync(Task previous)
     {
         await previous.ConfigureAwait(false);
-        while (!Ticket.LeaseLost.IsCancellationRequested)
+        while (!Hold.Ended.IsCancellationRequested)
         {
-            var rewrite = Ticket.RewriteAsync(LockMode.Upgradeable, Ticket.LeaseLost);
+            var rewrite = Hold.Ticket.RewriteAsync(LockMode.Upgradeable, Hold.Ended);
             await rewrite.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (rewrite.Exception?.InnerException is not QuorateException { Reason: not QuorateErrorReason.NotHeld })
             {
                 return;
             }
 
-            await Task.Delay(Retry.Delay).ConfigureAwait(false);
+            await Task.Delay(Outage.RetryDelay).ConfigureAwait(false);
         }
     }
 }

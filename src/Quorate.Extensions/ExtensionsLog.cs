@@ -38,4 +38,13 @@ internal static partial class ExtensionsLog
 
     [LoggerMessage(120, LogLevel.Warning, "Failed to extend the sliding expiration of a cache entry: {Cause}")]
     public static partial void SlidingFailed(this ILogger logger, string cause);
+
+    [LoggerMessage(130, LogLevel.Warning, "The configuration under '{Prefix}' may be stale: {Cause}")]
+    public static partial void ConfigurationFailed(this ILogger logger, string prefix, string cause);
+
+    [LoggerMessage(131, LogLevel.Information, "The configuration under '{Prefix}' is up to date again.")]
+    public static partial void ConfigurationRecovered(this ILogger logger, string prefix);
+
+    [LoggerMessage(132, LogLevel.Warning, "OnLoadException failed for the configuration under '{Prefix}'.")]
+    public static partial void LoadCallbackFailed(this ILogger logger, Exception error, string prefix);
 }

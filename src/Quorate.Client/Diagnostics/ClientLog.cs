@@ -30,4 +30,11 @@ internal static partial class ClientLog
 
     [LoggerMessage(4008, LogLevel.Warning, "A prefix view cannot be updated and stays at revision {Revision}.")]
     public static partial void ViewFailed(this ILogger logger, long revision, Exception error);
+
+    [LoggerMessage(4020, LogLevel.Warning,
+        "The lock or leadership with fencing token {Fence} is lost: its key was deleted, or its lease was revoked.")]
+    public static partial void LockKeyDeleted(this ILogger logger, long fence);
+
+    [LoggerMessage(4021, LogLevel.Warning, "An application callback for a lock, a leadership or a lease failed.")]
+    public static partial void CallbackFailed(this ILogger logger, Exception error);
 }

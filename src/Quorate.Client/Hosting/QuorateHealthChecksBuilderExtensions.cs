@@ -8,7 +8,8 @@ public static class QuorateHealthChecksBuilderExtensions
 {
     /// <summary>
     /// Adds a check that is healthy if the cluster serves linearizable reads to the registered
-    /// <see cref="IQuorateClient"/>, and degraded if it also has an alarm, such as a full disk.
+    /// <see cref="IQuorateClient"/>, and degraded if it also has an alarm, such as a full disk, or if the application's
+    /// Quorate configuration cannot be updated.
     /// </summary>
     /// <param name="builder">The health checks builder.</param>
     /// <param name="name">The name of the check. The default is <c>quorate</c>, followed by the service key.</param>
@@ -24,7 +25,7 @@ public static class QuorateHealthChecksBuilderExtensions
         ArgumentNullException.ThrowIfNull(builder);
         return builder.Add(new HealthCheckRegistration(
             name ?? (serviceKey is null ? "quorate" : $"quorate_{serviceKey}"),
-            services => new ClusterHealthCheck(services.GetRequiredKeyedService<IQuorateClient>(serviceKey)),
+            services => ConfigurationHealthCheck.Create(services, serviceKey),
             failureStatus, tags, timeout));
     }
 }

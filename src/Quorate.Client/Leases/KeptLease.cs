@@ -3,38 +3,39 @@ using System.Diagnostics;
 namespace Quorate.Client;
 
 /// <summary>
-/// A lease that <see cref="LeaseKeeper"/> renews. It counts from when a renewal was sent, since the server counts from
-/// when it came there: so it knows of its end first.
+/// A lease that <see cref="LeaseKeeper"/> renews. The client counts the TTL from when it sent a renewal and the server
+/// from when it received it, so the client's deadline comes first.
 /// </summary>
 internal sealed class KeptLease : IKeptLease
 {
-    // Clocks do not run alike, and whoever is told needs a moment to stop.
+    // The rest of the TTL allows for clock drift, and gives the holder time to stop.
     private const double TrustedShare = 0.9;
+    private const double DeadlineSecondsMax = 40 * 86_400;
 
     private static readonly TimeSpan RenewalIntervalMax = TimeSpan.FromHours(1);
-    private static readonly TimeSpan TimerMax = TimeSpan.FromDays(40);
 
     private readonly LeaseClient _leases;
     private readonly Release _release;
     private readonly LeaseKeeper _keeper;
-    private readonly CancellationTokenSource _lost = new();
+    private readonly CancellationSignal _lost;
+    private readonly IDisposable _warning;
     private long _renewedAt;
     private long _sentAt;
 
-    /// <summary>A lease that was just granted.</summary>
-    /// <param name="id">The lease.</param>
-    /// <param name="timeToLive">How long it lives.</param>
-    /// <param name="askedAt">When it was asked for.</param>
-    /// <param name="leases">Revoke it.</param>
-    /// <param name="keeper">Renews it.</param>
+    /// <summary>Creates the handle for a lease whose grant was requested at <paramref name="askedAt"/>.</summary>
     public KeptLease(LeaseId id, TimeSpan timeToLive, long askedAt, LeaseClient leases, LeaseKeeper keeper)
     {
-        Id = id;
-        TimeToLive = timeToLive;
-        _leases = leases;
-        _keeper = keeper;
+        (Id, TimeToLive, _leases, _keeper) = (id, timeToLive, leases, keeper);
         _release = leases.NewRelease($"lease {id}", RevokeAsync);
-        Live(askedAt, timeToLive);
+        _lost = new CancellationSignal(leases.Logger);
+        _warning = _lost.OnSet(() =>
+        {
+            if (!keeper.Closed.IsCancellationRequested)
+            {
+                leases.Logger.LeaseLost(id);
+            }
+        });
+        Extend(askedAt, timeToLive);
     }
 
     /// <inheritdoc/>
@@ -46,10 +47,7 @@ internal sealed class KeptLease : IKeptLease
     /// <inheritdoc/>
     public CancellationToken Lost => _lost.Token;
 
-    /// <summary>Whether its owner has given it up.</summary>
-    public bool IsReleased { get; private set; }
-
-    /// <summary>Whether a renewal was sent so long ago that there should be an answer.</summary>
+    /// <summary>Whether a renewal has had no response for a whole renewal interval.</summary>
     public bool IsOverdue => Volatile.Read(ref _sentAt) is not 0 and var at && Stopwatch.GetElapsedTime(at) > Interval;
 
     /// <summary>Whether a renewal has been sent and has no response yet.</summary>
@@ -57,7 +55,11 @@ internal sealed class KeptLease : IKeptLease
 
     private TimeSpan Interval => TimeToLive / 3 < RenewalIntervalMax ? TimeToLive / 3 : RenewalIntervalMax;
 
-    /// <summary>Whether it is time for a renewal, which is then sent.</summary>
+    /// <summary>Returns the signal behind the <see cref="Lost"/> token of any lease.</summary>
+    public static CancellationSignal SignalOf(IKeptLease lease) =>
+        (lease as KeptLease)?._lost ?? CancellationSignal.Adapt(lease, lease.Lost);
+
+    /// <summary>Returns whether a renewal is due, in which case the caller must send it.</summary>
     public bool TryBeginRenewal()
     {
         if (Volatile.Read(ref _sentAt) != 0 || Stopwatch.GetElapsedTime(Volatile.Read(ref _renewedAt)) < Interval)
@@ -69,20 +71,20 @@ internal sealed class KeptLease : IKeptLease
         return true;
     }
 
-    /// <summary>The renewal under way will not be answered any more.</summary>
+    /// <summary>Records that the pending renewal will get no response.</summary>
     public void ForgetRenewal() => Volatile.Write(ref _sentAt, 0);
 
-    /// <summary>The renewal under way is answered: it lives so long again, or no longer.</summary>
-    public void Answered(TimeSpan timeToLive)
+    /// <summary>Handles the response to the pending renewal. A TTL of zero means that the lease is gone.</summary>
+    public void OnRenewed(TimeSpan timeToLive)
     {
         if (Interlocked.Exchange(ref _sentAt, 0) is not 0 and var at)
         {
-            Live(at, timeToLive);
+            Extend(at, timeToLive);
         }
     }
 
-    /// <summary>Nobody renews it any more.</summary>
-    public void Lose() => _lost.CancelAfter(TimeSpan.Zero);
+    /// <summary>Reports the lease as lost because it is no longer renewed.</summary>
+    public void Lose() => _lost.Set();
 
     /// <inheritdoc/>
     public Task ReleaseAsync(CancellationToken cancellationToken = default) => _release.RunAsync(cancellationToken);
@@ -96,16 +98,16 @@ internal sealed class KeptLease : IKeptLease
     /// </summary>
     public async Task RevokeAsync(CancellationToken cancellationToken)
     {
-        IsReleased = true;
+        _warning.Dispose();
         _keeper.Remove(this);
-        await _lost.CancelAsync().ConfigureAwait(false);
+        await _lost.SetAsync().ConfigureAwait(false);
         await _leases.EnsureRevokedAsync(Id, cancellationToken).ConfigureAwait(false);
     }
 
-    private void Live(long from, TimeSpan timeToLive)
+    private void Extend(long from, TimeSpan timeToLive)
     {
         Volatile.Write(ref _renewedAt, from);
-        var left = (timeToLive * TrustedShare) - Stopwatch.GetElapsedTime(from);
-        _lost.CancelAfter(left < TimeSpan.Zero ? TimeSpan.Zero : left < TimerMax ? left : TimerMax);
+        var seconds = Math.Min(timeToLive.TotalSeconds * TrustedShare, DeadlineSecondsMax);
+        _lost.SetAt(from + (long)(seconds * Stopwatch.Frequency));
     }
 }

@@ -1,41 +1,32 @@
 using System.Diagnostics;
 using Grpc.Core;
+using Microsoft.Extensions.Logging;
 using Quorate.Client.Calls;
 using Quorate.Protocol;
 
 namespace Quorate.Client;
 
-/// <summary>Leases, over the service Lease.</summary>
+/// <summary>Implements leases with the gRPC Lease service.</summary>
 internal sealed class LeaseClient(Caller caller, LeaseKeeper keeper, QuorateClientOptions options) : ILeaseClient
 {
-    /// <inheritdoc/>
-    public async Task<IKeptLease> KeepNewAsync(TimeSpan timeToLive, CancellationToken cancellationToken = default) =>
-        await KeepAsync(timeToLive, cancellationToken).ConfigureAwait(false);
+    /// <summary>The client's logger.</summary>
+    public ILogger Logger => caller.Endpoints.Logger;
 
-    /// <summary>Grants a lease and keeps it alive.</summary>
-    public async Task<KeptLease> KeepAsync(TimeSpan timeToLive, CancellationToken cancellationToken)
-    {
-        var askedAt = Stopwatch.GetTimestamp();
-        var granted = await GrantAsync(timeToLive, id: default, cancellationToken).ConfigureAwait(false);
-        var lease = new KeptLease(granted.Id, granted.TimeToLive, askedAt, this, keeper);
-        keeper.Add(lease);
-        lease.Lost.UnsafeRegister(
-            _ =>
-            {
-                if (!lease.IsReleased && !keeper.Closed.IsCancellationRequested)
-                {
-                    caller.Endpoints.Logger.LeaseLost(lease.Id);
-                }
-            },
-            state: null);
-        return lease;
-    }
+    private QuorateClientOptions Options => options;
+
+    /// <summary>Returns a client's options, or the defaults if the application has implemented the client.</summary>
+    public static QuorateClientOptions OptionsOf(ILeaseClient leases) => (leases as LeaseClient)?.Options ?? new();
+
+    /// <inheritdoc/>
+    public Task<IKeptLease> KeepNewAsync(TimeSpan timeToLive, CancellationToken cancellationToken = default) =>
+        CallLimit.RunAsync(
+            options.CallTimeout, isWrite: false, limit => KeepAsync(timeToLive, limit), cancellationToken);
 
     /// <inheritdoc/>
     public async Task<LeaseAnswer> GrantAsync(
         TimeSpan timeToLive, LeaseId id = default, CancellationToken cancellationToken = default)
     {
-        // A lease too many ends by itself, unless it was asked for by name.
+        // A duplicate grant only creates a lease that expires unused. With a chosen ID, it would fail.
         var request = new LeaseGrantRequest { TTL = (long)Math.Ceiling(timeToLive.TotalSeconds), ID = id.Value };
         var (response, from) = await caller.AskAsync(
             static (endpoint, request, limits) => endpoint.Lease.LeaseGrantAsync(request, limits).ResponseAsync,
@@ -100,6 +91,22 @@ internal sealed class LeaseClient(Caller caller, LeaseKeeper keeper, QuorateClie
             caller.HeaderOf(from, response.Header), [.. response.Leases.Select(static lease => new LeaseId(lease.ID))]);
     }
 
+    // A grant that has waited for a leader leaves too little time for the first renewal. That lease expires unused.
+    private async Task<IKeptLease> KeepAsync(TimeSpan timeToLive, CancellationToken cancellationToken)
+    {
+        while (true)
+        {
+            var askedAt = Stopwatch.GetTimestamp();
+            var granted = await GrantAsync(timeToLive, id: default, cancellationToken).ConfigureAwait(false);
+            if (Stopwatch.GetElapsedTime(askedAt) < granted.TimeToLive / 2)
+            {
+                var lease = new KeptLease(granted.Id, granted.TimeToLive, askedAt, this, keeper);
+                keeper.Add(lease);
+                return lease;
+            }
+        }
+    }
+
     private async Task<Answer> RevokeAsync(LeaseId id, bool isHarmlessTwice, CancellationToken cancellationToken)
     {
         var (response, from) = await caller.AskAsync(
@@ -121,8 +128,15 @@ internal sealed class LeaseClient(Caller caller, LeaseKeeper keeper, QuorateClie
 
     private void ReportReleaseFailure(QuorateException error)
     {
-        caller.Endpoints.Logger.ReleaseFailed(error);
-        options.OnReleaseFailed(error);
+        Logger.ReleaseFailed(error);
+        try
+        {
+            options.OnReleaseFailed(error);
+        }
+        catch (Exception fromCallback)
+        {
+            Logger.CallbackFailed(fromCallback);
+        }
     }
 
     private static QuorateException NoLease(LeaseId id, Endpoint from) =>

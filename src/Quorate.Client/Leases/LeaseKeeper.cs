@@ -17,7 +17,7 @@ internal sealed class LeaseKeeper : IAsyncDisposable
     private readonly CancellationTokenSource _ends = new();
     private readonly Lazy<Task> _running;
 
-    /// <summary>Starts to work when it has its first lease.</summary>
+    /// <summary>Creates a keeper, which opens its stream when the first lease is added.</summary>
     public LeaseKeeper(EndpointPool endpoints, QuorateClientOptions options)
     {
         _endpoints = endpoints;
@@ -36,7 +36,7 @@ internal sealed class LeaseKeeper : IAsyncDisposable
         _ = _running.Value;
     }
 
-    /// <summary>Renews it no more.</summary>
+    /// <summary>Stops renewing a lease.</summary>
     public void Remove(KeptLease lease) => _leases.TryRemove(lease.Id.Value, out _);
 
     /// <inheritdoc/>
@@ -114,7 +114,7 @@ internal sealed class LeaseKeeper : IAsyncDisposable
         }
         catch (Exception exception) when (exception is RpcException or InvalidOperationException)
         {
-            // The stream has ended. Another member is asked.
+            // The stream has failed. The next one goes to another member.
         }
         finally
         {
@@ -135,7 +135,7 @@ internal sealed class LeaseKeeper : IAsyncDisposable
         {
             var limits = new CallOptions(Caller.LeaderNeeded, DateTime.UtcNow + _timeout, _ends.Token);
             var response = await LeaseClient.RenewOnceAsync(endpoint, lease.Id, limits).ConfigureAwait(false);
-            lease.Answered(TimeSpan.FromSeconds(response.TTL));
+            lease.OnRenewed(TimeSpan.FromSeconds(response.TTL));
         }
         catch (Exception exception) when (exception is RpcException or InvalidOperationException)
         {
@@ -171,7 +171,7 @@ internal sealed class LeaseKeeper : IAsyncDisposable
         }
         finally
         {
-            // An answer that came later would be taken for one to the next renewal.
+            // A late response would be mistaken for the response to the next renewal.
             stream.Dispose();
             await answers.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
@@ -200,7 +200,7 @@ internal sealed class LeaseKeeper : IAsyncDisposable
             var answer = answers.Current;
             if (_leases.TryGetValue(answer.ID, out var lease))
             {
-                lease.Answered(TimeSpan.FromSeconds(answer.TTL));
+                lease.OnRenewed(TimeSpan.FromSeconds(answer.TTL));
             }
         }
     }

@@ -1,222 +1,149 @@
-using System.Collections.Concurrent;
-using System.Globalization;
+using Quorate.Client.Calls;
 
 namespace Quorate.Client;
 
 /// <summary>
-/// The queue of a lock or an election, with the keys of etcd's clients: a caller puts a key with a lease under the
-/// name, and holds the lock once no older key is left.
+/// Acquires a client's locks, leaderships, semaphores and reader-writer locks. A caller puts a key with a lease under
+/// the name, and holds the lock once no key that blocks it is left.
 /// </summary>
 /// <remarks>
 /// The server's Lock service is not used, because there a broken connection would cost the caller its place.
 /// </remarks>
-internal sealed class Candidates(KvClient kv, IWatchClient watch, LeaseClient leases) : IAsyncDisposable
+internal sealed class Candidates(IKvClient kv, IWatchClient watch, ILeaseClient leases) : IAsyncDisposable
 {
-    private readonly Departures _departures = new(kv);
-    private readonly ConcurrentDictionary<Task, bool> _acquiring = new();
-    private readonly ConcurrentDictionary<Hold, bool> _unreleased = new();
+    private const int AttemptsMax = 3;
+
+    private readonly TimeSpan _callTimeout = LeaseClient.OptionsOf(leases).CallTimeout;
+    private readonly HoldTable _holds = new();
     private readonly CancellationTokenSource _closing = new();
 
-    /// <summary>Selects the holder among the keys of a queue.</summary>
-    public static GetOptions Oldest { get; } =
-        new() { Limit = 1, Order = SortOrder.Ascending, SortBy = SortBy.CreateRevision };
+    /// <summary>Returns a client's instance, or a new one if the application has implemented the client.</summary>
+    public static Candidates Of(IQuorateClient client) =>
+        (client.Lock as LockClient)?.Candidates ?? new Candidates(client.Kv, client.Watch, client.Lease);
 
-    /// <summary>The keys of the holder and of all waiters.</summary>
-    public static KeyRange Of(Bytes name) => KeyRange.Prefix((byte[])[.. name.Span, (byte)'/']);
+    /// <summary>Acquires a lock. Returns null if it is taken and the caller does not wait.</summary>
+    public async Task<Hold?> AcquireAsync(
+        LockTarget target, HoldOptions? options, bool waits, CancellationToken cancellationToken) =>
+        await JoinAsync(target, options ?? new HoldOptions(), waits, cancellationToken).ConfigureAwait(false)
+            is { } hold
+            ? await WaitForTurnAsync(hold, options?.OnWaiting, cancellationToken).ConfigureAwait(false)
+            : null;
 
-    /// <summary>Joins the queue. Returns null if the lock is held and the caller does not wait.</summary>
-    /// <param name="name">The lock or election.</param>
-    /// <param name="value">The value of the caller's key.</param>
-    /// <param name="options">The lease to use.</param>
-    /// <param name="isPatient">Whether the caller waits for its turn.</param>
-    /// <param name="cancellationToken">Leaves the queue.</param>
-    public async Task<Hold?> EnterAsync(
-        Bytes name, Bytes value, HoldOptions? options, bool isPatient, CancellationToken cancellationToken)
+    /// <summary>The first step of <see cref="AcquireAsync"/>: joins the queue within the call timeout.</summary>
+    public async Task<Hold?> JoinAsync(
+        LockTarget target, HoldOptions options, bool waits, CancellationToken cancellationToken)
     {
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, _closing.Token);
-        var acquiring = AcquireAsync(name, value, options ?? new HoldOptions(), isPatient, either.Token);
-        _acquiring[acquiring] = true;
         try
         {
-            return await acquiring.ConfigureAwait(false);
+            return await CallLimit.RunAsync(_callTimeout, isWrite: false, RepeatAsync, either.Token)
+                .ConfigureAwait(false);
         }
-        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
+        catch (Exception) when (cancellationToken.IsCancellationRequested || _closing.IsCancellationRequested)
         {
+            cancellationToken.ThrowIfCancellationRequested();
             throw new ObjectDisposedException(nameof(QuorateClient));
         }
-        finally
+
+        async Task<Hold?> RepeatAsync(CancellationToken limit)
         {
-            _acquiring.TryRemove(acquiring, out _);
+            for (var attempt = 1; ; attempt++)
+            {
+                try
+                {
+                    return await JoinOnceAsync(target, options, waits, limit).ConfigureAwait(false);
+                }
+                catch (QuorateException error) when (attempt < AttemptsMax
+                    && error.Reason is QuorateErrorReason.NotHeld or QuorateErrorReason.LeaseNotFound
+                    && options.Lease is not { Lost.IsCancellationRequested: true })
+                {
+                    // The place was lost before the caller got it, for example because the response was slow.
+                }
+            }
+        }
+    }
+
+    /// <summary>The second step: waits until the caller holds the lock, and leaves the queue if that fails.</summary>
+    public async Task<Hold> WaitForTurnAsync(
+        Hold hold, Action<KeyValue>? onWaiting, CancellationToken cancellationToken)
+    {
+        try
+        {
+            if (hold.Ticket.Acquisition is null)
+            {
+                await hold.WaitAsync(hold.Ticket.Target.Mode, onWaiting, cancellationToken).ConfigureAwait(false);
+            }
+
+            return hold;
+        }
+        catch
+        {
+            await Outage.WaitForCleanupAsync(hold.LeaveAsync()).ConfigureAwait(false);
+            ObjectDisposedException.ThrowIf(
+                _closing.IsCancellationRequested && !cancellationToken.IsCancellationRequested, typeof(QuorateClient));
+            throw;
         }
     }
 
     /// <summary>Leaves every queue and releases every lock.</summary>
     public async ValueTask DisposeAsync()
     {
-        await _closing.CancelAsync().ConfigureAwait(false);
-        var released = ReleaseAllAsync();
-        await Task.WhenAll(_acquiring.Keys).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        await Task.WhenAll(released, ReleaseAllAsync()).ConfigureAwait(false);
-
-        Task ReleaseAllAsync() => Task.WhenAll(_unreleased.Keys.Select(static hold => hold.DisposeAsync().AsTask()));
+        _ = _closing.CancelAsync();
+        await Task.WhenAll(_holds.Close().Where(static hold => !hold.IsAbandoned)
+            .Select(static hold => hold.DisposeAsync().AsTask())).ConfigureAwait(false);
     }
 
-    private async Task<Hold?> AcquireAsync(
-        Bytes name, Bytes value, HoldOptions options, bool isPatient, CancellationToken cancellationToken)
+    private async Task<Hold?> JoinOnceAsync(
+        LockTarget target, HoldOptions options, bool waits, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
-        var ownLease = options.Lease is null
-            ? await leases.KeepAsync(options.TimeToLive, cancellationToken).ConfigureAwait(false)
-            : null;
-        var lease = options.Lease ?? ownLease!;
-        Hold? hold = null;
-        var isHeld = false;
+        long? freeAt = waits ? null : 0;
+        if (!waits && options.Lease is null)
+        {
+            // Polling a lock that is taken writes nothing, not even a lease.
+            var listed = await kv.GetAsync(target.Keys, target.Listing(fence: 0), cancellationToken)
+                .ConfigureAwait(false);
+            if (target.IsTaken(listed))
+            {
+                return null;
+            }
+
+            freeAt = listed.Header.Revision;
+        }
+
+        var lease = options.Lease ?? await GrantAsync(options.TimeToLive, cancellationToken).ConfigureAwait(false);
+        var hold = new Hold(
+            new Ticket(kv, watch, target, lease.Id), options.Lease is null ? lease : null,
+            options.LeaseLost ?? KeptLease.SignalOf(lease), leases, _holds);
+        var hasJoined = false;
         try
         {
-            await _departures.FinishAsync(KeyOf(name, lease), cancellationToken).ConfigureAwait(false);
-            var (answer, own, first) = await EnqueueAsync(name, value, lease).ConfigureAwait(false);
-            hold = new Hold(kv, name, own, lease, released => BeginRelease(released, ownLease)) { Answer = answer };
-            Track(hold, lease);
-            if (own.Value != value)
-            {
-                await hold.ProclaimAsync(value, cancellationToken).ConfigureAwait(false);
-            }
-
-            if (first.Key != own.Key && isPatient)
-            {
-                await WaitForTurnAsync(hold, options.OnWaiting, cancellationToken).ConfigureAwait(false);
-            }
-
-            isHeld = first.Key == own.Key || isPatient;
-            return isHeld ? hold : null;
+            hasJoined = await hold.JoinAsync(freeAt, cancellationToken).ConfigureAwait(false);
+            return hasJoined ? hold : null;
         }
         finally
         {
-            if (!isHeld && ((IAsyncDisposable?)hold ?? ownLease) is { } unused)
+            if (!hasJoined)
             {
-                await unused.DisposeAsync().ConfigureAwait(false);
+                await Outage.WaitForCleanupAsync(hold.LeaveAsync()).ConfigureAwait(false);
             }
         }
     }
 
-    // A caller may dispose a shared lease instead of each of its locks.
-    private void Track(Hold hold, IKeptLease lease)
+    // A canceled grant could leave an unknown lease, so it completes and is then revoked.
+    private async Task<IKeptLease> GrantAsync(TimeSpan timeToLive, CancellationToken cancellationToken)
     {
-        _unreleased[hold] = true;
-        hold.Lost.Register(() =>
-        {
-            if (lease.Lost.IsCancellationRequested)
-            {
-                _unreleased.TryRemove(hold, out _);
-            }
-        });
-    }
-
-    private Release BeginRelease(Hold hold, KeptLease? ownLease)
-    {
-        if (ownLease is null)
-        {
-            _departures.Begin(hold);
-        }
-
-        return leases.NewRelease($"'{hold.Name}'", async closed =>
-        {
-            try
-            {
-                await (ownLease?.RevokeAsync(closed) ?? _departures.FinishAsync(hold.Key, closed))
-                    .ConfigureAwait(false);
-            }
-            finally
-            {
-                // Disposing the client waits for the first attempt only.
-                _unreleased.TryRemove(hold, out _);
-            }
-        });
-    }
-
-    private static Bytes KeyOf(Bytes name, IKeptLease lease)
-    {
-        Bytes end = lease.Id.Value.ToString("x", CultureInfo.InvariantCulture);
-        return (byte[])[.. Of(name).Key.Span, .. end.Span];
-    }
-
-    // A repeated call finds its own key and keeps its place. It cannot be canceled: a key that its owner does not know
-    // about would block the others for as long as the lease lives.
-    private async Task<(TxnAnswer Answer, KeyValue Own, KeyValue First)> EnqueueAsync(
-        Bytes name, Bytes value, IKeptLease lease)
-    {
-        var (all, key) = (Of(name), KeyOf(name, lease));
-        Op[] looks = [new Op.Get(key), new Op.Get(all, Oldest)];
-        var answer = await kv.TxnAsync(
-            new Txn
-            {
-                If = [Compare.Missing(key)],
-                Then = [new Op.Put(key, value, new PutOptions { Lease = lease.Id }), .. looks],
-                Else = looks,
-            },
-            isHarmlessTwice: true, CancellationToken.None).ConfigureAwait(false);
-        return (answer, ((GetAnswer)answer.Answers[^2]).First!, ((GetAnswer)answer.Answers[^1]).First!);
-    }
-
-    private async Task WaitForTurnAsync(Hold hold, Action<KeyValue>? onWaiting, CancellationToken cancellationToken)
-    {
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, hold.Lost);
+        var granting = leases.KeepNewAsync(timeToLive, CancellationToken.None);
         try
         {
-            var own = await Outage.OutlastAsync(() => SeeFirstAsync(hold, onWaiting, either.Token), either.Token)
-                .ConfigureAwait(false);
-            hold.Answer = own.First?.CreateRevision == hold.Fence ? own : throw Hold.NotHeld(hold.Name);
+            return await granting.WaitAsync(cancellationToken).ConfigureAwait(false);
         }
-        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
+        catch (OperationCanceledException)
         {
-            throw Hold.NotHeld(hold.Name);
-        }
-    }
-
-    private async Task<GetAnswer> SeeFirstAsync(
-        Hold hold, Action<KeyValue>? onWaiting, CancellationToken cancellationToken)
-    {
-        while (await FindOlderAsync(hold, cancellationToken).ConfigureAwait(false) is { First: { } older } found)
-        {
-            if (onWaiting is not null
-                && await kv.GetAsync(Of(hold.Name), Oldest, cancellationToken).ConfigureAwait(false)
-                    is { First: { } first }
-                && first.Key != hold.Key)
-            {
-                onWaiting(first);
-            }
-
-            await SeeGoneAsync(older.Key, found.Header.Revision + 1, cancellationToken).ConfigureAwait(false);
+            _ = Outage.IgnoreErrorsAsync(RevokeAsync());
+            throw;
         }
 
-        return await kv.GetAsync(hold.Key, cancellationToken: cancellationToken).ConfigureAwait(false);
-    }
-
-    // Only the next one in front is waited for, so that one wakes up when one leaves.
-    private Task<GetAnswer> FindOlderAsync(Hold hold, CancellationToken cancellationToken) => kv.GetAsync(
-        Of(hold.Name),
-        new GetOptions
-        {
-            Limit = 1,
-            Order = SortOrder.Descending,
-            SortBy = SortBy.CreateRevision,
-            MaxCreateRevision = hold.Fence - 1,
-        },
-        cancellationToken);
-
-    private async Task SeeGoneAsync(Bytes key, long from, CancellationToken cancellationToken)
-    {
-        try
-        {
-            var options = new WatchOptions { StartRevision = from, IgnorePuts = true };
-            await foreach (var _ in watch.WatchAsync(key, options, cancellationToken).ConfigureAwait(false))
-            {
-                return;
-            }
-        }
-        catch (QuorateException exception) when (exception.Reason == QuorateErrorReason.Compacted)
-        {
-            // The caller reads the queue again.
-        }
+        async Task RevokeAsync() => await (await granting.ConfigureAwait(false)).DisposeAsync().ConfigureAwait(false);
     }
 }

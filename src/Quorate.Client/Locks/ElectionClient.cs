@@ -2,19 +2,21 @@ using System.Runtime.CompilerServices;
 
 namespace Quorate.Client;
 
-/// <summary>Elections: who is first in line leads.</summary>
+/// <summary>Elections. The oldest key in a queue is the leader.</summary>
 internal sealed class ElectionClient(Candidates candidates, IKvClient kv, IWatchClient watch) : IElectionClient
 {
     /// <inheritdoc/>
     public async Task<ILeadership> CampaignAsync(
         Bytes name, Bytes value, HoldOptions? options = null, CancellationToken cancellationToken = default) =>
-        (await candidates.EnterAsync(name, value, options, isPatient: true, cancellationToken)
+        (await candidates.AcquireAsync(
+                new LockTarget(name, LockMode.Etcd with { Value = value }), options, waits: true, cancellationToken)
             .ConfigureAwait(false))!;
 
     /// <inheritdoc/>
     public async Task<LeaderAnswer> GetLeaderAsync(Bytes name, CancellationToken cancellationToken = default)
     {
-        var found = await kv.GetAsync(Candidates.Of(name), Candidates.Oldest, cancellationToken).ConfigureAwait(false);
+        var found = await kv.GetAsync(LockTarget.KeysOf(name), LockTarget.Oldest, cancellationToken)
+            .ConfigureAwait(false);
         return new LeaderAnswer(found.Header, found.First);
     }
 
@@ -22,7 +24,7 @@ internal sealed class ElectionClient(Candidates candidates, IKvClient kv, IWatch
     public async IAsyncEnumerable<LeaderAnswer> ObserveAsync(
         Bytes name, [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
-        var all = Candidates.Of(name);
+        var all = LockTarget.KeysOf(name);
         var found = await kv.GetAsync(all, cancellationToken: cancellationToken).ConfigureAwait(false);
         var line = new Line(found.KeyValues);
         if (line.First is { } present)
@@ -35,19 +37,20 @@ internal sealed class ElectionClient(Candidates candidates, IKvClient kv, IWatch
         {
             foreach (var leader in line.Follow(answer.Events))
             {
+                cancellationToken.ThrowIfCancellationRequested();
                 yield return new LeaderAnswer(answer.Header, leader);
             }
         }
     }
 
-    /// <summary>All who lead or want to, in their order.</summary>
+    /// <summary>The leader and the waiting candidates, oldest first.</summary>
     private sealed class Line(IEnumerable<KeyValue> present)
     {
         private readonly List<KeyValue> _candidates = [.. present.OrderBy(static key => key.CreateRevision)];
 
         public KeyValue? First => _candidates.Count > 0 ? _candidates[0] : null;
 
-        /// <summary>Each new word of whoever leads after a revision; what is within one never was.</summary>
+        /// <summary>Applies events, and returns the leader after each revision that changed it or its value.</summary>
         public IEnumerable<KeyValue> Follow(IEnumerable<WatchEvent> events)
         {
             var last = First;

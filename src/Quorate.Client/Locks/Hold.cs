@@ -1,77 +1,207 @@
+using System.Diagnostics;
+
 namespace Quorate.Client;
 
-/// <summary>A place in the queue of a lock or an election. The first place holds it.</summary>
+/// <summary>A place in the queue of a lock or an election, from before its key is put until it is deleted.</summary>
 internal sealed class Hold : IHeldLock, ILeadership
 {
-    private readonly KvClient _kv;
-    private readonly LeaseId _lease;
-    private readonly CancellationTokenSource _lost = new();
-    private readonly CancellationTokenRegistration _leaseLost;
-    private readonly Lazy<Task<Release>> _release;
+    private readonly HoldTable _table;
+    private readonly ILeaseClient _leases;
+    private readonly IKeptLease? _ownLease;
+    private readonly CancellationSignal _leaseLost;
+    private readonly CancellationSignal _ended;
+    private readonly IDisposable _forgetting;
+    private readonly Release _release;
+    private volatile Task _notified = Task.CompletedTask;
 
-    /// <summary>Creates the handle for a key that was just put.</summary>
-    /// <param name="kv">The store.</param>
-    /// <param name="name">The lock or election.</param>
-    /// <param name="own">The key in the queue.</param>
-    /// <param name="lease">The lease that the key is attached to.</param>
-    /// <param name="beginRelease">Called once, when the place is given up; returns what removes the key.</param>
-    public Hold(KvClient kv, Bytes name, KeyValue own, IKeptLease lease, Func<Hold, Release> beginRelease)
+    // The tickets that this place must delete: its own, and those of failed calls that have left the key to it.
+    private volatile Ticket[] _owned;
+
+    /// <summary>Creates a place that is not in the table yet.</summary>
+    /// <param name="ticket">The key.</param>
+    /// <param name="ownLease">The lease, unless it is shared. Revoking it also undoes an unconfirmed put.</param>
+    /// <param name="leaseLost">Set when the key's lease is lost.</param>
+    /// <param name="leases">Retries the release.</param>
+    /// <param name="table">The client's other places.</param>
+    public Hold(Ticket ticket, IKeptLease? ownLease, CancellationSignal leaseLost, ILeaseClient leases, HoldTable table)
     {
-        _kv = kv;
-        _lease = lease.Id;
-        _leaseLost = lease.Lost.Register(_lost.Cancel);
-        _release = new Lazy<Task<Release>>(() => GiveUpAsync(beginRelease));
-        Name = name;
-        Key = own.Key;
-        Fence = own.CreateRevision;
-        IsHeld = new Compare.CreateRevision(own.Key, CompareResult.Equal, own.CreateRevision);
+        (Ticket, _ownLease, _leaseLost, _leases, _table) = (ticket, ownLease, leaseLost, leases, table);
+        _owned = [ticket];
+        Signal = new CancellationSignal(leaseLost);
+        _ended = new CancellationSignal(Signal);
+        _release = (leases as LeaseClient)?.NewRelease($"'{Name}'", RemoveKeyAsync) ?? new Release(
+            $"'{Name}'", RemoveKeyAsync, LeaseClient.OptionsOf(leases).OnReleaseFailed, CancellationToken.None);
+
+        // A caller may dispose a shared lease instead of each of its locks.
+        _forgetting = leaseLost.OnSet(() => table.Remove(this));
+    }
+
+    /// <summary>The key.</summary>
+    public Ticket Ticket { get; }
+
+    /// <summary>The signal behind <see cref="Lost"/>.</summary>
+    public CancellationSignal Signal { get; }
+
+    /// <summary>Like <see cref="Lost"/>, but without the application's callbacks.</summary>
+    public CancellationToken Ended => _ended.Token;
+
+    /// <summary>Whether the release has begun.</summary>
+    public bool IsReleased { get; private set; }
+
+    /// <summary>Whether the key is left to its lost lease. The holder may still be stopping its work.</summary>
+    public bool IsAbandoned => _leaseLost.IsSet && !(IsReleased && _ownLease is not null);
+
+    /// <inheritdoc/>
+    public Answer Answer => Ticket.Acquisition!;
+
+    /// <inheritdoc/>
+    public Bytes Name => Ticket.Target.Name;
+
+    /// <inheritdoc/>
+    public Bytes Key => Ticket.Key;
+
+    /// <inheritdoc/>
+    public long Fence => Ticket.Fence;
+
+    /// <inheritdoc/>
+    public Compare IsHeld => Ticket.Exists;
+
+    /// <inheritdoc/>
+    public CancellationToken Lost => Signal.Token;
+
+    /// <summary>Returns the signal behind the <see cref="Lost"/> token of any lock or leadership.</summary>
+    public static CancellationSignal SignalOf(IHold hold) =>
+        (hold as Hold)?.Signal ?? CancellationSignal.Adapt(hold, hold.Lost);
+
+    /// <summary>Joins the queue, as <see cref="Ticket.JoinAsync"/> does, and starts to monitor the key.</summary>
+    public async Task<bool> JoinAsync(long? freeAt, CancellationToken cancellationToken)
+    {
+        // With a shared lease, this caller could otherwise adopt a released key that is about to be deleted.
+        foreach (var released in _table.Add(this).Where(static other => other.IsReleased))
+        {
+            await released.RemoveKeyAsync(cancellationToken).ConfigureAwait(false);
+        }
+
+        ThrowIfLost();
+        if (!await Ticket.JoinAsync(freeAt, cancellationToken).ConfigureAwait(false))
+        {
+            return false;
+        }
+
+        ThrowIfLost();
+        _ = MonitorAsync();
+        return true;
+    }
+
+    /// <summary>Waits until nothing blocks the caller, or fails with <c>NotHeld</c> if it loses its place.</summary>
+    public async Task WaitAsync(LockMode wanted, Action<KeyValue>? onWaiting, CancellationToken cancellationToken)
+    {
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, Ended);
+        try
+        {
+            await Ticket.WaitAsync(wanted, onWaiting, either.Token).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (either.IsCancellationRequested)
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+        }
+
+        ThrowIfLost();
+    }
+
+    /// <summary>Fails with <c>NotHeld</c> if the place is lost.</summary>
+    public void ThrowIfLost()
+    {
+        if (Signal.IsSet)
+        {
+            throw Ticket.Target.NotHeld();
+        }
     }
 
     /// <inheritdoc/>
-    public required Answer Answer { get; set; }
+    public Task<Answer> ProclaimAsync(Bytes value, CancellationToken cancellationToken = default) =>
+        Ticket.ProclaimAsync(value, cancellationToken);
 
     /// <inheritdoc/>
-    public Bytes Name { get; }
+    public Task ReleaseAsync(CancellationToken cancellationToken = default) =>
+        BeginRelease(wasAcquired: true).RunAsync(cancellationToken);
 
     /// <inheritdoc/>
-    public Bytes Key { get; }
+    public ValueTask DisposeAsync() => BeginRelease(wasAcquired: true).RunOrReportAsync();
 
-    /// <inheritdoc/>
-    public long Fence { get; }
+    /// <summary>Leaves the queue after a failed acquisition.</summary>
+    public Task LeaveAsync() => BeginRelease(wasAcquired: false).RunOrReportAsync().AsTask();
 
-    /// <inheritdoc/>
-    public Compare IsHeld { get; }
-
-    /// <inheritdoc/>
-    public CancellationToken Lost => _lost.Token;
-
-    /// <summary>The error for a lock that another client may hold.</summary>
-    public static QuorateException NotHeld(Bytes name) => new(
-        QuorateErrorReason.NotHeld, $"'{name}' is not held: its lease expired or was revoked, or its key was deleted");
-
-    /// <inheritdoc/>
-    public async Task<Answer> ProclaimAsync(Bytes value, CancellationToken cancellationToken = default)
+    // Calls with the same name and lease share a key. A release ends all of them, but a failed call ends only itself.
+    private Release BeginRelease(bool wasAcquired)
     {
-        var put = new Op.Put(Key, value, new PutOptions { Lease = _lease });
-        var answer = await _kv.TxnAsync(new Txn { If = [IsHeld], Then = [put] }, cancellationToken)
-            .ConfigureAwait(false);
-        return answer.Succeeded ? answer : throw NotHeld(Name);
+        lock (_table.Gate)
+        {
+            if (!IsReleased)
+            {
+                var sharing = _table.Find(Key).Where(other => other != this && !other.Signal.IsSet
+                    && (other.Fence == Fence || other.Fence == 0 || Fence == 0)).ToList();
+                _owned = Fence == 0 ? _owned : [Ticket];
+                if (!wasAcquired && sharing is [var heir, ..])
+                {
+                    heir._owned = heir.Fence == 0 ? [.. heir._owned, .. _owned] : heir._owned;
+                    _owned = [];
+                    sharing.Clear();
+                }
+
+                _notified = Task.WhenAll(sharing.Append(this).Select(static hold => hold.Signal.SetAsync()));
+                IsReleased = true;
+                Signal.Dispose();
+            }
+
+            return _release;
+        }
     }
 
-    /// <inheritdoc/>
-    public async Task ReleaseAsync(CancellationToken cancellationToken = default) =>
-        await (await _release.Value.ConfigureAwait(false)).RunAsync(cancellationToken).ConfigureAwait(false);
-
-    /// <inheritdoc/>
-    public async ValueTask DisposeAsync() =>
-        await (await _release.Value.ConfigureAwait(false)).RunOrReportAsync().ConfigureAwait(false);
-
-    // The holder is notified before anybody else can acquire the lock.
-    private async Task<Release> GiveUpAsync(Func<Hold, Release> beginRelease)
+    private async Task RemoveKeyAsync(CancellationToken cancellationToken)
     {
-        var release = beginRelease(this);
-        _leaseLost.Unregister();
-        await _lost.CancelAsync().ConfigureAwait(false);
-        return release;
+        // The holder is notified before another client can acquire the lock.
+        await _notified.WaitAsync(cancellationToken).ConfigureAwait(false);
+        if (_ownLease is null)
+        {
+            await Task.WhenAll(_owned.Select(ticket => ticket.DeleteAsync(cancellationToken))).ConfigureAwait(false);
+            Forget();
+            return;
+        }
+
+        try
+        {
+            // The place stays in the table for the first attempt, so that disposing the client waits for that.
+            _forgetting.Dispose();
+            await ((_ownLease as KeptLease)?.RevokeAsync(cancellationToken)
+                ?? _ownLease.ReleaseAsync(cancellationToken)).ConfigureAwait(false);
+        }
+        finally
+        {
+            Forget();
+        }
+    }
+
+    private async Task MonitorAsync()
+    {
+        // The watch outlives the request that has acquired the lock.
+        Activity.Current = null;
+        var deletion = Ticket.WaitForDeletionAsync(Ended);
+        await deletion.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        var isDeleted = deletion.IsCompletedSuccessfully && !Signal.IsSet;
+        Signal.Set();
+        Signal.Dispose();
+        if (isDeleted)
+        {
+            Forget();
+            _ = _ownLease?.DisposeAsync().AsTask();
+            (_leases as LeaseClient)?.Logger.LockKeyDeleted(Fence);
+        }
+    }
+
+    private void Forget()
+    {
+        _forgetting.Dispose();
+        _table.Remove(this);
     }
 }

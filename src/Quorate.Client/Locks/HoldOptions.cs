@@ -10,8 +10,8 @@ public sealed record HoldOptions
 
     /// <summary>A lease to share between locks. By default, each lock gets its own.</summary>
     /// <remarks>
-    /// Calls with the same name and lease share one lock and do not exclude each other. A call that fails may have left
-    /// its key in the queue: call again, or dispose the lease.
+    /// Calls with the same name and lease share one lock and do not exclude each other. A call that fails in an outage
+    /// may leave its key in the queue if the write arrives late: call again, or dispose the lease.
     /// </remarks>
     public IKeptLease? Lease { get; init; }
 
@@ -20,4 +20,7 @@ public sealed record HoldOptions
     /// key under <c>name/</c> counts as a holder, including ordinary data.
     /// </summary>
     public Action<KeyValue>? OnWaiting { get; init; }
+
+    /// <summary>Replaces the signal of <see cref="Lease"/>, so that its owner can abandon a key to expiry.</summary>
+    internal CancellationSignal? LeaseLost { get; init; }
 }

@@ -26,9 +26,12 @@ public interface IHold : IAsyncDisposable
     Compare IsHeld { get; }
 
     /// <summary>
-    /// Canceled when the lock is released or its lease is lost. If renewals fail, this happens before another client
-    /// can acquire the lock.
+    /// Canceled when the lock is released, its lease is lost or its key is deleted. If renewals fail, this happens
+    /// before another client can acquire the lock, even if the thread pool is starved.
     /// </summary>
+    /// <remarks>
+    /// Callbacks run on a dedicated thread. A release waits up to a second for them, and logs their exceptions.
+    /// </remarks>
     CancellationToken Lost { get; }
 
     /// <summary>Releases the lock, like <c>DisposeAsync</c>, but throws if that fails.</summary>

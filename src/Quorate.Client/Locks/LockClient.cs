@@ -1,17 +1,20 @@
 namespace Quorate.Client;
 
-/// <summary>Locks: who is first in line holds them.</summary>
+/// <summary>Exclusive locks. The oldest key in a queue holds the lock.</summary>
 internal sealed class LockClient(Candidates candidates) : ILockClient
 {
+    /// <summary>The implementation, which the DistributedLock provider shares.</summary>
+    public Candidates Candidates => candidates;
+
     /// <inheritdoc/>
     public async Task<IHeldLock> AcquireAsync(
         Bytes name, HoldOptions? options = null, CancellationToken cancellationToken = default) =>
-        (await candidates.EnterAsync(name, Bytes.Empty, options, isPatient: true, cancellationToken)
+        (await candidates.AcquireAsync(new LockTarget(name, LockMode.Etcd), options, waits: true, cancellationToken)
             .ConfigureAwait(false))!;
 
     /// <inheritdoc/>
     public async Task<IHeldLock?> TryAcquireAsync(
         Bytes name, HoldOptions? options = null, CancellationToken cancellationToken = default) =>
-        await candidates.EnterAsync(name, Bytes.Empty, options, isPatient: false, cancellationToken)
+        await candidates.AcquireAsync(new LockTarget(name, LockMode.Etcd), options, waits: false, cancellationToken)
             .ConfigureAwait(false);
 }

@@ -1,29 +1,22 @@
 namespace Quorate.Client;
 
-/// <summary>Retries beyond the timeout of one call: a lock lasts as long as its lease, which may be longer.</summary>
+/// <summary>How locks and leases handle an outage, which they may outlast even if a single call does not.</summary>
 internal static class Outage
 {
     /// <summary>The pause between two attempts.</summary>
     public static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(250);
+
+    private static readonly TimeSpan CleanupWait = TimeSpan.FromMilliseconds(500);
 
     /// <summary>Whether the same call can succeed once the cluster is available.</summary>
     public static bool IsTransient(QuorateException error) => error.Reason is QuorateErrorReason.NoLeader
         or QuorateErrorReason.Unreachable or QuorateErrorReason.Timeout or QuorateErrorReason.TooManyRequests
         or QuorateErrorReason.TlsHandshakeFailed;
 
-    /// <summary>Repeats an idempotent call until it succeeds, fails permanently, or is canceled.</summary>
-    public static async Task<T> OutlastAsync<T>(Func<Task<T>> call, CancellationToken cancellationToken)
-    {
-        while (true)
-        {
-            try
-            {
-                return await call().ConfigureAwait(false);
-            }
-            catch (QuorateException error) when (IsTransient(error))
-            {
-                await Task.Delay(RetryDelay, cancellationToken).ConfigureAwait(false);
-            }
-        }
-    }
+    /// <summary>Waits briefly for the cleanup after a failed call, which then continues in the background.</summary>
+    public static Task WaitForCleanupAsync(Task cleanup) => IgnoreErrorsAsync(cleanup.WaitAsync(CleanupWait));
+
+    /// <summary>Waits for a task whose failure needs no handling.</summary>
+    public static async Task IgnoreErrorsAsync(Task task) =>
+        await task.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 }

@@ -6,8 +6,8 @@ namespace Quorate.Client;
 
 /// <summary>A local copy of the keys under a prefix, which a watch keeps current. It is thread-safe.</summary>
 /// <remarks>
-/// The view follows reconnects and leader changes, and reads the prefix again if the history that it needs has been
-/// compacted. It lags behind the cluster, and keeps its last contents while the cluster is unavailable.
+/// The view reads the prefix again after a reconnect or a compaction, so it also follows a restore from a backup. It
+/// lags behind the cluster, and keeps its last contents while the cluster is unavailable.
 /// </remarks>
 public sealed class PrefixView : IAsyncDisposable, IDisposable
 {
@@ -15,19 +15,24 @@ public sealed class PrefixView : IAsyncDisposable, IDisposable
     private const int LoadAttemptsMax = 3;
 
     private static readonly TimeSpan RetryDelayMin = TimeSpan.FromMilliseconds(50);
-    private static readonly TimeSpan RetryDelayMax = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan RetryDelayMax = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan ProgressInterval = TimeSpan.FromMilliseconds(100);
 
     private readonly IQuorateClient _client;
     private readonly KeyRange _keys;
-    private readonly Action<QuorateException>? _onError;
+    private readonly TimeSpan _resyncInterval;
+    private readonly Action<QuorateException?> _onStatus;
     private readonly CancellationTokenSource _closed = new();
     private readonly Task _following;
     private volatile Published _latest;
+    private TimeSpan _delay = RetryDelayMin;
 
-    private PrefixView(IQuorateClient client, KeyRange keys, Action<QuorateException>? onError, PrefixSnapshot first)
+    private PrefixView(
+        IQuorateClient client, KeyRange keys, TimeSpan resyncInterval, Action<QuorateException?> onStatus,
+        PrefixSnapshot first)
     {
-        (_client, _keys, _onError, _latest) = (client, keys, onError, new Published(first));
+        (_client, _keys, _resyncInterval, _onStatus) = (client, keys, resyncInterval, onStatus);
+        _latest = new Published(first);
         _following = FollowAsync();
     }
 
@@ -45,6 +50,7 @@ public sealed class PrefixView : IAsyncDisposable, IDisposable
         Published seen;
         do
         {
+            cancellationToken.ThrowIfCancellationRequested();
             seen = _latest;
             if (seen.Snapshot.Items != returned?.Items)
             {
@@ -86,9 +92,17 @@ public sealed class PrefixView : IAsyncDisposable, IDisposable
         await _following.ConfigureAwait(false);
     }
 
+    /// <summary>Reads the keys and starts to follow them.</summary>
+    /// <param name="client">The client.</param>
+    /// <param name="keys">The keys.</param>
+    /// <param name="resyncInterval">How often to read the keys again although the watch seems to work.</param>
+    /// <param name="onStatus">Receives each failure, and null after each later read. It must not block.</param>
+    /// <param name="cancellationToken">Cancels the first read.</param>
     internal static async Task<PrefixView> OpenAsync(
-        IQuorateClient client, KeyRange keys, Action<QuorateException>? onError, CancellationToken cancellationToken) =>
-        new(client, keys, onError, await LoadAsync(client.Kv, keys, cancellationToken).ConfigureAwait(false));
+        IQuorateClient client, KeyRange keys, TimeSpan resyncInterval, Action<QuorateException?> onStatus,
+        CancellationToken cancellationToken) => new(
+        client, keys, resyncInterval, onStatus,
+        await LoadAsync(client.Kv, keys, cancellationToken).ConfigureAwait(false));
 
     // Reads in pages instead of scanning, because etcd before 3.7 has no streaming range.
     private static async Task<PrefixSnapshot> LoadAsync(
@@ -124,30 +138,14 @@ public sealed class PrefixView : IAsyncDisposable, IDisposable
     {
         // The view outlives the request that has opened it.
         Activity.Current = null;
-        var delay = RetryDelayMin;
         try
         {
             for (var isStale = false; ; isStale = true)
             {
                 try
                 {
-                    if (isStale)
-                    {
-                        await Task.Delay(delay, _closed.Token).ConfigureAwait(false);
-                        delay = delay < RetryDelayMax / 2 ? 2 * delay : RetryDelayMax;
-                        Publish(await LoadAsync(_client.Kv, _keys, _closed.Token).ConfigureAwait(false));
-                    }
-
-                    var options = new WatchOptions
-                    {
-                        StartRevision = Current.Revision + 1, TellProgress = true, DetectsRollback = true,
-                    };
-                    var answers = _client.Watch.WatchAsync(_keys, options, _closed.Token);
-                    await foreach (var answer in answers.ConfigureAwait(false))
-                    {
-                        Publish(Current.Apply(answer));
-                        delay = RetryDelayMin;
-                    }
+                    await (isStale ? ReloadAsync() : Task.CompletedTask).ConfigureAwait(false);
+                    await ApplyChangesAsync().ConfigureAwait(false);
                 }
                 catch (QuorateException error)
                 {
@@ -165,6 +163,44 @@ public sealed class PrefixView : IAsyncDisposable, IDisposable
         }
     }
 
+    private async Task ReloadAsync()
+    {
+        await Task.Delay(_delay, _closed.Token).ConfigureAwait(false);
+        _delay = _delay < RetryDelayMax / 2 ? 2 * _delay : RetryDelayMax;
+        var loaded = await LoadAsync(_client.Kv, _keys, _closed.Token).ConfigureAwait(false);
+
+        // Readers detect a change by comparing the items by reference.
+        Publish(loaded.Values.SequenceEqual(Current.Values) ? new(Current.Items, loaded.Revision) : loaded);
+        _onStatus(null);
+    }
+
+    private async Task ApplyChangesAsync()
+    {
+        using var resync = CancellationTokenSource.CreateLinkedTokenSource(_closed.Token);
+        resync.CancelAfter(_resyncInterval);
+        var startedAt = Stopwatch.GetTimestamp();
+        var options = new WatchOptions
+        {
+            StartRevision = Current.Revision + 1, TellProgress = true, DetectsRollback = true,
+        };
+        try
+        {
+            await foreach (var answer in _client.Watch.WatchAsync(_keys, options, resync.Token).ConfigureAwait(false))
+            {
+                Publish(Current.Apply(answer));
+                _delay = RetryDelayMin;
+            }
+        }
+        catch (OperationCanceledException) when (!_closed.IsCancellationRequested)
+        {
+            // It is time to read the keys again.
+        }
+        finally
+        {
+            _delay = Stopwatch.GetElapsedTime(startedAt) > _delay ? RetryDelayMin : _delay;
+        }
+    }
+
     private void Publish(PrefixSnapshot snapshot)
     {
         var previous = _latest;
@@ -177,9 +213,7 @@ public sealed class PrefixView : IAsyncDisposable, IDisposable
         if (error.Reason != QuorateErrorReason.Compacted)
         {
             (_client as QuorateClient)?.Logger.ViewFailed(Current.Revision, error);
-
-            // On another thread, so that a callback which blocks or throws cannot stop the updates.
-            _ = Task.Run(() => _onError?.Invoke(error));
+            _onStatus(error);
         }
     }
 

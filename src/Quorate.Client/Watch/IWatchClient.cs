@@ -12,6 +12,13 @@ public interface IWatchClient
     /// response may contain several revisions, but a revision is never split across responses. The watch fails with
     /// <see cref="QuorateErrorReason.Compacted"/> if undelivered changes have been compacted.
     /// </remarks>
+    /// <param name="keys">The key or range to watch.</param>
+    /// <param name="options">The start revision and filters. By default, all future changes are returned.</param>
+    /// <param name="cancellationToken">Stops the watch, and discards responses that have not been read.</param>
+    /// <returns>An endless sequence of responses.</returns>
+    /// <exception cref="QuorateException">
+    /// The watch could not be created, lost its permission, or needs revisions that were compacted.
+    /// </exception>
     IAsyncEnumerable<WatchAnswer> WatchAsync(
         KeyRange keys, WatchOptions? options = null, CancellationToken cancellationToken = default);
 
@@ -19,5 +26,7 @@ public interface IWatchClient
     /// Requests a progress notification. Once all of the client's watches have caught up, each watch with
     /// <see cref="WatchOptions.TellProgress"/> receives a response without events.
     /// </summary>
+    /// <param name="cancellationToken">Not used, because the call does not wait.</param>
+    /// <returns>A task that completes when the request is queued.</returns>
     Task RequestProgressAsync(CancellationToken cancellationToken = default);
 }

@@ -2,7 +2,7 @@ using System.Runtime.CompilerServices;
 
 namespace Quorate.Client;
 
-/// <summary>Watches, over the stream that they share.</summary>
+/// <summary>Implements watches on a shared stream.</summary>
 internal sealed class WatchClient(WatchStream stream) : IWatchClient
 {
     /// <inheritdoc/>
@@ -10,6 +10,7 @@ internal sealed class WatchClient(WatchStream stream) : IWatchClient
         KeyRange keys, WatchOptions? options = null,
         [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
+        cancellationToken.ThrowIfCancellationRequested();
         var watcher = stream.Add(keys, options ?? new WatchOptions());
         try
         {
@@ -18,6 +19,7 @@ internal sealed class WatchClient(WatchStream stream) : IWatchClient
                 while (watcher.Answers.TryRead(out var answer))
                 {
                     yield return answer;
+                    cancellationToken.ThrowIfCancellationRequested();
                 }
 
                 stream.Resume(watcher);

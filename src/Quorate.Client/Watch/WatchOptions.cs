@@ -29,8 +29,8 @@ public sealed record WatchOptions
     public bool TellCreated { get; init; }
 
     /// <summary>
-    /// Whether the watch fails like a compacted one if it resumes at a store that lacks changes which it has already
-    /// received, as after a restore from a backup. It would otherwise wait for revisions that may never come.
+    /// Whether the watch fails like a compacted one instead of reconnecting, so that its reader reads the keys again.
+    /// The cluster may have been restored from a backup meanwhile, and neither its ID nor its revision need show that.
     /// </summary>
     internal bool DetectsRollback { get; init; }
 }

@@ -359,7 +359,7 @@ internal sealed class WatchStream(Caller caller, QuorateClientOptions options, M
         {
             watcher.State = WatcherState.Standing;
             _standing.Add(watcher.Id, watcher);
-            watcher.Stands(header);
+            watcher.OnCreated(header);
         }
 
         CreateNext();
@@ -398,8 +398,12 @@ internal sealed class WatchStream(Caller caller, QuorateClientOptions options, M
         }
         else if (isRoundOver)
         {
-            FailAll(watcher => !watcher.HasStood && watcher.Age >= patience, fault.ToException(endpoint));
+            FailAll(watcher => !watcher.WasCreated && watcher.Age >= patience, fault.ToException(endpoint));
         }
+
+        FailAll(
+            static watcher => watcher.DetectsRollback,
+            new QuorateException(QuorateErrorReason.Compacted, "the watch was interrupted; read the keys again"));
     }
 
     private void FailAll(Func<Watcher, bool> condition, Exception why)

@@ -18,7 +18,7 @@ internal sealed class Watcher(KeyRange keys, WatchOptions options, int answersMa
     private long _next = options.StartRevision;
     private ulong _clusterId;
 
-    /// <summary>What its reader has not read yet.</summary>
+    /// <summary>The buffered responses.</summary>
     public ChannelReader<WatchAnswer> Answers => _answers.Reader;
 
     /// <summary>Its id on the stream; a new one each time it is created there.</summary>
@@ -34,7 +34,10 @@ internal sealed class Watcher(KeyRange keys, WatchOptions options, int answersMa
     public int Refreshes { get; set; }
 
     /// <summary>Whether a member has ever created it.</summary>
-    public bool HasStood { get; private set; }
+    public bool WasCreated { get; private set; }
+
+    /// <inheritdoc cref="WatchOptions.DetectsRollback"/>
+    public bool DetectsRollback => options.DetectsRollback;
 
     /// <summary>The time since it was added.</summary>
     public TimeSpan Age => Stopwatch.GetElapsedTime(_addedAt);
@@ -68,26 +71,26 @@ internal sealed class Watcher(KeyRange keys, WatchOptions options, int answersMa
         return request;
     }
 
-    /// <summary>A member has created it.</summary>
-    public void Stands(AnswerHeader header)
+    /// <summary>Handles a member's confirmation that the watch is created.</summary>
+    public void OnCreated(AnswerHeader header)
     {
-        if (options.DetectsRollback && HasStood && (header.ClusterId != _clusterId || header.Revision < _next - 1))
+        if (options.DetectsRollback && WasCreated && (header.ClusterId != _clusterId || header.Revision < _next - 1))
         {
             Fail(new QuorateException(QuorateErrorReason.Compacted, "the member has an older or different history"));
         }
 
         _clusterId = header.ClusterId;
         _next = _next == 0 ? header.Revision + 1 : _next;
-        if (!HasStood && options.TellCreated)
+        if (!WasCreated && options.TellCreated)
         {
             _answers.Writer.TryWrite(new WatchAnswer(header, []));
         }
 
-        HasStood = true;
+        WasCreated = true;
         Refreshes = 0;
     }
 
-    /// <summary>It has received everything up to the header's revision.</summary>
+    /// <summary>Records that all events up to the header's revision have been received.</summary>
     public void Reached(AnswerHeader header)
     {
         _next = Math.Max(_next, header.Revision + 1);

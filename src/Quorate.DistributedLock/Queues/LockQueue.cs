@@ -2,19 +2,16 @@ using System.Runtime.InteropServices;
 using System.Security.Cryptography;
 using System.Text;
 using Quorate.Client;
-using Quorate.Extensions;
 
 namespace Quorate.DistributedLock;
 
-/// <summary>The first-come, first-served queue behind a lock, a semaphore or a reader-writer lock.</summary>
+/// <summary>Applies DistributedLock's names and timeouts to the client's lock queues.</summary>
 internal sealed class LockQueue
 {
-    private const int AttemptsMax = 3;
-
-    private readonly IQuorateClient _client;
+    private readonly Candidates _candidates;
     private readonly string _name;
-    private readonly string _prefix;
-    private readonly TimeSpan _leaseDuration;
+    private readonly Bytes _storedName;
+    private readonly HoldOptions _options;
 
     /// <summary>Creates the queue under the options' prefix, the kind's prefix and the name.</summary>
     public LockQueue(string kind, string name, IQuorateClient client, QuorateDistributedLockOptions? options)
@@ -22,54 +19,43 @@ internal sealed class LockQueue
         ArgumentNullException.ThrowIfNull(name);
         ArgumentNullException.ThrowIfNull(client);
         options ??= new QuorateDistributedLockOptions();
-        (_client, _name, _leaseDuration) = (client, name, options.LeaseDuration);
-        _prefix = $"{options.Prefix}{kind}{Encode(name)}/";
+        (_candidates, _name) = (Candidates.Of(client), name);
+        _options = new HoldOptions { TimeToLive = options.LeaseDuration };
+        _storedName = $"{options.Prefix}{kind}{Encode(name)}";
     }
 
     /// <summary>Acquires the lock, or returns null at the timeout.</summary>
     public async Task<T?> TryAcquireAsync<T>(
-        LockMode mode, Func<IQuorateClient, Ticket, T> createHandle, WaitLimit limit,
-        CancellationToken cancellationToken)
+        LockMode mode, Func<Hold, T> createHandle, WaitLimit limit, CancellationToken cancellationToken)
         where T : class
     {
         using var timeout = limit.Start(cancellationToken);
-        var (hasQueued, leasesLost) = (false, 0);
+        using var firstAttempt = limit.StartFirstAttempt(cancellationToken);
+        var hasQueued = false;
         do
         {
-            Ticket? ticket = null;
             try
             {
-                // The timeout limits the wait for other holders. It does not cut short the first attempt.
-                var token = hasQueued ? timeout.Token : cancellationToken;
-                ticket = new Ticket(_client, _prefix, mode, await KeepLeaseAsync(token).ConfigureAwait(false));
-                if (!await ticket.EnqueueAsync(token).ConfigureAwait(false))
-                {
-                    hasQueued = true;
-                    timeout.Token.ThrowIfCancellationRequested();
-                    await ticket.WaitAsync(mode, timeout.Token).ConfigureAwait(false);
-                }
-
-                (var handle, ticket) = (createHandle(_client, ticket), null);
-                return handle;
+                var hold = await _candidates.JoinAsync(
+                    new LockTarget(_storedName, mode), _options, limit.Waits,
+                    hasQueued ? timeout.Token : firstAttempt.Token).ConfigureAwait(false);
+                hasQueued = true;
+                return hold is null ? null : createHandle(
+                    await _candidates.WaitForTurnAsync(hold, onWaiting: null, timeout.Token).ConfigureAwait(false));
             }
-            catch (OperationCanceledException) when (timeout.IsCancellationRequested)
+            catch (OperationCanceledException)
+                when (timeout.IsCancellationRequested || firstAttempt.IsCancellationRequested)
             {
                 break;
             }
-            catch (QuorateException error) when (
-                error.Reason is QuorateErrorReason.NotHeld or QuorateErrorReason.LeaseNotFound
-                    ? hasQueued || ++leasesLost < AttemptsMax
-                    : hasQueued && Retry.IsTransient(error))
+            catch (QuorateException error) when (hasQueued && (Outage.IsTransient(error)
+                || error.Reason is QuorateErrorReason.NotHeld or QuorateErrorReason.LeaseNotFound))
             {
-                // The lease did not survive an outage. The caller joins the end of the queue with a new one.
-                await Task.Delay(Retry.Delay, cancellationToken).ConfigureAwait(false);
-            }
-            finally
-            {
-                await (ticket?.ReleaseAsync() ?? Task.CompletedTask).ConfigureAwait(false);
+                // The caller has lost its place, and joins the end of the queue with a new lease.
+                await Outage.IgnoreErrorsAsync(Task.Delay(Outage.RetryDelay, timeout.Token)).ConfigureAwait(false);
             }
         }
-        while (!hasQueued || !timeout.IsCancellationRequested);
+        while (!timeout.IsCancellationRequested);
 
         cancellationToken.ThrowIfCancellationRequested();
         return null;
@@ -77,8 +63,7 @@ internal sealed class LockQueue
 
     /// <summary>Acquires the lock, or throws <see cref="TimeoutException"/> at the timeout.</summary>
     public async Task<T> AcquireAsync<T>(
-        LockMode mode, Func<IQuorateClient, Ticket, T> createHandle, WaitLimit limit,
-        CancellationToken cancellationToken)
+        LockMode mode, Func<Hold, T> createHandle, WaitLimit limit, CancellationToken cancellationToken)
         where T : class =>
         await TryAcquireAsync(mode, createHandle, limit, cancellationToken).ConfigureAwait(false)
             ?? throw new TimeoutException($"Timed out waiting to acquire '{_name}'.");
@@ -87,29 +72,4 @@ internal sealed class LockQueue
     private static string Encode(string name) => Encoding.UTF8.GetString(Encoding.UTF8.GetBytes(name)) == name
         ? name
         : "sha256-" + Convert.ToHexStringLower(SHA256.HashData(MemoryMarshal.AsBytes(name.AsSpan())));
-
-    // A canceled grant could leave a lease that nobody knows about, so it completes and is then revoked.
-    private async Task<IKeptLease> KeepLeaseAsync(CancellationToken cancellationToken)
-    {
-        cancellationToken.ThrowIfCancellationRequested();
-        var granting = _client.Lease.KeepNewAsync(_leaseDuration, CancellationToken.None);
-        try
-        {
-            return await granting.WaitAsync(cancellationToken).ConfigureAwait(false);
-        }
-        catch (OperationCanceledException)
-        {
-            _ = RevokeAsync();
-            throw;
-        }
-
-        async Task RevokeAsync()
-        {
-            await ((Task)granting).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            if (granting.IsCompletedSuccessfully)
-            {
-                await granting.Result.DisposeAsync().ConfigureAwait(false);
-            }
-        }
-    }
 }

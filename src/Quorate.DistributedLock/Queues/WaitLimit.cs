@@ -3,6 +3,8 @@ namespace Quorate.DistributedLock;
 /// <summary>A validated timeout with DistributedLock's meaning: zero is one attempt, and null is infinite.</summary>
 internal readonly struct WaitLimit
 {
+    private const int FirstAttemptMsMin = 1000;
+
     private readonly int _milliseconds;
 
     /// <summary>Validates a timeout.</summary>
@@ -14,6 +16,17 @@ internal readonly struct WaitLimit
             _ => throw new ArgumentOutOfRangeException(
                 nameof(timeout), timeout, "The timeout must be infinite, or from 0 to Int32.MaxValue milliseconds."),
         };
+
+    /// <summary>Whether the caller waits for other holders.</summary>
+    public bool Waits => _milliseconds != 0;
+
+    /// <summary>Like <see cref="Start"/>, but allows enough time to acquire a lock that is free.</summary>
+    public CancellationTokenSource StartFirstAttempt(CancellationToken cancellationToken)
+    {
+        var source = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        source.CancelAfter(_milliseconds > 0 ? Math.Max(_milliseconds, FirstAttemptMsMin) : Timeout.Infinite);
+        return source;
+    }
 
     /// <summary>Creates a source that is canceled when the time is up, or with the caller's token.</summary>
     public CancellationTokenSource Start(CancellationToken cancellationToken)

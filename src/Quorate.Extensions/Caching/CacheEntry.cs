@@ -14,8 +14,15 @@ internal readonly record struct CacheEntry(long ExpiresAt, long Limit, long Wind
     private const long Never = long.MaxValue;
     private const int HeaderBytes = 28;
 
-    // A read rewrites an entry at most this often per window, so the entry can expire that fraction early.
+    // A read extends an entry at most this often per window, so the entry can expire that fraction early.
     private const int WritesPerWindow = 20;
+
+    // Rewriting a value of this size costs no more than a lease renewal and the write of an expiry key.
+    private const int RewrittenBytesMax = 256;
+
+    /// <summary>Whether reads extend this entry through a separate key, instead of by rewriting it.</summary>
+    public bool NeedsExpiryKey => Value.Length > RewrittenBytesMax
+        && Window is > 0 and < ExpiryLeases.SecondsMax * TimeSpan.TicksPerSecond;
 
     private static ReadOnlySpan<byte> Magic => "QCE1"u8;
 

@@ -13,21 +13,20 @@ internal sealed class ExpiryLeases(ILeaseClient leases)
     // The keys of a lease are deleted in one revision, which must stay small enough for watchers.
     private const int WritesPerLease = 4096;
 
-    // An entry that lives longer than a century gets no lease.
-    private const long SecondsMax = 100L * 365 * 86_400;
+    /// <summary>An entry that lives longer than a century gets no lease.</summary>
+    public const long SecondsMax = 100L * 365 * 86_400;
 
     private readonly Lock _gate = new();
     private readonly Dictionary<long, (Task<LeaseAnswer> Grant, int Writes)> _byEnd = [];
 
     /// <summary>Runs a write with a lease that outlives an entry. Times are UTC ticks.</summary>
-    public async Task WriteAsync<T>(
+    public async Task<T> WriteAsync<T>(
         long expiresAt, long now, Func<PutOptions?, Task<T>> write, CancellationToken cancellationToken)
     {
         var (due, present) = ((expiresAt / TimeSpan.TicksPerSecond) + 1, now / TimeSpan.TicksPerSecond);
         if (due - present > SecondsMax)
         {
-            await Retry.UnconfirmedAsync(() => write(null), cancellationToken).ConfigureAwait(false);
-            return;
+            return await write(null).ConfigureAwait(false);
         }
 
         // Powers of two let entries with different lifetimes share an end.
@@ -40,8 +39,7 @@ internal sealed class ExpiryLeases(ILeaseClient leases)
             var options = new PutOptions { Lease = lease.Id };
             try
             {
-                await Retry.UnconfirmedAsync(() => write(options), cancellationToken).ConfigureAwait(false);
-                return;
+                return await write(options).ConfigureAwait(false);
             }
             catch (QuorateException error) when (error.Reason == QuorateErrorReason.LeaseNotFound && attempt < 3)
             {

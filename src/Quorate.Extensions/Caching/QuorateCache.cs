@@ -1,15 +1,20 @@
 using System.Buffers;
+using System.Collections.Concurrent;
+using System.Diagnostics;
 using Microsoft.Extensions.Caching.Distributed;
 using Microsoft.Extensions.Logging;
 using Quorate.Client;
+using Quorate.Client.Calls;
 
 namespace Quorate.Extensions;
 
-/// <summary>A distributed cache with one key per entry. Readers check the expiration that the value carries.</summary>
+/// <summary>A distributed cache whose readers check expiration. Each operation has one call timeout in all.</summary>
 internal sealed class QuorateCache(IQuorateClient client, string prefix, TimeProvider time, ILogger logger)
     : IBufferDistributedCache
 {
-    private readonly ExpiryLeases _leases = new(client.Lease);
+    private readonly EntryStore _store = new(client);
+    private readonly TimeSpan _timeout = LeaseClient.OptionsOf(client.Lease).CallTimeout;
+    private readonly ConcurrentDictionary<(Bytes Key, long Revision), Lazy<Task>> _extending = new();
 
     private long Now => time.GetUtcNow().UtcTicks;
 
@@ -62,11 +67,10 @@ internal sealed class QuorateCache(IQuorateClient client, string prefix, TimePro
         ArgumentNullException.ThrowIfNull(options);
         var (storedKey, now) = (KeyOf(key, token), Now);
         var entry = CacheEntry.Create(value, options, now);
-        var bytes = entry.Encode();
         try
         {
-            await _leases.WriteAsync(
-                entry.ExpiresAt, now, lease => client.Kv.PutAsync(storedKey, bytes, lease, token), token)
+            await CallLimit.RunAsync(
+                _timeout, isWrite: true, limit => _store.WriteAsync(storedKey, entry, now, limit), token)
                 .ConfigureAwait(false);
         }
         catch (QuorateException error) when (error.Reason == QuorateErrorReason.TooLarge)
@@ -93,45 +97,58 @@ internal sealed class QuorateCache(IQuorateClient client, string prefix, TimePro
     public void Remove(string key) => Blocking.Run(() => RemoveAsync(key));
 
     /// <inheritdoc/>
-    public async Task RemoveAsync(string key, CancellationToken token = default)
-    {
-        var storedKey = KeyOf(key, token);
-        await Retry.UnconfirmedAsync(() => client.Kv.DeleteAsync(storedKey, null, token), token).ConfigureAwait(false);
-    }
+    public async Task RemoveAsync(string key, CancellationToken token = default) =>
+        await _store.RemoveAsync(KeyOf(key, token), token).ConfigureAwait(false);
 
     private async Task<ReadOnlySequence<byte>?> ReadAsync(string key, bool isRefresh, CancellationToken token)
     {
-        var stored = (await client.Kv.GetAsync(KeyOf(key, token), null, token).ConfigureAwait(false)).First;
+        var startedAt = Stopwatch.GetTimestamp();
+        var stored = await _store.ReadAsync(KeyOf(key, token), token).ConfigureAwait(false);
         var now = Now;
-        if (stored is null || CacheEntry.Decode(stored.Value.Memory) is not { } entry || entry.ExpiresAt <= now)
+        if (stored is null || stored.Entry.ExpiresAt <= now)
         {
             return null;
         }
 
-        try
+        if (stored.Entry.Slide(now) is { } extended)
         {
-            if (entry.Slide(now) is { } extended)
+            var left = TimeSpan.FromTicks(Math.Max(0, (_timeout - Stopwatch.GetElapsedTime(startedAt)).Ticks));
+            try
             {
-                await ReplaceAsync(stored, extended, now, token).ConfigureAwait(false);
+                await ExtendOnceAsync(stored, extended, now).WaitAsync(left, token).ConfigureAwait(false);
+            }
+            catch (Exception error) when (!isRefresh && error is QuorateException or TimeoutException)
+            {
+                logger.SlidingFailed(error.Message);
+            }
+            catch (TimeoutException)
+            {
+                throw new QuorateException(
+                    QuorateErrorReason.OutcomeUnknown, "The refresh was not confirmed within the call timeout.");
             }
         }
-        catch (QuorateException error) when (!isRefresh)
-        {
-            logger.SlidingFailed(error.Message);
-        }
 
-        return entry.Value;
+        return stored.Entry.Value;
     }
 
-    // The condition keeps a slow reader from undoing a concurrent Set or Remove.
-    private Task ReplaceAsync(KeyValue stored, CacheEntry entry, long now, CancellationToken token) =>
-        _leases.WriteAsync(
-            entry.ExpiresAt,
-            now,
-            lease => client.Kv.TxnAsync(
-                new Txn { If = [Compare.Unchanged(stored)], Then = [new Op.Put(stored.Key, entry.Encode(), lease)] },
-                token),
-            token);
+    // Concurrent readers share one write, so none of them can cancel it.
+    private Task ExtendOnceAsync(StoredEntry stored, CacheEntry extended, long now)
+    {
+        var version = (stored.Value.Key, (stored.Expiry ?? stored.Value).ModRevision);
+        return _extending.GetOrAdd(version, _ => new Lazy<Task>(ExtendAsync)).Value;
+
+        async Task ExtendAsync()
+        {
+            try
+            {
+                await _store.ExtendAsync(stored, extended, now).ConfigureAwait(false);
+            }
+            finally
+            {
+                _extending.TryRemove(version, out _);
+            }
+        }
+    }
 
     private Bytes KeyOf(string key, CancellationToken token)
     {

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text;
 using System.Text.Json;
 using System.Text.Unicode;
 using Quorate.Client;
@@ -16,14 +17,14 @@ public static class ConfigurationValueParsers
     public static IEnumerable<KeyValuePair<string, string?>> Text(string key, Bytes value) => [new(key, Decode(value))];
 
     /// <summary>
-    /// Flattens a value that starts with <c>{</c> or <c>[</c> like <c>appsettings.json</c>, and reads others as text.
+    /// Reads a JSON object, array, string or null as <c>appsettings.json</c> does, and any other value as text.
     /// </summary>
-    /// <exception cref="FormatException">The value is not UTF-8.</exception>
-    /// <exception cref="JsonException">The value starts like JSON, but is invalid.</exception>
+    /// <exception cref="FormatException">The value is not UTF-8, or defines a setting twice.</exception>
+    /// <exception cref="JsonException">The value starts like an object or array, but is invalid.</exception>
     public static IEnumerable<KeyValuePair<string, string?>> Json(string key, Bytes value)
     {
         var text = Decode(value);
-        if (text.AsSpan().TrimStart() is not (['{' or '[', ..] or ['/', '/' or '*', ..]))
+        if (text.AsSpan().Trim() is not (['{' or '[' or '"', ..] or ['/', '/' or '*', ..] or "null"))
         {
             return [new(key, text)];
         }
@@ -31,11 +32,13 @@ public static class ConfigurationValueParsers
         try
         {
             using var document = JsonDocument.Parse(text, LikeAppSettings);
-            return [.. Flatten(key, document.RootElement)];
+            var settings = new Dictionary<string, string?>(StringComparer.OrdinalIgnoreCase);
+            Flatten(key.Length == 0 ? null : key, document.RootElement, settings);
+            return settings;
         }
-        catch (JsonException) when (text.AsSpan().TrimStart()[0] == '/')
+        catch (JsonException) when (!StartsLikeDocument(text))
         {
-            // It is a path such as //host/share, not a comment before a document.
+            // It is text, such as //host/share or "Shop" <shop@example.com>.
             return [new(key, text)];
         }
     }
@@ -44,16 +47,41 @@ public static class ConfigurationValueParsers
         ? value.ToString().TrimStart('\uFEFF')
         : throw new FormatException("The value is not UTF-8 text.");
 
-    private static IEnumerable<KeyValuePair<string, string?>> Flatten(string key, JsonElement element)
+    private static bool StartsLikeDocument(string text)
     {
-        var parent = key.Length == 0 ? "" : $"{key}:";
-        return element.ValueKind switch
+        var reader = new Utf8JsonReader(
+            Encoding.UTF8.GetBytes(text), new JsonReaderOptions { CommentHandling = JsonCommentHandling.Skip });
+        try
         {
-            JsonValueKind.Object => element.EnumerateObject().SelectMany(one => Flatten(parent + one.Name, one.Value)),
-            JsonValueKind.Array => element.EnumerateArray()
-                .SelectMany((item, index) => Flatten(parent + index.ToString(CultureInfo.InvariantCulture), item)),
-            JsonValueKind.Null => [new(key, null)],
-            _ => [new(key, element.ToString())],
+            return reader.Read() && reader.TokenType is JsonTokenType.StartObject or JsonTokenType.StartArray;
+        }
+        catch (JsonException)
+        {
+            return false;
+        }
+    }
+
+    // The key is null for a document that is stored at the prefix itself.
+    private static void Flatten(string? key, JsonElement element, Dictionary<string, string?> settings)
+    {
+        List<(string Name, JsonElement Value)>? children = element.ValueKind switch
+        {
+            JsonValueKind.Object => [.. element.EnumerateObject().Select(static one => (one.Name, one.Value))],
+            JsonValueKind.Array => [.. element.EnumerateArray()
+                .Select(static (item, index) => (index.ToString(CultureInfo.InvariantCulture), item))],
+            _ => null,
         };
+        if (children is [] && key is not null)
+        {
+            settings[key] = element.ValueKind == JsonValueKind.Array ? "" : null;
+        }
+        else if (children is not null)
+        {
+            children.ForEach(child => Flatten(key is null ? child.Name : $"{key}:{child.Name}", child.Value, settings));
+        }
+        else if (!settings.TryAdd(key ?? "", element.ValueKind == JsonValueKind.Null ? null : element.ToString()))
+        {
+            throw new FormatException($"The setting '{key}' is defined twice.");
+        }
     }
 }

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Microsoft.Extensions.Configuration;
 using Quorate.Client;
 
@@ -8,14 +7,20 @@ namespace Quorate.Extensions.Configuration;
 /// Publishes the snapshots of a <see cref="PrefixView"/> as configuration. The settings always come from a single
 /// revision, and a failure leaves the previous ones in place.
 /// </summary>
-internal sealed class QuorateConfigurationProvider : ConfigurationProvider, IDisposable
+internal sealed class QuorateConfigurationProvider : ConfigurationProvider, IConfigurationStatus, IDisposable
 {
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan ListenerTimeout = TimeSpan.FromSeconds(10);
+
+    // This bounds how long a watch can be broken unnoticed, for example behind a proxy that hides a restore.
+    private static readonly TimeSpan ResyncInterval = TimeSpan.FromSeconds(30);
 
     private readonly QuorateConfigurationSource _source;
     private readonly IQuorateClient _client;
     private readonly string _prefix;
     private readonly LastKnownGoodFile? _file;
+    private readonly FailureReporter _failures;
+    private readonly HostObserver? _hosts;
 
     // Guards the data, the file and the fields below. Change listeners run outside it, because they may reload.
     private readonly Lock _gate = new();
@@ -29,7 +34,14 @@ internal sealed class QuorateConfigurationProvider : ConfigurationProvider, IDis
         (_source, _client) = (source, client);
         _prefix = source.Prefix is "" or [.., '/' or ':'] ? source.Prefix : $"{source.Prefix}/";
         _file = source.LastKnownGoodFile is { } path ? new LastKnownGoodFile(Path.GetFullPath(path), _prefix) : null;
+        _failures = new FailureReporter(_prefix, source.OnLoadException);
+        _failures.UseLogging(source.LoggerFactory ?? LeaseClient.OptionsOf(client.Lease).LoggerFactory);
+        _hosts = source.LoggerFactory is null ? new HostObserver(this, _failures.UseLogging) : null;
     }
+
+    public IQuorateClient Client => _client;
+
+    public string? Failure => _failures.Description;
 
     /// <summary>Reads the prefix, at startup and for <see cref="IConfigurationRoot.Reload"/>.</summary>
     public override void Load()
@@ -47,8 +59,9 @@ internal sealed class QuorateConfigurationProvider : ConfigurationProvider, IDis
         {
             try
             {
-                view = Task.Run(() => OpenAsync(CancellationToken.None)).GetAwaiter().GetResult();
+                view = Blocking.Run(() => OpenAsync(CancellationToken.None));
                 Apply(view.Current, stopped);
+                _failures.Update(LoadStep.Notify, null);
             }
             catch (Exception error) when (error is QuorateException or FormatException)
             {
@@ -82,6 +95,7 @@ internal sealed class QuorateConfigurationProvider : ConfigurationProvider, IDis
             _ = _following.CancelAsync();
         }
 
+        _hosts?.Dispose();
         if (_source.Client is null)
         {
             ((IDisposable)_client).Dispose();
@@ -90,20 +104,27 @@ internal sealed class QuorateConfigurationProvider : ConfigurationProvider, IDis
 
     public override string ToString() => $"{nameof(QuorateConfigurationProvider)} for '{_prefix}'";
 
-    private Task<PrefixView> OpenAsync(CancellationToken cancellationToken) =>
-        _client.OpenViewAsync(_prefix, Notify, cancellationToken);
+    private async Task<PrefixView> OpenAsync(CancellationToken cancellationToken)
+    {
+        var view = await PrefixView.OpenAsync(
+            _client, KeyRange.Prefix(_prefix), ResyncInterval, error => _failures.Update(LoadStep.Read, error),
+            cancellationToken).ConfigureAwait(false);
+        _failures.Update(LoadStep.Read, null);
+        return view;
+    }
 
     // Falls back to the file, or throws if the application must not start.
     private void Recover(Exception error)
     {
+        _failures.Record(error is FormatException ? LoadStep.Parse : LoadStep.Read, error);
         if (_isLoaded)
         {
-            Notify(error);
+            _failures.Notify(error);
             return;
         }
 
         var failure = $"Failed to load the configuration under '{_prefix}' from Quorate ({error.Message}).";
-        var isIgnored = Report(error);
+        var isIgnored = _failures.IsIgnored(error);
         try
         {
             if (_file?.Read() is { } saved)
@@ -114,7 +135,7 @@ internal sealed class QuorateConfigurationProvider : ConfigurationProvider, IDis
         }
         catch (InvalidDataException damage)
         {
-            if (!Report(damage))
+            if (!_failures.IsIgnored(damage))
             {
                 throw new InvalidDataException($"{failure} {damage.Message}", error);
             }
@@ -143,14 +164,14 @@ internal sealed class QuorateConfigurationProvider : ConfigurationProvider, IDis
                 }
                 catch (QuorateException error)
                 {
-                    Notify(error);
+                    _failures.Update(LoadStep.Read, error);
                 }
             }
 
             await foreach (var _ in view.WatchAsync(stopped).ConfigureAwait(false))
             {
                 await Task.Delay(_source.ReloadDelay, stopped).ConfigureAwait(false);
-                Reload(view.Current, stopped);
+                await ReloadAsync(view.Current, stopped).ConfigureAwait(false);
             }
         }
         catch (Exception error) when (error is OperationCanceledException or ObjectDisposedException)
@@ -161,21 +182,35 @@ internal sealed class QuorateConfigurationProvider : ConfigurationProvider, IDis
         {
             view?.Dispose();
         }
+
+        // A host disposes its client shortly before its configuration, which is not a failure.
+        await Task.Delay(RetryDelay, stopped).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (!stopped.IsCancellationRequested)
+        {
+            _failures.Update(LoadStep.Read, new ObjectDisposedException(null, "Its client has been disposed."));
+        }
     }
 
-    private void Reload(PrefixSnapshot snapshot, CancellationToken stopped)
+    private async Task ReloadAsync(PrefixSnapshot snapshot, CancellationToken stopped)
     {
+        var step = LoadStep.Parse;
         try
         {
             if (Apply(snapshot, stopped))
             {
-                OnReload();
+                step = LoadStep.Notify;
+                await Task.Run(OnReload, stopped).WaitAsync(ListenerTimeout, stopped).ConfigureAwait(false);
+                _failures.Update(step, null);
             }
         }
-        catch (Exception error)
+        catch (TimeoutException)
+        {
+            _failures.Update(step, new TimeoutException("A change listener is blocked, and may delay the others."));
+        }
+        catch (Exception error) when (!stopped.IsCancellationRequested)
         {
             // Listeners throw too, for example an options monitor whose validation fails. The next change may fix that.
-            Notify(error);
+            _failures.Update(step, error);
         }
     }
 
@@ -210,11 +245,17 @@ internal sealed class QuorateConfigurationProvider : ConfigurationProvider, IDis
             Data = isChanged ? data : Data;
         }
 
-        if (saveError is not null)
+        if (saveError is not null && !_isLoaded)
         {
-            Notify(saveError);
+            _failures.Record(LoadStep.Save, saveError);
+            _failures.Notify(saveError);
+        }
+        else
+        {
+            _failures.Update(LoadStep.Save, saveError);
         }
 
+        _failures.Update(LoadStep.Parse, null);
         return isChanged;
     }
 
@@ -241,27 +282,4 @@ internal sealed class QuorateConfigurationProvider : ConfigurationProvider, IDis
 
         return data;
     }
-
-    // Returns whether the application wants to ignore the error.
-    private bool Report(Exception error)
-    {
-        var context = new QuorateLoadExceptionContext(error);
-        (_source.OnLoadException ?? (_ => Warn(error)))(context);
-        return context.Ignore;
-    }
-
-    // Reports an error that cannot be thrown to anyone.
-    private void Notify(Exception error)
-    {
-        try
-        {
-            Report(error);
-        }
-        catch (Exception fromCallback)
-        {
-            Warn(fromCallback);
-        }
-    }
-
-    private void Warn(Exception error) => Trace.TraceWarning($"{this}: {error.Message}");
 }

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.Logging;
 using Quorate.Client;
 
 namespace Quorate.Extensions.Configuration;
@@ -46,10 +47,13 @@ public sealed class QuorateConfigurationSource : IConfigurationSource
     public ConfigurationValueParser Parser { get; set; } = ConfigurationValueParsers.Text;
 
     /// <summary>
-    /// Gets or sets a callback for each failure to load, reload or save the settings. By default, a failure that is not
-    /// thrown is written as a <see cref="System.Diagnostics.Trace"/> warning.
+    /// Gets or sets a callback for each failure to load, reload or save the settings. Failures are also logged.
     /// </summary>
     public Action<QuorateLoadExceptionContext>? OnLoadException { get; set; }
+
+    /// <summary>Gets or sets the factory for the logger, whose category is <c>Quorate.Configuration</c>.</summary>
+    /// <value>The default is that of the host that is built with this configuration, or that of the client.</value>
+    public ILoggerFactory? LoggerFactory { get; set; }
 
     /// <inheritdoc/>
     public IConfigurationProvider Build(IConfigurationBuilder builder)

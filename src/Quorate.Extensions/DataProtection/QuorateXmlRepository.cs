@@ -14,6 +14,7 @@ internal sealed class QuorateXmlRepository(IQuorateClient client, string prefix,
     private const int NameLengthMax = 200;
 
     private static readonly TimeSpan ClaimTime = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
 
     // Names are escaped, so no element can have this key.
     private readonly string _claimKey = prefix + "#creating";
@@ -65,7 +66,7 @@ internal sealed class QuorateXmlRepository(IQuorateClient client, string prefix,
                 return elements;
             }
 
-            await Task.Delay(Retry.Delay).ConfigureAwait(false);
+            await Task.Delay(PollInterval).ConfigureAwait(false);
         }
     }
 
@@ -84,7 +85,7 @@ internal sealed class QuorateXmlRepository(IQuorateClient client, string prefix,
         };
         try
         {
-            return (await RunAsync(txn).ConfigureAwait(false)).Succeeded;
+            return (await client.Kv.TxnAsync(txn).ConfigureAwait(false)).Succeeded;
         }
         catch (QuorateException error) when (error.Reason == QuorateErrorReason.LeaseNotFound)
         {
@@ -105,7 +106,7 @@ internal sealed class QuorateXmlRepository(IQuorateClient client, string prefix,
 
     private async Task<bool> TryCreateAsync(Bytes key, Bytes xml)
     {
-        var answer = await RunAsync(new Txn
+        var answer = await client.Kv.TxnAsync(new Txn
         {
             If = [Compare.Missing(key)],
             Then = [new Op.Put(key, xml), new Op.Delete(_claimKey)],
@@ -116,7 +117,7 @@ internal sealed class QuorateXmlRepository(IQuorateClient client, string prefix,
 
     private async Task<bool> TryDeleteAsync(KeyValue stored)
     {
-        var answer = await RunAsync(new Txn
+        var answer = await client.Kv.TxnAsync(new Txn
         {
             If = [Compare.Unchanged(stored)],
             Then = [new Op.Delete(stored.Key)],
@@ -124,9 +125,6 @@ internal sealed class QuorateXmlRepository(IQuorateClient client, string prefix,
         }).ConfigureAwait(false);
         return answer.Succeeded || ((GetAnswer)answer.Answers[0]).First is null;
     }
-
-    private Task<TxnAnswer> RunAsync(Txn txn) =>
-        Retry.UnconfirmedAsync(() => client.Kv.TxnAsync(txn), CancellationToken.None);
 
     // A damaged element is not skipped, because it could be a revocation.
     private XElement Parse(KeyValue stored)

@@ -7,14 +7,15 @@ namespace Quorate.Extensions;
 
 /// <summary>Campaigns in one election for as long as the host runs, and runs a <see cref="Term"/> per win.</summary>
 internal sealed class ElectionRunner(
-    string name, LeaderElectionOptions options, IQuorateClient client, IServiceScopeFactory scopes, ILogger logger)
+    string name, LeaderElectionOptions options, IQuorateClient client, CancellationSignal stopping,
+    IServiceScopeFactory scopes, ILogger logger)
     : IHostedLifecycleService, IAsyncDisposable, IDisposable
 {
     // Without a quorum, resigning cannot succeed and must not hold up the shutdown.
     private static readonly TimeSpan ResignTimeout = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan DeadlineCallbackWait = TimeSpan.FromMilliseconds(250);
 
-    private readonly CancellationTokenSource _stopping = new();
-    private readonly CancellationTokenSource _deadline = new();
+    private readonly CancellationSignal _deadline = new(logger);
     private Task _campaigning = Task.CompletedTask;
     private volatile Task _term = Task.CompletedTask;
     private Task? _stopped;
@@ -54,39 +55,34 @@ internal sealed class ElectionRunner(
 
     private async Task ShutDownAsync(CancellationToken cancellationToken)
     {
-        // The callbacks run the services' code, which may block.
-        _ = _stopping.CancelAsync();
-        do
-        {
-            await _term.WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            await _campaigning.WaitAsync(ResignTimeout, cancellationToken)
-                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        }
-        while (!_term.IsCompleted && !cancellationToken.IsCancellationRequested);
-
+        stopping.Set();
+        await _campaigning.WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (!_term.IsCompleted)
         {
             logger.ServicesDidNotStop(name);
-            await _deadline.CancelAsync().WaitAsync(ResignTimeout, CancellationToken.None)
-                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
+        if (!_campaigning.IsCompleted)
+        {
+            await _deadline.SetAsync(DeadlineCallbackWait).ConfigureAwait(false);
         }
     }
 
     private async Task RunAsync()
     {
-        while (!_stopping.IsCancellationRequested)
+        while (!stopping.IsSet)
         {
             try
             {
                 await CampaignAsync().ConfigureAwait(false);
             }
-            catch (Exception) when (_stopping.IsCancellationRequested)
+            catch (Exception) when (stopping.IsSet)
             {
                 return;
             }
             catch (QuorateException error)
             {
-                var isRepeat = _isFailing && Retry.IsTransient(error);
+                var isRepeat = _isFailing && Outage.IsTransient(error);
                 logger.CampaignFailed(isRepeat ? LogLevel.Debug : LogLevel.Warning, name, error.Message);
                 _isFailing = true;
             }
@@ -95,44 +91,48 @@ internal sealed class ElectionRunner(
                 logger.ElectionFailed(error, name);
             }
 
-            await Task.Delay(options.RetryPeriod, _stopping.Token)
+            await Task.Delay(options.RetryPeriod, stopping.Token)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
     private async Task CampaignAsync()
     {
-        var lease = await client.Lease.KeepNewAsync(options.LeaseDuration, _stopping.Token).ConfigureAwait(false);
+        var lease = await client.Lease.KeepNewAsync(options.LeaseDuration, stopping.Token).ConfigureAwait(false);
         _isFailing = false;
-        using var lost = CancellationTokenSource.CreateLinkedTokenSource(lease.Lost, _deadline.Token);
+
+        // Disposing the client does not release a leadership whose lease is lost, so a service that outlives the
+        // shutdown timeout is protected until the lease expires.
+        using var lost = new CancellationSignal(KeptLease.SignalOf(lease), _deadline);
         try
         {
-            var hold = new HoldOptions { Lease = new TermLease(lease, lost.Token), OnWaiting = OnWaiting };
-            var leadership = await client.Election.CampaignAsync(name, options.Identity, hold, _stopping.Token)
+            var hold = new HoldOptions { Lease = lease, LeaseLost = lost, OnWaiting = OnWaiting };
+            var leadership = await client.Election.CampaignAsync(name, options.Identity, hold, stopping.Token)
                 .ConfigureAwait(false);
-            await (_term = LeadAsync(leadership, lost)).ConfigureAwait(false);
+            await (_term = LeadAsync(leadership)).ConfigureAwait(false);
         }
         finally
         {
             // Revoking the lease deletes the key, also one that a failed campaign has left behind.
-            await lease.DisposeAsync().ConfigureAwait(false);
+            await lease.DisposeAsync().AsTask().WaitAsync(ResignTimeout)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
-    private async Task LeadAsync(ILeadership leadership, CancellationTokenSource lost)
+    private async Task LeadAsync(ILeadership leadership)
     {
-        using var end = CancellationTokenSource.CreateLinkedTokenSource(leadership.Lost, _stopping.Token);
-        if (end.IsCancellationRequested)
+        var lost = Hold.SignalOf(leadership);
+        using var end = new CancellationSignal(lost, stopping);
+        if (end.IsSet)
         {
             return;
         }
 
         logger.Elected(name, leadership.Fence);
-        _ = KeyLoss.MonitorAsync(client, leadership.Key, leadership.Fence, lost, leadership.Lost);
         var scope = scopes.CreateAsyncScope();
         await using (scope.ConfigureAwait(false))
         {
-            using var report = lost.Token.Register(OnLost);
+            using var report = lost.OnSet(() => OnLost(leadership));
             var term = new Term(new LeaderContext(leadership), logger, end, _deadline.Token);
             await term.RunAsync(scope.ServiceProvider, options).ConfigureAwait(false);
         }
@@ -140,9 +140,9 @@ internal sealed class ElectionRunner(
         logger.Resigning(name);
     }
 
-    private void OnLost()
+    private void OnLost(ILeadership leadership)
     {
-        if (!_deadline.IsCancellationRequested)
+        if (!_deadline.IsSet && leadership is not Hold { IsReleased: true })
         {
             logger.LeadershipLost(name);
         }
@@ -155,20 +155,5 @@ internal sealed class ElectionRunner(
         {
             logger.BlockedByForeignKey(name, key);
         }
-    }
-
-    /// <summary>
-    /// A lease that the runner can declare lost. The client does not release a lost leadership when it is disposed, so
-    /// a service that outlives the shutdown timeout is protected until the lease expires.
-    /// </summary>
-    private sealed class TermLease(IKeptLease lease, CancellationToken lost) : IKeptLease
-    {
-        public LeaseId Id => lease.Id;
-
-        public TimeSpan TimeToLive => lease.TimeToLive;
-
-        public CancellationToken Lost => lost;
-
-        public ValueTask DisposeAsync() => lease.DisposeAsync();
     }
 }

@@ -4,6 +4,7 @@ using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Options;
+using Quorate.Client;
 using Quorate.Extensions;
 
 namespace Microsoft.Extensions.DependencyInjection;
@@ -81,12 +82,16 @@ public static class LeaderElectionServiceCollectionExtensions
         services.TryAddScoped<TermScope>();
         services.TryAddScoped(static scope => scope.GetRequiredService<TermScope>().Context);
         services.TryAddScoped(static scope => scope.GetRequiredService<LeaderContext>().Leadership);
+
+        // The host stops its services one by one. With one signal, all elections resign in parallel.
+        services.TryAddKeyedSingleton(nameof(ElectionRunner), (_, _) => new CancellationSignal(NullLogger.Instance));
         services.AddKeyedSingleton(name, (provider, _) =>
         {
             var options = provider.GetRequiredService<IOptionsMonitor<LeaderElectionOptions>>().Get(name);
             var loggers = provider.GetService<ILoggerFactory>() ?? NullLoggerFactory.Instance;
             return new ElectionRunner(
                 name, options, provider.GetQuorateClient(options.ClientKey),
+                provider.GetRequiredKeyedService<CancellationSignal>(nameof(ElectionRunner)),
                 provider.GetRequiredService<IServiceScopeFactory>(), loggers.CreateLogger("Quorate.LeaderElection"));
         });
         services.AddSingleton<IHostedService>(provider => provider.GetRequiredKeyedService<ElectionRunner>(name));

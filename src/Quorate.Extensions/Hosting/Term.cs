@@ -1,16 +1,16 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using Quorate.Client;
 
 namespace Quorate.Extensions;
 
 /// <summary>Runs the services of an election for one term. If one of them fails, all are stopped.</summary>
 /// <param name="context">The term.</param>
 /// <param name="logger">The logger.</param>
-/// <param name="end">Canceled to stop the services.</param>
+/// <param name="end">Set to stop the services.</param>
 /// <param name="deadline">Canceled when the host's shutdown is no longer graceful.</param>
-internal sealed class Term(
-    LeaderContext context, ILogger logger, CancellationTokenSource end, CancellationToken deadline)
+internal sealed class Term(LeaderContext context, ILogger logger, CancellationSignal end, CancellationToken deadline)
 {
     /// <summary>Completes when all services have stopped and are disposed.</summary>
     public async Task RunAsync(IServiceProvider scope, LeaderElectionOptions options)
@@ -24,6 +24,12 @@ internal sealed class Term(
 
     private async Task RunAsync(Type type, Func<IHostedService> create)
     {
+        // A busy thread pool can delay the start until another instance leads.
+        if (context.Lost.IsCancellationRequested)
+        {
+            return;
+        }
+
         IHostedService? service = null;
         await GuardAsync(type, () => ServeAsync(service = create())).ConfigureAwait(false);
         if (service is null)
@@ -45,16 +51,23 @@ internal sealed class Term(
     private async Task ServeAsync(IHostedService service)
     {
         (service as LeaderElectedBackgroundService)?.Context = context;
+
+        // Each service has its own token, so that its callbacks cannot delay the cancellation of another.
+        var token = new CancellationSignal(end).Token;
         var lifecycle = service as IHostedLifecycleService;
-        await (lifecycle?.StartingAsync(end.Token) ?? Task.CompletedTask).ConfigureAwait(false);
-        await service.StartAsync(end.Token).ConfigureAwait(false);
-        await (lifecycle?.StartedAsync(end.Token) ?? Task.CompletedTask).ConfigureAwait(false);
+        await (lifecycle?.StartingAsync(token) ?? Task.CompletedTask).ConfigureAwait(false);
+        await service.StartAsync(token).ConfigureAwait(false);
+        await (lifecycle?.StartedAsync(token) ?? Task.CompletedTask).ConfigureAwait(false);
+
+        // This task continues on the signal's thread, so StopAsync is called even if the thread pool is starved.
+        var ended = new TaskCompletionSource();
+        using var registration = end.OnSet(ended.SetResult);
         if (service is BackgroundService { ExecuteTask: { } running })
         {
-            await running.WaitAsync(end.Token).ConfigureAwait(false);
+            await Task.WhenAny(running, ended.Task).Unwrap().ConfigureAwait(false);
         }
 
-        await Task.Delay(Timeout.Infinite, end.Token).ConfigureAwait(false);
+        await ended.Task.ConfigureAwait(false);
     }
 
     private async Task StopAsync(IHostedService service)
@@ -90,14 +103,14 @@ internal sealed class Term(
         {
             await step().ConfigureAwait(false);
         }
-        catch (OperationCanceledException) when (end.IsCancellationRequested)
+        catch (OperationCanceledException) when (end.IsSet)
         {
             // The term has ended.
         }
         catch (Exception error)
         {
             logger.ServiceFailed(error, type.Name, context.Name);
-            await end.CancelAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            end.Set();
         }
     }
 }

@@ -1,6 +1,4 @@
-using Quorate.Client;
-
-namespace Quorate.DistributedLock;
+namespace Quorate.Client;
 
 /// <summary>A way to hold a lock: the value of the caller's key, and the rule that makes the caller wait.</summary>
 /// <param name="Value">The value of the caller's key.</param>
@@ -12,6 +10,9 @@ internal sealed record LockMode(Bytes Value, Func<IEnumerable<KeyValue>, KeyValu
 {
     /// <summary>Waits for the previous key, so that a release wakes only one waiter.</summary>
     public static LockMode Exclusive { get; } = Counted(1);
+
+    /// <summary>The exclusive mode of etcd's clients, for which any key under the name counts as a holder.</summary>
+    public static LockMode Etcd { get; } = Exclusive with { CountsAllKeys = true };
 
     /// <summary>Waits for all older keys.</summary>
     public static LockMode Write { get; } = Exclusive with { Value = "write" };
@@ -31,6 +32,12 @@ internal sealed record LockMode(Bytes Value, Func<IEnumerable<KeyValue>, KeyValu
     /// </summary>
     public static LockMode Upgraded { get; } = new(Write.Value, static (others, own) => others
         .TakeWhile(key => !IsWriter(key)).Where(key => IsReader(key) && key.ModRevision < own.ModRevision).TakeLast(1));
+
+    /// <summary>Whether keys that do not end in a lease ID block the caller too.</summary>
+    public bool CountsAllKeys { get; private init; }
+
+    /// <summary>Whether the values of other keys matter, as they do for a reader-writer lock.</summary>
+    public bool ReadsValues => !CountsAllKeys && !Value.IsEmpty;
 
     /// <summary>Waits until fewer than <paramref name="count"/> older keys are left.</summary>
     public static LockMode Counted(int count) => new(Bytes.Empty, (others, own) =>

@@ -1,0 +1,28 @@
+namespace Quorate.Client.Calls;
+
+/// <summary>Applies one call timeout to an operation that consists of several calls.</summary>
+internal static class CallLimit
+{
+    // If the first call times out, its own error describes the cause better.
+    private static readonly TimeSpan Slack = TimeSpan.FromMilliseconds(100);
+
+    /// <summary>Runs an operation. At the timeout, a write fails with an unknown outcome.</summary>
+    public static async Task<T> RunAsync<T>(
+        TimeSpan timeout, bool isWrite, Func<CancellationToken, Task<T>> operation, CancellationToken cancellationToken)
+    {
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        limit.CancelAfter(timeout + Slack);
+        try
+        {
+            return await operation(limit.Token).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (limit.IsCancellationRequested)
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            var cause = $"the operation did not complete within the call timeout of {timeout.TotalSeconds} s";
+            throw isWrite
+                ? new QuorateException(QuorateErrorReason.OutcomeUnknown, $"{cause}; it may still be applied")
+                : new QuorateException(QuorateErrorReason.Timeout, cause);
+        }
+    }
+}

@@ -1,0 +1,31 @@
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+
+namespace Quorate.Client;
+
+/// <summary>Adds the failures of the application's Quorate configuration to the cluster's health.</summary>
+internal sealed class ConfigurationHealthCheck(IHealthCheck cluster, IConfigurationStatus[] sources) : IHealthCheck
+{
+    /// <summary>Creates the check. An application that only reads configuration need not register a client.</summary>
+    public static IHealthCheck Create(IServiceProvider services, object? serviceKey)
+    {
+        IConfigurationStatus[] sources = [.. IConfigurationStatus.FindAll(services.GetService<IConfiguration>())];
+        var client = serviceKey is null && sources is [var first, ..]
+            ? services.GetService<IQuorateClient>() ?? first.Client
+            : services.GetRequiredKeyedService<IQuorateClient>(serviceKey);
+        return new ConfigurationHealthCheck(new ClusterHealthCheck(client), sources);
+    }
+
+    public async Task<HealthCheckResult> CheckHealthAsync(
+        HealthCheckContext context, CancellationToken cancellationToken = default)
+    {
+        var result = await cluster.CheckHealthAsync(context, cancellationToken).ConfigureAwait(false);
+        var failures = sources.Select(static source => source.Failure).Where(static text => text is not null).ToList();
+
+        // A bad value reaches all instances at once. If it made them unhealthy, none would receive requests.
+        return failures.Count == 0 ? result : new HealthCheckResult(
+            result.Status == HealthStatus.Healthy ? HealthStatus.Degraded : result.Status,
+            string.Join("; ", failures.Prepend(result.Description).OfType<string>()), result.Exception, result.Data);
+    }
+}

@@ -1,0 +1,50 @@
+using System.Buffers;
+using System.Globalization;
+
+namespace Quorate.Client;
+
+/// <summary>A lock's name and the caller's mode, which together define how the queue is read.</summary>
+/// <param name="Name">The lock or election. As in etcd's clients, each caller has the key <c>name/lease</c>.</param>
+/// <param name="Mode">How the caller wants to hold it.</param>
+internal sealed record LockTarget(Bytes Name, LockMode Mode)
+{
+    private static readonly SearchValues<byte> LeaseDigits = SearchValues.Create("-0123456789abcdef"u8);
+
+    /// <summary>Selects the holder among the keys of a queue.</summary>
+    public static GetOptions Oldest { get; } =
+        new() { Limit = 1, Order = SortOrder.Ascending, SortBy = SortBy.CreateRevision };
+
+    /// <summary>The keys of the holders and of all waiters.</summary>
+    public KeyRange Keys { get; } = KeysOf(Name);
+
+    /// <inheritdoc cref="Keys"/>
+    public static KeyRange KeysOf(Bytes name) => KeyRange.Prefix((byte[])[.. name.Span, (byte)'/']);
+
+    /// <summary>The key of the caller with this lease.</summary>
+    public Bytes KeyOf(LeaseId lease) =>
+        (byte[])[.. Keys.Key.Span, .. ((Bytes)lease.Value.ToString("x", CultureInfo.InvariantCulture)).Span];
+
+    /// <summary>Selects a caller's key and those that may block it. A fence of 0 is the end of the queue.</summary>
+    public GetOptions Listing(long fence) => Mode.CountsAllKeys
+        ? Oldest with { Limit = 2, Order = SortOrder.Descending, MaxCreateRevision = fence, KeysOnly = true }
+        : new GetOptions { KeysOnly = !Mode.ReadsValues };
+
+    /// <summary>Whether a caller that joined now would have to wait.</summary>
+    public bool IsTaken(GetAnswer listed) =>
+        FindBlockers(listed, new(Bytes.Empty, Mode.Value, long.MaxValue, long.MaxValue, 1, LeaseId.None)).Count > 0;
+
+    /// <summary>Returns the keys that a caller has to wait for.</summary>
+    public List<KeyValue> FindBlockers(GetAnswer listed, KeyValue own)
+    {
+        var others = listed.KeyValues.Where(key => key.Key != own.Key && (Mode.CountsAllKeys || EndsInLease(key)));
+        return [.. Mode.Blockers(others.OrderBy(static key => key.CreateRevision).ToList(), own)];
+    }
+
+    /// <summary>The error for a lock that another client may hold.</summary>
+    public QuorateException NotHeld() => new(
+        QuorateErrorReason.NotHeld, $"'{Name}' is not held: its lease expired or was revoked, or its key was deleted");
+
+    // Other keys are data, or belong to a lock with a longer name such as "name/child".
+    private bool EndsInLease(KeyValue key) =>
+        key.Key.Span[Keys.Key.Length..] is { IsEmpty: false } rest && !rest.ContainsAnyExcept(LeaseDigits);
+}

@@ -1,0 +1,227 @@
+using System.Diagnostics;
+
+namespace Quorate.Client;
+
+/// <summary>Reads and writes one caller's key in a lock's queue. <see cref="Hold"/> manages its lifetime.</summary>
+internal sealed class Ticket(IKvClient kv, IWatchClient watch, LockTarget target, LeaseId lease)
+{
+    // A try that conflicts this often with writes that do not block it, such as those of other readers, joins the
+    // queue like a waiter. It could otherwise fail for ever on a lock that is available.
+    private const int ConflictsMax = 3;
+
+    // A slower response may come from a retry, and describe a key that has been deleted since.
+    private static readonly TimeSpan ResponseAgeMax = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan RecheckDelay = TimeSpan.FromSeconds(1);
+
+    private volatile Task _joining = Task.CompletedTask;
+    private volatile bool _mayExist;
+
+    /// <summary>The lock.</summary>
+    public LockTarget Target => target;
+
+    /// <summary>The caller's key.</summary>
+    public Bytes Key { get; } = target.KeyOf(lease);
+
+    /// <summary>The create revision of the key, or 0 if the key is not known to exist.</summary>
+    public long Fence { get; private set; }
+
+    /// <summary>The response that showed that the caller holds the lock, or null until then.</summary>
+    public Answer? Acquisition { get; private set; }
+
+    /// <summary>A condition that is true for as long as the key exists.</summary>
+    public Compare Exists => new Compare.CreateRevision(Key, CompareResult.Equal, Fence);
+
+    /// <summary>Puts the key, or adopts it if it exists. Returns false if a try finds the lock taken.</summary>
+    /// <param name="freeAt">For a try, a revision at which the lock was available. Null for a waiter.</param>
+    /// <param name="cancellationToken">Cancels the wait. The key may be put nevertheless.</param>
+    public async Task<bool> JoinAsync(long? freeAt, CancellationToken cancellationToken)
+    {
+        Op[] reads = [new Op.Get(Key), new Op.Get(target.Keys, target.Listing(fence: 0))];
+        for (var conflicts = 0; ; conflicts++)
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+
+            // The condition misses deletions, which cannot make an available lock unavailable.
+            var condition = freeAt is { } revision && conflicts < ConflictsMax
+                ? new Compare.ModRevision(target.Keys, CompareResult.Less, revision + 1)
+                : Compare.Missing(Key);
+            var sentAt = Stopwatch.GetTimestamp();
+            _mayExist = true;
+            var joining = SendAsync(
+                new Txn { If = [condition], Then = [Put(target.Mode.Value), .. reads], Else = reads },
+                CancellationToken.None);
+            _joining = Outage.IgnoreErrorsAsync(joining);
+            var answer = await joining.WaitAsync(cancellationToken).ConfigureAwait(false);
+            var listed = (GetAnswer)answer.Answers[^1];
+            if (((GetAnswer)answer.Answers[^2]).First is { } own)
+            {
+                Fence = own.CreateRevision;
+                if (own.Value != target.Mode.Value)
+                {
+                    await ProclaimAsync(target.Mode.Value, cancellationToken).ConfigureAwait(false);
+                }
+
+                var isFirst = answer.Succeeded && Stopwatch.GetElapsedTime(sentAt) < ResponseAgeMax
+                    ? Inspect(listed, target.Mode).Blockers.Count == 0
+                    : await IsFirstAsync(target.Mode, cancellationToken).ConfigureAwait(false);
+                Acquisition = isFirst ? answer : null;
+                return isFirst || freeAt is null;
+            }
+
+            _mayExist = false;
+            if (target.IsTaken(listed))
+            {
+                return false;
+            }
+
+            freeAt = answer.Header.Revision;
+        }
+    }
+
+    /// <summary>Reads the queue once, and returns whether nothing blocks the caller.</summary>
+    public async Task<bool> IsFirstAsync(LockMode wanted, CancellationToken cancellationToken) =>
+        Inspect(await ListAsync(cancellationToken).ConfigureAwait(false), wanted).Blockers.Count == 0;
+
+    /// <summary>Waits until nothing blocks the caller, through any outage.</summary>
+    public async Task WaitAsync(LockMode wanted, Action<KeyValue>? onWaiting, CancellationToken cancellationToken)
+    {
+        while (true)
+        {
+            try
+            {
+                var listed = await ListAsync(cancellationToken).ConfigureAwait(false);
+                var (own, blockers) = Inspect(listed, wanted);
+                if (blockers.Count == 0)
+                {
+                    Acquisition = listed;
+                    return;
+                }
+
+                await ReportHolderAsync(onWaiting, cancellationToken).ConfigureAwait(false);
+                await (blockers is [var upgrade] && LockMode.MustYield(own, upgrade)
+                    ? SendAsync(Rewrite(own, wanted, Compare.Unchanged(upgrade)), cancellationToken)
+                    : WaitForChangeAsync(blockers, listed.Header.Revision, cancellationToken)).ConfigureAwait(false);
+            }
+            catch (QuorateException error) when (Outage.IsTransient(error)
+                || error.Reason is QuorateErrorReason.Compacted or QuorateErrorReason.OutcomeUnknown)
+            {
+                await Task.Delay(Outage.RetryDelay, cancellationToken).ConfigureAwait(false);
+            }
+        }
+    }
+
+    /// <summary>Waits until the key is deleted, which lease renewals report late or not at all.</summary>
+    public async Task WaitForDeletionAsync(CancellationToken cancellationToken)
+    {
+        for (var isFirst = true; ; isFirst = false)
+        {
+            try
+            {
+                var read = isFirst ? null : await kv.GetAsync(Key, null, cancellationToken).ConfigureAwait(false);
+                if (read is null || read.First?.CreateRevision == Fence)
+                {
+                    await WatchAsync(Key, read?.Header.Revision ?? Fence, ignoresPuts: true, cancellationToken)
+                        .AnyAsync(cancellationToken).ConfigureAwait(false);
+                }
+
+                _mayExist = false;
+                return;
+            }
+            catch (QuorateException)
+            {
+                // During an outage, the lease decides whether the key is lost.
+                await Task.Delay(isFirst ? TimeSpan.Zero : RecheckDelay, cancellationToken).ConfigureAwait(false);
+            }
+        }
+    }
+
+    /// <summary>Changes the key's value, if the key still exists.</summary>
+    public async Task<Answer> ProclaimAsync(Bytes value, CancellationToken cancellationToken)
+    {
+        var answer = await kv.TxnAsync(new Txn { If = [Exists], Then = [Put(value)] }, cancellationToken)
+            .ConfigureAwait(false);
+        return answer.Succeeded ? answer : throw target.NotHeld();
+    }
+
+    /// <summary>Changes the mode. Each attempt is conditional, so a delayed one cannot undo a later change.</summary>
+    public async Task RewriteAsync(LockMode wanted, CancellationToken cancellationToken)
+    {
+        Txn rewrite;
+        do
+        {
+            var read = await kv.GetAsync(Key, null, cancellationToken).ConfigureAwait(false);
+            rewrite = Rewrite(FindOwn(read), wanted);
+        }
+        while (!(await SendAsync(rewrite, cancellationToken).ConfigureAwait(false)).Succeeded);
+    }
+
+    /// <summary>
+    /// Deletes the key, also if its put was not confirmed. Once one call has returned, no concurrent or delayed call
+    /// can delete a new key with the same name.
+    /// </summary>
+    public async Task DeleteAsync(CancellationToken cancellationToken)
+    {
+        await _joining.WaitAsync(cancellationToken).ConfigureAwait(false);
+        var fence = _mayExist && Fence == 0
+            ? (await kv.GetAsync(Key, null, cancellationToken).ConfigureAwait(false)).First?.CreateRevision
+            : Fence;
+        if (_mayExist && fence is { } created)
+        {
+            var isSame = new Compare.CreateRevision(Key, CompareResult.Equal, created);
+            await SendAsync(new Txn { If = [isSame], Then = [new Op.Delete(Key)] }, cancellationToken)
+                .ConfigureAwait(false);
+        }
+
+        _mayExist = false;
+    }
+
+    private async Task ReportHolderAsync(Action<KeyValue>? onWaiting, CancellationToken cancellationToken)
+    {
+        if (onWaiting is not null
+            && await kv.GetAsync(target.Keys, LockTarget.Oldest, cancellationToken).ConfigureAwait(false)
+                is { First: { } holder }
+            && holder.Key != Key)
+        {
+            // A callback that blocks must not prevent cancellation.
+            await Task.Run(() => onWaiting(holder), cancellationToken).WaitAsync(cancellationToken)
+                .ConfigureAwait(false);
+        }
+    }
+
+    private async Task WaitForChangeAsync(List<KeyValue> blockers, long after, CancellationToken cancellationToken)
+    {
+        var keys = blockers.Select(static blocker => blocker.Key).ToHashSet();
+        var range = blockers is [var only] ? only.Key : target.Keys;
+        await WatchAsync(range, after, ignoresPuts: !target.Mode.ReadsValues, cancellationToken)
+            .AnyAsync(answer => answer.Events.Any(change => keys.Contains(change.Key)), cancellationToken)
+            .ConfigureAwait(false);
+    }
+
+    private IAsyncEnumerable<WatchAnswer> WatchAsync(
+        KeyRange keys, long after, bool ignoresPuts, CancellationToken cancellationToken) => watch.WatchAsync(
+        keys,
+        new WatchOptions { StartRevision = after + 1, IgnorePuts = ignoresPuts, DetectsRollback = true },
+        cancellationToken);
+
+    private Task<GetAnswer> ListAsync(CancellationToken cancellationToken) =>
+        kv.GetAsync(target.Keys, target.Listing(Fence), cancellationToken);
+
+    // These transactions make their own conditions false, so they can be resent even to a server without request IDs.
+    private Task<TxnAnswer> SendAsync(Txn txn, CancellationToken cancellationToken) => kv is KvClient own
+        ? own.TxnAsync(txn, isHarmlessTwice: true, cancellationToken)
+        : kv.TxnAsync(txn, cancellationToken);
+
+    private (KeyValue Own, List<KeyValue> Blockers) Inspect(GetAnswer listed, LockMode wanted)
+    {
+        var own = FindOwn(listed);
+        return (own, (target with { Mode = wanted }).FindBlockers(listed, own));
+    }
+
+    private KeyValue FindOwn(GetAnswer read) =>
+        read.KeyValues.FirstOrDefault(key => key.Key == Key && key.CreateRevision == Fence) ?? throw target.NotHeld();
+
+    private Txn Rewrite(KeyValue own, LockMode wanted, params Compare[] conditions) =>
+        new() { If = [Compare.Unchanged(own), .. conditions], Then = [Put(wanted.Value)] };
+
+    private Op.Put Put(Bytes value) => new(Key, value, new PutOptions { Lease = lease });
+}

@@ -1,0 +1,109 @@
+using System.Diagnostics;
+using System.Threading.Channels;
+using Microsoft.Extensions.Logging;
+
+namespace Quorate.Extensions.Configuration;
+
+/// <summary>Reports a provider's failures to the log, the application's callback and the health check.</summary>
+internal sealed class FailureReporter
+{
+    private const int PendingMax = 16;
+
+    private readonly string _prefix;
+    private readonly Action<QuorateLoadExceptionContext>? _callback;
+    private readonly Lock _gate = new();
+    private readonly SortedDictionary<LoadStep, string> _causes = [];
+    private readonly Channel<Exception> _pending = Channel.CreateBounded<Exception>(
+        new BoundedChannelOptions(PendingMax) { FullMode = BoundedChannelFullMode.DropOldest });
+
+    private ILogger? _logger;
+
+    public FailureReporter(string prefix, Action<QuorateLoadExceptionContext>? callback)
+    {
+        (_prefix, _callback) = (prefix, callback);
+        _ = NotifyPendingAsync();
+    }
+
+    /// <summary>Describes the failures that have not been resolved, or is null if there are none.</summary>
+    public string? Description { get; private set; }
+
+    /// <summary>Starts to log, beginning with the failures that happened before logging was available.</summary>
+    public void UseLogging(ILoggerFactory? loggers)
+    {
+        lock (_gate)
+        {
+            _logger = loggers?.CreateLogger("Quorate.Configuration");
+            _causes.Values.ToList().ForEach(Warn);
+        }
+    }
+
+    /// <summary>Records a step's failure, or its success if the error is null. Only changes are logged.</summary>
+    public void Record(LoadStep step, Exception? error)
+    {
+        lock (_gate)
+        {
+            if (error is null && _causes.Remove(step) && _causes.Count == 0)
+            {
+                _logger?.ConfigurationRecovered(_prefix);
+            }
+            else if (error is not null && _causes.GetValueOrDefault(step) != error.Message)
+            {
+                Warn(_causes[step] = error.Message);
+            }
+
+            Description = _causes.Count == 0 ? null : Describe(string.Join("; ", _causes.Values));
+        }
+    }
+
+    /// <summary>Records a result, and runs the callback in the background so that it cannot block updates.</summary>
+    public void Update(LoadStep step, Exception? error)
+    {
+        Record(step, error);
+        if (error is not null)
+        {
+            _pending.Writer.TryWrite(error);
+        }
+    }
+
+    /// <summary>Runs the callback, and returns whether the application wants to start despite the error.</summary>
+    public bool IsIgnored(Exception error)
+    {
+        var context = new QuorateLoadExceptionContext(error);
+        _callback?.Invoke(context);
+        return context.Ignore;
+    }
+
+    /// <summary>Runs the callback for an error that is never thrown.</summary>
+    public void Notify(Exception error)
+    {
+        try
+        {
+            IsIgnored(error);
+        }
+        catch (Exception fromCallback)
+        {
+            _logger?.LoadCallbackFailed(fromCallback, _prefix);
+        }
+    }
+
+    // Only the channel references this loop, so it is collected with the provider.
+    private async Task NotifyPendingAsync()
+    {
+        await foreach (var error in _pending.Reader.ReadAllAsync().ConfigureAwait(false))
+        {
+            Notify(error);
+        }
+    }
+
+    private string Describe(string cause) => $"The configuration under '{_prefix}' may be stale: {cause}";
+
+    private void Warn(string cause)
+    {
+        if (_logger is null)
+        {
+            Trace.TraceWarning(Describe(cause));
+        }
+
+        _logger?.ConfigurationFailed(_prefix, cause);
+    }
+}

@@ -1,0 +1,56 @@
+using System.Diagnostics;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+using Quorate.Client;
+
+namespace Quorate.Extensions.Configuration;
+
+/// <summary>Finds the logging of the host that uses a configuration provider.</summary>
+/// <remarks>
+/// A provider is created before the service container and has no access to it. Every host builder publishes its host
+/// in a diagnostic event, so failures are logged without a second registration that an application could forget.
+/// </remarks>
+internal sealed class HostObserver
+    : IObserver<DiagnosticListener>, IObserver<KeyValuePair<string, object?>>, IDisposable
+{
+    private readonly IConfigurationStatus _provider;
+    private readonly Action<ILoggerFactory?> _onBuilt;
+    private readonly IDisposable _subscription;
+
+    public HostObserver(IConfigurationStatus provider, Action<ILoggerFactory?> onBuilt)
+    {
+        (_provider, _onBuilt) = (provider, onBuilt);
+        _subscription = DiagnosticListener.AllListeners.Subscribe(this);
+    }
+
+    public void OnNext(DiagnosticListener value)
+    {
+        if (value.Name == "Microsoft.Extensions.Hosting")
+        {
+            // The builder disposes its listener, which ends this subscription.
+            value.Subscribe(this, static name => name == "HostBuilt");
+        }
+    }
+
+    public void OnNext(KeyValuePair<string, object?> value)
+    {
+        if (value.Value is IHost { Services: var services }
+            && IConfigurationStatus.FindAll(services.GetService<IConfiguration>()).Contains(_provider))
+        {
+            _onBuilt(services.GetService<ILoggerFactory>());
+            Dispose();
+        }
+    }
+
+    public void OnCompleted()
+    {
+    }
+
+    public void OnError(Exception error)
+    {
+    }
+
+    public void Dispose() => _subscription.Dispose();
+}
