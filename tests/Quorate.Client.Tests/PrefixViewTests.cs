@@ -88,6 +88,28 @@ public sealed class PrefixViewTests(OneNode node) : IClassFixture<OneNode>, IDis
     }
 
     [Fact]
+    public async Task View_reloads_after_a_restore_that_keeps_the_cluster_id_and_has_passed_its_revision()
+    {
+        var (url, originals) = (CalmNodes.NewPeerUrl(), new CalmNodes());
+        var original = await originals.StartAsync("n1", url, [new("n1", [url])]);
+        _proxy.Reconnect(original.Endpoint);
+        await using var client = new QuorateClient(SecureNode.Patient(_proxy.Endpoint));
+        await using var view = await client.OpenViewAsync("same/");
+        var before = (await original.Client.Kv.PutAsync("same/key", "lost")).Header;
+        await view.WaitForRevisionAsync(before.Revision, _limit.Token);
+        await originals.DisposeAsync();
+        await using var nodes = new CalmNodes();
+        var restored = await nodes.StartAsync("n1", url, [new("n1", [url])]);
+        await restored.Client.Kv.PutAsync("same/key", "restored");
+        var after = (await restored.Client.Kv.PutAsync("other", "1")).Header;
+
+        _proxy.Reconnect(restored.Endpoint);
+
+        Assert.Equal((before.ClusterId, before.Revision + 1), (after.ClusterId, after.Revision));
+        Assert.Equal("restored", (await view.WaitForRevisionAsync(after.Revision, _limit.Token)).GetString("same/key"));
+    }
+
+    [Fact]
     public async Task Disposing_the_client_ends_readers_and_waiters()
     {
         var client = new QuorateClient(SecureNode.Patient(_proxy.Endpoint));

@@ -8,6 +8,9 @@ namespace Quorate.Extensions.Tests.Integrations;
 
 public sealed class CacheTests : IClassFixture<OneNode>
 {
+    private static readonly DistributedCacheEntryOptions Sliding =
+        new() { SlidingExpiration = TimeSpan.FromSeconds(1000) };
+
     private readonly OneNode _node;
     private readonly Clock _clock = new();
     private readonly string _prefix = $"{Guid.NewGuid():N}/";
@@ -16,7 +19,7 @@ public sealed class CacheTests : IClassFixture<OneNode>
     public CacheTests(OneNode node)
     {
         _node = node;
-        _cache = Services(node.Client).BuildServiceProvider().GetRequiredService<IBufferDistributedCache>();
+        _cache = NewCache();
     }
 
     [Fact]
@@ -111,6 +114,77 @@ public sealed class CacheTests : IClassFixture<OneNode>
         Assert.Equal(2, (await StoredAsync("k")).Version);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Concurrent_reads_extend_a_large_entry_once_without_writing_its_value(bool isFromOlderVersion)
+    {
+        var value = new string('v', 200_000);
+        await (isFromOlderVersion ? PutAsOlderVersionAsync("k", value) : _cache.SetStringAsync("k", value, Sliding));
+        IDistributedCache[] instances = [_cache, NewCache()];
+
+        for (var round = 1; round <= 3; round++)
+        {
+            _clock.Now += TimeSpan.FromSeconds(900);
+            var reads = await Task.WhenAll(Enumerable.Range(0, 20).Select(i => instances[i % 2].GetStringAsync("k")));
+            Assert.All(reads, read => Assert.Equal(value, read));
+        }
+
+        var keys = (await _node.Client.Kv.GetAsync(KeyRange.Prefix(_prefix))).KeyValues;
+        Assert.Equal(isFromOlderVersion ? [2, 3] : [1L, 4], keys.Select(static key => key.Version));
+        Assert.Null(await ReadAfterAsync(1000));
+    }
+
+    [Fact]
+    public async Task A_read_renews_the_lease_of_a_large_entry_and_an_overwrite_revokes_it()
+    {
+        var (value, leases) = (new string('v', 1000), _node.Client.Lease);
+        await _cache.SetStringAsync("k", value, Sliding);
+        var lease = (await StoredAsync("k")).Lease;
+        var later = await leases.GrantAsync((await leases.GetAsync(lease)).Granted);
+
+        // Without a renewal, the entry's lease could never have more time left than one that was granted later.
+        await Wait.UntilAsync(async () => await ReadAfterAsync(900) == value
+            && (await leases.GetAsync(later.Id)).Remaining < (await leases.GetAsync(lease)).Remaining);
+        await _cache.SetStringAsync("k", value, Sliding);
+
+        await Wait.UntilAsync(async () => !(await leases.ListAsync()).Ids.Contains(lease));
+        Assert.Equal(value, await ReadAfterAsync(1));
+        await _cache.RemoveAsync("k");
+        Assert.Equal(0, await _node.CountAsync(_prefix));
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    public async Task Random_writes_that_race_with_sliding_reads_match_a_model(int seed)
+    {
+        var (random, other) = (new Random(seed), NewCache());
+        var (expected, idleSeconds) = ((string?)null, 0);
+        for (var step = 0; step < 150; step++)
+        {
+            var seconds = 100 * random.Next(1, 8);
+            _clock.Now += TimeSpan.FromSeconds(seconds);
+            expected = (idleSeconds += seconds) < 1000 ? expected : null;
+            var (action, value) = (random.Next(10), $"{step}".PadRight(random.Next(3) * 500));
+            if (action < 4)
+            {
+                await Task.WhenAll(other.RefreshAsync("k"), action switch
+                {
+                    0 => _cache.RemoveAsync("k"),
+                    1 => PutAsOlderVersionAsync("k", value),
+                    _ => _cache.SetStringAsync("k", value, Sliding),
+                });
+                (expected, idleSeconds) = (action == 0 ? null : value, 0);
+            }
+            else if (action < 8)
+            {
+                Assert.Equal(expected, await other.GetStringAsync("k"));
+                idleSeconds = 0;
+            }
+        }
+    }
+
     [Fact]
     public async Task Entries_share_leases_that_outlive_them_and_a_revoked_lease_is_replaced()
     {
@@ -172,6 +246,20 @@ public sealed class CacheTests : IClassFixture<OneNode>
         .AddKeyedSingleton("cache", client)
         .AddSingleton<TimeProvider>(_clock)
         .AddQuorateDistributedCache(options => (options.Prefix, options.ClientKey) = (_prefix, "cache"));
+
+    private IBufferDistributedCache NewCache() =>
+        Services(_node.Client).BuildServiceProvider().GetRequiredService<IBufferDistributedCache>();
+
+    // One key without an expiry key, written from the format's description.
+    private async Task PutAsOlderVersionAsync(string key, string value)
+    {
+        var (bytes, window) = (new MemoryStream(), Sliding.SlidingExpiration!.Value);
+        using var writer = new BinaryWriter(bytes);
+        writer.Write("QCE1"u8);
+        Array.ForEach([(_clock.Now + window).UtcTicks, long.MaxValue, window.Ticks], ticks => writer.Write(ticks));
+        writer.Write(value.AsSpan());
+        await _node.Client.Kv.PutAsync(_prefix + key, bytes.ToArray(), new() { TimeToLive = window });
+    }
 
     private async Task<KeyValue> StoredAsync(string key) => (await _node.Client.Kv.GetAsync(_prefix + key)).First!;
 

@@ -1,0 +1,42 @@
+using System.Text;
+using Microsoft.Extensions.Configuration;
+using Quorate.Extensions.Configuration;
+
+namespace Quorate.Extensions.Tests.Configuration;
+
+/// <summary>Compares the JSON parser with the framework's provider for appsettings.json.</summary>
+public sealed class JsonValueTests
+{
+    [Theory]
+    [InlineData("""{"List": [], "Object": {}, "Null": null, "Empty": ""}""")]
+    [InlineData("""{"On": true, "Rate": 1.50e3, "A:B": "\u00e4", "": {"": 1}}""")]
+    [InlineData("""/* comment */ [[], {}, [1, null,], {"A": [2]}]""")]
+    [InlineData("""{"A": {"X": 1}, "a": {"Y": 2}}""")]
+    [InlineData("[]")]
+    [InlineData("{}")]
+    [InlineData("null")]
+    [InlineData("\"quoted\\n\"")]
+    public void A_value_gives_the_same_settings_as_in_a_file(string json)
+    {
+        var parsed = new ConfigurationBuilder().AddInMemoryCollection(ConfigurationValueParsers.Json("Key", json));
+
+        Assert.Equal(ReadAsFile(json).AsEnumerable(), parsed.Build().AsEnumerable());
+    }
+
+    [Theory]
+    [InlineData("""{"Port": 1, "port": 2}""")]
+    [InlineData("""{"A:B": 1, "A": {"B": 2}}""")]
+    [InlineData("// comment\n{\"Port\": ")]
+    public void A_value_that_is_invalid_in_a_file_is_rejected(string json) => Assert.Throws(
+        Record.Exception(() => ReadAsFile(json)).GetType(), () => ConfigurationValueParsers.Json("Key", json));
+
+    [Theory]
+    [InlineData("//host/share")]
+    [InlineData("/*.txt")]
+    [InlineData("\"Shop\" <shop@example.com>")]
+    public void Other_text_is_kept(string text) =>
+        Assert.Equal(text, Assert.Single(ConfigurationValueParsers.Json("Key", text)).Value);
+
+    private static IConfigurationRoot ReadAsFile(string json) => new ConfigurationBuilder()
+        .AddJsonStream(new MemoryStream(Encoding.UTF8.GetBytes($"{{\"Key\": {json}}}"))).Build();
+}

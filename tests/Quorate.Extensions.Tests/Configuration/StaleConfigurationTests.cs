@@ -1,0 +1,97 @@
+using System.Collections.Concurrent;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+using Quorate.Client;
+using Quorate.Extensions.Configuration;
+using Quorate.Extensions.Tests.Integrations;
+using Quorate.Extensions.Tests.Testing;
+
+namespace Quorate.Extensions.Tests.Configuration;
+
+/// <summary>Each failure reaches the host's log, the callback and the health check.</summary>
+public sealed class StaleConfigurationTests(OneNode node) : IClassFixture<OneNode>
+{
+    private readonly string _prefix = $"{Guid.NewGuid():N}/";
+    private readonly LogLines _log = new();
+    private readonly ConcurrentQueue<Exception> _errors = new();
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task An_outage_is_reported_until_it_ends(bool isAtStartup)
+    {
+        var down = FreePorts.TakeAddress().ToString();
+        using var proxy = new FreezingProxy(isAtStartup ? down : node.Cluster.ConnectionString);
+        using var host = Build(source =>
+            (source.ConnectionString, source.Optional) = ($"{proxy.Endpoint};LeaderTimeout=0s", true));
+
+        proxy.Reconnect(down);
+        await AssertReportedAsync(host, HealthStatus.Unhealthy);
+        await node.Client.Kv.PutAsync(_prefix + "A", "new");
+        proxy.Reconnect(node.Cluster.ConnectionString);
+
+        await AssertRecoveredAsync(host);
+    }
+
+    [Fact]
+    public async Task An_invalid_value_is_reported_until_it_is_fixed()
+    {
+        using var host = Build(source => source.Client = node.Client);
+
+        await node.Client.Kv.PutAsync(_prefix + "A", new byte[] { 0xff });
+        await AssertReportedAsync(host, HealthStatus.Degraded);
+        await node.Client.Kv.PutAsync(_prefix + "A", "new");
+
+        await AssertRecoveredAsync(host);
+    }
+
+    [Fact]
+    public async Task A_disposed_client_is_reported()
+    {
+        var client = node.Cluster.CreateClient();
+        using var host = Build(source => source.Client = client, node.Client);
+
+        await client.DisposeAsync();
+
+        await AssertReportedAsync(host, HealthStatus.Degraded);
+    }
+
+    private static Task<HealthReport> CheckAsync(IHost host) =>
+        host.Services.GetRequiredService<HealthCheckService>().CheckHealthAsync();
+
+    private IHost Build(Action<QuorateConfigurationSource> configure, IQuorateClient? registered = null)
+    {
+        var builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Configuration.AddQuorate(
+            _prefix, configure + (source => source.OnLoadException = context => _errors.Enqueue(context.Exception)));
+        builder.Logging.AddProvider(_log);
+        builder.Services.AddHealthChecks().AddQuorate();
+        if (registered is not null)
+        {
+            builder.Services.AddSingleton(registered);
+        }
+
+        return builder.Build();
+    }
+
+    private async Task AssertReportedAsync(IHost host, HealthStatus status)
+    {
+        var message = $"The configuration under '{_prefix}' may be stale";
+        await Wait.UntilAsync(() => !_errors.IsEmpty);
+
+        Assert.Contains(_log.All, line => line.StartsWith($"Warning: {message}", StringComparison.Ordinal));
+        var health = (await CheckAsync(host)).Entries["quorate"];
+        Assert.Equal(status, health.Status);
+        Assert.Contains(message, health.Description);
+    }
+
+    private async Task AssertRecoveredAsync(IHost host)
+    {
+        await Wait.UntilAsync(() => host.Services.GetRequiredService<IConfiguration>()["A"] == "new");
+        await Wait.UntilAsync(async () => (await CheckAsync(host)).Status == HealthStatus.Healthy);
+        Assert.Contains($"Information: The configuration under '{_prefix}' is up to date again.", _log.All);
+    }
+}

@@ -1,0 +1,55 @@
+using Grpc.Core;
+using Grpc.Core.Interceptors;
+using Grpc.Net.Client;
+using Quorate.Client;
+
+namespace Quorate.Extensions.Tests.Integrations;
+
+/// <summary>A client whose next response to a method is held back after the server has handled the request.</summary>
+internal sealed class HeldResponses : Interceptor, IAsyncDisposable
+{
+    private readonly GrpcChannel _channel;
+    private readonly TaskCompletionSource _held = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource _released = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly string _method;
+
+    public HeldResponses(SharedCluster node, string method)
+    {
+        _method = method;
+        _channel = GrpcChannel.ForAddress(
+            node.Cluster.Nodes[0].Url, new() { HttpHandler = new SocketsHttpHandler { UseProxy = false } });
+        Client = new QuorateClient(_channel.Intercept(this), new() { CallTimeout = Wait.Limit });
+    }
+
+    public QuorateClient Client { get; }
+
+    public Task Held => _held.Task.WaitAsync(Wait.Limit);
+
+    public void Release() => _released.TrySetResult();
+
+    public async ValueTask DisposeAsync()
+    {
+        Release();
+        await Client.DisposeAsync();
+        _channel.Dispose();
+    }
+
+    public override AsyncUnaryCall<TResponse> AsyncUnaryCall<TRequest, TResponse>(
+        TRequest request, ClientInterceptorContext<TRequest, TResponse> context,
+        AsyncUnaryCallContinuation<TRequest, TResponse> continuation)
+    {
+        var call = continuation(request, context);
+        return new(HoldAsync(), call.ResponseHeadersAsync, call.GetStatus, call.GetTrailers, call.Dispose);
+
+        async Task<TResponse> HoldAsync()
+        {
+            var response = await call;
+            if (context.Method.Name == _method && _held.TrySetResult())
+            {
+                await _released.Task.WaitAsync(context.Options.CancellationToken);
+            }
+
+            return response;
+        }
+    }
+}

@@ -1,0 +1,76 @@
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Quorate.Client;
+using Quorate.DistributedLock;
+
+namespace Quorate.Extensions.Tests.Integrations;
+
+/// <summary>
+/// The entry point of this assembly, which <see cref="StarvedPoolTests"/> runs. It acquires one of each kind of lock,
+/// blocks its whole thread pool, and then reports the state of each token that is named on standard input.
+/// </summary>
+internal static class StarvedProcess
+{
+    private const int LeaseSeconds = 10;
+
+    public static void Main(string[] args)
+    {
+        var (tokens, handle) = AcquireAsync(new QuorateClient(args[0])).GetAwaiter().GetResult();
+        ThreadPool.GetMinThreads(out var workers, out _);
+        workers = Math.Max(workers, Environment.ProcessorCount);
+        Assert.True(ThreadPool.SetMaxThreads(workers, workers));
+        for (var item = 0; item < workers + 200; item++)
+        {
+            ThreadPool.QueueUserWorkItem(static _ => Block());
+        }
+
+        Console.WriteLine($"holding {tokens.Values.Count(static token => !token.IsCancellationRequested)}");
+        while (Console.ReadLine() is { } name)
+        {
+            Console.WriteLine($"{name} {(tokens[name].IsCancellationRequested ? "canceled" : "running")}");
+        }
+
+        GC.KeepAlive(handle);
+    }
+
+    private static async Task<(Dictionary<string, CancellationToken>, object)> AcquireAsync(QuorateClient client)
+    {
+        var (jobs, plain, ttl) = (new Jobs(), new PlainService(), TimeSpan.FromSeconds(LeaseSeconds));
+        await App.StartAsync(client, services =>
+        {
+            jobs.Add(services, "job", "starved", LeaseSeconds);
+            services.AddLeaderElectedHostedService("service", _ => plain, options => options.LeaseDuration = ttl);
+        });
+        var run = await jobs.RunAsync(1);
+        await plain.Started.Task;
+        var lease = await client.Lease.KeepNewAsync(ttl);
+        var held = await client.Lock.AcquireAsync("lock", new() { TimeToLive = ttl });
+        var leader = await client.Election.CampaignAsync("election", "starved", new() { Lease = lease });
+        var handle = await new QuorateDistributedLock("handle", client, new() { LeaseDuration = ttl }).AcquireAsync();
+
+        // Callbacks on one token must not delay the tokens that depend on it.
+        lease.Lost.Register(Block);
+        run.Context.Lost.Register(Block);
+        return (new()
+        {
+            ["job"] = run.Token,
+            ["service"] = plain.Stopped.Token,
+            ["lock"] = CancellationTokenSource.CreateLinkedTokenSource(held.Lost).Token,
+            ["election"] = leader.Lost,
+            ["handle"] = CancellationTokenSource.CreateLinkedTokenSource(handle.HandleLostToken).Token,
+        }, handle);
+    }
+
+    private static void Block() => new ManualResetEventSlim().Wait();
+
+    private sealed class PlainService : IHostedService
+    {
+        public TaskCompletionSource Started { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public CancellationTokenSource Stopped { get; } = new();
+
+        public Task StartAsync(CancellationToken cancellationToken) => Task.FromResult(Started.TrySetResult());
+
+        public Task StopAsync(CancellationToken cancellationToken) => Stopped.CancelAsync();
+    }
+}
