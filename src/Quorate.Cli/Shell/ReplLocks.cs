@@ -67,5 +67,5 @@ internal sealed class ReplLocks(ClientCall call, ByteNotation notation, ReplNoti
     }
 
     private string WasLost(Bytes name) =>
-        $"the lock {notation.WordOf(name)} was lost with its lease; another client may hold it";
+        $"the lock {notation.WordOf(name)} was lost with its lease or key; another client may hold it";
 }

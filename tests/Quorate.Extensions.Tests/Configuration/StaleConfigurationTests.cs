@@ -27,6 +27,8 @@ public sealed class StaleConfigurationTests(OneNode node) : IClassFixture<OneNod
         using var proxy = new FreezingProxy(isAtStartup ? down : node.Cluster.ConnectionString);
         using var host = Build(source =>
             (source.ConnectionString, source.Optional) = ($"{proxy.Endpoint};LeaderTimeout=0s", true));
+        await node.Client.Kv.PutAsync(_prefix + "A", "watched");
+        await Wait.UntilAsync(() => isAtStartup || host.Services.GetRequiredService<IConfiguration>()["A"] is not null);
 
         proxy.Reconnect(down);
         await AssertReportedAsync(host, HealthStatus.Unhealthy);

@@ -52,7 +52,8 @@ internal sealed class Holder(ClientCall call, string name, Interruption interrup
         if (hold.Lost.IsCancellationRequested && !interruption.HasCome)
         {
             throw new CommandException(
-                $"lost {GoText.Quote(hold.Name.Span)}: its lease expired or was revoked; another client may hold it");
+                $"lost {GoText.Quote(hold.Name.Span)}: its lease expired or was revoked, or its key was deleted; "
+                + "another client may hold it");
         }
     }
 
