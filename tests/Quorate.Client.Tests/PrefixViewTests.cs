@@ -1,3 +1,6 @@
+using Grpc.Core;
+using Grpc.Core.Interceptors;
+using Grpc.Net.Client;
 using Quorate.Client.Tests.Nodes;
 using Quorate.Client.Tests.Security;
 
@@ -90,22 +93,23 @@ public sealed class PrefixViewTests(OneNode node) : IClassFixture<OneNode>, IDis
     [Fact]
     public async Task View_reloads_after_a_restore_that_keeps_the_cluster_id_and_has_passed_its_revision()
     {
-        var (url, originals) = (CalmNodes.NewPeerUrl(), new CalmNodes());
-        var original = await originals.StartAsync("n1", url, [new("n1", [url])]);
+        await using var originals = new CalmNodes();
+        var original = await originals.StartFirstAsync();
         _proxy.Reconnect(original.Endpoint);
-        await using var client = new QuorateClient(SecureNode.Patient(_proxy.Endpoint));
+        using var channel = GrpcChannel.ForAddress(
+            $"http://{_proxy.Endpoint}", new() { HttpHandler = new SocketsHttpHandler { UseProxy = false } });
+        await using var client = new QuorateClient(channel.Intercept(new SameClusterId()));
         await using var view = await client.OpenViewAsync("same/");
         var before = (await original.Client.Kv.PutAsync("same/key", "lost")).Header;
         await view.WaitForRevisionAsync(before.Revision, _limit.Token);
-        await originals.DisposeAsync();
         await using var nodes = new CalmNodes();
-        var restored = await nodes.StartAsync("n1", url, [new("n1", [url])]);
+        var restored = await nodes.StartFirstAsync();
         await restored.Client.Kv.PutAsync("same/key", "restored");
         var after = (await restored.Client.Kv.PutAsync("other", "1")).Header;
 
         _proxy.Reconnect(restored.Endpoint);
 
-        Assert.Equal((before.ClusterId, before.Revision + 1), (after.ClusterId, after.Revision));
+        Assert.Equal(before.Revision + 1, after.Revision);
         Assert.Equal("restored", (await view.WaitForRevisionAsync(after.Revision, _limit.Token)).GetString("same/key"));
     }
 
@@ -121,5 +125,25 @@ public sealed class PrefixViewTests(OneNode node) : IClassFixture<OneNode>, IDis
 
         Assert.Equal(1, await reading);
         await Assert.ThrowsAsync<ObjectDisposedException>(() => waiting);
+    }
+
+    // A single node gets a random cluster ID, whereas a larger cluster derives it from its members and token.
+    private sealed class SameClusterId : Interceptor
+    {
+        public override AsyncDuplexStreamingCall<TRequest, TResponse> AsyncDuplexStreamingCall<TRequest, TResponse>(
+            ClientInterceptorContext<TRequest, TResponse> context,
+            AsyncDuplexStreamingCallContinuation<TRequest, TResponse> continuation)
+        {
+            var method = context.Method;
+            var responses = Marshallers.Create(method.ResponseMarshaller.ContextualSerializer, bytes =>
+            {
+                var response = method.ResponseMarshaller.ContextualDeserializer(bytes);
+                (response as Protocol.WatchResponse)?.Header.ClusterId = 1;
+                return response;
+            });
+            var changed = new Method<TRequest, TResponse>(
+                method.Type, method.ServiceName, method.Name, method.RequestMarshaller, responses);
+            return continuation(new(changed, context.Host, context.Options));
+        }
     }
 }
