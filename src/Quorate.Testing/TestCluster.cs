@@ -1,5 +1,6 @@
 using Quorate.Client;
 using Quorate.Raft;
+using Quorate.Server;
 
 namespace Quorate.Testing;
 
@@ -17,9 +18,11 @@ public sealed class TestCluster : IAsyncDisposable
     private readonly Lazy<QuorateClient> _client;
     private bool _isDisposed;
 
-    private TestCluster(TestClusterOptions options)
+    /// <summary>Creates an empty cluster, for tests that configure each node with <see cref="AddNode"/>.</summary>
+    /// <param name="options">The cluster options, or <see langword="null"/> for the defaults.</param>
+    public TestCluster(TestClusterOptions? options = null)
     {
-        Options = options;
+        Options = options ?? new TestClusterOptions();
         Nodes = _nodes.AsReadOnly();
         _client = new(() => CreateClient());
     }
@@ -40,6 +43,9 @@ public sealed class TestCluster : IAsyncDisposable
 
     internal TestNetwork Network { get; } = new();
 
+    /// <summary>The nodes that existed when the first one started.</summary>
+    internal TestNode[] InitialNodes => field ??= [.. _nodes];
+
     internal string Token { get; } = Guid.NewGuid().ToString("N");
 
     /// <summary>Starts a cluster, and waits until every node serves linearizable reads.</summary>
@@ -51,17 +57,15 @@ public sealed class TestCluster : IAsyncDisposable
         int nodes = 1, TestClusterOptions? options = null, CancellationToken cancellationToken = default)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(nodes, 1);
-        var cluster = new TestCluster(options ?? new TestClusterOptions());
+        var cluster = new TestCluster(options);
         try
         {
             for (var number = 1; number <= nodes; number++)
             {
-                cluster._nodes.Add(new TestNode(cluster, $"n{number}"));
+                cluster.AddNode();
             }
 
-            await Task.WhenAll(cluster._nodes.Select(node => node.StartAsync(cancellationToken))).ConfigureAwait(false);
-            await cluster.WaitAsync("The nodes were not ready", cluster.WaitUntilReadyAsync, cancellationToken)
-                .ConfigureAwait(false);
+            await cluster.StartNodesAsync(cancellationToken).ConfigureAwait(false);
             return cluster;
         }
         catch
@@ -69,6 +73,30 @@ public sealed class TestCluster : IAsyncDisposable
             await cluster.DisposeAsync().ConfigureAwait(false);
             throw;
         }
+    }
+
+    /// <summary>
+    /// Adds a stopped node. The nodes that are added before the first one starts are the initial members. A node that
+    /// is added later starts unconfigured, and waits for a client to add its <see cref="TestNode.PeerUrl"/>.
+    /// </summary>
+    /// <param name="configure">
+    /// A callback that changes the node's options each time it starts. It runs last, so it can also replace the URLs
+    /// and the storage.
+    /// </param>
+    public TestNode AddNode(Action<EmbeddedNodeOptions>? configure = null)
+    {
+        ObjectDisposedException.ThrowIf(_isDisposed, this);
+        _nodes.Add(new TestNode(this, $"n{_nodes.Count + 1}", configure));
+        return _nodes[^1];
+    }
+
+    /// <summary>Starts all stopped nodes, and waits until every node serves linearizable reads.</summary>
+    /// <param name="cancellationToken">A token that cancels startup.</param>
+    /// <exception cref="TimeoutException">The nodes were not ready in time.</exception>
+    public async Task StartNodesAsync(CancellationToken cancellationToken = default)
+    {
+        await Task.WhenAll(_nodes.Select(node => node.StartAsync(cancellationToken))).ConfigureAwait(false);
+        await WaitAsync("The nodes were not ready", WaitUntilReadyAsync, cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>Creates another client that connects to all nodes. The cluster disposes it.</summary>

@@ -10,6 +10,7 @@ namespace Quorate.Testing;
 public sealed class TestNode
 {
     private readonly TestCluster _cluster;
+    private readonly Action<EmbeddedNodeOptions>? _configure;
     private readonly ReservedPort _clientPort = new();
     private readonly ReservedPort _peerPort = new();
     private readonly MemoryFileSystem _files = new();
@@ -18,7 +19,8 @@ public sealed class TestNode
     private volatile QuorateServer? _server;
     private bool _isDisposed;
 
-    internal TestNode(TestCluster cluster, string name) => (_cluster, Name) = (cluster, name);
+    internal TestNode(TestCluster cluster, string name, Action<EmbeddedNodeOptions>? configure) =>
+        (_cluster, Name, _configure) = (cluster, name, configure);
 
     /// <summary>Gets the member name: <c>n1</c>, <c>n2</c> and so on.</summary>
     public string Name { get; }
@@ -32,7 +34,12 @@ public sealed class TestNode
     /// <summary>Gets a value indicating whether the node is running. A partitioned node is still running.</summary>
     public bool IsRunning => _server is { Stopped.IsCompleted: false };
 
-    internal string PeerUrl => _peerPort.Url;
+    /// <summary>Gets the URL at which the other nodes connect to this one.</summary>
+    public string PeerUrl => _peerPort.Url;
+
+    /// <summary>Gets the running server. Each startup creates a new one.</summary>
+    /// <exception cref="InvalidOperationException">The node is stopped.</exception>
+    public QuorateServer Server => _server ?? throw new InvalidOperationException($"Node {Name} is stopped.");
 
     internal Task Ready => _server?.Ready ?? Task.CompletedTask;
 
@@ -101,10 +108,14 @@ public sealed class TestNode
     {
         var node = new EmbeddedNodeOptions { Name = Name };
         _cluster.Options.ConfigureNode?.Invoke(node);
-        (node.Name, node.InMemory, node.Files, node.InitialClusterToken) = (Name, true, _files, _cluster.Token);
+        (node.Name, node.InMemory, node.InitialClusterToken) = (Name, true, _cluster.Token);
         node.ListenClientUrls = node.AdvertiseClientUrls = [_clientPort.Url];
         node.ListenPeerUrls = node.AdvertisePeerUrls = [PeerUrl];
-        node.InitialCluster = [.. _cluster.Nodes.Select(static one => new StartMember(one.Name, [one.PeerUrl]))];
+        var members = _cluster.InitialNodes.Contains(this) ? _cluster.InitialNodes : [];
+        node.InitialCluster = [.. members.Select(static one => new StartMember(one.Name, [one.PeerUrl]))];
+        node.StartsUnconfigured |= members.Length == 0;
+        _configure?.Invoke(node);
+        node.Files = node.InMemory ? _files : null;
         node.WrapTransport = transport => _cluster.Network.Attach(PeerUrl, transport);
         return QuorateServer.StartAsync(
             node.ToServerOptions(_root), node.ToMemberOptions(_root), _cluster.Options.LoggerFactory, meters: null,
