@@ -27,7 +27,7 @@ public sealed class CompletionTests(RealNode node) : IClassFixture<RealNode>
     {
         var many = string.Concat(Enumerable.Range(0, 120).Select(static i => $"put app/many/{i} 1\n"));
         await node.RunWithAsync($"\n{many}put \"app/with blank\" 1\nput \"app/x\\ny\" 1\nput zoo 1\n\n\n", "txn");
-        var at = $"--endpoints {node.Endpoint} --timeout 2m --dial-timeout 2m";
+        var at = $"--endpoints {node.Endpoint}";
 
         Assert.Equal(["app/", "zoo"], await CompleteAsync($"get {at} --prefix "));
         Assert.Equal(["app/many/", "app/with blank"], await CompleteAsync($"{at} del app/"));

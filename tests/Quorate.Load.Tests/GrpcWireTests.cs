@@ -1,36 +1,20 @@
 using System.Text.Json;
-using Microsoft.Extensions.Logging.Abstractions;
-using Quorate.Node;
-using Quorate.Server;
+using Quorate.Testing;
 
 namespace Quorate.Load.Tests;
 
 /// <summary>The frames that the tool writes by hand, at a real node.</summary>
 public sealed class GrpcWireTests : IAsyncLifetime
 {
-    private QuorateServer? _node;
+    private TestCluster _cluster = null!;
 
     public async Task InitializeAsync()
     {
-        string peers = $"http://{FreePorts.TakeAddress()}", clients = $"http://{FreePorts.TakeAddress()}";
-        _node = await QuorateServer.StartAsync(
-            new ServerOptions { ListenClientUrls = [clients], ListenPeerUrls = [peers] },
-            new MemberOptions
-            {
-                Name = "n1",
-                DataDirectory = "nowhere",
-                InMemory = true,
-                InitialCluster = [new StartMember("n1", [peers])],
-                AdvertisePeerUrls = [peers],
-                AdvertiseClientUrls = [clients],
-            },
-            NullLoggerFactory.Instance,
-            meters: null,
-            CancellationToken.None);
+        _cluster = await TestCluster.StartAsync();
         await new LoadRun(Options("put=100"), TextWriter.Null).PrefillAsync(CancellationToken.None);
     }
 
-    public async Task DisposeAsync() => await _node!.DisposeAsync();
+    public async Task DisposeAsync() => await _cluster.DisposeAsync();
 
     [Theory]
     [InlineData(1, 1, 100)]
@@ -106,7 +90,7 @@ public sealed class GrpcWireTests : IAsyncLifetime
 
     private LoadOptions Options(string mix) => new()
     {
-        Endpoints = _node!.ClientUrls,
+        Endpoints = _cluster.Nodes[0].Server.ClientUrls,
         IsGrpc = true,
         Mix = Mix.TryParse(mix, out var shares) ? shares : throw new ArgumentException(mix),
         Keys = 100,

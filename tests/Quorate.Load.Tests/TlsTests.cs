@@ -1,8 +1,6 @@
 using System.Security.Authentication;
 using System.Text.Json.Nodes;
-using Microsoft.Extensions.Logging.Abstractions;
-using Quorate.Node;
-using Quorate.Server;
+using Quorate.Testing;
 
 namespace Quorate.Load.Tests;
 
@@ -14,40 +12,27 @@ public sealed class TlsTests
     {
         using TestCertificates ca = new(), otherCa = new("Other CA");
         var (server, client) = (ca.Node(), ca.Client("not-a-user"));
-        string peers = $"http://{FreePorts.TakeAddress()}", plain = $"http://{FreePorts.TakeAddress()}";
-        var secure = $"https://{FreePorts.TakeAddress()}";
-        await using var node = await QuorateServer.StartAsync(
-            new ServerOptions
+        string plain = $"http://{FreePorts.TakeAddress()}", secure = $"https://{FreePorts.TakeAddress()}";
+        await using var cluster = new TestCluster();
+        cluster.AddNode(node =>
+        {
+            (node.ListenClientUrls, node.AdvertiseClientUrls) = ([plain, secure], [secure]);
+            node.ClientTls = new()
             {
-                ListenClientUrls = [plain, secure],
-                ListenPeerUrls = [peers],
-                ClientTls = new TlsOptions
-                {
-                    CertFile = server.CertFile,
-                    KeyFile = server.KeyFile,
-                    TrustedCaFile = ca.CaFile,
-                    ClientCertAuth = true,
-                },
+                CertFile = server.CertFile,
+                KeyFile = server.KeyFile,
+                TrustedCaFile = ca.CaFile,
+                ClientCertAuth = true,
+            };
 
-                // A JWT is too long for the single length byte of a short HPACK string.
-                Auth = new AuthOptions
-                {
-                    BcryptCost = 4,
-                    Jwt = new JwtOptions { SignMethod = "HS512", PrivateKeyFile = ca.Write("key", new('s', 64)) },
-                },
-            },
-            new MemberOptions
+            // A JWT is too long for the single length byte of a short HPACK string.
+            node.Auth = new()
             {
-                Name = "n1",
-                DataDirectory = "nowhere",
-                InMemory = true,
-                InitialCluster = [new StartMember("n1", [peers])],
-                AdvertisePeerUrls = [peers],
-                AdvertiseClientUrls = [secure],
-            },
-            NullLoggerFactory.Instance,
-            meters: null,
-            CancellationToken.None);
+                BcryptCost = 4,
+                Jwt = new() { SignMethod = "HS512", PrivateKeyFile = ca.Write("key", new('s', 64)) },
+            };
+        });
+        await cluster.StartNodesAsync();
         var options = new LoadOptions
         {
             Endpoints = [secure],

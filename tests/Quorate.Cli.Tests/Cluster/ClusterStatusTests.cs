@@ -195,7 +195,7 @@ public sealed class ClusterStatusTests : IAsyncLifetime
     }
 
     private Task<TestRun> RunAsync(params string[] options) =>
-        TestRun.OfAsync(["status", "--endpoints", _nodes[1].Endpoint, "--timeout", "2m", .. options]);
+        TestRun.OfAsync(["status", "--endpoints", _nodes[1].Endpoint, .. options]);
 
     private string Status(int i) =>
         $$"""

@@ -34,7 +34,7 @@ internal sealed class LiveShell : IAsyncDisposable
             Environment = name => name == "TERM" ? "xterm" : name == variable ? "1" : null,
             ReadKey = () => new TypedKeys($"{_typed.Take()}").Read(),
         };
-        string[] words = ["shell", "--endpoints", node.Endpoint, "--timeout", "2m"];
+        string[] words = ["shell", "--endpoints", node.Endpoint];
         _exit = OnOwnThread(() => QuorateCommand.Run(words, context));
     }
 

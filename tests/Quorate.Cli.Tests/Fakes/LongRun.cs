@@ -36,7 +36,7 @@ internal sealed class LongRun : IDisposable
 
     /// <summary>The same with a standard input.</summary>
     public static LongRun StartWith(RealNode node, string input, params string[] words) =>
-        new(["--endpoints", node.Endpoint, "--wait", "1m", .. words], input);
+        new(["--endpoints", node.Endpoint, .. words], input);
 
     /// <summary>Waits until it has printed this.</summary>
     public Task AwaitAsync(string text) => AwaitAsync(_output, text);

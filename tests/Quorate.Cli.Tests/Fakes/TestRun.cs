@@ -6,23 +6,6 @@ namespace Quorate.Cli.Tests.Fakes;
 /// <summary>What a whole command line did.</summary>
 internal sealed record TestRun(int ExitCode, string Out, string Error)
 {
-    /// <summary>
-    /// Runs a client command that is safe to repeat. A slow machine can cause an election at any time, so this waits
-    /// for a leader and repeats a write whose outcome is unknown.
-    /// </summary>
-    public static async Task<TestRun> WithRetriesAsync(params string[] args)
-    {
-        string[] wait = args.Contains("--wait") ? [] : ["--wait", "1m"];
-        for (var attempt = 1; ; attempt++)
-        {
-            var run = await OfAsync([.. args, .. wait, "--dial-timeout", "30s"]);
-            if (run.ExitCode != ExitCodes.Timeout || attempt == 5)
-            {
-                return run;
-            }
-        }
-    }
-
     /// <summary>Runs a command line.</summary>
     /// <param name="args">The words behind <c>quorate</c>.</param>
     /// <param name="terminal">Whether the output is a terminal; it is one that draws and has colours.</param>

@@ -32,6 +32,6 @@ public abstract class InputFixture(RealNode node) : IClassFixture<RealNode>, IAs
     private protected Task<TestRun> ShellAsync(string commands) => RunAsync([], "shell", "-c", commands);
 
     private protected Task<TestRun> RunAsync(byte[] input, params string[] words) => TestRun.OfAsync(
-        ["--endpoints", node.Endpoint, "--wait", "1m", "--timeout", "2m", .. words],
+        ["--endpoints", node.Endpoint, .. words],
         input: input, environment: $"HOME={Home}");
 }

@@ -96,7 +96,7 @@ public sealed class SettingInputTests : IDisposable
     {
         var node = new RealNode();
         await node.InitializeAsync();
-        await Run("snapshot", "save", "~/b.db", "--endpoints", node.Endpoint, "--wait", "1m", "--timeout", "2m");
+        await Run("snapshot", "save", "~/b.db", "--endpoints", node.Endpoint);
         await node.DisposeAsync();
 
         var restored = await Run("snapshot", "restore", "~/b.db", "--data-dir=~/restored");

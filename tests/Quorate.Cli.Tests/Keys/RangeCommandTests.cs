@@ -266,7 +266,7 @@ public sealed class RangeCommandTests
             await node.RunAsync("put", one, "v");
         }
 
-        string[] words = ["get", key, "--wait", "1m", "--endpoints", node.Endpoint];
+        string[] words = ["get", key, "--endpoints", node.Endpoint];
         var shown = await TestRun.OfAsync(words, terminal: true);
         var piped = await TestRun.OfAsync(words);
         await node.DisposeAsync();

@@ -18,7 +18,7 @@ public sealed class TextStaysTextTests(RealNode node) : IClassFixture<RealNode>
         var lease = (await node.RunAsync("lease", "grant", "600")).Out.Split(' ')[1];
         await node.RunAsync("put", $"key{ClearScreen}", $"value{ClearScreen}", "--lease", lease);
         string[] line =
-            [.. words.Select(word => word == "LEASE" ? lease : word), "--endpoints", node.Endpoint, "--wait", "1m"];
+            [.. words.Select(word => word == "LEASE" ? lease : word), "--endpoints", node.Endpoint];
 
         var (shown, piped) = (await TestRun.OfAsync(line, terminal: true), await TestRun.OfAsync(line));
 

@@ -130,7 +130,7 @@ public sealed class ShellSessionTests(RealNode node) : IClassFixture<RealNode>, 
             $"{Begin}; {many} put manyz 1; put users/ada 1; put users/bob/1 1; put \"two words\" 1; commit");
 
         var run = await TestRun.OfAsync(
-            ["shell", "--endpoints", node.Endpoint, "--timeout", "2m", .. options],
+            ["shell", "--endpoints", node.Endpoint, .. options],
             terminal: true, interactive: true, keys: new TypedKeys(typed), environment: "NO_COLOR=1");
 
         Assert.Contains($"{shown.TrimEnd()}\n", TerminalScreen.Of(run.Out));
@@ -144,7 +144,7 @@ public sealed class ShellSessionTests(RealNode node) : IClassFixture<RealNode>, 
             @"\nn1\(leader\) t\d+ r\d+>\n$", await PromptAsync($"{FreePorts.TakeAddress()},{node.Endpoint}"));
 
         static async Task<string> PromptAsync(string endpoints) => TerminalScreen.Of((await TestRun.OfAsync(
-            ["shell", "--endpoints", endpoints, "--timeout", "2m"],
+            ["shell", "--endpoints", endpoints],
             terminal: true, interactive: true, environment: "NO_COLOR=1")).Out);
     }
 

@@ -1,10 +1,8 @@
 using System.Text;
-using Microsoft.Extensions.Logging.Abstractions;
 using Quorate.Cli.Common;
 using Quorate.Cli.Tests.Fakes;
 using Quorate.Client;
-using Quorate.Node;
-using Quorate.Server;
+using Quorate.Testing;
 
 namespace Quorate.Cli.Tests.Security;
 
@@ -139,43 +137,25 @@ public sealed class ConnectionFlagTests(ConnectionFlagTests.TlsNode node) : ICla
     /// <summary>A node with authentication that advertises a TLS and a plaintext URL.</summary>
     public sealed class TlsNode : IAsyncLifetime
     {
-        private QuorateServer _server = null!;
+        private readonly TestCluster _cluster = new();
 
         public string Secure { get; } = FreePorts.TakeAddress();
 
-        public string[] Flags =>
-            ["--cacert", Certificates.CaFile, "--endpoints", Secure, "--timeout", "2m", "--dial-timeout", "2m"];
+        public string[] Flags => ["--cacert", Certificates.CaFile, "--endpoints", Secure];
 
         internal TestCertificates Certificates { get; } = new();
 
         public async Task InitializeAsync()
         {
-            var (peerUrl, own) = ($"http://{FreePorts.TakeAddress()}", Certificates.Node());
-            string[] urls = [$"https://{Secure}", $"http://{FreePorts.TakeAddress()}"];
-            _server = await QuorateServer.StartAsync(
-                new ServerOptions
-                {
-                    ListenClientUrls = urls,
-                    ListenPeerUrls = [peerUrl],
-                    ClientTls = new() { CertFile = own.CertFile, KeyFile = own.KeyFile },
-                    Auth = new() { BcryptCost = 4 },
-                },
-                new MemberOptions
-                {
-                    Name = "n1",
-                    DataDirectory = "/in-memory",
-                    InMemory = true,
-                    InitialCluster = [new StartMember("n1", [peerUrl])],
-                    AdvertisePeerUrls = [peerUrl],
-                    AdvertiseClientUrls = urls,
-                    ElectionTimeout = TimeSpan.FromSeconds(50),
-                },
-                NullLoggerFactory.Instance,
-                meters: null,
-                CancellationToken.None);
-            var patience = TimeSpan.FromMinutes(2);
-            await using var client = new QuorateClient(
-                _server.CallInvoker, new() { CallTimeout = patience, LeaderTimeout = patience });
+            var own = Certificates.Node();
+            _cluster.AddNode(node =>
+            {
+                node.ListenClientUrls = node.AdvertiseClientUrls = [$"https://{Secure}", .. node.ListenClientUrls];
+                node.ClientTls = new() { CertFile = own.CertFile, KeyFile = own.KeyFile };
+                node.Auth = new() { BcryptCost = 4 };
+            });
+            await _cluster.StartNodesAsync();
+            var client = _cluster.Client;
             foreach (var name in new[] { "root", "ada" })
             {
                 await client.Auth.AddUserAsync(name, "s3:cret");
@@ -184,7 +164,7 @@ public sealed class ConnectionFlagTests(ConnectionFlagTests.TlsNode node) : ICla
             }
 
             await client.Auth.GrantPermissionAsync("ada", KeyRange.Prefix("app/"), KeyAccess.ReadWrite);
-            using var limit = new CancellationTokenSource(patience);
+            using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(2));
             using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(20));
             while ((await client.Cluster.GetMembersAsync()).Members[0].ClientUrls.Count == 0)
             {
@@ -196,7 +176,7 @@ public sealed class ConnectionFlagTests(ConnectionFlagTests.TlsNode node) : ICla
 
         public async Task DisposeAsync()
         {
-            await _server.DisposeAsync();
+            await _cluster.DisposeAsync();
             Certificates.Dispose();
         }
     }

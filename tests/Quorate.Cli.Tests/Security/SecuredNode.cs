@@ -17,8 +17,8 @@ public sealed class SecuredNode : IAsyncLifetime
     public async Task InitializeAsync()
     {
         await _node.InitializeAsync();
-        Assert.Equal(0, (await _node.RunAsync("user", "add", "root:root-password", "--timeout", "2m")).ExitCode);
-        Assert.Equal(0, (await _node.RunAsync("auth", "enable", "--timeout", "2m")).ExitCode);
+        Assert.Equal(0, (await _node.RunAsync("user", "add", "root:root-password")).ExitCode);
+        Assert.Equal(0, (await _node.RunAsync("auth", "enable")).ExitCode);
     }
 
     public Task DisposeAsync() => _node.DisposeAsync();
@@ -36,5 +36,5 @@ public sealed class SecuredNode : IAsyncLifetime
         (await TestRun.OfAsync(["user", "get", user, .. FlagsOf($"{user}:{password}")])).ExitCode == 0;
 
     private string[] FlagsOf(string user) =>
-        ["--endpoints", _node.Endpoint, "--timeout", "2m", "--dial-timeout", "2m", "--user", user];
+        ["--endpoints", _node.Endpoint, "--user", user];
 }

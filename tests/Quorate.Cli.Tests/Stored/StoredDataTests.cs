@@ -91,7 +91,7 @@ public sealed class StoredDataTests
         string[] alice = ["--user", "alice:second-alice"];
         Assert.Equal("app/key\nby alice\n", await StoredNodes.RunAsync("n1", ["get", "app/key", .. alice]));
         var denied = await TestRun.OfAsync(
-            ["--endpoints", StoredNodes.ClientUrl("n1"), "--wait", "1m", "get", "counter", .. alice]);
+            ["--endpoints", StoredNodes.ClientUrl("n1"), "get", "counter", .. alice]);
         var oldLogin = await nodes.CallAsync(
             "n1", "/v3/auth/authenticate", new { name = "alice", password = "first-alice" });
         Assert.Matches("do not permit|permission denied", denied.Error);

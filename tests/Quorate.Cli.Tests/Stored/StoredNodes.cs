@@ -5,8 +5,7 @@ using System.Net.Sockets;
 using System.Text.Json;
 using Microsoft.Extensions.Logging;
 using Quorate.Cli.Tests.Fakes;
-using Quorate.Node;
-using Quorate.Server;
+using Quorate.Testing;
 using Shared;
 
 namespace Quorate.Cli.Tests.Stored;
@@ -18,9 +17,9 @@ internal sealed class StoredNodes : IAsyncDisposable, ILoggerFactory, ILogger
     private const int ClaimPort = 12_700;
 
     private readonly string _root = Directory.CreateTempSubdirectory("quorate-stored-").FullName;
-    private readonly List<QuorateServer> _servers = [];
     private readonly HttpClient _http = new();
     private readonly Socket _claim = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+    private TestCluster? _cluster;
 
     public StoredNodes(string name)
     {
@@ -46,42 +45,31 @@ internal sealed class StoredNodes : IAsyncDisposable, ILoggerFactory, ILogger
     public async Task StartAsync(params string[] names)
     {
         await ClaimPortsAsync();
+        _cluster ??= new TestCluster(new() { LoggerFactory = this });
         foreach (var name in names)
         {
-            _servers.Add(await QuorateServer.StartAsync(
-                new ServerOptions { ListenClientUrls = [ClientUrl(name)], ListenPeerUrls = [PeerUrl(name)] },
-                new MemberOptions
-                {
-                    Name = name,
-                    DataDirectory = PathOf(name),
-                    InitialCluster = [],
-                    AdvertisePeerUrls = [PeerUrl(name)],
-                    AdvertiseClientUrls = [ClientUrl(name)],
-                    HeartbeatInterval = TimeSpan.FromMilliseconds(30),
-                    ElectionTimeout = TimeSpan.FromMilliseconds(300),
-                    SegmentBytes = 256 * 1024,
-                },
-                this,
-                meters: null,
-                CancellationToken.None));
+            _cluster.AddNode(node =>
+            {
+                (node.Name, node.InMemory, node.DataDirectory, node.InitialCluster) = (name, false, PathOf(name), []);
+                node.ListenClientUrls = node.AdvertiseClientUrls = [ClientUrl(name)];
+                node.ListenPeerUrls = node.AdvertisePeerUrls = [PeerUrl(name)];
+            });
         }
 
-        foreach (var name in names)
-        {
-            await RunAsync(name, ["get", "counter", .. Login]);
-        }
+        await _cluster.StartNodesAsync();
     }
 
     public async Task StopAsync()
     {
-        await Task.WhenAll(_servers.Select(server => server.DisposeAsync().AsTask()));
-        _servers.Clear();
+        await using var cluster = _cluster;
+        _cluster = null;
+        await Task.WhenAll(cluster?.Nodes.Select(node => node.StopAsync()) ?? []);
     }
 
     /// <summary>Runs a client command that must succeed, and returns its output.</summary>
     public static async Task<string> RunAsync(string name, params string[] words)
     {
-        var run = await TestRun.WithRetriesAsync(["--endpoints", ClientUrl(name), .. words]);
+        var run = await TestRun.OfAsync(["--endpoints", ClientUrl(name), .. words]);
         Assert.True(run.ExitCode == 0, run.Error);
         return run.Out;
     }
@@ -89,22 +77,12 @@ internal sealed class StoredNodes : IAsyncDisposable, ILoggerFactory, ILogger
     public Task<JsonElement> GetAsync(string name, string path) =>
         _http.GetFromJsonAsync<JsonElement>(ClientUrl(name) + path);
 
-    /// <summary>Calls etcd's API as JSON, and again while an election makes the node unavailable.</summary>
+    /// <summary>Calls etcd's API as JSON.</summary>
     public async Task<JsonElement> CallAsync(string name, string path, object request)
     {
-        using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(1));
-        using var pause = new PeriodicTimer(TimeSpan.FromMilliseconds(50));
-        while (true)
-        {
-            using var content = new StringContent(JsonSerializer.Serialize(request));
-            using var response = await _http.PostAsync(new Uri(ClientUrl(name) + path), content);
-            if (response.StatusCode != HttpStatusCode.ServiceUnavailable)
-            {
-                return await response.Content.ReadFromJsonAsync<JsonElement>();
-            }
-
-            await pause.WaitForNextTickAsync(limit.Token);
-        }
+        using var content = new StringContent(JsonSerializer.Serialize(request));
+        using var response = await _http.PostAsync(new Uri(ClientUrl(name) + path), content);
+        return await response.Content.ReadFromJsonAsync<JsonElement>();
     }
 
     public async ValueTask DisposeAsync()
