@@ -2,13 +2,16 @@
 SEEDS ?= 2000
 SIMULATOR = dotnet run --project tests/Quorate.Simulator -c Release --
 
-.PHONY: build test sim mutants bench package verify fix nightly
+.PHONY: build test system sim mutants bench package verify fix nightly
 
 build:
 	dotnet build --nologo
 
 test:
 	dotnet test --nologo
+
+system:
+	tests/system
 
 # `make sim` runs SEEDS seeds from 1, `make sim SEED=42` replays one with its trace.
 sim:
@@ -34,10 +37,8 @@ fix:
 
 nightly:
 	$(SIMULATOR) --from 1 --seeds 20000
-	for workload in membership rot damage leases locks watches transactions failovers full-disks \
-		all-disks-full odd-requests; do \
-		$(SIMULATOR) --from 1 --seeds 5000 --workload $$workload || exit 1; done
-	$(SIMULATOR) --from 1 --seeds 500 --workload upgrade
+	for file in tests/Quorate.Simulator/workloads/*.json; do \
+		$(SIMULATOR) --from 1 --seeds $(SEEDS) --workload $$(basename $$file .json) || exit 1; done
 	COMPAT_SEEDS=1-100 dotnet test tests/Quorate.Compat.Tests --filter RandomCalls
 	$(MAKE) mutants
 	dotnet run eng/fuzz.cs

@@ -9,6 +9,7 @@ public sealed class PendingResultTests
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
+    [Trait("Tier", "Simulator")]
     public void Late_reads_equal_the_twin_despite_later_writes_and_compactions(int seed)
     {
         var random = new Random(seed);

@@ -13,6 +13,7 @@ public sealed class AbstractModelTests
     }
 
     [Fact]
+    [Trait("Tier", "Simulator")]
     public void What_is_seen_of_the_whole_model_in_ten_seconds_is_safe()
     {
         var explored = AbstractExplorer.Explore(AbstractBounds.Full, TimeSpan.FromSeconds(10));
@@ -21,6 +22,7 @@ public sealed class AbstractModelTests
     }
 
     [Fact]
+    [Trait("Tier", "Simulator")]
     public void What_is_seen_of_a_joint_change_in_ten_seconds_is_safe()
     {
         var explored = AbstractExplorer.Explore(AbstractBounds.Changing, TimeSpan.FromSeconds(10));
@@ -29,6 +31,7 @@ public sealed class AbstractModelTests
     }
 
     [Fact]
+    [Trait("Tier", "Simulator")]
     public void A_change_at_once_between_majorities_that_need_not_meet_is_found_out()
     {
         var bounds = AbstractBounds.Changing with { EntriesMax = 2, Change = AbstractChange.AtOnce };

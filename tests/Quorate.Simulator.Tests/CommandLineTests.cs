@@ -28,6 +28,7 @@ public sealed class CommandLineTests
     }
 
     [Fact]
+    [Trait("Tier", "Simulator")]
     public void The_hash_is_the_last_line_and_the_same_each_time()
     {
         Assert.Equal(LastLine(), LastLine());

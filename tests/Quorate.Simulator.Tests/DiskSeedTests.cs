@@ -1,6 +1,7 @@
 namespace Quorate.Simulator.Tests;
 
 /// <summary>Disks that do worse than fail: they lose or change what they had kept.</summary>
+[Trait("Tier", "Simulator")]
 public sealed class DiskSeedTests
 {
     [Theory]

@@ -1,6 +1,7 @@
 namespace Quorate.Simulator.Tests;
 
 /// <summary>The scaling model of docs/performance.md, in virtual time: the same figures on every machine.</summary>
+[Trait("Tier", "Simulator")]
 public sealed class ScaleTests
 {
     [Theory]

@@ -1,6 +1,7 @@
 namespace Quorate.Simulator.Tests;
 
-/// <summary>The simulator itself, as a part of every test run.</summary>
+/// <summary>Runs enough seeds to check that the faults of each workload occur.</summary>
+[Trait("Tier", "Simulator")]
 public sealed class SeedTests
 {
     [Fact]

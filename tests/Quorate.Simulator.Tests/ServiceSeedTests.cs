@@ -1,6 +1,7 @@
 namespace Quorate.Simulator.Tests;
 
 /// <summary>The real service layer under the simulator.</summary>
+[Trait("Tier", "Simulator")]
 public sealed class ServiceSeedTests
 {
     [Fact]

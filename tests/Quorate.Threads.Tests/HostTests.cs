@@ -14,12 +14,16 @@ namespace Quorate.Threads.Tests;
 /// </summary>
 public sealed class HostTests
 {
-    private const int Seeds = 150;
+    [Fact]
+    public void Every_request_completes_in_any_thread_order() => RunSeeds(first: 1, last: 10);
 
     [Fact]
-    public void Every_request_is_answered_in_whatever_order_the_threads_run()
+    [Trait("Tier", "Simulator")]
+    public void Every_request_completes_under_more_seeds() => RunSeeds(first: 11, last: 150);
+
+    private static void RunSeeds(int first, int last)
     {
-        for (var seed = 1; seed <= Seeds; seed++)
+        for (var seed = first; seed <= last; seed++)
         {
             Schedule.Run(seed, () => Serve(seed));
         }

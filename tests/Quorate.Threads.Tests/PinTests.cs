@@ -4,6 +4,7 @@ using Quorate.Mvcc;
 namespace Quorate.Threads.Tests;
 
 /// <summary>Readers that pin a root while the writer publishes the next ones, and overwrites what it frees.</summary>
+[Trait("Tier", "Simulator")]
 public sealed class PinTests
 {
     private const int Seeds = 300;

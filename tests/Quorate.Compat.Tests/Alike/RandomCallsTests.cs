@@ -41,7 +41,7 @@ public sealed class RandomCallsTests(LoneMembers pair, ITestOutputHelper output)
         "Unknown: \"leader\" field must be provided",
     ];
 
-    [Fact]
+    [FactNeeding(Needs.Etcd)]
     public async Task Answers_are_alike()
     {
         var seeds = Seeds.Wanted();

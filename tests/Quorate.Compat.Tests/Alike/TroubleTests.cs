@@ -15,7 +15,7 @@ public sealed class TroubleTests(ThreeMembers pair) : IClassFixture<ThreeMembers
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
     private static readonly RangeRequest Read = new() { Key = ByteString.CopyFromUtf8("a") };
 
-    [Fact]
+    [FactNeeding(Needs.Etcd)]
     public Task Refusals_are_alike() =>
         Task.WhenAll(TakeApartAsync("etcd", pair.Etcd), TakeApartAsync("quorate", pair.Ours));
 

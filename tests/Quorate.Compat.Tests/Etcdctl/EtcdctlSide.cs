@@ -82,7 +82,7 @@ internal sealed class EtcdctlSide(Side side, IReadOnlyList<string> urls, string 
         // etcd 3.4 sends alarms without the header that the other forms print.
         var shown = call.Command == "alarm" ? "simple" : form;
         var run = await EtcdctlRun.OfAsync(
-            [.. words.Split(' '), "--endpoints", endpoints, "-w", shown, "--command-timeout=1m", "--dial-timeout=1m"],
+            [.. words.Split(' '), "--endpoints", endpoints, "-w", shown],
             call.Input.Replace("{begin}", $"{_begin + 1}", StringComparison.Ordinal), call.Until);
         if (call.Command is "member" or "move-leader")
         {

@@ -12,7 +12,7 @@ public sealed class EtcdctlThreeTests(ThreeMembers pair) : EtcdctlTests(pair), I
 /// <summary>Every command in every form, at both, in the same order.</summary>
 public abstract class EtcdctlTests(Pair pair)
 {
-    [Theory]
+    [TheoryNeeding(Needs.Etcd)]
     [InlineData("simple")]
     [InlineData("json")]
     [InlineData("fields")]

@@ -54,7 +54,7 @@ public sealed class AuthMigrationTests
         check $back
         """;
 
-    [Fact]
+    [FactNeeding(Needs.Etcd)]
     public async Task Logins_and_permissions_work_after_a_restore_in_either_direction()
     {
         var ports = FreePorts.TakeRow(6);

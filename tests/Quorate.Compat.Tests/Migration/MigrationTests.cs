@@ -15,7 +15,7 @@ public sealed class MigrationTests(LoneMembers pair) : IClassFixture<LoneMembers
         done
         """;
 
-    [Fact]
+    [FactNeeding(Needs.Etcd)]
     public async Task Page_moves_keys_history_and_leases_there_and_back()
     {
         await using var etcd = Script.ClientOf(pair.EtcdUrls[0]);
@@ -44,7 +44,7 @@ public sealed class MigrationTests(LoneMembers pair) : IClassFixture<LoneMembers
         Assert.Equal(await HashAsync(quorate), await HashAsync(back));
     }
 
-    [Theory]
+    [TheoryNeeding(Needs.Etcd)]
     [InlineData("etcdctl", true)]
     [InlineData("etcdctl", false)]
     [InlineData("quorate", true)]

@@ -34,7 +34,7 @@ public sealed class RandomAuthTests(ITestOutputHelper output)
         LaterChecks.Denied,
     ];
 
-    [Theory]
+    [TheoryNeeding(Needs.Etcd)]
     [InlineData("simple")]
     [InlineData("jwt")]
     public async Task Responses_are_the_same(string tokens)

@@ -12,10 +12,6 @@ internal sealed class TourRun : IDisposable
 {
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(4);
 
-    // A user namespace lets anybody make the others; where there is none, root makes them without.
-    private static readonly string[] Namespaces =
-        CanEnter("--map-root-user") ? ["--map-root-user", "--mount", "--net"] : ["--mount", "--net"];
-
     private readonly string _folder = Directory.CreateTempSubdirectory("quorate-tour-").FullName;
 
     /// <summary>The lines that were begun, and <see cref="TourScript.Done"/> at the end.</summary>
@@ -32,14 +28,14 @@ internal sealed class TourRun : IDisposable
         var work = Directory.CreateDirectory(PathOf("work")).FullName;
         var windows = Directory.CreateDirectory(PathOf("windows")).FullName;
         var temporary = Directory.CreateDirectory(PathOf("temporary")).FullName;
-        WriteProgram("bin/quorate", $"exec dotnet '{Checkout.Quorate}' \"$@\"");
+        var program = string.Join(' ', Build.UnderTest.CommandLine().Select(TourScript.Quoted));
+        WriteProgram("bin/quorate", $"exec {program} \"$@\"");
         await File.WriteAllTextAsync(PathOf("script"), TourScript.Of(page));
         await File.WriteAllLinesAsync(PathOf("hosts"), ["127.0.0.1 localhost", "::1 localhost", .. page.Hosts]);
         WriteProgram("enter", $"""
             ip link set lo up
             mount --bind '{PathOf("hosts")}' /etc/hosts
             export PATH='{PathOf("bin")}':"$PATH" QUORATE=quorate BALSA_ROOM='{PathOf("balsa")}'
-            export ETCDCTL_COMMAND_TIMEOUT=1m
             export HOME='{work}' TMPDIR='{temporary}' {TourWindows.Room}='{windows}'
             export {TourWindows.AreTerminals}={(hasTerminals ? "yes" : "no")}
             cd '{work}'
@@ -56,7 +52,8 @@ internal sealed class TourRun : IDisposable
 
     private async Task<int> EnterAsync()
     {
-        using var process = Process.Start("unshare", [.. Namespaces, "--kill-child", "--fork", PathOf("enter")]);
+        using var process = Process.Start(
+            "unshare", [.. Needs.UnshareFlags!, "--kill-child", "--fork", PathOf("enter")]);
         using var limit = new CancellationTokenSource(Limit);
         try
         {
@@ -68,13 +65,6 @@ internal sealed class TourRun : IDisposable
         }
 
         return process.ExitCode;
-    }
-
-    private static bool CanEnter(string flag)
-    {
-        using var process = Process.Start("unshare", [flag, "--mount", "--net", "true"]);
-        process.WaitForExit();
-        return process.ExitCode == 0;
     }
 
     private string PathOf(string name) => Path.Combine(_folder, name);

@@ -6,7 +6,7 @@ namespace Quorate.EndToEnd.Tests.Tours;
 [SupportedOSPlatform("linux")]
 public sealed class TourRunTests
 {
-    [Fact]
+    [FactNeeding(Needs.Namespaces, "ip")]
     public async Task Wrong_answer_is_named_with_its_line()
     {
         var (code, run) = await RunAsync("# Title", "", "```sh", "true", "echo no  # yes", "echo never", "```");
@@ -16,7 +16,7 @@ public sealed class TourRunTests
         Assert.Equal(["4", "5"], run.Reached);
     }
 
-    [Fact]
+    [FactNeeding(Needs.Namespaces, "ip")]
     public async Task Command_that_fails_ends_the_run()
     {
         var (code, run) = await RunAsync("```sh", "false", "echo never", "```");
@@ -26,7 +26,7 @@ public sealed class TourRunTests
         Assert.Equal(["2"], run.Reached);
     }
 
-    [Fact]
+    [FactNeeding(Needs.Namespaces, "ip")]
     public async Task State_of_the_shell_goes_from_block_to_block_and_hosts_are_the_pages()
     {
         var (code, run) = await RunAsync(

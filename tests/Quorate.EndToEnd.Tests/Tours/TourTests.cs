@@ -15,24 +15,19 @@ public sealed class TourTests
 
     public static TheoryData<string> Pages => [.. Names];
 
-    [Theory]
+    [TheoryNeeding(Needs.Namespaces, "ip", "curl", "script")]
     [MemberData(nameof(Pages))]
     public Task Page_does_what_it_says(string name) => RunAsync(name, hasTerminals: true);
 
-    [Fact]
+    [FactNeeding(Needs.Namespaces, "ip", "curl", "script")]
     public Task What_is_typed_does_the_same_through_standard_input() => RunAsync("permazen.md", hasTerminals: false);
 
-    // A new process can take seconds for its first TLS handshake on a busy machine.
-    [Fact]
-    public Task The_guide_to_securing_a_cluster_works() => RunAsync(
-        "../operations/secure.md",
-        hasTerminals: false,
-        new TourCommand(Line: 0, "export ETCDCTL_DIAL_TIMEOUT=1m", Answer: null));
+    [FactNeeding(Needs.Namespaces, "ip", "curl", "script")]
+    public Task The_guide_to_securing_a_cluster_works() => RunAsync("../operations/secure.md", hasTerminals: false);
 
-    private static async Task RunAsync(string name, bool hasTerminals, params TourCommand[] setup)
+    private static async Task RunAsync(string name, bool hasTerminals)
     {
         var page = TourPage.Parse(await File.ReadAllLinesAsync(Path.Combine(Folder, name)));
-        page = page with { Commands = [.. setup, .. page.Commands] };
         using var run = new TourRun();
 
         var code = await run.RunAsync(page, hasTerminals);

@@ -5,6 +5,7 @@ using Quorate.Client;
 namespace Quorate.Extensions.Tests.Sample;
 
 /// <summary>Runs the web farm sample as three processes.</summary>
+[Trait("Tier", "System")]
 public sealed class WebFarmTests : IDisposable
 {
     private readonly DirectoryInfo _data = Directory.CreateTempSubdirectory("quorate-web-farm-");

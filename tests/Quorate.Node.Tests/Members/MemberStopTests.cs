@@ -15,6 +15,7 @@ public sealed class MemberStopTests
 
     [Theory]
     [MemberData(nameof(Changes))]
+    [Trait("Tier", "Simulator")]
     public void Change_is_done_or_not_done_wherever_the_leader_stops(string kind)
     {
         var steps = Run.Undisturbed(kind);

@@ -18,6 +18,7 @@ public sealed class MigrationTests
     [InlineData(Faults, "installed")]
     [InlineData(Faults, "uncommitted")]
     [InlineData(Faults, "unconfigured")]
+    [Trait("Tier", "Simulator")]
     public void Crash_at_any_file_operation_loses_nothing(string fixtureName, string name)
     {
         var fixture = StoredFixture.Read(fixtureName);

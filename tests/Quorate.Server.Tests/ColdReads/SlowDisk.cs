@@ -8,7 +8,7 @@ namespace Quorate.Server.Tests.ColdReads;
 internal sealed class SlowDisk : IFileSystem
 {
     private static readonly string[] MayBlock =
-        ["quorate-disk", "quorate-scan", "quorate-watch", "quorate-apply", "quorate-background"];
+        ["quorate-disk", "quorate-scan", "quorate-history", "quorate-apply", "quorate-background"];
 
     private readonly RealFileSystem _files = new();
     private volatile TaskCompletionSource? _hold;

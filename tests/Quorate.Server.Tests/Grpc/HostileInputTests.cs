@@ -177,6 +177,7 @@ public sealed class HostileInputTests(GrpcNode node) : IClassFixture<GrpcNode>
     [InlineData("Watch")]
     [InlineData("HTTP API")]
     [InlineData("gateway")]
+    [Trait("Tier", "System")]
     public async Task So_do_reads_of_every_kind_and_door(string way)
     {
         var revision = await node.PutAsync("unread", new string('x', 1 << 20));

@@ -202,6 +202,7 @@ public sealed class WatchServiceTests(GrpcNode node) : IClassFixture<GrpcNode>
     }
 
     [Fact]
+    [Trait("Tier", "System")]
     public async Task Thousands_of_streams_share_a_connection()
     {
         var streams = Enumerable.Range(0, 2000).Select(_ => new Stream(node)).ToArray();

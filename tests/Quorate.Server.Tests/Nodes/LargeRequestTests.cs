@@ -9,6 +9,7 @@ namespace Quorate.Server.Tests.Nodes;
 
 /// <summary>A value that is larger than a WAL segment, a store chunk and the queues between members.</summary>
 [Collection("real nodes")]
+[Trait("Tier", "System")]
 public sealed class LargeRequestTests
 {
     private static readonly GrpcChannelOptions Unlimited = new() { MaxReceiveMessageSize = null };

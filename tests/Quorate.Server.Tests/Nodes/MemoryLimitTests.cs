@@ -35,6 +35,7 @@ public sealed class MemoryLimitTests(MemoryLimitTests.SmallNode node) : IClassFi
     [InlineData("unfinished puts", 100)]
     [InlineData("empty watch streams", 600)]
     [InlineData("empty keep-alive streams", 600)]
+    [Trait("Tier", "System")]
     public async Task Greedy_connections_stay_within_the_budget_and_others_are_served(string kind, int streams)
     {
         var watch = new WatchRequest { CreateRequest = new() { Key = One.Key, StartRevision = 1 } };
@@ -96,6 +97,7 @@ public sealed class MemoryLimitTests(MemoryLimitTests.SmallNode node) : IClassFi
     }
 
     [Fact]
+    [Trait("Tier", "System")]
     public async Task Json_range_that_can_never_fit_is_rejected_and_grpc_still_serves_it()
     {
         await node.WaitUntilIdleAsync();

@@ -26,6 +26,7 @@ public sealed class OddRequestTests(ITestOutputHelper output)
 
     [Theory]
     [MemberData(nameof(Seeds))]
+    [Trait("Tier", "System")]
     public async Task Cluster_survives_odd_requests_and_its_members_stay_equal(int seed)
     {
         var targets = await FindTargetsAsync();

@@ -1,0 +1,29 @@
+namespace Quorate.Simulator.Tests;
+
+/// <summary>Runs every file in the simulator's <c>workloads</c> folder.</summary>
+public sealed class WorkloadTests
+{
+    public static TheoryData<string> Names =>
+    [
+        .. Directory.GetFiles(Path.Join(AppContext.BaseDirectory, "workloads"), "*.json")
+            .Select(static file => Path.GetFileNameWithoutExtension(file)).Order(StringComparer.Ordinal),
+    ];
+
+    [Theory]
+    [MemberData(nameof(Names))]
+    public void First_seed_is_clean(string workload) => Run(workload, from: 1, count: 1);
+
+    [Theory]
+    [MemberData(nameof(Names))]
+    [Trait("Tier", "Simulator")]
+    public void More_seeds_are_clean(string workload) => Run(workload, from: 101, count: 4);
+
+    private static void Run(string workload, int from, int count)
+    {
+        using var output = new StringWriter();
+
+        var exit = Entry.Run(["--from", $"{from}", "--seeds", $"{count}", "--workload", workload], output, output);
+
+        Assert.True(exit == 0, output.ToString());
+    }
+}
