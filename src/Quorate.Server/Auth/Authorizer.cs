@@ -150,7 +150,7 @@ internal sealed class Authorizer(IHostedMember member, Authenticator authenticat
         return caller.Error ?? (caller.User is null ? AuthFailures.Anonymous
             : user is null && caller.AuthRevision != ulong.MaxValue ? AuthFailures.InvalidToken
             : needed.NeedsRoot ? AuthFailures.NotRoot
-            : AuthFailures.Denied);
+            : KeyNeed.Deny(needed.Keys, PermissionsOf(caller, table)));
     }
 
     private static UserPermissions PermissionsOf(Caller caller, AuthTable table) =>

@@ -35,6 +35,15 @@ internal readonly struct Privilege
     /// <summary>Whether it is to run a command. No other kind needs a view.</summary>
     public bool IsForCommand => _kind == Kind.Run;
 
+    /// <summary>The keys that it covers, for the message of a denial.</summary>
+    public IEnumerable<KeyNeed> Keys => _kind switch
+    {
+        Kind.Read => [KeyNeed.Read(_keys)],
+        Kind.ReadAll => ((IReadOnlyList<KeySpan>)_subject!).Select(KeyNeed.Read),
+        Kind.Run => KeyNeed.Of((Command)_subject!),
+        _ => [],
+    };
+
     /// <summary>To read a key or a range.</summary>
     public static Privilege Read(ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> rangeEnd = default) =>
         new(Kind.Read, new KeySpan(key, rangeEnd));
