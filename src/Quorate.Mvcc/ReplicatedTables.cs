@@ -11,7 +11,7 @@ internal sealed class ReplicatedTables
     public static IReadOnlyList<ReplicatedTable> All { get; } =
     [
         MemberTable.Empty, AlarmTable.Empty, LeaseTable.Empty, SessionTable.Empty, ClaimTable.Empty,
-        DowngradeTable.Empty, LeaseCheckpoints.Empty, AuthTable.Empty,
+        DowngradeTable.Empty, LeaseCheckpoints.Empty, AuthTable.Empty, WriteSlots.Empty,
     ];
 
     public int Count => _tables.Length;
@@ -38,6 +38,9 @@ internal sealed class ReplicatedTables
 
     /// <summary>The replicated users and roles: the eighth.</summary>
     public AuthTable Auth => (AuthTable)_tables[7];
+
+    /// <summary>The replicated write ids: the ninth.</summary>
+    public WriteSlots WriteSlots => (WriteSlots)_tables[8];
 
     /// <summary>All of them, empty, and those that a test adds as a later build would.</summary>
     public static ReplicatedTables Empty(StateMachineOptions options) => new([.. All, .. options.LaterTables]);

@@ -178,7 +178,8 @@ public sealed class StateMachine : IDisposable
     public bool Allows(ReadOnlySpan<byte> encodedCommand)
     {
         // A member of an earlier level would apply such a command twice.
-        if (CommandHead.NamesRequest(encodedCommand) && FeatureLevel < SessionTable.Empty.Level)
+        if ((CommandHead.NamesRequest(encodedCommand) && FeatureLevel < SessionTable.Empty.Level)
+            || (CommandHead.HasWriteId(encodedCommand) && FeatureLevel < WriteSlots.FirstLevel))
         {
             return false;
         }

@@ -4,7 +4,7 @@ namespace Quorate.Mvcc;
 /// Runs one transaction at apply. First every compare on the path taken is judged against the state before, then what
 /// could fail on that path is looked for, and only then is anything written: all of it or nothing.
 /// </summary>
-internal sealed class TxnEvaluator(WriteBatch batch, bool wantsResult)
+internal sealed class TxnEvaluator(WriteBatch batch, WriteTrace trace, bool wantsResult)
 {
     // The branches taken, in the order in which the path meets the transactions.
     private readonly List<bool> _taken = [];
@@ -104,6 +104,7 @@ internal sealed class TxnEvaluator(WriteBatch batch, bool wantsResult)
     private TxnResult? Run(TxnCommand txn)
     {
         var succeeded = _taken[_at++];
+        trace.Add(succeeded ? 1 : 0);
         var responses = wantsResult ? new List<OperationResult>() : null;
         foreach (var operation in Branch(txn, succeeded))
         {
@@ -130,6 +131,7 @@ internal sealed class TxnEvaluator(WriteBatch batch, bool wantsResult)
                 return wantsResult ? previous ?? new PutOperationResult([]) : null;
             case TxnOperation.DeleteRange { Command: var delete }:
                 var deleted = batch.DeleteRange(delete.Key.Span, delete.RangeEnd.Span);
+                trace.Add(deleted);
                 return !wantsResult ? null
                     : delete.PrevKv ? PendingRead.OfDelete(delete, position)
                     : new DeleteRangeOperationResult(deleted, []);

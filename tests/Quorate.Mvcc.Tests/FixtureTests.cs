@@ -123,13 +123,33 @@ public sealed class FixtureTests
     }
 
     [Fact]
+    public void Write_ids_keep_their_format_in_a_store_that_was_upgraded_from_level_4()
+    {
+        using var store = new StoreDriver(Load(HexFile.Read("state-level-4")));
+        var (head, delete) = (WriteSlotsTests.Id(slot: 9, sequence: 4), new DeleteRangeCommand(Bytes("k")));
+        var command = CommandCodec.ToBytes(delete, head);
+        store.Put("k", "v");
+        store.Apply(new FeatureLevelCommand(6));
+        Assert.False(store.State.Allows(command));
+        store.Apply(new FeatureLevelCommand(7));
+        Assert.True(store.State.Allows(command));
+        store.Apply(head, delete);
+
+        HexFile.Demand("command-write-id", "a delete as write 4 of slot 9", command, Sources());
+        HexFile.Demand("state-level-7", "one lease, one write slot", SnapshotOf(store.State), Sources());
+        using var loaded = new StoreDriver(Load(HexFile.Read("state-level-7")));
+        Assert.Equal(head, CommandCodec.HeadOf(HexFile.Read("command-write-id")));
+        Assert.Equal(1, loaded.Apply(head, delete).Deleted);
+    }
+
+    [Fact]
     public void What_the_next_level_writes_is_refused_by_its_name()
     {
         using var next = new StoreDriver(NextLevelTable.Options());
         next.Apply(new FeatureLevelCommand(NextLevelTable.NextLevel));
         next.Gather(CommittedKind.Command, NextLevelTable.Add(5));
         next.Flush();
-        HexFile.Demand("next-level-state", "a state at feature level 7", SnapshotOf(next.State), Sources());
+        HexFile.Demand("next-level-state", "a state at feature level 8", SnapshotOf(next.State), Sources());
         HexFile.Demand("next-level-command", "a command of kind 200", NextLevelTable.Add(5), Sources());
 
         using var store = new StoreDriver();
@@ -137,7 +157,7 @@ public sealed class FixtureTests
 
         Assert.Contains("kind 200", Assert.Throws<UnknownCommandException>(store.Flush).Message);
         Assert.Contains(
-            "feature level 7",
+            "feature level 8",
             Assert.Throws<StateFormatException>(() => Load(HexFile.Read("next-level-state"))).Message);
     }
 

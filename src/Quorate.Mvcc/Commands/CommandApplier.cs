@@ -9,6 +9,8 @@ namespace Quorate.Mvcc;
 /// </summary>
 internal sealed class CommandApplier(WriteBatch batch)
 {
+    private readonly WriteTrace _trace = new();
+
     /// <summary>The compaction that the entry brought, or none.</summary>
     public Revision Compacted { get; private set; }
 
@@ -19,6 +21,7 @@ internal sealed class CommandApplier(WriteBatch batch)
     {
         Compacted = Revision.None;
         CommitLabel = null;
+        _trace.Clear();
         batch.BeginEntry(entry);
         var result = entry.Kind switch
         {
@@ -28,6 +31,7 @@ internal sealed class CommandApplier(WriteBatch batch)
             CommittedKind.Command when batch.Tables.Auth.IsEnabled
                 && CommandPolicy.Authorize(batch, entry.Payload) is var error and not ApplyError.None =>
                 new ApplyResult { Error = error },
+            CommittedKind.Command when CommandHead.HasWriteId(entry.Payload.Span) => ApplyInSlot(entry),
             CommittedKind.Command when CommandHead.NamesRequest(entry.Payload.Span) => ApplyOnce(entry),
             CommittedKind.Command => ApplyCommand(entry),
             CommittedKind.ConfigChange => ApplyConfig(entry),
@@ -41,6 +45,53 @@ internal sealed class CommandApplier(WriteBatch batch)
             Revision = result.IsReplayed ? result.Revision : batch.Revision,
             Claims = result.Error is ApplyError.Reserved or ApplyError.Pinned ? batch.Tables.Claims : null,
         };
+    }
+
+    private ApplyResult ApplyInSlot(in CommittedEntry entry)
+    {
+        var headBytes = CommandHead.TryRead(entry.Payload.Span, out var head, out var kind, out _);
+        if (batch.FeatureLevel < WriteSlots.FirstLevel)
+        {
+            throw UnknownCommandException.Level(WriteSlots.FirstLevel, batch.FeatureLevel);
+        }
+
+        if (headBytes == 0 || kind is not (CommandFormat.Put or CommandFormat.DeleteRange or CommandFormat.Txn))
+        {
+            return new ApplyResult { Error = ApplyError.Malformed };
+        }
+
+        var fingerprint = new StateHash(kind);
+        fingerprint.Add(entry.Payload.Span[headBytes..]);
+        var write = new WriteSlots.Row(head.Session, head.Request, fingerprint.Value, entry.Id.Index, batch.Revision);
+        batch.HashEffect(write.Slot);
+        batch.HashEffect(write.Sequence);
+
+        var slots = batch.Tables.WriteSlots;
+        var latest = slots.Find(write);
+        if (latest?.Sequence == write.Sequence)
+        {
+            _ = CommandCodec.TryRead(entry.Payload, out var command, out _);
+            return latest.Fingerprint == write.Fingerprint
+                ? new WriteReplay(latest, batch.CompactRevision).Run(command, entry.WantsResult)
+                : new ApplyResult { Error = ApplyError.RequestIdReused };
+        }
+
+        // An earlier copy has an index above the floor, so its row may be gone if evictions have passed the floor.
+        // A floor in the future is from another log, as after a restore.
+        if (head.Floor >= write.Index
+            || (latest is null ? head.Floor < slots.EvictedUpTo : latest.Sequence > write.Sequence))
+        {
+            return new ApplyResult { Error = ApplyError.RequestIdForgotten };
+        }
+
+        // Errors are recorded too, so that a late copy fails as well. A write that meets a reservation is retried.
+        var result = ApplyCommand(entry);
+        if (result.Error != ApplyError.Reserved)
+        {
+            batch.Replace(slots.With(write with { Error = result.Error, Trace = _trace.ToArray() }));
+        }
+
+        return result;
     }
 
     private ApplyResult ApplyOnce(in CommittedEntry entry)
@@ -164,6 +215,7 @@ internal sealed class CommandApplier(WriteBatch batch)
             ? new PendingResult(PendingRead.OfDelete(delete, batch.Position))
             : null;
         var deleted = batch.DeleteRange(delete.Key.Span, delete.RangeEnd.Span);
+        _trace.Add(deleted);
         return new ApplyResult { Deleted = deleted, Pending = previous };
     }
 
@@ -175,7 +227,7 @@ internal sealed class CommandApplier(WriteBatch batch)
             return new ApplyResult { Error = ApplyError.NoSpace };
         }
 
-        var result = new TxnEvaluator(batch, wantsResult).Evaluate(txn);
+        var result = new TxnEvaluator(batch, _trace, wantsResult).Evaluate(txn);
         batch.Work.Txns++;
         return result;
     }

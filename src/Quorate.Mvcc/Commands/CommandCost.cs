@@ -15,7 +15,7 @@ internal static class CommandCost
     public static int CountOperations(ReadOnlySpan<byte> command)
     {
         // The head of a command with a request id is longer, and its cost depends on the table of sessions.
-        var headBytes = command is [CommandFormat.Version, _, 0 or CommandFormat.PrincipalFlag, ..]
+        var headBytes = command is [CommandFormat.Version, _, var flags, ..] && CommandHead.ArePlain(flags)
             ? CommandHead.TryRead(command, out _, out _, out _)
             : 0;
         var body = command[headBytes..];

@@ -10,7 +10,8 @@ internal static class CommandFormat
 
     public const byte PrincipalFlag = 1;
     public const byte RequestFlag = 2;
-    public const byte HeadFlags = PrincipalFlag | RequestFlag;
+    public const byte WriteIdFlag = 4;
+    public const byte HeadFlags = PrincipalFlag | RequestFlag | WriteIdFlag;
 
     public const byte Put = 1;
     public const byte DeleteRange = 2;

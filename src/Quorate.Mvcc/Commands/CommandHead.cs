@@ -11,9 +11,24 @@ namespace Quorate.Mvcc;
 public readonly record struct CommandHead(
     string? Principal = null, ulong AuthRevision = 0, ulong Session = 0, ulong Request = 0)
 {
+    /// <summary>
+    /// A log index from before the first attempt. Unless it is 0, the header has a write id instead of a request id:
+    /// <see cref="Session"/> is a slot of <see cref="WriteSlots"/>, and <see cref="Request"/> a sequence number.
+    /// </summary>
+    internal ulong Floor { get; init; }
+
     internal int Length => CommandFormat.HeadBytes
         + (Principal is null ? 0 : sizeof(ushort) + Encoding.UTF8.GetByteCount(Principal) + sizeof(ulong))
-        + (Session == 0 ? 0 : 2 * sizeof(ulong));
+        + (Session == 0 ? 0 : 2 * sizeof(ulong))
+        + (Floor == 0 ? 0 : sizeof(ulong));
+
+    /// <summary>Whether a command has a write id.</summary>
+    internal static bool HasWriteId(ReadOnlySpan<byte> source) =>
+        source.Length >= CommandFormat.HeadBytes && (source[2] & CommandFormat.WriteIdFlag) != 0;
+
+    /// <summary>Whether header flags are known and include no request id.</summary>
+    internal static bool ArePlain(byte flags) =>
+        (flags & ~(CommandFormat.PrincipalFlag | CommandFormat.WriteIdFlag)) == 0;
 
     /// <summary>Whether the head that a payload begins with has a request id.</summary>
     internal static bool NamesRequest(ReadOnlySpan<byte> source) =>
@@ -60,7 +75,7 @@ public readonly record struct CommandHead(
         target[0] = CommandFormat.Version;
         target[1] = kind;
         target[2] = (byte)((Principal is null ? 0 : CommandFormat.PrincipalFlag)
-            | (Session == 0 ? 0 : CommandFormat.RequestFlag));
+            | (Session == 0 ? 0 : Floor == 0 ? CommandFormat.RequestFlag : CommandFormat.WriteIdFlag));
         var at = CommandFormat.HeadBytes;
         if (Principal is not null)
         {
@@ -76,6 +91,12 @@ public readonly record struct CommandHead(
             BinaryPrimitives.WriteUInt64LittleEndian(target[at..], Session);
             BinaryPrimitives.WriteUInt64LittleEndian(target[(at + sizeof(ulong))..], Request);
             at += 2 * sizeof(ulong);
+        }
+
+        if (Floor != 0)
+        {
+            BinaryPrimitives.WriteUInt64LittleEndian(target[at..], Floor);
+            at += sizeof(ulong);
         }
 
         return at;
@@ -111,7 +132,7 @@ public readonly record struct CommandHead(
             at += length + sizeof(ulong);
         }
 
-        if ((flags & CommandFormat.RequestFlag) != 0)
+        if ((flags & (CommandFormat.RequestFlag | CommandFormat.WriteIdFlag)) != 0)
         {
             if (source.Length < at + (2 * sizeof(ulong)))
             {
@@ -130,6 +151,12 @@ public readonly record struct CommandHead(
             }
         }
 
-        return at;
+        if (!HasWriteId(source))
+        {
+            return at;
+        }
+
+        head = head with { Floor = BinaryPrimitives.TryReadUInt64LittleEndian(source[at..], out var read) ? read : 0 };
+        return head.Floor == 0 || NamesRequest(source) ? 0 : at + sizeof(ulong);
     }
 }

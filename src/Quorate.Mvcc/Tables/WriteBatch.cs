@@ -91,6 +91,9 @@ internal sealed unsafe class WriteBatch(KvTable table, StateMachineOptions optio
     /// <summary>Replaces the replicated users and roles.</summary>
     public void Replace(AuthTable auth) => Replace(at: 7, auth);
 
+    /// <summary>Replaces the replicated write ids.</summary>
+    public void Replace(WriteSlots slots) => Replace(at: 8, slots);
+
     /// <summary>The keys of a lease, in order.</summary>
     public List<byte[]> KeysOf(long lease) => Leased.Of(lease);
 

@@ -22,6 +22,9 @@ internal sealed record CallOptions(Deadline Deadline, Caller Caller)
     /// <summary>Names a write, so that it is applied once however often it comes. Empty: none.</summary>
     public ReadOnlyMemory<byte> RequestId { get; init; }
 
+    /// <summary>The id of a put, delete or transaction, as the client sent it; see <see cref="WriteIds"/>.</summary>
+    public string? WriteId { get; init; }
+
     /// <summary>Overrides <c>--max-txn-ops</c> for an API that has a limit of its own.</summary>
     public int? MaxTxnOps { get; init; }
 

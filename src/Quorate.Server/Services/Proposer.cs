@@ -43,7 +43,13 @@ internal sealed class Proposer(
             return Backlog.Rejection;
         }
 
-        var head = auth.Stamp(RequestIds.HeadOf(options.RequestId.Span), options.Caller, command);
+        if ((options.WriteId is { } id ? WriteIds.HeadOf(id) : RequestIds.HeadOf(options.RequestId.Span))
+            is not { } head)
+        {
+            return WriteIds.Invalid;
+        }
+
+        head = auth.Stamp(head, options.Caller, command);
         var length = CommandCodec.EncodedLength(command, head);
 
         // The member responds only after it has copied or rejected the bytes, so the buffer can be reused then.

@@ -63,6 +63,14 @@ public sealed class LeaderRelayTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Forwarded_write_keeps_its_id()
+    {
+        await Kv.PutAsync(Put, [new("quorate-write-id", $"{10:x16}{11:x16}{12:x16}")]);
+
+        Assert.Equal(new CommandHead(Session: 10, Request: 11) { Floor = 12 }, _leader.Member.LastHead);
+    }
+
+    [Fact]
     public async Task Leader_authorizes_the_original_caller()
     {
         var hash = System.Text.Encoding.ASCII.GetBytes(BCrypt.Net.BCrypt.HashPassword("secret", workFactor: 4));

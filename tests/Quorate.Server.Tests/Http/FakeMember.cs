@@ -20,6 +20,8 @@ internal sealed class FakeMember : IHostedMember, IDisposable
 
     public List<Command> Proposed { get; } = [];
 
+    public CommandHead LastHead { get; private set; }
+
     public Func<ProposeOutcome> Propose { get; set; } = static () => ProposeOutcome.Done(
         new ApplyResult { Revision = new Revision(18), Deleted = 1 }, new EntryId(new Term(3), new LogIndex(43)));
 
@@ -40,7 +42,7 @@ internal sealed class FakeMember : IHostedMember, IDisposable
         }
 
         Proposed.Add(decoded);
-        LastTimeout = timeout;
+        (LastHead, LastTimeout) = (CommandCodec.HeadOf(command.Span), timeout);
         return ValueTask.FromResult(Propose());
     }
 

@@ -101,7 +101,7 @@ internal sealed class KvService(ServiceLayer services, GrpcCalls calls) : KV.KVB
     /// <inheritdoc/>
     public override async Task<TxnResponse> Txn(TxnRequest request, ServerCallContext context)
     {
-        var options = OptionsOfRead(context, KvRequests.AreAllSerializable(request));
+        var options = WithWriteId(OptionsOfRead(context, KvRequests.AreAllSerializable(request)), context);
         var done = calls.Settle(await services.Kv.TxnAsync(KvRequests.ToCommand(request), options));
         return KvResponses.OfTxn(done.Txn!, done.Revision, calls.HeaderAt(done.Revision));
     }
@@ -119,7 +119,10 @@ internal sealed class KvService(ServiceLayer services, GrpcCalls calls) : KV.KVB
         calls.OptionsOf(context, isSerializable ? ReadLevel.Stale : ReadLevel.Default, GrpcCalls.UnsentOf(context));
 
     private ValueTask<Outcome<ApplyResult>> WriteAsync(Command command, ServerCallContext context) =>
-        services.Kv.WriteAsync(command, calls.OptionsOf(context));
+        services.Kv.WriteAsync(command, WithWriteId(calls.OptionsOf(context), context));
+
+    private static Services.CallOptions WithWriteId(Services.CallOptions options, ServerCallContext context) =>
+        context.RequestHeaders.GetValue(WriteIds.Header) is { } id ? options with { WriteId = id } : options;
 
     private async Task ReserveAsync(long bytes, Services.CallOptions options)
     {

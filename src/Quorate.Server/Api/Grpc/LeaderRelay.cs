@@ -53,7 +53,8 @@ internal sealed class LeaderRelay(ServiceLayer services, TimeProvider time) : ID
         try
         {
             var headers = GrpcCallers.CallerOf(context).Credentials.ToForwardedHeaders()
-                .Select(static header => new Metadata.Entry(header.Name, header.Value));
+                .Select(static header => new Metadata.Entry(header.Name, header.Value))
+                .Concat(context.RequestHeaders.GetAll(WriteIds.Header));
             return await askAsync(channel.CreateCallInvoker(), options.WithHeaders([.. headers]));
         }
         catch (RpcException failed)

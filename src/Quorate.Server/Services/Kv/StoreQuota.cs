@@ -134,6 +134,6 @@ internal sealed class StoreQuota(
         }
 
         var raise = ValidCommand.Create(new AlarmCommand(alarm, IsRaised: true), CommandBounds.Usual).Value;
-        await proposer.ProposeAsync(raise, options with { RequestId = default, Caller = Caller.Node });
+        await proposer.ProposeAsync(raise, options with { RequestId = default, WriteId = null, Caller = Caller.Node });
     }
 }

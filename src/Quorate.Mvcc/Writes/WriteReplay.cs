@@ -1,0 +1,87 @@
+namespace Quorate.Mvcc;
+
+/// <summary>
+/// Rebuilds the result of a write for a retry, and changes nothing. The table keeps no key-values: they are read from
+/// the history, at the positions that the original operations saw.
+/// </summary>
+/// <param name="first">The write that was applied.</param>
+/// <param name="compact">The store's current compact revision.</param>
+internal sealed class WriteReplay(WriteSlots.Row first, Revision compact)
+{
+    private ReadPosition _position = new(first.Before, Changes: 0, compact);
+    private int _at;
+    private bool _hasReads;
+    private bool _isLost;
+
+    /// <summary>The original result. Its error is the same on all members, whether they want the rest or not.</summary>
+    public ApplyResult Run(Command? command, bool wantsResult)
+    {
+        var plan = first.Error != ApplyError.None ? null : command switch
+        {
+            PutCommand put => Put(put),
+            DeleteRangeCommand delete => Delete(delete),
+            TxnCommand txn => Txn(txn),
+            _ => null,
+        };
+        return _isLost ? new ApplyResult { Error = ApplyError.RequestIdForgotten } : new ApplyResult
+        {
+            IsReplayed = true,
+            Error = first.Error,
+            Revision = _position.Visible,
+            Deleted = command is DeleteRangeCommand ? _position.Changes : 0,
+            Txn = _hasReads ? null : plan as TxnResult,
+            Pending = _hasReads && wantsResult ? new PendingResult(plan!) : null,
+        };
+    }
+
+    private OperationResult Put(PutCommand put)
+    {
+        var before = Advance(changes: 1);
+        return put.PrevKv ? Track(PendingRead.OfPut(put.Key.Span, before)) : new PutOperationResult([]);
+    }
+
+    private OperationResult Delete(DeleteRangeCommand delete)
+    {
+        var deleted = NextNumber();
+        var before = Advance(deleted);
+        return delete.PrevKv
+            ? Track(PendingRead.OfDelete(delete, before))
+            : new DeleteRangeOperationResult(deleted, []);
+    }
+
+    private TxnResult Txn(TxnCommand txn)
+    {
+        var succeeded = NextNumber() == 1;
+        return new TxnResult(succeeded, [.. (succeeded ? txn.Success : txn.Failure).Select(Operation)]);
+    }
+
+    private OperationResult Operation(TxnOperation operation) => operation switch
+    {
+        TxnOperation.Put put => Put(put.Command),
+        TxnOperation.DeleteRange delete => Delete(delete.Command),
+        TxnOperation.Range range => Track(PendingRead.OfRange(range.Query, _position)),
+        _ => Txn(((TxnOperation.Txn)operation).Command),
+    };
+
+    private PendingRead Track(PendingRead read)
+    {
+        var revision = read.Query.Revision > 0 ? new Revision(read.Query.Revision) : first.Before;
+        _hasReads = true;
+        _isLost |= revision < _position.Compact || revision > first.Before;
+        return read;
+    }
+
+    private ReadPosition Advance(long changes)
+    {
+        var before = _position;
+        _position = before with { Changes = before.Changes + (uint)changes };
+        return before;
+    }
+
+    private long NextNumber()
+    {
+        var number = WriteTrace.Read(first.Trace, ref _at);
+        _isLost |= number is null;
+        return number ?? 0;
+    }
+}

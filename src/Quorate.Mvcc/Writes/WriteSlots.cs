@@ -1,0 +1,125 @@
+using System.Buffers.Binary;
+using System.Collections.Immutable;
+
+namespace Quorate.Mvcc;
+
+/// <summary>
+/// The latest write of each client slot (thesis 6.3). A client runs one write at a time in a slot, so the table grows
+/// with the number of concurrent writes, not with their rate.
+/// </summary>
+/// <remarks>
+/// A write that was applied after <see cref="EvictedUpTo"/> has a row, or a later write of its slot has.
+/// </remarks>
+internal sealed class WriteSlots : ReplicatedTable
+{
+    /// <summary>The feature level from which commands may carry a write id.</summary>
+    public const uint FirstLevel = 7;
+
+    /// <summary>The limit on slots. Apply enforces it, so it is part of the format.</summary>
+    public const int SlotsMax = 32_768;
+
+    public static readonly WriteSlots Empty = new([], evictedUpTo: 0);
+
+    private const int FixedBytes = (5 * sizeof(ulong)) + 1;
+
+    private readonly ImmutableList<Row> _bySlot;
+
+    private WriteSlots(ImmutableList<Row> bySlot, ulong evictedUpTo) => (_bySlot, EvictedUpTo) = (bySlot, evictedUpTo);
+
+    /// <summary>The highest log index of an evicted row.</summary>
+    public ulong EvictedUpTo { get; }
+
+    /// <inheritdoc/>
+    internal override string Name => "write-slots";
+
+    /// <inheritdoc/>
+    internal override uint Level => FirstLevel;
+
+    /// <inheritdoc/>
+    internal override int Rows => _bySlot.Count + (EvictedUpTo == 0 ? 0 : 1);
+
+    /// <summary>The latest write in the same slot, if the table has one.</summary>
+    public Row? Find(Row write) => _bySlot.BinarySearch(write) is >= 0 and var at ? _bySlot[at] : null;
+
+    /// <summary>Records a write. A full table first evicts the least recently used quarter of its slots.</summary>
+    public WriteSlots With(Row write) => _bySlot.BinarySearch(write) switch
+    {
+        >= 0 and var at => new(_bySlot.SetItem(at, write), EvictedUpTo),
+        var gap when _bySlot.Count < SlotsMax => new(_bySlot.Insert(~gap, write), EvictedUpTo),
+        _ => Evict().With(write),
+    };
+
+    /// <inheritdoc/>
+    internal override int RowLength(int row) =>
+        row == _bySlot.Count ? sizeof(ulong) : FixedBytes + _bySlot[row].Trace.Length;
+
+    /// <inheritdoc/>
+    internal override void WriteRow(int row, Span<byte> target)
+    {
+        if (row == _bySlot.Count)
+        {
+            BinaryPrimitives.WriteUInt64LittleEndian(target, EvictedUpTo);
+            return;
+        }
+
+        var write = _bySlot[row];
+        BinaryPrimitives.WriteUInt64LittleEndian(target, write.Slot);
+        BinaryPrimitives.WriteUInt64LittleEndian(target[8..], write.Sequence);
+        BinaryPrimitives.WriteUInt64LittleEndian(target[16..], write.Fingerprint);
+        BinaryPrimitives.WriteUInt64LittleEndian(target[24..], write.Index);
+        BinaryPrimitives.WriteInt64LittleEndian(target[32..], write.Before.Value);
+        target[40] = (byte)write.Error;
+        write.Trace.CopyTo(target[FixedBytes..]);
+    }
+
+    /// <inheritdoc/>
+    internal override ReplicatedTable WithRow(ReadOnlySpan<byte> row, in StateLimits limits)
+    {
+        Require(EvictedUpTo == 0, "has no row after the index of the last eviction");
+        if (row.Length == sizeof(ulong))
+        {
+            var evictedUpTo = BinaryPrimitives.ReadUInt64LittleEndian(row);
+            Require(evictedUpTo > 0, "has a positive index for the last eviction");
+            return new WriteSlots(_bySlot, evictedUpTo);
+        }
+
+        Require(row.Length - FixedBytes is >= 0 and <= WriteTrace.BytesMax, "has slots of 41 to 297 bytes");
+        var write = new Row(
+            BinaryPrimitives.ReadUInt64LittleEndian(row),
+            BinaryPrimitives.ReadUInt64LittleEndian(row[8..]),
+            BinaryPrimitives.ReadUInt64LittleEndian(row[16..]),
+            BinaryPrimitives.ReadUInt64LittleEndian(row[24..]),
+            new Revision(BinaryPrimitives.ReadInt64LittleEndian(row[32..])))
+        {
+            Error = (ApplyError)row[40],
+            Trace = row[FixedBytes..].ToArray(),
+        };
+        Require(_bySlot.IsEmpty || _bySlot[^1].Slot < write.Slot, "has its slots in ascending order");
+        Require(_bySlot.Count < SlotsMax, "has at most 32,768 slots");
+        return new WriteSlots(_bySlot.Add(write), evictedUpTo: 0);
+    }
+
+    // Evicting in bulk saves every write from maintaining a second order, by age.
+    private WriteSlots Evict()
+    {
+        var upTo = _bySlot.Select(static row => row.Index).Order().ElementAt((SlotsMax / 4) - 1);
+        return new WriteSlots([.. _bySlot.Where(row => row.Index > upTo)], upTo);
+    }
+
+    /// <summary>A write and its outcome. Rows are ordered by slot.</summary>
+    /// <param name="Slot">A random number that the client has chosen.</param>
+    /// <param name="Sequence">The number of the write in its slot.</param>
+    /// <param name="Fingerprint">A hash of the command's kind and body.</param>
+    /// <param name="Index">Its log index.</param>
+    /// <param name="Before">The store's revision before the write.</param>
+    internal sealed record Row(ulong Slot, ulong Sequence, ulong Fingerprint, ulong Index, Revision Before)
+        : IComparable<Row>
+    {
+        public ApplyError Error { get; init; }
+
+        /// <summary>See <see cref="WriteTrace"/>.</summary>
+        public byte[] Trace { get; init; } = [];
+
+        public int CompareTo(Row? other) => Slot.CompareTo(other!.Slot);
+    }
+}

@@ -1,0 +1,43 @@
+namespace Quorate.Mvcc;
+
+/// <summary>
+/// The parts of a write's result that do not follow from its command: the branch of each transaction and the count of
+/// each delete, in execution order, as LEB128 numbers.
+/// </summary>
+internal sealed class WriteTrace
+{
+    /// <summary>A longer trace is not kept. This is part of the format.</summary>
+    public const int BytesMax = 256;
+
+    private readonly List<byte> _bytes = [];
+
+    /// <summary>Reads the next number, or returns null at the end of the trace.</summary>
+    public static long? Read(byte[] trace, ref int at)
+    {
+        var number = 0L;
+        for (var shift = 0; at < trace.Length; shift += 7)
+        {
+            number |= (trace[at] & 0x7FL) << shift;
+            if (trace[at++] < 0x80)
+            {
+                return number;
+            }
+        }
+
+        return null;
+    }
+
+    public void Clear() => _bytes.Clear();
+
+    public void Add(long number)
+    {
+        for (; number >= 0x80; number >>= 7)
+        {
+            _bytes.Add((byte)((number & 0x7F) | 0x80));
+        }
+
+        _bytes.Add((byte)number);
+    }
+
+    public byte[] ToArray() => _bytes.Count <= BytesMax ? [.. _bytes] : [];
+}

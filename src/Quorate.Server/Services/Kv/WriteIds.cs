@@ -1,0 +1,42 @@
+using System.Globalization;
+using Quorate.Mvcc;
+using Quorate.Node;
+
+namespace Quorate.Server.Services;
+
+/// <summary>The ids that make a retried put, delete or transaction apply once; see docs/format/write-ids.md.</summary>
+internal static class WriteIds
+{
+    /// <summary>The gRPC metadata that carries the id.</summary>
+    public const string Header = "quorate-write-id";
+
+    private const int Digits = 16;
+    private const long NotAvailableYet = -1;
+
+    public static Failure Invalid { get; } = Failure.Invalid(
+        $"{Header} must be a slot, a sequence number and a floor, each as 16 hexadecimal digits and greater than 0");
+
+    /// <summary>The floor for new ids: the index that this member has applied.</summary>
+    public static long FloorAt(IHostedMember member)
+    {
+        try
+        {
+            using var view = member.OpenView();
+            return view.Root.FeatureLevel >= WriteSlots.FirstLevel ? (long)view.Applied.Index : NotAvailableYet;
+        }
+        catch (MemberRestartingException)
+        {
+            return NotAvailableYet;
+        }
+    }
+
+    /// <summary>The command header for an id, or null if the id is invalid.</summary>
+    public static CommandHead? HeadOf(string id) =>
+        id.Length == 3 * Digits && (Part(id, 0), Part(id, 1), Part(id, 2)) is var (slot, sequence, floor)
+        && slot > 0 && sequence > 0 && floor > 0
+            ? new CommandHead(Session: slot, Request: sequence) { Floor = floor }
+            : null;
+
+    private static ulong Part(string id, int at) =>
+        ulong.TryParse(id.AsSpan(at * Digits, Digits), NumberStyles.AllowHexSpecifier, null, out var part) ? part : 0;
+}
