@@ -5,6 +5,23 @@ namespace Quorate.Client;
 /// <summary>A client for a Quorate or etcd cluster. It is thread-safe; create one instance and reuse it.</summary>
 public interface IQuorateClient : IAsyncDisposable
 {
+    /// <summary>Occurs when <see cref="ConnectionState"/> changes.</summary>
+    /// <remarks>
+    /// From the first subscription on, the client checks the cluster every second, even while it is idle. Handlers run
+    /// in order on the thread pool, and their exceptions are logged.
+    /// </remarks>
+    event EventHandler<ConnectionStateChangedEventArgs>? ConnectionStateChanged
+    {
+        add { }
+        remove { }
+    }
+
+    /// <summary>
+    /// Gets whether the cluster is available. Without <see cref="QuorateClientOptions.FailFast"/> or a subscriber to
+    /// <see cref="ConnectionStateChanged"/>, this reflects the most recent call.
+    /// </summary>
+    QuorateConnectionState ConnectionState => QuorateConnectionState.Idle;
+
     /// <summary>Gets the key-value operations.</summary>
     IKvClient Kv { get; }
 
@@ -40,7 +57,19 @@ public interface IQuorateClient : IAsyncDisposable
     /// <summary>Gets the endpoints that the client connects to.</summary>
     IReadOnlyList<string> Endpoints { get; }
 
+    /// <summary>
+    /// Connects, logs in and checks that the cluster has a quorum. This is optional: use it to fail at startup instead
+    /// of at the first call.
+    /// </summary>
+    /// <param name="cancellationToken">A token that cancels the operation.</param>
+    /// <returns>A task that completes when a member has responded.</returns>
+    /// <exception cref="QuorateException">The cluster is unavailable, or the credentials are invalid.</exception>
+    Task ConnectAsync(CancellationToken cancellationToken = default) =>
+        Cluster.GetMembersAsync(isStaleAllowed: false, cancellationToken);
+
     /// <summary>Begins a transaction without waiting for the server. Always dispose the transaction.</summary>
+    /// <param name="options">The isolation level, time limit and other options.</param>
+    /// <returns>The open transaction.</returns>
     /// <exception cref="ArgumentException">The options are invalid.</exception>
     ITransaction BeginTransaction(TransactionOptions? options = null);
 }

@@ -20,21 +20,22 @@ public sealed class QuorateClient : IQuorateClient, IDisposable
     private readonly WatchStream _stream;
     private readonly WatchStream _keyStream;
     private readonly TransactionClient _transactions;
+    private readonly TimeSpan _cleanupTimeout;
     private bool _isDisposed;
 
-    /// <summary>Creates a client for the specified endpoints.</summary>
+    /// <summary>Creates a client for the specified endpoints or connection string.</summary>
     /// <param name="endpoints">
-    /// Addresses in the form <c>host:port</c> or URLs such as <c>https://host:port</c>.
-    /// The default is <c>localhost:2379</c>.
+    /// Addresses in the form <c>host:port</c>, URLs such as <c>https://host:port</c>, or one connection string such as
+    /// <c>host1:2379,host2:2379;User=app;Password=secret</c>. The default is <c>localhost:2379</c>.
     /// </param>
+    /// <exception cref="ArgumentException">An endpoint or the connection string is invalid.</exception>
     public QuorateClient(params string[] endpoints)
-        : this(endpoints.Length == 0
-            ? new QuorateClientOptions()
-            : new QuorateClientOptions { Endpoints = endpoints })
+        : this(Parse(endpoints))
     {
     }
 
     /// <summary>Creates a client with the specified options.</summary>
+    /// <param name="options">The client options.</param>
     /// <exception cref="ArgumentException">An option is invalid.</exception>
     public QuorateClient(QuorateClientOptions options)
         : this(Checked(options), calls: null)
@@ -88,7 +89,27 @@ public sealed class QuorateClient : IQuorateClient, IDisposable
         Maintenance = new MaintenanceClient(caller, options);
         Auth = new AuthClient(caller);
         Admin = new AdminClient(new HttpCalls(caller, options), options);
+        _cleanupTimeout = caller.CleanupTimeout;
+        if (options.FailFast)
+        {
+            endpoints.Monitor.Start(this);
+        }
     }
+
+    /// <inheritdoc/>
+    public event EventHandler<ConnectionStateChangedEventArgs>? ConnectionStateChanged
+    {
+        add
+        {
+            _endpoints.Monitor.Changed += value;
+            _endpoints.Monitor.Start(this);
+        }
+
+        remove => _endpoints.Monitor.Changed -= value;
+    }
+
+    /// <inheritdoc/>
+    public QuorateConnectionState ConnectionState => _endpoints.Monitor.State;
 
     /// <inheritdoc/>
     public IKvClient Kv { get; }
@@ -126,9 +147,17 @@ public sealed class QuorateClient : IQuorateClient, IDisposable
     internal ILogger Logger => _endpoints.Logger;
 
     /// <inheritdoc/>
+    public Task ConnectAsync(CancellationToken cancellationToken = default) =>
+        Cluster.GetMembersAsync(isStaleAllowed: false, cancellationToken);
+
+    /// <inheritdoc/>
     public ITransaction BeginTransaction(TransactionOptions? options = null) => _transactions.Begin(options);
 
     /// <summary>Releases all locks and leaderships, closes all watches and stops renewing leases.</summary>
+    /// <returns>A task that completes when the connections are closed. It does not fail.</returns>
+    /// <remarks>
+    /// In an outage, this waits for at most three seconds. Locks that were not released expire with their leases.
+    /// </remarks>
     public async ValueTask DisposeAsync()
     {
         if (Interlocked.Exchange(ref _isDisposed, true))
@@ -136,16 +165,28 @@ public sealed class QuorateClient : IQuorateClient, IDisposable
             return;
         }
 
-        await _candidates.DisposeAsync().ConfigureAwait(false);
-        await _stream.DisposeAsync().ConfigureAwait(false);
-        await _keyStream.DisposeAsync().ConfigureAwait(false);
-        await _keeper.DisposeAsync().ConfigureAwait(false);
-        await _leader.DisposeAsync().ConfigureAwait(false);
+        await CloseAsync(_candidates).ConfigureAwait(false);
+        await CloseAsync(_stream, _keyStream, _keeper, _leader).ConfigureAwait(false);
         _endpoints.Dispose();
     }
 
     /// <summary>Does the same as <see cref="DisposeAsync"/>, and blocks until it is done.</summary>
     public void Dispose() => Task.Run(() => DisposeAsync().AsTask()).GetAwaiter().GetResult();
+
+    private async Task CloseAsync(params IAsyncDisposable[] parts) =>
+        await Task.WhenAll(parts.Select(static part => part.DisposeAsync().AsTask())).WaitAsync(_cleanupTimeout)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+    private static QuorateClientOptions Parse(string[] endpoints) => endpoints switch
+    {
+        [] => new QuorateClientOptions(),
+        [var text] when IsConnectionString(text) => new QuorateClientSettings { ConnectionString = text }.ToOptions(),
+        _ => new QuorateClientOptions { Endpoints = endpoints },
+    };
+
+    // The path of a socket may contain any of these characters.
+    private static bool IsConnectionString(string text) => text.AsSpan().ContainsAny(",;=")
+        && EndpointAddress.TryParse(text, defaultsToTls: false, out _)?.SocketPath is null;
 
     // Returns a copy, because a configuration binder can modify the original.
     private static QuorateClientOptions Checked(QuorateClientOptions options)

@@ -51,15 +51,25 @@ public sealed partial record QuorateClientOptions
 
     /// <summary>
     /// Gets how long a call is retried while no member is reachable or no leader is known. Every endpoint is tried at
-    /// least once.
+    /// least once. A write that was sent but not confirmed is retried for the whole <see cref="CallTimeout"/>.
     /// </summary>
     /// <value>The default is 5 seconds.</value>
     public TimeSpan LeaderTimeout { get => _leaderTimeout; init => _leaderTimeout = value; }
 
     /// <summary>
+    /// Gets or sets a value indicating whether calls fail immediately while the client is
+    /// <see cref="QuorateConnectionState.Disconnected"/>, instead of waiting for the cluster. The client then checks
+    /// the cluster in the background. Stale reads fail too, and so may calls during a leader election.
+    /// </summary>
+    public bool FailFast { get; set; }
+
+    /// <summary>
     /// Gets a value indicating whether a member without a leader rejects calls immediately, so that the client can try
     /// another member or report the error. Otherwise, the member waits for a leader and the call may time out.
     /// </summary>
+    public bool RequireLeader { get => _needsLeader; set => _needsLeader = value; }
+
+    /// <summary>Gets the same setting as <see cref="RequireLeader"/>.</summary>
     public bool NeedsLeader { get => _needsLeader; init => _needsLeader = value; }
 
     /// <summary>
@@ -68,13 +78,15 @@ public sealed partial record QuorateClientOptions
     /// second.
     /// </summary>
     /// <value>The default is 5 seconds.</value>
+    public TimeSpan KeepAlivePingDelay { get => _silenceMax; set => _silenceMax = value; }
+
+    /// <summary>Gets the same setting as <see cref="KeepAlivePingDelay"/>.</summary>
     public TimeSpan SilenceMax { get => _silenceMax; init => _silenceMax = value; }
 
     /// <summary>
     /// Gets or sets how long a member may send nothing, not even a response to a status request, while calls wait for
-    /// it. After that, the client fails over as soon as another endpoint serves linearizable reads. Writes in progress
-    /// then fail with <see cref="QuorateErrorReason.OutcomeUnknown"/>. <see cref="Timeout.InfiniteTimeSpan"/> disables
-    /// this.
+    /// it. After that, the client fails over as soon as another endpoint serves linearizable reads. Calls in progress
+    /// are then retried there, if that is safe. <see cref="Timeout.InfiniteTimeSpan"/> disables this.
     /// </summary>
     /// <value>The default is 1.5 seconds.</value>
     public TimeSpan StallTimeout { get; set; } = TimeSpan.FromSeconds(1.5);
@@ -91,6 +103,9 @@ public sealed partial record QuorateClientOptions
     /// after the buffered ones have been read.
     /// </summary>
     /// <value>The default is 64.</value>
+    public int MaxBufferedWatchResponses { get => _watchAnswersMax; set => _watchAnswersMax = value; }
+
+    /// <summary>Gets the same setting as <see cref="MaxBufferedWatchResponses"/>.</summary>
     public int WatchAnswersMax { get => _watchAnswersMax; init => _watchAnswersMax = value; }
 
     /// <summary>
@@ -98,6 +113,9 @@ public sealed partial record QuorateClientOptions
     /// <see cref="KeyWatchReason.Evicted"/>.
     /// </summary>
     /// <value>The default is 10,000.</value>
+    public int MaxKeyWatches { get => _keyWatchesMax; set => _keyWatchesMax = value; }
+
+    /// <summary>Gets the same setting as <see cref="MaxKeyWatches"/>.</summary>
     public int KeyWatchesMax { get => _keyWatchesMax; init => _keyWatchesMax = value; }
 
     /// <summary>
@@ -132,11 +150,11 @@ public sealed partial record QuorateClientOptions
         Require(CallTimeout > TimeSpan.Zero, "the call timeout must be greater than 0");
         Require(CallTimeout <= TimeSpan.FromDays(1), "the call timeout must be at most one day");
         Require(LeaderTimeout >= TimeSpan.Zero, "the leader timeout must not be negative");
-        Require(SilenceMax >= TimeSpan.FromSeconds(1), "SilenceMax must be at least one second");
+        Require(SilenceMax >= TimeSpan.FromSeconds(1), "KeepAlivePingDelay or SilenceMax must be at least one second");
         Require(
             StallTimeout == Timeout.InfiniteTimeSpan || StallTimeout is { TotalSeconds: >= 0.1, TotalDays: <= 1 },
             "the stall timeout must be between 100 ms and one day, or infinite");
-        Require(WatchAnswersMax > 0, "WatchAnswersMax must be at least 1");
+        Require(WatchAnswersMax > 0, "MaxBufferedWatchResponses or WatchAnswersMax must be at least 1");
         Require(KeyWatchesMax > 0, "the limit on key watches must be at least 1");
         Require(
             KeyWatchLifetime.TotalDays is > 0 and <= 30,

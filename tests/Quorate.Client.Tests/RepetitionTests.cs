@@ -45,20 +45,20 @@ public sealed class RepetitionTests(OneNode node) : IClassFixture<OneNode>
     }
 
     [Fact]
-    public async Task Read_is_repeated_and_a_write_whose_outcome_is_unknown_is_not()
+    public async Task Read_is_repeated_and_a_change_without_a_write_id_is_not()
     {
         await using var breaking = new BreakingListener();
         await using var reader = new QuorateClient(breaking.Endpoint, _good);
         await using var writer = new QuorateClient(breaking.Endpoint, _good);
 
         var read = await reader.Kv.GetAsync("once");
-        var unknown = await Assert.ThrowsAsync<QuorateException>(() => writer.Kv.PutAsync("once", "1"));
+        var unknown = await Assert.ThrowsAsync<QuorateException>(() => writer.Auth.AddRoleAsync("once"));
 
         Assert.Equal(_good, read.Header.Endpoint);
         Assert.Equal((QuorateErrorReason.OutcomeUnknown, breaking.Endpoint), (unknown.Reason, unknown.Endpoint));
         Assert.Contains("read the keys before retrying", unknown.Message, StringComparison.Ordinal);
         Assert.Equal(2, breaking.Broken);
-        Assert.Null((await reader.Kv.GetAsync("once")).First);
+        Assert.Empty((await reader.Auth.ListRolesAsync()).Roles);
     }
 
     [Fact]
@@ -108,8 +108,9 @@ public sealed class RepetitionTests(OneNode node) : IClassFixture<OneNode>
     {
         await using var breaking = new BreakingListener();
         await using var client = new QuorateClient(breaking.Endpoint, _good);
-        await Assert.ThrowsAsync<QuorateException>(() => client.Kv.PutAsync("next", "1"));
+        await Assert.ThrowsAsync<QuorateException>(() => client.Auth.AddRoleAsync("next"));
 
         Assert.Equal(_good, (await client.Kv.PutAsync("next", "2")).Header.Endpoint);
+        Assert.Equal(1, breaking.Broken);
     }
 }

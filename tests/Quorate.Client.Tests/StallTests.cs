@@ -36,7 +36,7 @@ public sealed class StallTests(OneNode node, SecureNode secure)
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task Write_is_not_resent_and_the_next_one_goes_elsewhere(bool isConnected)
+    public async Task Change_without_a_write_id_is_not_resent_and_the_next_goes_elsewhere(bool isConnected)
     {
         await using var client = NewClient(_frozen.Endpoint, _good);
         if (isConnected)
@@ -46,12 +46,25 @@ public sealed class StallTests(OneNode node, SecureNode secure)
 
         _frozen.Freeze();
 
-        var unknown = await Assert.ThrowsAsync<QuorateException>(() => client.Kv.PutAsync("once", "1"));
+        var unknown = await Assert.ThrowsAsync<QuorateException>(() => client.Auth.AddRoleAsync("once"));
 
         Assert.Equal(QuorateErrorReason.OutcomeUnknown, unknown.Reason);
         Assert.Contains("it stopped responding", unknown.Message, StringComparison.Ordinal);
         Assert.Equal(_good, (await client.Kv.PutAsync("next", "1")).Header.Endpoint);
-        Assert.Null(await client.Kv.GetStringAsync("once"));
+        Assert.Empty((await client.Auth.ListRolesAsync()).Roles);
+    }
+
+    [Fact]
+    public async Task Put_is_resent_to_another_member()
+    {
+        await using var client = NewClient(_frozen.Endpoint, _good);
+        await client.Kv.PutAsync("resent", "1", TimeSpan.FromHours(1));
+        _frozen.Freeze();
+
+        var put = await client.Kv.PutAsync("resent", "2");
+
+        Assert.Equal(_good, put.Header.Endpoint);
+        Assert.Equal(2, (await client.Kv.GetAsync("resent")).First!.Version);
     }
 
     [Fact]

@@ -15,6 +15,8 @@ internal sealed record AdminRequest(HttpMethod Method, string Path, string? Json
     public bool FollowsRedirect { get; init; } = true;
 
     public bool IsRead => Method == HttpMethod.Get;
+
+    public bool HasServerTimeout => Path.Contains("?timeout=", StringComparison.Ordinal);
 }
 
 /// <summary>A successful response from an admin route.</summary>
@@ -68,7 +70,7 @@ internal sealed class HttpCalls(Caller caller, QuorateClientOptions options)
         async Task<T> AttemptAsync(Endpoint to, AdminRequest what, CallOptions limits)
         {
             // A hung node must not use up the time of the others. A write gets all of it: it cannot move on.
-            var left = limits.Deadline!.Value - DateTime.UtcNow + Grace;
+            var left = limits.Deadline!.Value - DateTime.UtcNow + (what.HasServerTimeout ? Grace : TimeSpan.Zero);
             var share = endpoint is null && what.IsRead && caller.Endpoints.Count > 1
                 ? options.CallTimeout / caller.Endpoints.Count
                 : left;
@@ -195,7 +197,7 @@ internal sealed class HttpCalls(Caller caller, QuorateClientOptions options)
         {
             return CallFault.Of(cause) is { Reason: QuorateErrorReason.Unauthenticated } fault
                 ? throw new HttpFault(fault.Reason, fault.Message, new ErrorDetails("unauthenticated"))
-                : Login.Basic(session.Credentials);
+                : session.Basic ?? throw HttpFault.NotConnected("the credentials callback timed out", cause);
         }
         catch (OperationCanceledException cause) when (!cancellationToken.IsCancellationRequested)
         {

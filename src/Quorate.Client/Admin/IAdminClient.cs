@@ -15,6 +15,8 @@ public interface IAdminClient
     /// <summary>Gets the status of one node. Works without a leader.</summary>
     /// <param name="endpoint">The node, which need not be a configured endpoint; null for any that responds.</param>
     /// <param name="cancellationToken">Cancels the call.</param>
+    /// <returns>The node's status.</returns>
+    /// <exception cref="QuorateException">The request was rejected, or the cluster is unavailable.</exception>
     Task<NodeStatus> GetStatusAsync(string? endpoint = null, CancellationToken cancellationToken = default);
 
     /// <summary>Lists the members as one node sees them. Works without a leader.</summary>
@@ -22,6 +24,8 @@ public interface IAdminClient
     /// The node, which returns an empty list if it is not in a cluster; null for any node that is in a cluster.
     /// </param>
     /// <param name="cancellationToken">Cancels the call.</param>
+    /// <returns>The members that the node knows.</returns>
+    /// <exception cref="QuorateException">The request was rejected, or the cluster is unavailable.</exception>
     Task<MemberList> GetMembersAsync(string? endpoint = null, CancellationToken cancellationToken = default);
 
     /// <summary>
@@ -30,6 +34,8 @@ public interface IAdminClient
     /// <param name="member">The new member.</param>
     /// <param name="force">Whether to proceed even if the change puts the quorum at risk.</param>
     /// <param name="cancellationToken">Cancels the call.</param>
+    /// <returns>The result of the membership change.</returns>
+    /// <exception cref="QuorateException">The request was rejected, or the cluster is unavailable.</exception>
     Task<MemberChange> AddMemberAsync(
         NewMember member, bool force = false, CancellationToken cancellationToken = default);
 
@@ -41,6 +47,8 @@ public interface IAdminClient
     /// <param name="replacement">The name and peer URLs of the new member.</param>
     /// <param name="force">Whether to proceed even if the change puts the quorum at risk.</param>
     /// <param name="cancellationToken">Cancels the call.</param>
+    /// <returns>The result of the membership change.</returns>
+    /// <exception cref="QuorateException">The request was rejected, or the cluster is unavailable.</exception>
     Task<MemberChange> ReplaceMemberAsync(
         string nameOrId, NewMember replacement, bool force = false, CancellationToken cancellationToken = default);
 
@@ -49,6 +57,8 @@ public interface IAdminClient
     /// <param name="peerUrls">The new peer URLs.</param>
     /// <param name="force">Whether to proceed even if the member does not respond at these URLs yet.</param>
     /// <param name="cancellationToken">Cancels the call.</param>
+    /// <returns>The result of the membership change.</returns>
+    /// <exception cref="QuorateException">The request was rejected, or the cluster is unavailable.</exception>
     Task<MemberChange> UpdateMemberAsync(
         string nameOrId, IReadOnlyList<string> peerUrls, bool force = false,
         CancellationToken cancellationToken = default);
@@ -57,21 +67,29 @@ public interface IAdminClient
     /// <param name="nameOrId">The member's name or hexadecimal ID.</param>
     /// <param name="force">Whether to proceed even if the change puts the quorum at risk.</param>
     /// <param name="cancellationToken">Cancels the call.</param>
+    /// <returns>The result of the membership change.</returns>
+    /// <exception cref="QuorateException">The request was rejected, or the cluster is unavailable.</exception>
     Task<MemberChange> RemoveMemberAsync(
         string nameOrId, bool force = false, CancellationToken cancellationToken = default);
 
     /// <summary>Promotes a learner to a voter. Fails if the learner has not caught up.</summary>
     /// <param name="nameOrId">The learner's name or hexadecimal ID.</param>
     /// <param name="cancellationToken">Cancels the call.</param>
+    /// <returns>The result of the membership change.</returns>
+    /// <exception cref="QuorateException">The request was rejected, or the cluster is unavailable.</exception>
     Task<MemberChange> PromoteMemberAsync(string nameOrId, CancellationToken cancellationToken = default);
 
     /// <summary>Gets the leader. Fails with <see cref="QuorateErrorReason.NoLeader"/> if there is none.</summary>
     /// <param name="cancellationToken">Cancels the call.</param>
+    /// <returns>The leader.</returns>
+    /// <exception cref="QuorateException">The request was rejected, or the cluster is unavailable.</exception>
     Task<LeaderInfo> GetLeaderAsync(CancellationToken cancellationToken = default);
 
     /// <summary>Transfers leadership to a voter.</summary>
     /// <param name="nameOrId">The voter's name or hexadecimal ID.</param>
     /// <param name="cancellationToken">Cancels the call.</param>
+    /// <returns>The leader.</returns>
+    /// <exception cref="QuorateException">The request was rejected, or the cluster is unavailable.</exception>
     Task<LeaderInfo> TransferLeadershipAsync(string nameOrId, CancellationToken cancellationToken = default);
 
     /// <summary>Makes the leader transfer leadership to the most up-to-date voter.</summary>
@@ -80,26 +98,38 @@ public interface IAdminClient
     /// <c>not_leader</c>.
     /// </param>
     /// <param name="cancellationToken">Cancels the call.</param>
+    /// <returns>The leader.</returns>
+    /// <exception cref="QuorateException">The request was rejected, or the cluster is unavailable.</exception>
     Task<LeaderInfo> StepDownAsync(bool followRedirect = true, CancellationToken cancellationToken = default);
 
     /// <summary>Makes the node at the current endpoint start an election. Fails if it is the leader.</summary>
     /// <param name="cancellationToken">Cancels the call.</param>
+    /// <returns>The leader.</returns>
+    /// <exception cref="QuorateException">The request was rejected, or the cluster is unavailable.</exception>
     Task<LeaderInfo> StartElectionAsync(CancellationToken cancellationToken = default);
 
     /// <summary>Lists the active alarms, with member names.</summary>
     /// <param name="cancellationToken">Cancels the call.</param>
+    /// <returns>The active alarms.</returns>
+    /// <exception cref="QuorateException">The request was rejected, or the cluster is unavailable.</exception>
     Task<AlarmList> GetAlarmsAsync(CancellationToken cancellationToken = default);
 
     /// <summary>Disarms all alarms and returns the ones that were active.</summary>
     /// <param name="cancellationToken">Cancels the call.</param>
+    /// <returns>The alarms that were disarmed.</returns>
+    /// <exception cref="QuorateException">The request was rejected, or the cluster is unavailable.</exception>
     Task<AlarmList> DisarmAlarmsAsync(CancellationToken cancellationToken = default);
 
     /// <summary>Gets the version of etcd's API that a node serves. Also works with etcd.</summary>
     /// <param name="cancellationToken">Cancels the call.</param>
+    /// <returns>The version number.</returns>
+    /// <exception cref="QuorateException">The request was rejected, or the cluster is unavailable.</exception>
     Task<string> GetApiVersionAsync(CancellationToken cancellationToken = default);
 
     /// <summary>Gets the metrics of one node in the Prometheus text format. Also works with etcd.</summary>
     /// <param name="endpoint">The node.</param>
     /// <param name="cancellationToken">Cancels the call.</param>
+    /// <returns>The text of the metrics page.</returns>
+    /// <exception cref="QuorateException">The request was rejected, or the cluster is unavailable.</exception>
     Task<string> GetMetricsAsync(string endpoint, CancellationToken cancellationToken = default);
 }

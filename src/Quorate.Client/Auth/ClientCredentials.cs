@@ -6,11 +6,14 @@ public sealed class ClientCredentials
 {
     private ClientCredentials(string? user, string secret) => (User, Secret) = (user, secret);
 
-    /// <summary>Gets the user name, or <see langword="null"/> if the credentials are a token.</summary>
+    /// <summary>Gets the user name, or <see langword="null"/> for a token or a callback.</summary>
     public string? User { get; }
 
     /// <summary>The password or, without a user, the token.</summary>
     internal string Secret { get; }
+
+    /// <summary>Supplies the actual credentials; null if these are a password or a token.</summary>
+    internal Func<CancellationToken, ValueTask<ClientCredentials>>? Callback { get; private init; }
 
     /// <summary>
     /// Creates credentials with which the client logs in on first use, and again whenever its token is rejected.
@@ -37,6 +40,19 @@ public sealed class ClientCredentials
             : throw new ArgumentException("a token must be one word of printable ASCII characters");
     }
 
+    /// <summary>Creates credentials that can be rotated while the client is running.</summary>
+    /// <param name="callback">
+    /// Returns the current password or token credentials. The client calls it on first use and whenever its token is
+    /// rejected, possibly concurrently. Its cancellation token is canceled after the call timeout. If it throws, the
+    /// calls that wait for it fail with <see cref="QuorateErrorReason.Unauthenticated"/>.
+    /// </param>
+    /// <returns>The credentials.</returns>
+    public static ClientCredentials FromCallback(Func<CancellationToken, ValueTask<ClientCredentials>> callback)
+    {
+        ArgumentNullException.ThrowIfNull(callback);
+        return new ClientCredentials(user: null, secret: "") { Callback = callback };
+    }
+
     /// <summary>Describes the credentials without the password or token.</summary>
-    public override string ToString() => User is null ? "token" : $"user {User}";
+    public override string ToString() => Callback is not null ? "callback" : User is null ? "token" : $"user {User}";
 }

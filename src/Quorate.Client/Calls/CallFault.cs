@@ -3,15 +3,15 @@ using Grpc.Core;
 
 namespace Quorate.Client.Calls;
 
-/// <summary>Why one try of a call brought no answer, and what that allows.</summary>
+/// <summary>Why a gRPC attempt failed, and whether it can be retried.</summary>
 /// <param name="Reason">The reason.</param>
-/// <param name="IsNotDone">Whether certainly nothing was done by this try, now and later.</param>
+/// <param name="IsNotDone">Whether the attempt had no effect and never will.</param>
 /// <param name="MayPass">Whether the same call may succeed elsewhere, or a little later.</param>
-/// <param name="Cause">What the transport said.</param>
+/// <param name="Cause">The gRPC error.</param>
 internal sealed record CallFault(QuorateErrorReason Reason, bool IsNotDone, bool MayPass, RpcException Cause)
     : ICallFault
 {
-    // Ours alone: etcd sends no such trailer.
+    // etcd does not send this trailer.
     private const string SentenceTrailer = "quorate-message-bin";
 
     private const string Stopped = "etcdserver: server stopped";
@@ -21,22 +21,29 @@ internal sealed record CallFault(QuorateErrorReason Reason, bool IsNotDone, bool
     /// <summary>Whether users or roles changed during the call. That also affects a certificate's user.</summary>
     public bool RacedAuthChange => ServerMessage == OldRevision;
 
+    /// <summary>Whether the server can no longer tell what an earlier attempt with this write id did.</summary>
+    public bool IsIdForgotten => ServerMessage == "quorate: request id forgotten";
+
+    /// <summary>Whether only apply returns this error for a write. All attempts with one id then share it.</summary>
+    public bool IsRecorded => Reason is QuorateErrorReason.KeyNotFound or QuorateErrorReason.LeaseNotFound
+        or QuorateErrorReason.Compacted or QuorateErrorReason.FutureRevision;
+
     /// <summary>Whether the error certainly came from Quorate, not from etcd.</summary>
     public bool IsByQuorate => SentenceOf(Cause) is not null;
 
-    /// <summary>What the server said in etcd's words; null when it was the transport that failed.</summary>
+    /// <summary>The server's error string, in etcd's format; null if the transport failed.</summary>
     public string? ServerMessage => IsByServer(Cause) ? Cause.Status.Detail : null;
 
     /// <summary>Replaces the transport's message if the client closed the connection itself.</summary>
     public string? Explanation { get; init; }
 
-    /// <summary>The sentence for people.</summary>
+    /// <summary>The most readable message available.</summary>
     public string Message => Explanation ?? SentenceOf(Cause) ?? ServerMessage ?? InnermostOf(Cause);
 
     /// <inheritdoc/>
     public Exception? TransportError => Cause.Status.DebugException;
 
-    /// <summary>As its caller is told.</summary>
+    /// <summary>The exception for the caller.</summary>
     /// <param name="asked">The endpoint that was asked last.</param>
     public QuorateException ToException(Endpoint asked) => ToException(asked, Reason, Reason switch
     {
@@ -45,7 +52,7 @@ internal sealed record CallFault(QuorateErrorReason Reason, bool IsNotDone, bool
         _ => asked.Annotate(Reason, Message),
     });
 
-    /// <summary>The same for a write that may have been done all the same.</summary>
+    /// <summary>The exception for a write that may have been applied.</summary>
     /// <param name="asked">The endpoint that it was sent to.</param>
     public QuorateException ToUnknownOutcome(Endpoint asked) => ToException(
         asked,
@@ -53,7 +60,15 @@ internal sealed record CallFault(QuorateErrorReason Reason, bool IsNotDone, bool
         $"the write may or may not have been applied, because {asked.Name} did not confirm "
         + $"it{(Message.Length == 0 ? "" : $" ({Message})")}; read the keys before retrying");
 
-    /// <summary>The fault of a call whose login failed. The call itself was never sent.</summary>
+    /// <summary>A timeout in the form in which gRPC reports it.</summary>
+    public static RpcException DeadlineExceeded() => new(new Status(StatusCode.DeadlineExceeded, ""));
+
+    /// <summary>A failure of the credentials callback, in the form of a rejected login.</summary>
+    public static RpcException CallbackFailed(Exception error) => new(
+        new Status(StatusCode.Unauthenticated, "", error),
+        [new(SentenceTrailer, Encoding.UTF8.GetBytes($"the credentials callback failed: {error.Message}"))]);
+
+    /// <summary>The fault of a step before a call, such as the login. The call itself was never sent.</summary>
     public static CallFault OfLogin(RpcException cause)
     {
         var fault = Of(cause);
@@ -73,7 +88,7 @@ internal sealed record CallFault(QuorateErrorReason Reason, bool IsNotDone, bool
         };
     }
 
-    /// <summary>Judges what a try has ended with.</summary>
+    /// <summary>Classifies the error of an attempt.</summary>
     public static CallFault Of(RpcException cause) => cause.Status.Detail switch
     {
         "etcdserver: no leader" or "etcdserver: leader changed" => Passing(QuorateErrorReason.NoLeader, cause),
@@ -83,7 +98,7 @@ internal sealed record CallFault(QuorateErrorReason Reason, bool IsNotDone, bool
         "etcdserver: unhealthy cluster" or "etcdserver: re-configuration failed due to not enough started members" =>
             Refused(QuorateErrorReason.Refused, cause),
 
-        // etcd says so too of a write that it has proposed already.
+        // etcd also returns this for a write that it has already proposed.
         Stopped => Passing(QuorateErrorReason.Unreachable, cause) with { IsNotDone = SentenceOf(cause) is not null },
         "etcdserver: key not found" => Refused(QuorateErrorReason.KeyNotFound, cause),
         "etcdserver: requested lease not found" => Refused(QuorateErrorReason.LeaseNotFound, cause),
@@ -137,7 +152,7 @@ internal sealed record CallFault(QuorateErrorReason Reason, bool IsNotDone, bool
         not StatusCode.Cancelled when IsByServer(cause) =>
             new(QuorateErrorReason.Internal, IsNotDone: false, MayPass: false, cause),
 
-        // A connection broke: nobody knows how far the call has come.
+        // The connection broke, so the server may or may not have received the call.
         _ => new(QuorateErrorReason.Unreachable, IsNotDone: false, MayPass: true, cause),
     };
 
@@ -150,14 +165,14 @@ internal sealed record CallFault(QuorateErrorReason Reason, bool IsNotDone, bool
     private QuorateException ToException(Endpoint asked, QuorateErrorReason reason, string message) =>
         new(reason, message, Cause) { ServerMessage = ServerMessage, Endpoint = asked.Name };
 
-    // The transport's own faults come with the exception behind them.
+    // Only transport errors have an underlying exception.
     private static bool IsByServer(RpcException cause) => cause.Status.DebugException is null;
 
     private static bool WasNeverSent(RpcException cause)
     {
         for (var fault = cause.Status.DebugException; fault is not null; fault = fault.InnerException)
         {
-            // Time limits for answers are gRPC's own, and come as a status. This one is for connections.
+            // This is the connect timeout. A call's deadline is reported as a gRPC status instead.
             if (fault is TimeoutException or HttpRequestException
                 {
                     HttpRequestError: HttpRequestError.ConnectionError or HttpRequestError.NameResolutionError

@@ -6,36 +6,47 @@ using Quorate.Client.Admin;
 namespace Quorate.Client.Calls;
 
 /// <summary>
-/// Asks members until one answers. What may have been done is done again only where that is harmless. No other place
-/// repeats a call.
+/// Runs a call with its login, telemetry and retries. An attempt that may have been applied is repeated only if it is
+/// idempotent or has a write id.
 /// </summary>
 internal sealed class Caller(EndpointPool endpoints, LeaderFinder leader, QuorateClientOptions options)
 {
     private const string HasLeader = "hasleader";
 
-    /// <summary>Wants an answer only from a member that knows a leader.</summary>
+    /// <summary>Makes a member without a leader reject the call.</summary>
     public static readonly Metadata LeaderNeeded = new() { { HasLeader, "true" } };
 
     private readonly Metadata _wishes = options.NeedsLeader ? LeaderNeeded : Metadata.Empty;
     private readonly ClientTelemetry _telemetry = new(options.MeterFactory);
 
-    /// <summary>The revision in the header of a recent answer: the store has come at least so far.</summary>
+    /// <summary>The revision of a recent response, which is a lower bound for the store's revision.</summary>
     public long HeardRevision { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); }
 
-    /// <summary>Where members are asked.</summary>
+    /// <summary>The client's endpoints.</summary>
     public EndpointPool Endpoints => endpoints;
+
+    /// <inheritdoc cref="QuorateClientOptions.CallTimeout"/>
+    public TimeSpan CallTimeout => options.CallTimeout;
+
+    /// <summary>How long disposal waits for the cluster to release something that expires anyway.</summary>
+    /// <remarks>A lock first gives its holder's cancellation callbacks one second.</remarks>
+    public TimeSpan CleanupTimeout => TimeSpan.FromSeconds(1 + Math.Min(options.CallTimeout.TotalSeconds, 2));
+
+    /// <summary>The time until a call's deadline, never negative.</summary>
+    public static TimeSpan TimeLeft(CallOptions limits) =>
+        TimeSpan.FromTicks(Math.Max(0, (limits.Deadline!.Value - DateTime.UtcNow).Ticks));
 
     /// <summary>Lets a member respond without a leader, and keeps the other headers.</summary>
     public static CallOptions WithoutLeader(CallOptions limits) => limits.Headers?.Get(HasLeader) is { } entry
         ? limits.WithHeaders([.. limits.Headers.Where(other => other != entry)])
         : limits;
 
-    /// <summary>Makes one call, in as many tries as it takes.</summary>
-    /// <param name="attempt">One try.</param>
-    /// <param name="what">What it is told.</param>
-    /// <param name="isHarmlessTwice">Whether nothing is wrong if it is done more than once.</param>
-    /// <param name="cancellationToken">Ends the call.</param>
-    /// <exception cref="QuorateException">It brought no success.</exception>
+    /// <summary>Makes a call, and retries it within the call timeout.</summary>
+    /// <param name="attempt">Makes one attempt.</param>
+    /// <param name="what">The argument of each attempt.</param>
+    /// <param name="isHarmlessTwice">Whether the call is idempotent.</param>
+    /// <param name="cancellationToken">Cancels the call.</param>
+    /// <exception cref="QuorateException">The call failed.</exception>
     public ValueTask<Answered<T>> AskAsync<TWhat, T>(
         Func<Endpoint, TWhat, CallOptions, Task<T>> attempt, TWhat what, bool isHarmlessTwice,
         CancellationToken cancellationToken) =>
@@ -59,7 +70,9 @@ internal sealed class Caller(EndpointPool endpoints, LeaderFinder leader, Quorat
         Func<Endpoint, TWhat, CallOptions, Task<T>> attempt, TWhat what, bool isHarmlessTwice, bool logsIn,
         ObservedCall? observed, CancellationToken cancellationToken)
     {
-        var startedAt = Stopwatch.GetTimestamp();
+        endpoints.Monitor.ThrowIfRejecting();
+        var write = what as PendingWrite;
+        var startedAt = write?.StartedAt ?? Stopwatch.GetTimestamp();
         var endpoint = endpoints.Current;
         var refreshes = 0;
         Tries? tries = null;
@@ -68,6 +81,7 @@ internal sealed class Caller(EndpointPool endpoints, LeaderFinder leader, Quorat
             ICallFault fault;
             var session = logsIn ? endpoint.Session : null;
             Login? login = null;
+            var (isSent, isInDoubt) = (false, tries is { IsInDoubt: true });
             var headers = observed?.BeginAttempt(endpoint, _wishes) ?? _wishes;
             endpoint.Detector?.OnCallStarted();
             try
@@ -79,14 +93,22 @@ internal sealed class Caller(EndpointPool endpoints, LeaderFinder leader, Quorat
                 }
 
                 var limits = new CallOptions(headers, deadline, cancellationToken);
-                return new Answered<T>(await attempt(endpoint, what, limits).ConfigureAwait(false), endpoint);
+                if (write is not null)
+                {
+                    limits = await write.PrepareAsync(endpoint, limits, isInDoubt).ConfigureAwait(false);
+                }
+
+                isSent = true;
+                var response = await attempt(endpoint, what, limits).ConfigureAwait(false);
+                endpoints.Monitor.OnCallSucceeded();
+                return new Answered<T>(response, endpoint);
             }
             catch (RpcException cause)
             {
                 ThrowIfCancelled(cause, cancellationToken);
-                var failed = session is not null && login is null ? CallFault.OfLogin(cause) : CallFault.Of(cause);
-                if (session?.TryRefresh(login, failed.Reason, refreshes)
-                    ?? (failed.RacedAuthChange && refreshes < Session.RefreshesMax))
+                var failed = isSent ? CallFault.Of(cause) : CallFault.OfLogin(cause);
+                if (TryRefresh(failed, session, login, isInDoubt ? null : write, refreshes)
+                    && Stopwatch.GetElapsedTime(startedAt) + Session.DelayAfter(refreshes) < options.CallTimeout)
                 {
                     await Session.DelayAsync(refreshes++, cancellationToken).ConfigureAwait(false);
                     continue;
@@ -98,21 +120,26 @@ internal sealed class Caller(EndpointPool endpoints, LeaderFinder leader, Quorat
             {
                 fault = failed;
             }
+            catch (ObjectDisposedException) when (isInDoubt)
+            {
+                throw tries!.ReportUnknownOutcome();
+            }
             finally
             {
                 endpoint.Detector?.OnCallEnded();
             }
 
             tries ??= new Tries(endpoints, options, isHarmlessTwice, startedAt);
-            var next = await tries.AfterAsync(fault, endpoint, cancellationToken).ConfigureAwait(false);
+            var next = await tries.AfterAsync(fault, endpoint, write is { HasId: true }, cancellationToken)
+                .ConfigureAwait(false);
             endpoints.Logger.Retrying(OperationName<TWhat, T>.Value, endpoint.Name, fault.Reason, next.Name);
             observed?.OnRetry(fault.Reason);
             endpoint = next;
         }
     }
 
-    /// <summary>Asks one endpoint, and no other.</summary>
-    /// <exception cref="QuorateException">It brought no success.</exception>
+    /// <summary>Calls one endpoint, without failover.</summary>
+    /// <exception cref="QuorateException">The call failed.</exception>
     public Task<Answered<T>> AskOneAsync<TWhat, T>(
         string name, Func<Endpoint, TWhat, CallOptions, Task<T>> attempt, TWhat what,
         CancellationToken cancellationToken) => AskOneAsync(name, attempt, what, logsIn: true, cancellationToken);
@@ -150,11 +177,12 @@ internal sealed class Caller(EndpointPool endpoints, LeaderFinder leader, Quorat
             fault = failed;
         }
 
-        fault = await endpoint.ExplainAsync(fault, mayProbePlaintext: true, cancellationToken).ConfigureAwait(false);
+        fault = await endpoint.ExplainAsync(fault, mayProbePlaintext: true, TimeLeft(limits), cancellationToken)
+            .ConfigureAwait(false);
         throw fault.ToException(endpoint);
     }
 
-    /// <summary>Who has answered, and at which state.</summary>
+    /// <summary>Converts a response header, and records its term and revision.</summary>
     public AnswerHeader HeaderOf(Endpoint endpoint, Protocol.ResponseHeader? header)
     {
         // etcd 3.4 omits the header from some responses, such as the list of alarms.
@@ -169,7 +197,8 @@ internal sealed class Caller(EndpointPool endpoints, LeaderFinder leader, Quorat
             endpoint.Name, header.ClusterId, header.MemberId, header.Revision, header.RaftTerm);
     }
 
-    private static async Task<T> AskLoggedInAsync<T>(
+    /// <summary>Makes an attempt at one endpoint, and logs in again if its token is rejected.</summary>
+    public static async Task<T> AskLoggedInAsync<T>(
         Endpoint endpoint, Session session, Func<Task<T>> attempt, CallOptions limits)
     {
         for (var refreshes = 0; ; refreshes++)
@@ -185,6 +214,19 @@ internal sealed class Caller(EndpointPool endpoints, LeaderFinder leader, Quorat
                 await Session.DelayAsync(refreshes, limits.CancellationToken).ConfigureAwait(false);
             }
         }
+    }
+
+    // Discards a stale write id or token, and returns whether to repeat the attempt at the same endpoint.
+    private static bool TryRefresh(CallFault fault, Session? session, Login? login, PendingWrite? write, int refreshes)
+    {
+        if (fault.IsIdForgotten && write is not null)
+        {
+            write.DiscardId();
+            return refreshes < Session.RefreshesMax;
+        }
+
+        return session?.TryRefresh(login, fault.Reason, refreshes)
+            ?? (fault.RacedAuthChange && refreshes < Session.RefreshesMax);
     }
 
     private static void ThrowIfCancelled(RpcException cause, CancellationToken cancellationToken)

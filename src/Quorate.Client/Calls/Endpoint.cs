@@ -92,6 +92,23 @@ internal sealed class Endpoint : IDisposable
         : fault is CallFault { ServerMessage: null } lost ? new(lost with { Explanation = "it stopped responding" })
         : new(fault);
 
+    /// <summary>Like the other overload, but returns the fault unexplained once the call's time is up.</summary>
+    public async ValueTask<ICallFault> ExplainAsync(
+        ICallFault fault, bool mayProbePlaintext, TimeSpan left, CancellationToken cancellationToken)
+    {
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        limit.CancelAfter(left > TimeSpan.Zero ? left : TimeSpan.Zero);
+        try
+        {
+            return await ExplainAsync(fault, mayProbePlaintext, limit.Token).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException)
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            return fault;
+        }
+    }
+
     /// <summary>Explains an authentication error that results from withheld credentials.</summary>
     public string Annotate(QuorateErrorReason reason, string message) =>
         WithholdsCredentials && reason == QuorateErrorReason.Unauthenticated

@@ -6,8 +6,8 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Quorate.Client.Calls;
 
 /// <summary>
-/// Where members are asked. All calls go to one endpoint as long as it answers: to that of the leader, once it is known
-/// which one that is, since the others would only pass them on.
+/// The client's endpoints. All calls go to one endpoint for as long as it responds. The leader is preferred, because
+/// other members would forward the calls to it.
 /// </summary>
 internal sealed class EndpointPool : IDisposable
 {
@@ -29,6 +29,7 @@ internal sealed class EndpointPool : IDisposable
             : [new Endpoint("in-process", inProcess, _session)];
         Names = Array.ConvertAll(_all, static endpoint => endpoint.Name);
         Logger = options.LoggerFactory?.CreateLogger(ClientTelemetry.Name) ?? NullLogger.Instance;
+        Monitor = new ConnectionMonitor(this, options);
         if (_all.Length > 1 && options.StallTimeout != Timeout.InfiniteTimeSpan)
         {
             Array.ForEach(_all, one => one.Detector = new StallDetector(one, this, options, _closed.Token));
@@ -38,22 +39,28 @@ internal sealed class EndpointPool : IDisposable
     /// <summary>The client's logger.</summary>
     public ILogger Logger { get; }
 
-    /// <summary>How they are called.</summary>
+    /// <summary>Tracks whether any endpoint serves calls.</summary>
+    public ConnectionMonitor Monitor { get; }
+
+    /// <summary>Canceled when the client is disposed.</summary>
+    public CancellationToken Closed => _closed.Token;
+
+    /// <summary>The names of the configured endpoints.</summary>
     public IReadOnlyList<string> Names { get; }
 
-    /// <summary>How many there are.</summary>
+    /// <summary>The number of configured endpoints.</summary>
     public int Count => _all.Length;
 
-    /// <summary>All of them.</summary>
+    /// <summary>The configured endpoints.</summary>
     public IReadOnlyList<Endpoint> All => _all;
 
-    /// <summary>How often one had to be left.</summary>
+    /// <summary>The number of failovers.</summary>
     public int Moves => Volatile.Read(ref _moves);
 
-    /// <summary>The one to ask now.</summary>
+    /// <summary>The endpoint for new calls.</summary>
     public Endpoint Current => _all[Volatile.Read(ref _current)];
 
-    /// <summary>The one to ask instead of one that had no answer.</summary>
+    /// <summary>Fails over from an endpoint, and returns the next one to try.</summary>
     public Endpoint After(Endpoint failed)
     {
         var at = Array.IndexOf(_all, failed);
@@ -65,7 +72,7 @@ internal sealed class EndpointPool : IDisposable
             next = (next + 1) % _all.Length;
         }
 
-        // Of many calls that fail at once only the first moves on.
+        // If many calls fail at once, only the first one changes the endpoint.
         if (Interlocked.CompareExchange(ref _current, next, at) == at)
         {
             Interlocked.Increment(ref _moves);
@@ -74,7 +81,7 @@ internal sealed class EndpointPool : IDisposable
         return Current;
     }
 
-    /// <summary>From now on calls go there.</summary>
+    /// <summary>Sends new calls to this endpoint.</summary>
     public void Prefer(Endpoint endpoint) => Volatile.Write(ref _current, Array.IndexOf(_all, endpoint));
 
     /// <summary>Moves to an endpoint that is known to work, if calls still go to the one that has failed.</summary>
@@ -97,6 +104,7 @@ internal sealed class EndpointPool : IDisposable
     /// <inheritdoc/>
     public void Dispose()
     {
+        Monitor.OnClosed();
         _closed.Cancel();
         foreach (var endpoint in _all.Concat(_others.Values))
         {

@@ -5,12 +5,12 @@ using Quorate.Protocol;
 namespace Quorate.Client.Calls;
 
 /// <summary>
-/// Finds the endpoint of the leader. Each term may have another one, and every answer names its term: a new one that
-/// stays is worth a question to each member. So is an endpoint that had to be left.
+/// Finds the leader's endpoint. It requests the status of each member after a failover, and when responses show a new
+/// term.
 /// </summary>
 internal sealed class LeaderFinder(EndpointPool endpoints, QuorateClientOptions options) : IAsyncDisposable
 {
-    // A program that asks a few things and ends need not know.
+    // The search is not worth its cost for a program that makes only a few calls.
     private const int AnswersBefore = 32;
 
     private readonly CancellationTokenSource _ends = new();
@@ -19,7 +19,7 @@ internal sealed class LeaderFinder(EndpointPool endpoints, QuorateClientOptions 
     private int _settledMoves;
     private int _answers;
 
-    /// <summary>A member has answered in this term.</summary>
+    /// <summary>Records the term of a response.</summary>
     public void Heard(ulong term)
     {
         var moves = endpoints.Moves;
@@ -74,7 +74,7 @@ internal sealed class LeaderFinder(EndpointPool endpoints, QuorateClientOptions 
         }
         catch (RpcException)
         {
-            // It is not the one to go to.
+            // An endpoint that fails is not a candidate.
             return false;
         }
     }

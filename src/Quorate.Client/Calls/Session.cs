@@ -17,17 +17,22 @@ internal sealed class Session(ClientCredentials credentials, QuorateClientOption
 
     private readonly Lock _gate = new();
     private readonly Dictionary<Endpoint, Task<Login>> _pending = [];
-    private Login? _current = credentials.User is null ? new Login(credentials.Secret) : null;
-    private volatile string? _token = credentials.User is null ? credentials.Secret : null;
+    private Login? _current = IsToken(credentials) ? new Login(credentials.Secret) : null;
+    private volatile string? _token = IsToken(credentials) ? credentials.Secret : null;
+    private volatile Login? _basic = credentials.User is null ? null : Login.Basic(credentials);
 
-    public ClientCredentials Credentials => credentials;
+    /// <summary>The latest password, for when no token can be issued; null if there is none.</summary>
+    public Login? Basic => _basic;
 
     public static Session? Of(QuorateClientOptions options) =>
         options.Credentials is { } credentials ? new Session(credentials, options) : null;
 
     /// <summary>The pause before a call is repeated. The first repetition is immediate.</summary>
+    public static TimeSpan DelayAfter(int refreshes) => refreshes * RefreshDelayStep;
+
+    /// <summary>Waits for <see cref="DelayAfter"/>.</summary>
     public static Task DelayAsync(int refreshes, CancellationToken cancellationToken) =>
-        Task.Delay(refreshes * RefreshDelayStep, cancellationToken);
+        Task.Delay(DelayAfter(refreshes), cancellationToken);
 
     /// <summary>
     /// Returns a copy of the headers with the latest token, even a discarded one: without any token, the call would run
@@ -49,7 +54,7 @@ internal sealed class Session(ClientCredentials credentials, QuorateClientOption
         // Once authentication is enabled, a call without a token runs as the user of the client certificate.
         var isStale = reason == QuorateErrorReason.Unauthenticated
             || (reason == QuorateErrorReason.PermissionDenied && used is { Token: null } && refreshes == 0);
-        if (!isStale || used is null or { IsBasic: true } || credentials.User is null || refreshes >= RefreshesMax)
+        if (!isStale || used is null or { IsBasic: true } || IsToken(credentials) || refreshes >= RefreshesMax)
         {
             return false;
         }
@@ -82,7 +87,32 @@ internal sealed class Session(ClientCredentials credentials, QuorateClientOption
         }
         catch (TimeoutException)
         {
-            throw new RpcException(new Status(StatusCode.DeadlineExceeded, ""));
+            throw CallFault.DeadlineExceeded();
+        }
+    }
+
+    private static bool IsToken(ClientCredentials credentials) => credentials is { User: null, Callback: null };
+
+    private async Task<ClientCredentials> ResolveAsync()
+    {
+        if (credentials.Callback is not { } callback)
+        {
+            return credentials;
+        }
+
+        using var limit = new CancellationTokenSource(options.CallTimeout);
+        var token = limit.Token;
+        try
+        {
+            // A callback that hangs must not block all later logins.
+            var actual = await Task.Run(() => callback(token).AsTask(), token).WaitAsync(token).ConfigureAwait(false);
+            return actual is { Callback: null }
+                ? actual
+                : throw new InvalidOperationException("it must return a password or a token");
+        }
+        catch (Exception error)
+        {
+            throw CallFault.CallbackFailed(error);
         }
     }
 
@@ -92,7 +122,14 @@ internal sealed class Session(ClientCredentials credentials, QuorateClientOption
         Login? login = null;
         try
         {
-            var request = new AuthenticateRequest { Name = credentials.User, Password = credentials.Secret };
+            var actual = await ResolveAsync().ConfigureAwait(false);
+            if (IsToken(actual))
+            {
+                return login = new Login(actual.Secret);
+            }
+
+            _basic = Login.Basic(actual);
+            var request = new AuthenticateRequest { Name = actual.User, Password = actual.Secret };
             var limits = new CallOptions(Caller.LeaderNeeded, DateTime.UtcNow + options.CallTimeout);
             var response = await endpoint.Login.AuthenticateAsync(request, limits).ResponseAsync.ConfigureAwait(false);
             return login = new Login(response.Token);
@@ -106,7 +143,7 @@ internal sealed class Session(ClientCredentials credentials, QuorateClientOption
             && fault.Reason is QuorateErrorReason.NoLeader or QuorateErrorReason.Refused)
         {
             // A login needs a leader, but status, stale reads and snapshots matter most when there is none.
-            return login = Login.Basic(credentials);
+            return login = _basic!;
         }
         finally
         {

@@ -3,71 +3,99 @@ using Quorate.Client.Calls.Tls;
 
 namespace Quorate.Client.Calls;
 
-/// <summary>What was tried in vain for one call, and whether and where it is tried again.</summary>
-/// <param name="endpoints">Where it can be.</param>
-/// <param name="options">For how long.</param>
-/// <param name="isHarmlessTwice">Whether nothing is wrong if it is done more than once.</param>
+/// <summary>The retry policy: tracks the failed attempts of one call, and decides whether and where to retry.</summary>
+/// <param name="endpoints">The endpoints to try.</param>
+/// <param name="options">The time limits.</param>
+/// <param name="isHarmlessTwice">Whether the call is idempotent.</param>
 /// <param name="startedAt">When the call began.</param>
 internal sealed class Tries(EndpointPool endpoints, QuorateClientOptions options, bool isHarmlessTwice, long startedAt)
 {
     private static readonly TimeSpan PauseMax = TimeSpan.FromSeconds(1);
 
     private TimeSpan _pause = TimeSpan.FromMilliseconds(50);
-    private QuorateException? _told;
+    private QuorateException? _error;
+    private (ICallFault Fault, Endpoint At)? _unconfirmed;
     private int _count;
     private int _tlsFaultsInRow;
 
+    /// <summary>Whether an attempt of a call that is not idempotent may have been applied, or may still be.</summary>
+    public bool IsInDoubt => _unconfirmed is not null;
+
     private TimeSpan Elapsed => Stopwatch.GetElapsedTime(startedAt);
 
-    /// <summary>
-    /// Where to ask next. Every endpoint gets a try; after that there are pauses, so that a leader can be elected.
-    /// </summary>
-    /// <exception cref="QuorateException">The call is over.</exception>
+    private TimeSpan Left => options.CallTimeout - Elapsed;
+
+    /// <summary>Returns the next endpoint. After each round it pauses, so that a leader can be elected.</summary>
+    /// <param name="fault">Why the attempt failed.</param>
+    /// <param name="failed">Where it failed.</param>
+    /// <param name="hasWriteId">Whether the cluster would recognize a second copy of the attempt.</param>
+    /// <param name="cancellationToken">Cancels the call.</param>
+    /// <exception cref="QuorateException">The call has failed.</exception>
     public async ValueTask<Endpoint> AfterAsync(
-        ICallFault fault, Endpoint failed, CancellationToken cancellationToken)
+        ICallFault fault, Endpoint failed, bool hasWriteId, CancellationToken cancellationToken)
     {
         // A probe must not delay a call that can simply move on to an untried endpoint.
         var mayProbe = !isHarmlessTwice || _count + 1 >= endpoints.Count;
-        fault = await failed.ExplainAsync(fault, mayProbe, cancellationToken).ConfigureAwait(false);
+        fault = await failed.ExplainAsync(fault, mayProbe, Left, cancellationToken).ConfigureAwait(false);
         _tlsFaultsInRow = fault is TlsFault ? _tlsFaultsInRow + 1 : 0;
 
-        // Also for a call that ends here: the next one must not go where nobody answers.
+        // This also applies if the call ends here: the next call must not go to an unresponsive endpoint.
         var next = fault.MayPass || !fault.IsNotDone ? endpoints.After(failed) : failed;
-        if (!fault.IsNotDone && !isHarmlessTwice)
+        if (fault is CallFault { IsRecorded: true })
         {
-            endpoints.Logger.OutcomeUnknown(failed.Name, fault.Reason);
-            throw fault.ToUnknownOutcome(failed);
+            _unconfirmed = null;
+        }
+        else if (!fault.IsNotDone && !isHarmlessTwice)
+        {
+            _unconfirmed ??= (fault, failed);
         }
 
-        if (!fault.MayPass)
+        if (!fault.MayPass || (IsInDoubt && (!hasWriteId || endpoints.Closed.IsCancellationRequested)))
         {
-            throw fault.ToException(failed);
+            throw Fail(fault.ToException(failed));
         }
 
-        // A member that says what is wrong tells more than a port at which nobody answers.
-        _told = _told is null || fault.ServerMessage is not null ? fault.ToException(failed)
-            : _count < endpoints.Count ? Combine(_told, fault.ToException(failed))
-            : _told;
+        // An error from a member is more useful than a failure to connect.
+        _error = _error is null || fault.ServerMessage is not null ? fault.ToException(failed)
+            : _count < endpoints.Count ? Combine(_error, fault.ToException(failed))
+            : _error;
         _count++;
 
         // Waiting does not fix a certificate or a scheme.
         if (_tlsFaultsInRow == endpoints.Count)
         {
-            throw _told.Reason == QuorateErrorReason.TlsHandshakeFailed ? _told : fault.ToException(failed);
+            throw Fail(_error.Reason == QuorateErrorReason.TlsHandshakeFailed ? _error : fault.ToException(failed));
         }
 
         if (_count % endpoints.Count == 0)
         {
-            if (Elapsed + _pause >= options.LeaderTimeout)
+            // An unknown outcome is the worst result for the caller, so resolving it may take the whole call timeout.
+            if (_pause >= Left
+                || (!IsInDoubt && (Elapsed + _pause >= options.LeaderTimeout || endpoints.Monitor.RejectsCalls)))
             {
-                throw _told;
+                throw Fail(_error);
             }
 
             await Task.Delay(_pause, cancellationToken).ConfigureAwait(false);
             _pause = _pause < PauseMax / 2 ? 2 * _pause : PauseMax;
         }
 
-        return Elapsed < options.CallTimeout ? next : throw _told;
+        return Left > TimeSpan.Zero ? next : throw Fail(_error);
+    }
+
+    /// <summary>Logs and returns the error of a call that ends in doubt.</summary>
+    public QuorateException ReportUnknownOutcome()
+    {
+        var (fault, at) = _unconfirmed!.Value;
+        endpoints.Logger.OutcomeUnknown(at.Name, fault.Reason);
+        return fault.ToUnknownOutcome(at);
+    }
+
+    // The rejection of a later attempt proves nothing about an unconfirmed one.
+    private QuorateException Fail(QuorateException error)
+    {
+        endpoints.Monitor.OnCallFailed(error);
+        return IsInDoubt ? ReportUnknownOutcome() : error;
     }
 
     // When no endpoint can be reached, the error names all of them. A TLS failure says more than a closed port.

@@ -3,7 +3,7 @@ using Quorate.Protocol;
 
 namespace Quorate.Client;
 
-/// <summary>The members, over the service Cluster.</summary>
+/// <summary>Implements the membership operations with the Cluster service.</summary>
 internal sealed class ClusterClient(Caller caller) : IClusterClient
 {
     /// <inheritdoc/>

@@ -4,7 +4,7 @@ using AlarmAction = Quorate.Protocol.AlarmRequest.Types.AlarmAction;
 
 namespace Quorate.Client;
 
-/// <summary>What operators ask for, over the service Maintenance.</summary>
+/// <summary>Implements the maintenance operations with the Maintenance service.</summary>
 internal sealed class MaintenanceClient(Caller caller, QuorateClientOptions options) : IMaintenanceClient
 {
     /// <inheritdoc/>

@@ -16,6 +16,9 @@ internal static partial class ClientLog
     [LoggerMessage(4003, LogLevel.Warning, "{Endpoint} stopped responding; failing over to {NextEndpoint}.")]
     public static partial void EndpointStalled(this ILogger logger, string endpoint, string nextEndpoint);
 
+    [LoggerMessage(4009, LogLevel.Error, "A ConnectionStateChanged handler threw an exception.")]
+    public static partial void StateHandlerFailed(this ILogger logger, Exception error);
+
     [LoggerMessage(4004, LogLevel.Information, "Sending calls to {Endpoint}, the leader in term {Term}.")]
     public static partial void LeaderFound(this ILogger logger, string endpoint, ulong term);
 

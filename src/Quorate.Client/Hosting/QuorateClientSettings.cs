@@ -110,6 +110,21 @@ public sealed class QuorateClientSettings
         set => _options = _options with { KeyWatchLifetime = value };
     }
 
+    /// <inheritdoc cref="QuorateClientOptions.KeepAlivePingDelay"/>
+    public TimeSpan KeepAlivePingDelay { get => SilenceMax; set => SilenceMax = value; }
+
+    /// <inheritdoc cref="QuorateClientOptions.RequireLeader"/>
+    public bool RequireLeader { get => NeedsLeader; set => NeedsLeader = value; }
+
+    /// <inheritdoc cref="QuorateClientOptions.MaxBufferedWatchResponses"/>
+    public int MaxBufferedWatchResponses { get => WatchAnswersMax; set => WatchAnswersMax = value; }
+
+    /// <inheritdoc cref="QuorateClientOptions.MaxKeyWatches"/>
+    public int MaxKeyWatches { get => KeyWatchesMax; set => KeyWatchesMax = value; }
+
+    /// <inheritdoc cref="QuorateClientOptions.FailFast"/>
+    public bool FailFast { get => _options.FailFast; set => _options = _options with { FailFast = value }; }
+
     /// <inheritdoc cref="QuorateClientOptions.OnReleaseFailed"/>
     public Action<QuorateException> OnReleaseFailed
     {

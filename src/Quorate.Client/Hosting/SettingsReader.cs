@@ -29,6 +29,11 @@ internal static class SettingsReader
         ("PreferLeader", static (to, setting) => to.PreferLeader = setting.ToBoolean()),
         ("WatchAnswersMax", static (to, setting) => to.WatchAnswersMax = setting.ToInt32()),
         ("KeyWatchesMax", static (to, setting) => to.KeyWatchesMax = setting.ToInt32()),
+        ("KeepAlivePingDelay", static (to, setting) => to.KeepAlivePingDelay = setting.ToDuration()),
+        ("RequireLeader", static (to, setting) => to.RequireLeader = setting.ToBoolean()),
+        ("MaxBufferedWatchResponses", static (to, setting) => to.MaxBufferedWatchResponses = setting.ToInt32()),
+        ("MaxKeyWatches", static (to, setting) => to.MaxKeyWatches = setting.ToInt32()),
+        ("FailFast", static (to, setting) => to.FailFast = setting.ToBoolean()),
     ];
 
     /// <summary>Applies a section. Unknown keys at its top level are ignored, since others may share it.</summary>

@@ -3,14 +3,14 @@ using Quorate.Protocol;
 
 namespace Quorate.Client;
 
-/// <summary>Messages of the service KV, as callers see them. The bytes are not copied.</summary>
+/// <summary>Converts responses of the KV service to public types, without copying keys or values.</summary>
 internal static class KvAnswers
 {
     /// <summary>One version of a key.</summary>
     public static KeyValue Of(Protocol.KeyValue kv) => new(
         new Bytes(kv.Key), new Bytes(kv.Value), kv.CreateRevision, kv.ModRevision, kv.Version, new LeaseId(kv.Lease));
 
-    /// <summary>The same where there may be none.</summary>
+    /// <summary>An optional previous version.</summary>
     public static KeyValue? OfPrevious(Protocol.KeyValue? kv) => kv is null ? null : Of(kv);
 
     /// <summary>A read.</summary>
@@ -38,7 +38,7 @@ internal static class KvAnswers
         _ => Of(response.ResponseTxn, HeaderOf(response.ResponseTxn.Header)),
     };
 
-    // Of a step only the revision is told.
+    // The header of an operation in a transaction has only a revision.
     private static AnswerHeader HeaderOf(ResponseHeader? header) => new("", 0, 0, header?.Revision ?? 0, 0);
 
     private static KeyValue[] Of(RepeatedField<Protocol.KeyValue> kvs)

@@ -1,12 +1,15 @@
+using System.Diagnostics;
 using System.Runtime.CompilerServices;
 using Quorate.Client.Calls;
 using Quorate.Protocol;
 
 namespace Quorate.Client;
 
-/// <summary>Keys, over the service KV.</summary>
+/// <summary>Implements the key-value operations with the KV service.</summary>
 internal sealed class KvClient(Caller caller, LeaseClient leases) : IKvClient
 {
+    private readonly WriteIds _ids = new();
+
     /// <inheritdoc/>
     public async Task<GetAnswer> GetAsync(
         KeyRange keys, GetOptions? options = null, CancellationToken cancellationToken = default)
@@ -26,7 +29,7 @@ internal sealed class KvClient(Caller caller, LeaseClient leases) : IKvClient
         var request = KvRequests.Of(keys, options);
         if (request.Revision == 0)
         {
-            // Pinned, so that another member can go on where one has ended.
+            // A fixed revision lets the scan resume at another member.
             var now = await GetAsync(
                 keys.Key, new GetOptions { CountOnly = true, IsStaleAllowed = request.Serializable }, cancellationToken)
                 .ConfigureAwait(false);
@@ -47,27 +50,21 @@ internal sealed class KvClient(Caller caller, LeaseClient leases) : IKvClient
     }
 
     /// <inheritdoc/>
-    public async Task<PutAnswer> PutAsync(
-        Bytes key, Bytes value, PutOptions? options = null, CancellationToken cancellationToken = default)
-    {
-        if (options?.TimeToLive is { } timeToLive)
-        {
-            return await PutExpiringAsync(key, value, timeToLive, options, cancellationToken).ConfigureAwait(false);
-        }
-
-        var (response, from) = await caller.AskAsync(
-            static (endpoint, request, limits) => endpoint.Kv.PutAsync(request, limits).ResponseAsync,
-            KvRequests.Of(key, value, options), isHarmlessTwice: false, cancellationToken).ConfigureAwait(false);
-        return KvAnswers.Of(response, caller.HeaderOf(from, response.Header));
-    }
+    public Task<PutAnswer> PutAsync(
+        Bytes key, Bytes value, PutOptions? options = null, CancellationToken cancellationToken = default) =>
+        options?.TimeToLive is null
+            ? SendAsync(KvRequests.Of(key, value, options), Stopwatch.GetTimestamp(), cancellationToken)
+            : PutExpiringAsync(key, value, options, cancellationToken);
 
     /// <inheritdoc/>
     public async Task<DeleteAnswer> DeleteAsync(
         KeyRange keys, DeleteOptions? options = null, CancellationToken cancellationToken = default)
     {
+        using var write =
+            new PendingWrite<DeleteRangeRequest>(KvRequests.Of(keys, options), _ids, Stopwatch.GetTimestamp());
         var (response, from) = await caller.AskAsync(
-            static (endpoint, request, limits) => endpoint.Kv.DeleteRangeAsync(request, limits).ResponseAsync,
-            KvRequests.Of(keys, options), isHarmlessTwice: false, cancellationToken).ConfigureAwait(false);
+            static (endpoint, write, limits) => endpoint.Kv.DeleteRangeAsync(write.Request, limits).ResponseAsync,
+            write, isHarmlessTwice: false, cancellationToken).ConfigureAwait(false);
         return KvAnswers.Of(response, caller.HeaderOf(from, response.Header));
     }
 
@@ -75,17 +72,24 @@ internal sealed class KvClient(Caller caller, LeaseClient leases) : IKvClient
     public Task<TxnAnswer> TxnAsync(Txn txn, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(txn);
-        return TxnAsync(txn, KvRequests.ChangesNothing(txn), cancellationToken);
+        return TxnAsync(txn, isHarmlessTwice: false, cancellationToken);
     }
 
-    /// <summary>The same for a transaction of which its caller knows whether it is harmless twice.</summary>
-    public async Task<TxnAnswer> TxnAsync(Txn txn, bool isHarmlessTwice, CancellationToken cancellationToken)
-    {
-        var (response, from) = await caller.AskAsync(
-            static (endpoint, request, limits) => endpoint.Kv.TxnAsync(request, limits).ResponseAsync,
-            KvRequests.Of(txn), isHarmlessTwice, cancellationToken).ConfigureAwait(false);
-        return KvAnswers.Of(response, caller.HeaderOf(from, response.Header));
-    }
+    /// <summary>Runs a transaction. An idempotent one is resent even if the cluster has no write ids.</summary>
+    public Task<TxnAnswer> TxnAsync(Txn txn, bool isHarmlessTwice, CancellationToken cancellationToken) =>
+        KvRequests.ChangesNothing(txn)
+            ? ReadAsync(txn, cancellationToken)
+            : SendAsync(txn, isHarmlessTwice, Stopwatch.GetTimestamp(), cancellationToken);
+
+    /// <summary>Runs a transaction whose <c>Then</c> branch has a put with a TTL.</summary>
+    /// <param name="options">The options of the put.</param>
+    /// <param name="createTxn">Creates the transaction from options that have a lease instead of the TTL.</param>
+    /// <param name="cancellationToken">Cancels the call.</param>
+    public Task<TxnAnswer> TxnExpiringAsync(
+        PutOptions options, Func<PutOptions, Txn> createTxn, CancellationToken cancellationToken) => WithLeaseAsync(
+        options,
+        (leased, startedAt) => SendAsync(createTxn(leased), isHarmlessTwice: false, startedAt, cancellationToken),
+        cancellationToken);
 
     /// <inheritdoc/>
     public async Task<Answer> CompactAsync(
@@ -98,9 +102,44 @@ internal sealed class KvClient(Caller caller, LeaseClient leases) : IKvClient
         return new Answer(caller.HeaderOf(from, response.Header));
     }
 
-    private async Task<PutAnswer> PutExpiringAsync(
-        Bytes key, Bytes value, TimeSpan timeToLive, PutOptions options, CancellationToken cancellationToken)
+    private async Task<PutAnswer> SendAsync(PutRequest request, long startedAt, CancellationToken cancellationToken)
     {
+        using var write = new PendingWrite<PutRequest>(request, _ids, startedAt);
+        var (response, from) = await caller.AskAsync(
+            static (endpoint, write, limits) => endpoint.Kv.PutAsync(write.Request, limits).ResponseAsync,
+            write, isHarmlessTwice: false, cancellationToken).ConfigureAwait(false);
+        return KvAnswers.Of(response, caller.HeaderOf(from, response.Header));
+    }
+
+    private async Task<TxnAnswer> SendAsync(
+        Txn txn, bool isHarmlessTwice, long startedAt, CancellationToken cancellationToken)
+    {
+        using var write = new PendingWrite<TxnRequest>(KvRequests.Of(txn), _ids, startedAt);
+        var (response, from) = await caller.AskAsync(
+            static (endpoint, write, limits) => endpoint.Kv.TxnAsync(write.Request, limits).ResponseAsync,
+            write, isHarmlessTwice, cancellationToken).ConfigureAwait(false);
+        return KvAnswers.Of(response, caller.HeaderOf(from, response.Header));
+    }
+
+    private async Task<TxnAnswer> ReadAsync(Txn txn, CancellationToken cancellationToken)
+    {
+        var (response, from) = await caller.AskAsync(
+            static (endpoint, request, limits) => endpoint.Kv.TxnAsync(request, limits).ResponseAsync,
+            KvRequests.Of(txn), isHarmlessTwice: true, cancellationToken).ConfigureAwait(false);
+        return KvAnswers.Of(response, caller.HeaderOf(from, response.Header));
+    }
+
+    // A separate method, so that a plain put does not allocate the closure.
+    private Task<PutAnswer> PutExpiringAsync(
+        Bytes key, Bytes value, PutOptions options, CancellationToken cancellationToken) => WithLeaseAsync(
+        options, (leased, startedAt) => SendAsync(KvRequests.Of(key, value, leased), startedAt, cancellationToken),
+        cancellationToken);
+
+    // The grant, the write and any cleanup share one call timeout.
+    private async Task<T> WithLeaseAsync<T>(
+        PutOptions options, Func<PutOptions, long, Task<T>> write, CancellationToken cancellationToken)
+    {
+        var (timeToLive, startedAt) = (options.TimeToLive!.Value, Stopwatch.GetTimestamp());
         ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(timeToLive, TimeSpan.Zero);
         if (options.Lease != LeaseId.None || options.IgnoreLease)
         {
@@ -108,18 +147,27 @@ internal sealed class KvClient(Caller caller, LeaseClient leases) : IKvClient
         }
 
         var lease = await leases.GrantAsync(timeToLive, id: default, cancellationToken).ConfigureAwait(false);
+        var isUnused = false;
         try
         {
-            return await PutAsync(key, value, options with { TimeToLive = null, Lease = lease.Id }, cancellationToken)
+            var response = await write(options with { TimeToLive = null, Lease = lease.Id }, startedAt)
                 .ConfigureAwait(false);
+            isUnused = response is TxnAnswer { Succeeded: false };
+            return response;
         }
         catch (QuorateException error)
-            when (error.Reason != QuorateErrorReason.OutcomeUnknown && !Outage.IsTransient(error))
         {
-            // The put was rejected. In the other cases the lease stays until it expires, because it may hold the key.
-            await leases.EnsureRevokedAsync(lease.Id, cancellationToken)
-                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            // After an unknown outcome the lease stays until it expires, because it may hold the key.
+            isUnused = error.Reason != QuorateErrorReason.OutcomeUnknown && !Outage.IsTransient(error);
             throw;
+        }
+        finally
+        {
+            if (isUnused && caller.CallTimeout - Stopwatch.GetElapsedTime(startedAt) is { Ticks: > 0 } left)
+            {
+                await leases.EnsureRevokedAsync(lease.Id, cancellationToken).WaitAsync(left, cancellationToken)
+                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            }
         }
     }
 }

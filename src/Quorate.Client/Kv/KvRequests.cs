@@ -4,7 +4,7 @@ using Sorting = Quorate.Protocol.RangeRequest.Types;
 
 namespace Quorate.Client;
 
-/// <summary>What callers want, as messages of the service KV. Enums have the same numbers.</summary>
+/// <summary>Converts public types to requests of the KV service. Corresponding enums have the same values.</summary>
 internal static class KvRequests
 {
     /// <summary>A read.</summary>

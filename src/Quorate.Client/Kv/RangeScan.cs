@@ -5,8 +5,8 @@ using Quorate.Protocol;
 
 namespace Quorate.Client;
 
-/// <summary>A range read in pieces at one revision. It goes on behind the last key at any endpoint.</summary>
-/// <param name="rest">What is still to be read.</param>
+/// <summary>Streams a range at one revision. It can resume after the last key at any endpoint.</summary>
+/// <param name="rest">The request for the remaining keys.</param>
 internal sealed class RangeScan(RangeRequest rest) : IDisposable
 {
     private AsyncServerStreamingCall<RangeStreamResponse>? _stream;
@@ -15,7 +15,7 @@ internal sealed class RangeScan(RangeRequest rest) : IDisposable
     /// <summary>Whether everything was read.</summary>
     public bool IsOver { get; private set; }
 
-    /// <summary>The next piece.</summary>
+    /// <summary>Reads the next chunk.</summary>
     public async Task<IReadOnlyList<Protocol.KeyValue>> NextAsync(Endpoint endpoint, CallOptions limits)
     {
         var cancellationToken = limits.CancellationToken;
@@ -28,7 +28,13 @@ internal sealed class RangeScan(RangeRequest rest) : IDisposable
 
         try
         {
-            IsOver = !await _stream.ResponseStream.MoveNext(cancellationToken).ConfigureAwait(false);
+            IsOver = !await _stream.ResponseStream.MoveNext(cancellationToken)
+                .WaitAsync(Caller.TimeLeft(limits), cancellationToken).ConfigureAwait(false);
+        }
+        catch (TimeoutException)
+        {
+            Dispose();
+            throw CallFault.DeadlineExceeded();
         }
         catch (RpcException)
         {
@@ -56,7 +62,7 @@ internal sealed class RangeScan(RangeRequest rest) : IDisposable
         rest = rest.Clone();
         rest.Key = ByteString.CopyFrom([.. piece[^1].Key.Span, 0]);
 
-        // Then nothing may be asked for any more: what is left would name another key, or have no limit.
+        // In these cases a resumed request would read a different key, or have no limit.
         IsOver = rest.RangeEnd.IsEmpty || rest.Limit == piece.Count;
         rest.Limit -= rest.Limit == 0 ? 0 : piece.Count;
         return piece;

@@ -22,6 +22,9 @@ public interface IHold : IAsyncDisposable
     /// </summary>
     long Fence { get; }
 
+    /// <inheritdoc cref="Fence"/>
+    long FencingToken => Fence;
+
     /// <summary>A transaction condition that is true for as long as the lock is held.</summary>
     Compare IsHeld { get; }
 

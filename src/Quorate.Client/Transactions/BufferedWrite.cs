@@ -1,6 +1,6 @@
 namespace Quorate.Client;
 
-/// <summary>What a transaction will do to one key: put a value, or add to whatever the key holds then.</summary>
+/// <summary>A buffered put or counter adjustment of one key.</summary>
 /// <param name="Key">The key.</param>
 /// <param name="Value">The value of a put.</param>
 /// <param name="Lease">The lease of a put.</param>
@@ -10,8 +10,8 @@ internal sealed record BufferedWrite(Bytes Key, Bytes Value = default, LeaseId L
     /// <summary>How many bytes it takes in a commit.</summary>
     public long Size => (long)Key.Length + Value.Length;
 
-    /// <summary>What a read sees.</summary>
-    /// <param name="stored">What the key holds beneath this write.</param>
+    /// <summary>The key as the transaction reads it.</summary>
+    /// <param name="stored">The stored version of the key.</param>
     /// <param name="keysOnly">Whether the value is left out.</param>
     public KeyValue Over(KeyValue? stored, bool keysOnly = false)
     {

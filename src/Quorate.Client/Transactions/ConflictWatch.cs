@@ -33,7 +33,7 @@ internal sealed class ConflictWatch(
         _ = WatchAsync(keys, revision);
     }
 
-    /// <summary>Ends all watches: before the commit, whose own writes they would take for a conflict.</summary>
+    /// <summary>Stops all watches. Call it before the commit, whose writes would look like a conflict.</summary>
     public void Stop() => _ = _stop.CancelAsync();
 
     private async Task WatchAsync(Interval keys, long revision)
@@ -47,7 +47,7 @@ internal sealed class ConflictWatch(
                 return;
             }
 
-            // The member knows who has won, and counts the conflict unless a commit is still to come.
+            // The member names the winning transaction, and counts the conflict unless a commit follows.
             var check = new CheckRequest
             {
                 BaseRevision = revision,
@@ -57,7 +57,7 @@ internal sealed class ConflictWatch(
             };
             var conflict = await calls.CheckAsync(check, [keys], _stop.Token).ConfigureAwait(false)
 
-                // Another member has answered, which is behind the one that told of the change.
+                // The responding member lags behind the one that reported the change.
                 ?? await calls.CheckAsync(new CheckRequest(check) { Local = false }, [], _stop.Token)
                     .ConfigureAwait(false);
             if (conflict is not null)

@@ -9,6 +9,10 @@ public interface ITransactionClient
     /// <summary>
     /// Runs <paramref name="body"/> in a transaction and commits it, retrying after conflicts and transient errors.
     /// </summary>
+    /// <param name="body">Reads and writes through the transaction. It must not commit it.</param>
+    /// <param name="options">The isolation level, time limit and retry policy.</param>
+    /// <param name="cancellationToken">A token that cancels the operation.</param>
+    /// <returns>The response, with the revision of the commit.</returns>
     /// <exception cref="QuorateException">
     /// The last attempt failed, or an error occurred that a retry cannot fix.
     /// </exception>
@@ -23,14 +27,25 @@ public interface ITransactionClient
     /// <summary>
     /// Runs <paramref name="body"/> in a transaction and commits it, retrying after conflicts and transient errors.
     /// </summary>
+    /// <typeparam name="T">The type of the value.</typeparam>
+    /// <param name="body">Reads and writes through the transaction. It must not commit it.</param>
+    /// <param name="options">The isolation level, time limit and retry policy.</param>
+    /// <param name="cancellationToken">A token that cancels the operation.</param>
     /// <returns>The value that the body returned in the attempt that committed, and the commit response.</returns>
+    /// <exception cref="QuorateException">The request was rejected, or the cluster is unavailable.</exception>
     Task<(T Value, CommitAnswer Commit)> RunAsync<T>(
         Func<ITransaction, Task<T>> body, TransactionOptions? options = null,
         CancellationToken cancellationToken = default);
 
     /// <summary>Gets the transaction limits and the active pins and reservations. Does not require a quorum.</summary>
+    /// <param name="cancellationToken">A token that cancels the operation.</param>
+    /// <returns>The limits, pins and reservations.</returns>
+    /// <exception cref="QuorateException">The request was rejected, or the cluster is unavailable.</exception>
     Task<TransactionsAnswer> DescribeAsync(CancellationToken cancellationToken = default);
 
     /// <summary>Gets the conflicts that the responding member has seen. Does not require a quorum.</summary>
+    /// <param name="cancellationToken">A token that cancels the operation.</param>
+    /// <returns>The conflict counts and the most recent conflicts.</returns>
+    /// <exception cref="QuorateException">The request was rejected, or the cluster is unavailable.</exception>
     Task<ConflictsAnswer> GetConflictsAsync(CancellationToken cancellationToken = default);
 }

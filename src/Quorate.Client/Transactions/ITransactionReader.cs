@@ -7,6 +7,13 @@ namespace Quorate.Client;
 public interface ITransactionReader
 {
     /// <summary>Reads a range of any size, one page at a time.</summary>
+    /// <param name="keys">A key or a range of keys.</param>
+    /// <param name="options">The direction and limit, and whether to omit values.</param>
+    /// <param name="cancellationToken">A token that cancels the operation.</param>
+    /// <returns>The keys, which are read as the sequence is enumerated.</returns>
+    /// <exception cref="QuorateException">
+    /// The transaction has expired or conflicted, access is denied, or the cluster is unavailable.
+    /// </exception>
     /// <remarks>
     /// Only the part that is enumerated counts as read, including the gaps between keys. The scan does not see writes
     /// that the transaction makes after the scan has started.
@@ -17,6 +24,12 @@ public interface ITransactionReader
     /// <summary>
     /// Reads a key. Returns <see langword="null"/> if it does not exist, which also counts as a read.
     /// </summary>
+    /// <param name="key">The key.</param>
+    /// <param name="cancellationToken">A token that cancels the operation.</param>
+    /// <returns>The key and its value, or <see langword="null"/>.</returns>
+    /// <exception cref="QuorateException">
+    /// The transaction has expired or conflicted, access is denied, or the cluster is unavailable.
+    /// </exception>
     Task<KeyValue?> GetAsync(Bytes key, CancellationToken cancellationToken = default) =>
         FirstAsync(key, isReverse: false, cancellationToken);
 
@@ -27,6 +40,10 @@ public interface ITransactionReader
     /// <param name="first">The inclusive lower bound, or empty for no bound.</param>
     /// <param name="end">The exclusive upper bound, or empty for no bound.</param>
     /// <param name="cancellationToken">A token that cancels the operation.</param>
+    /// <returns>The key and its value, or <see langword="null"/>.</returns>
+    /// <exception cref="QuorateException">
+    /// The transaction has expired or conflicted, access is denied, or the cluster is unavailable.
+    /// </exception>
     Task<KeyValue?> GetAtLeastAsync(Bytes first, Bytes end = default, CancellationToken cancellationToken = default) =>
         FirstAsync(new Interval(first, end).ToRange(), isReverse: false, cancellationToken);
 
@@ -36,6 +53,10 @@ public interface ITransactionReader
     /// <param name="end">The exclusive upper bound, or empty for no bound.</param>
     /// <param name="first">The inclusive lower bound, or empty for no bound.</param>
     /// <param name="cancellationToken">A token that cancels the operation.</param>
+    /// <returns>The key and its value, or <see langword="null"/>.</returns>
+    /// <exception cref="QuorateException">
+    /// The transaction has expired or conflicted, access is denied, or the cluster is unavailable.
+    /// </exception>
     Task<KeyValue?> GetAtMostAsync(Bytes end, Bytes first = default, CancellationToken cancellationToken = default) =>
         FirstAsync(new Interval(first, end).ToRange(), isReverse: true, cancellationToken);
 

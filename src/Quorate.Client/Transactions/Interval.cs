@@ -4,8 +4,8 @@ using Quorate.Protocol.V1;
 namespace Quorate.Client;
 
 /// <summary>A half-open range of keys, without the special cases that <see cref="KeyRange"/> has.</summary>
-/// <param name="First">The least key in it.</param>
-/// <param name="End">The first key behind it; empty when it has no end.</param>
+/// <param name="First">The inclusive lower bound.</param>
+/// <param name="End">The exclusive upper bound, or empty for none.</param>
 internal readonly record struct Interval(Bytes First, Bytes End)
 {
     private const int ShownBytesMax = 128;
@@ -13,13 +13,13 @@ internal readonly record struct Interval(Bytes First, Bytes End)
     /// <summary>Whether no key can be in it.</summary>
     public bool IsEmpty => !End.IsEmpty && End <= First;
 
-    /// <summary>Whether exactly one can.</summary>
+    /// <summary>Whether it covers exactly one key.</summary>
     public bool IsOneKey => End.Span is [.. var key, 0] && key.SequenceEqual(First.Span);
 
     /// <summary>How many bytes its bounds take in a commit.</summary>
     public long Size => First.Length + (IsOneKey ? 0 : Math.Max(1, End.Length));
 
-    /// <summary>The same keys, in bytes of its own. The empty key alone, which cannot exist, is no keys.</summary>
+    /// <summary>Copies a range. The empty key cannot exist, so it becomes an empty interval.</summary>
     public static Interval Of(KeyRange keys) => new(
         keys.Key.IsEmpty ? KeyRange.All.Key : (Bytes)keys.Key.Span,
         keys.IsOneKey ? Successor(keys.Key) : keys.End == KeyRange.All.End ? Bytes.Empty : (Bytes)keys.End.Span);
@@ -52,10 +52,10 @@ internal readonly record struct Interval(Bytes First, Bytes End)
     /// <summary>The part that a scan has passed when it returns this key, the key included.</summary>
     public Interval Through(Bytes key, bool isReverse) => isReverse ? new(key, End) : new(First, Successor(key));
 
-    /// <summary>The part that is left then.</summary>
+    /// <summary>The part that remains after a scan has returned this key.</summary>
     public Interval Beyond(Bytes key, bool isReverse) => isReverse ? new(First, key) : new(Successor(key), End);
 
-    /// <summary>As callers name keys.</summary>
+    /// <summary>Converts it to the public type.</summary>
     public KeyRange ToRange() =>
         End.IsEmpty ? KeyRange.From(First)
         : IsOneKey ? new KeyRange(First, Bytes.Empty)
@@ -64,7 +64,7 @@ internal readonly record struct Interval(Bytes First, Bytes End)
         : End == KeyRange.All.End ? default
         : KeyRange.Between(First, End);
 
-    /// <summary>As members are told.</summary>
+    /// <summary>Converts it to the protocol message.</summary>
     public KeySpan ToWire()
     {
         var range = ToRange();

@@ -22,7 +22,7 @@ internal sealed class IntervalSet
     /// <summary>Whether the key is in it.</summary>
     public bool Contains(Bytes key) => LastUpTo(key) is >= 0 and var at && Items[at].Contains(key);
 
-    /// <summary>Whether all of these keys are.</summary>
+    /// <summary>Whether the set contains the whole interval.</summary>
     public bool Covers(Interval keys) =>
         keys.IsEmpty || (LastUpTo(keys.First) is >= 0 and var at && Items[at].Covers(keys));
 

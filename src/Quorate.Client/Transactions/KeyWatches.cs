@@ -4,9 +4,9 @@ using Quorate.Client.Calls;
 namespace Quorate.Client;
 
 /// <summary>The one-shot key watches of a client: ordinary watches, bounded in number and in time.</summary>
-/// <param name="watches">On a stream whose watches end when the member installs a snapshot.</param>
-/// <param name="calls">Told of each revision that fired one.</param>
-/// <param name="options">The bounds.</param>
+/// <param name="watches">A client whose watches end when the member installs a snapshot.</param>
+/// <param name="calls">Records the revision that completes each watch.</param>
+/// <param name="options">The limits.</param>
 internal sealed class KeyWatches(IWatchClient watches, TransactionCalls calls, QuorateClientOptions options)
 {
     /// <summary>The headers that ask for such a stream.</summary>

@@ -6,12 +6,12 @@ using Quorate.Protocol.V1;
 namespace Quorate.Client;
 
 /// <summary>
-/// A commit that has no verdict yet. It remembers whether any sending may have been applied: a later refusal says
-/// nothing about an earlier sending.
+/// A commit without a result yet. It tracks whether any attempt may have been applied, because the rejection of a later
+/// attempt proves nothing about an earlier one.
 /// </summary>
 /// <param name="request">The commit, with its request id.</param>
 /// <param name="remembered">How long the cluster remembers a request id.</param>
-/// <param name="after">A revision from before the first sending, by which it knows if the id was pushed out.</param>
+/// <param name="after">A revision from before the first attempt, for detecting that the id was evicted.</param>
 internal sealed class PendingCommit(CommitRequest request, TimeSpan remembered, long after)
 {
     private long? _doubtSince;
@@ -22,10 +22,10 @@ internal sealed class PendingCommit(CommitRequest request, TimeSpan remembered, 
     /// <summary>Whether it may have been applied, or may still be.</summary>
     public bool IsInDoubt => _doubtSince is not null;
 
-    /// <summary>Whether the cluster would still recognise it. Half the time is left for the way there.</summary>
+    /// <summary>Whether the cluster still remembers the id. Half the time is a margin for delays.</summary>
     private bool MayBeRepeated => _doubtSince is not { } since || Stopwatch.GetElapsedTime(since) < remembered / 2;
 
-    /// <summary>Sends it once.</summary>
+    /// <summary>Makes one attempt.</summary>
     public async Task<CommitResponse> SendAsync(Endpoint endpoint, CallOptions call)
     {
         if (!MayBeRepeated)
@@ -48,7 +48,7 @@ internal sealed class PendingCommit(CommitRequest request, TimeSpan remembered, 
         }
     }
 
-    /// <summary>What its caller is told when it stays in doubt.</summary>
+    /// <summary>The exception for a commit that remains unconfirmed.</summary>
     public QuorateException ToUnknownOutcome(QuorateException last) => new(
         QuorateErrorReason.OutcomeUnknown,
         $"the transaction may or may not have been committed ({last.Message}); read the keys before retrying",

@@ -5,6 +5,9 @@ public sealed record RetryOptions
 {
     /// <summary>Gets the maximum number of attempts, including the first.</summary>
     /// <value>The default is 6.</value>
+    public int MaxAttempts { get => Tries; init => Tries = value; }
+
+    /// <summary>Gets the same setting as <see cref="MaxAttempts"/>.</summary>
     public int Tries { get; init; } = 6;
 
     /// <summary>
@@ -12,10 +15,16 @@ public sealed record RetryOptions
     /// up to 25%.
     /// </summary>
     /// <value>The default is 100 milliseconds.</value>
+    public TimeSpan InitialDelay { get => FirstPause; init => FirstPause = value; }
+
+    /// <summary>Gets the same setting as <see cref="InitialDelay"/>.</summary>
     public TimeSpan FirstPause { get; init; } = TimeSpan.FromMilliseconds(100);
 
     /// <summary>Gets the maximum delay between attempts.</summary>
     /// <value>The default is 2.5 seconds.</value>
+    public TimeSpan MaxDelay { get => PauseMax; init => PauseMax = value; }
+
+    /// <summary>Gets the same setting as <see cref="MaxDelay"/>.</summary>
     public TimeSpan PauseMax { get; init; } = TimeSpan.FromMilliseconds(2500);
 
     /// <summary>The pause after so many tries, before jitter.</summary>

@@ -29,7 +29,7 @@ internal sealed class Transaction : ITransaction
     private bool _isCommitting;
     private bool _hasKeyWatches;
 
-    /// <summary>Begins one; its time runs from now.</summary>
+    /// <summary>Begins a transaction and starts its time limit.</summary>
     public Transaction(TransactionCalls calls, IWatchClient watches, KeyWatches keyWatches, TransactionOptions options)
     {
         (_calls, _keyWatches, Options) = (calls, keyWatches, options);
@@ -68,7 +68,7 @@ internal sealed class Transaction : ITransaction
     /// <inheritdoc/>
     public ITransactionReader Weak => new WeakReader(this);
 
-    /// <summary>Why it has failed; null unless it has.</summary>
+    /// <summary>Why the transaction failed, or null.</summary>
     public QuorateException? Failure { get; private set; }
 
     /// <inheritdoc/>
@@ -154,7 +154,7 @@ internal sealed class Transaction : ITransaction
         Bytes own = key.Span;
         var basis = Basis ?? await _basis.SettleAsync(toRead: null, cancellationToken).ConfigureAwait(false);
 
-        // The revisions of uncommitted entries may yet go to other changes.
+        // The revisions of uncommitted entries may be reassigned to other changes.
         var revision = basis.Tail.Index == 0 ? basis.Revision : Math.Min(basis.Revision, basis.Header.Revision);
         return await _keyWatches.WaitAsync(own, revision, cancellationToken).ConfigureAwait(false);
     }
@@ -205,11 +205,11 @@ internal sealed class Transaction : ITransaction
         await _basis.ReleaseAsync().ConfigureAwait(false);
     }
 
-    // If this fails, the first read asks again and tells why.
+    // If this fails, the first read retries and reports the error.
     private async Task OpenEarlyAsync() =>
         await ((Task)OpenAsync()).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
-    // All pages of a scan are of one revision, also when priority moves the transaction on meanwhile.
+    // All pages of a scan use one revision, even if a reservation advances the transaction's revision meanwhile.
     private TransactionView ViewOf(WriteSet writes, Interval? toCheck)
     {
         RequireOpen();
@@ -245,7 +245,7 @@ internal sealed class Transaction : ITransaction
         }
     }
 
-    // Closes the transaction. Returns what is to be sent; null when it has no writes, and is committed with that.
+    // Closes the transaction and returns the commit to send. Without writes, it commits locally and returns null.
     private async Task<PendingCommit?> PrepareAsync(CancellationToken cancellationToken)
     {
         if (_hasKeyWatches || _writes.Count > 0)
@@ -302,7 +302,7 @@ internal sealed class Transaction : ITransaction
         }
         catch (Exception) when (!commit.IsInDoubt)
         {
-            // Certainly nothing was done, so its owner may mend it, or commit again later.
+            // Nothing was applied, so the caller may change the transaction or commit again.
             (_commit, State) = (null, TransactionState.Open);
             throw;
         }
@@ -324,7 +324,7 @@ internal sealed class Transaction : ITransaction
         };
     }
 
-    // A call that ends when the transaction fails, and that fails it when its basis no longer holds.
+    // Runs a call that is canceled if the transaction fails. A conflict or compaction fails the transaction.
     private async Task<T> WhileOpenAsync<T>(Func<CancellationToken, Task<T>> call, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();

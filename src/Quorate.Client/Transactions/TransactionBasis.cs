@@ -11,7 +11,7 @@ internal sealed class TransactionBasis(TransactionCalls calls, TransactionOption
     private IntervalSet _reserved = IntervalSet.Empty;
     private (long At, TimeSpan Time)? _pin;
 
-    /// <summary>What it reads; null until that is settled.</summary>
+    /// <summary>The snapshot that the transaction reads; null until it is chosen.</summary>
     public BasisAnswer? Current { get; private set; }
 
     /// <summary>Whether the cluster may hold a claim for it.</summary>
@@ -20,9 +20,9 @@ internal sealed class TransactionBasis(TransactionCalls calls, TransactionOption
     private bool IsPinDue => options.PinTime > TimeSpan.Zero
         && (_pin is not { } pin || Stopwatch.GetElapsedTime(pin.At) > pin.Time / 2);
 
-    /// <summary>Settles the basis if that is still to do, and brings the claims up to date.</summary>
+    /// <summary>Chooses the snapshot if necessary, and updates the pin and the reservation.</summary>
     /// <param name="toRead">What is about to be read and checked, if anything is.</param>
-    /// <param name="cancellationToken">Ends the call.</param>
+    /// <param name="cancellationToken">Cancels the call.</param>
     public async Task<BasisAnswer> SettleAsync(Interval? toRead, CancellationToken cancellationToken)
     {
         await _turn.WaitAsync(cancellationToken).ConfigureAwait(false);
@@ -48,18 +48,22 @@ internal sealed class TransactionBasis(TransactionCalls calls, TransactionOption
         }
     }
 
-    /// <summary>Waits until what was asked of it so far is done.</summary>
+    /// <summary>Waits for the calls in progress.</summary>
     public async Task DrainAsync(CancellationToken cancellationToken)
     {
         await _turn.WaitAsync(cancellationToken).ConfigureAwait(false);
         _turn.Release();
     }
 
-    /// <summary>A commit has ended the claims.</summary>
+    /// <summary>Records that a commit has released the claims.</summary>
     public void OnVerdict() => HasClaims = false;
 
-    /// <summary>Gives the claims back. If that fails they end with their time to live.</summary>
-    public async Task ReleaseAsync()
+    /// <summary>Releases the claims. If that fails or takes too long, they expire with their TTL.</summary>
+    public async Task ReleaseAsync() =>
+        await ReleaseClaimsAsync().WaitAsync(calls.CleanupTimeout)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+    private async Task ReleaseClaimsAsync()
     {
         if (options.HasPriority || options.PinTime > TimeSpan.Zero)
         {
@@ -85,7 +89,7 @@ internal sealed class TransactionBasis(TransactionCalls calls, TransactionOption
     }
 
     // The new keys are safe only from the revision of the reservation on, so the transaction moves there. That is sound
-    // if nothing reserved before has changed, which must be checked: reservations run out, and leases end within them.
+    // if no earlier reserved key has changed. This needs a check, because reservations and leases can expire.
     private async Task<BasisAnswer> ReserveAsync(
         BasisAnswer basis, Interval keys, TransactionLimits limits, CancellationToken cancellationToken)
     {

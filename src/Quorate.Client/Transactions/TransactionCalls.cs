@@ -5,17 +5,20 @@ using Service = Quorate.Protocol.V1.Transactions.TransactionsClient;
 
 namespace Quorate.Client;
 
-/// <summary>The calls of the service Transactions, and what all transactions of a client learn from them.</summary>
+/// <summary>Calls the Transactions service, and holds the state that a client's transactions share.</summary>
 internal sealed class TransactionCalls(Caller caller)
 {
     private readonly Lock _gate = new();
     private long _seenRevision;
 
-    /// <summary>The limits as a member last told them; null before any has.</summary>
+    /// <summary>The limits that a member last reported, or null.</summary>
     public TransactionLimits? Limits { get; private set; }
 
     /// <summary>A recent revision that is committed.</summary>
     public long HeardRevision => caller.HeardRevision;
+
+    /// <inheritdoc cref="Caller.CleanupTimeout"/>
+    public TimeSpan CleanupTimeout => caller.CleanupTimeout;
 
     /// <summary>The failure of a transaction whose reads can no longer be checked.</summary>
     public static QuorateException BaseCompacted(long revision) => new(
@@ -23,7 +26,7 @@ internal sealed class TransactionCalls(Caller caller)
         $"revision {revision}, which the transaction read, has been compacted; nothing was written: retry it, with a "
         + "pin if it is long-running");
 
-    /// <summary>A conflict, as callers see it.</summary>
+    /// <summary>Converts a conflict to the public type.</summary>
     public static TransactionConflict ConflictOf(Conflict conflict) => new(
         RangeOf(conflict.Span), new Bytes(conflict.Key), conflict.Deleted, conflict.BaseRevision, conflict.Revision)
     {
@@ -40,11 +43,11 @@ internal sealed class TransactionCalls(Caller caller)
         }
     }
 
-    /// <summary>The limits; a member is asked if none has told them yet.</summary>
+    /// <summary>Returns the limits, and requests them if they are not known yet.</summary>
     public async ValueTask<TransactionLimits> GetLimitsAsync(CancellationToken cancellationToken) =>
         Limits ?? (await DescribeAsync(cancellationToken).ConfigureAwait(false)).Limits;
 
-    /// <summary>Settles what a transaction reads.</summary>
+    /// <summary>Chooses the snapshot of a transaction.</summary>
     public async Task<BasisAnswer> BeginAsync(TransactionOptions options, CancellationToken cancellationToken)
     {
         var isWeak = options.Isolation != Isolation.Linearizable;
@@ -72,7 +75,7 @@ internal sealed class TransactionCalls(Caller caller)
             .ConfigureAwait(false)).Value;
     }
 
-    /// <summary>What has broken these reads; null if they still hold.</summary>
+    /// <summary>Returns the change that conflicts with these reads, or null.</summary>
     public async Task<TransactionConflict?> CheckAsync(
         CheckRequest request, IEnumerable<Interval> reads, CancellationToken cancellationToken)
     {
@@ -88,7 +91,7 @@ internal sealed class TransactionCalls(Caller caller)
         };
     }
 
-    /// <summary>Waits until all that a basis takes in is committed.</summary>
+    /// <summary>Waits until all entries in a snapshot are committed.</summary>
     public Task ConfirmAsync(BasisAnswer basis, CancellationToken cancellationToken) => AskAsync(
         (at, call) => at.ConfirmAsync(new ConfirmRequest { Basis = basis.ToWire() }, call), cancellationToken).AsTask();
 
@@ -112,12 +115,12 @@ internal sealed class TransactionCalls(Caller caller)
             await AskAsync((at, call) => at.ReserveAsync(request, call), cancellationToken).ConfigureAwait(false));
     }
 
-    /// <summary>Ends the pin and the reservation of a transaction.</summary>
+    /// <summary>Releases the pin and the reservation of a transaction.</summary>
     public Task ReleaseAsync(ulong id) => AskAsync(
         (at, call) => at.ReleaseAsync(new ReleaseRequest { TransactionId = id }, call), CancellationToken.None)
         .AsTask();
 
-    /// <summary>Sends a commit until a member gives its verdict.</summary>
+    /// <summary>Sends a commit, and retries until a member returns its result.</summary>
     public async Task<(CommitResponse Response, AnswerHeader Header)> CommitAsync(
         PendingCommit commit, CancellationToken cancellationToken)
     {
@@ -167,7 +170,7 @@ internal sealed class TransactionCalls(Caller caller)
     private BasisAnswer BasisOf(Answered<ClaimResponse> claim) =>
         new(caller.HeaderOf(claim.From, claim.Value.Header), Isolation.Linearizable, claim.Value.Revision);
 
-    // What a member answers by itself must not be refused for want of a leader.
+    // A call that a member serves locally does not need a leader.
     private static CallOptions Local(CallOptions call) => Caller.WithoutLeader(call);
 
     // Rounded up, since 0 means "no bound".

@@ -38,7 +38,7 @@ internal sealed class TransactionClient(TransactionCalls calls, IWatchClient wat
             }
             catch (QuorateException fault) when (tries < retry.Tries && MayRunAnew(transaction, fault))
             {
-                // The pause comes after its claims are given back.
+                // The backoff follows the release of the claims.
             }
             finally
             {
@@ -70,7 +70,7 @@ internal sealed class TransactionClient(TransactionCalls calls, IWatchClient wat
     public Task<ConflictsAnswer> GetConflictsAsync(CancellationToken cancellationToken = default) =>
         calls.GetConflictsAsync(cancellationToken);
 
-    // A body that gives up on the token Lost has failed for the reason that cancelled it.
+    // If the Lost token canceled the body, report why the transaction was lost.
     private static async Task RunBodyAsync(
         Func<ITransaction, Task> body, Transaction transaction, CancellationToken cancellationToken)
     {
@@ -92,7 +92,7 @@ internal sealed class TransactionClient(TransactionCalls calls, IWatchClient wat
             or QuorateErrorReason.NoLeader or QuorateErrorReason.Unreachable or QuorateErrorReason.Timeout
             or QuorateErrorReason.TooManyRequests;
 
-    // With jitter, so that those who lost together do not come back together.
+    // Jitter keeps conflicting transactions from retrying at the same time.
     private static Task PauseAsync(RetryOptions retry, int tries, CancellationToken cancellationToken) =>
         Task.Delay(retry.PauseAfter(tries) * (1 - (Random.Shared.NextDouble() / 4)), cancellationToken);
 }

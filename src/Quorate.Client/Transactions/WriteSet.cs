@@ -4,8 +4,8 @@ using Quorate.Protocol.V1;
 namespace Quorate.Client;
 
 /// <summary>
-/// The buffered writes of a transaction, immutable. They are folded as they come, so that applying the removes first
-/// and then one write for each key gives what applying them in their order would.
+/// The immutable buffered writes of a transaction. They are merged on arrival, so that applying the removes and then
+/// one write per key has the same effect as applying them in order.
 /// </summary>
 internal sealed class WriteSet
 {
@@ -24,16 +24,16 @@ internal sealed class WriteSet
     /// <summary>The keys whose stored versions are deleted.</summary>
     public IntervalSet Removed { get; }
 
-    /// <summary>How many items it is in a commit.</summary>
+    /// <summary>The number of items in a commit.</summary>
     public int Count => Removed.Items.Count + _writes.Count;
 
     /// <summary>How many bytes their keys and values take.</summary>
     public long Size => Removed.Size + _writeBytes;
 
-    /// <summary>With a key written.</summary>
+    /// <summary>Adds a put.</summary>
     public WriteSet Put(Bytes key, Bytes value, LeaseId lease) => With(new BufferedWrite(key.Span, value.Span, lease));
 
-    /// <summary>With a counter added to.</summary>
+    /// <summary>Adds a counter adjustment.</summary>
     public WriteSet Adjust(Bytes key, long delta)
     {
         var adjust = new BufferedWrite(key.Span, Delta: delta);
@@ -45,7 +45,7 @@ internal sealed class WriteSet
         });
     }
 
-    /// <summary>With keys deleted.</summary>
+    /// <summary>Adds a deletion.</summary>
     public WriteSet Remove(Interval keys)
     {
         var (start, count) = PlaceOf(keys);
@@ -53,7 +53,7 @@ internal sealed class WriteSet
         return new WriteSet(Removed.Add(keys), _writes.RemoveRange(start, count), _writeBytes - freed);
     }
 
-    /// <summary>Whether what these keys hold follows from the writes alone, whatever the store has.</summary>
+    /// <summary>Whether the buffered writes alone determine the values of these keys.</summary>
     public bool Decides(Interval keys) =>
         Removed.Covers(keys) || (keys.IsOneKey && Find(keys.First) is { Delta: null });
 

@@ -21,11 +21,17 @@ public sealed record WatchOptions
     /// Gets a value indicating whether to receive periodic progress notifications: responses without events that carry
     /// the revision up to which all events have been delivered.
     /// </summary>
+    public bool ProgressNotify { get => TellProgress; init => TellProgress = value; }
+
+    /// <summary>Gets the same setting as <see cref="ProgressNotify"/>.</summary>
     public bool TellProgress { get; init; }
 
     /// <summary>
     /// Gets a value indicating whether the first response is an empty one that confirms that the watch was created.
     /// </summary>
+    public bool CreatedNotify { get => TellCreated; init => TellCreated = value; }
+
+    /// <summary>Gets the same setting as <see cref="CreatedNotify"/>.</summary>
     public bool TellCreated { get; init; }
 
     /// <summary>

@@ -123,5 +123,16 @@ internal sealed class Watcher(KeyRange keys, WatchOptions options, int answersMa
     }
 
     /// <summary>Ends it with an error, after the buffered responses.</summary>
-    public void Fail(Exception why) => _answers.Writer.TryComplete(why);
+    public void Fail(Exception why) => _answers.Writer.TryComplete(
+        why is QuorateException { Reason: QuorateErrorReason.PermissionDenied } denial ? NameKeys(denial) : why);
+
+    // The server cancels a watch with etcd's error string, which names no key.
+    private QuorateException NameKeys(QuorateException denial) => new(
+        denial.Reason,
+        $"{denial.Message}: cannot watch {(keys.End.IsEmpty ? "key" : "the range from")} {Interval.Show(keys.Key)}",
+        denial.InnerException)
+    {
+        ServerMessage = denial.ServerMessage,
+        Endpoint = denial.Endpoint,
+    };
 }

@@ -65,6 +65,46 @@ public sealed class CredentialTests(SecureNode node) : IClassFixture<SecureNode>
     }
 
     [Fact]
+    public async Task Callback_supplies_a_rotated_password_or_token_and_may_fail()
+    {
+        var current = Credentials;
+        await using var client = new QuorateClient(SecureNode.Patient(node.Plain) with
+        {
+            Credentials = ClientCredentials.FromCallback(_ => new(current ?? throw new IOException("vault is down"))),
+        });
+        await client.Kv.PutAsync(_user, "1");
+
+        await _root.Auth.ChangePasswordAsync(_user, "second");
+        current = null;
+        var error = await Assert.ThrowsAsync<QuorateException>(() => client.Kv.PutAsync(_user, "lost"));
+        current = ClientCredentials.FromPassword(_user, "second");
+        await client.Kv.PutAsync(_user, "2");
+        await _root.Auth.ChangePasswordAsync(_user, "third");
+        current = ClientCredentials.FromToken((await _root.Auth.AuthenticateAsync(_user, "third")).Token);
+
+        Assert.Equal(2, (await client.Kv.GetAsync(_user)).First!.Version);
+        Assert.Equal(QuorateErrorReason.Unauthenticated, error.Reason);
+        Assert.Equal("the credentials callback failed: vault is down", error.Message);
+    }
+
+    [Fact]
+    public async Task Permission_error_names_the_key_that_is_denied()
+    {
+        var txn = new Txn { Then = [new Op.Put(_user, ""), new Op.Delete("other")] };
+        await using var transaction = _client.BeginTransaction(new() { TimeLimit = Eventually.Limit });
+        transaction.Put("other", "");
+
+        Assert.EndsWith(@"writing key a\x0ab", await MessageAsync(_client.Kv.PutAsync("a\nb", "")));
+        Assert.EndsWith("reading keys [a/, a0)", await MessageAsync(_client.Kv.GetAsync(KeyRange.Prefix("a/"))));
+        Assert.EndsWith("writing key other", await MessageAsync(_client.Kv.TxnAsync(txn)));
+        Assert.EndsWith("writing key other", await MessageAsync(transaction.CommitAsync()));
+        Assert.Contains("other", await MessageAsync(_client.Watch.WatchAsync("other").FirstAsync().AsTask()));
+
+        static async Task<string> MessageAsync(Task call) =>
+            (await Assert.ThrowsAsync<QuorateException>(() => call)).Message;
+    }
+
+    [Fact]
     public async Task Concurrent_writes_share_each_login_and_are_applied_once()
     {
         Assert.Equal(0, _calls.Logins);

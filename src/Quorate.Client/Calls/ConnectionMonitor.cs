@@ -1,0 +1,169 @@
+using System.Diagnostics;
+using Grpc.Core;
+using Quorate.Protocol;
+using Lock = System.Threading.Lock;
+
+namespace Quorate.Client.Calls;
+
+/// <summary>
+/// Tracks the connection state. At first it follows the results of calls. Once it is started, periodic checks decide
+/// instead, because an idle or fail-fast client makes no call that would notice a change.
+/// </summary>
+internal sealed class ConnectionMonitor(EndpointPool endpoints, QuorateClientOptions options)
+{
+    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan OutageInterval = TimeSpan.FromMilliseconds(250);
+
+    private readonly Lock _gate = new();
+    private volatile ConnectionStateChangedEventArgs _current = new(QuorateConnectionState.Idle, error: null);
+    private Task _notified = Task.CompletedTask;
+    private object? _sender;
+
+    public event EventHandler<ConnectionStateChangedEventArgs>? Changed;
+
+    public QuorateConnectionState State => _current.State;
+
+    public bool RejectsCalls => options.FailFast && State == QuorateConnectionState.Disconnected;
+
+    private bool IsStarted => Volatile.Read(ref _sender) is not null;
+
+    /// <summary>Starts the checks, unless they are running.</summary>
+    /// <param name="sender">The sender of the events.</param>
+    public void Start(object sender)
+    {
+        if (Interlocked.Exchange(ref _sender, sender) is null)
+        {
+            _ = RunAsync();
+        }
+    }
+
+    public void ThrowIfRejecting()
+    {
+        if (options.FailFast && _current.Error is { } error)
+        {
+            throw new QuorateException(
+                error.Reason, $"the call was not sent, because the client is disconnected: {error.Message}", error)
+            {
+                Endpoint = error.Endpoint,
+            };
+        }
+    }
+
+    public void OnCallSucceeded()
+    {
+        if (State == QuorateConnectionState.Idle || (State == QuorateConnectionState.Disconnected && !IsStarted))
+        {
+            Become(QuorateConnectionState.Connected, error: null);
+        }
+    }
+
+    public void OnCallFailed(QuorateException error)
+    {
+        if (!IsStarted && IsOutage(error.Reason))
+        {
+            Become(QuorateConnectionState.Disconnected, error);
+        }
+    }
+
+    public void OnClosed() => Become(QuorateConnectionState.Closed, error: null);
+
+    private static bool IsOutage(QuorateErrorReason reason) => reason is QuorateErrorReason.Unreachable
+        or QuorateErrorReason.NoLeader or QuorateErrorReason.Timeout or QuorateErrorReason.TlsHandshakeFailed;
+
+    private async Task RunAsync()
+    {
+        await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        Activity.Current = null;
+        while (!endpoints.Closed.IsCancellationRequested)
+        {
+            var error = await CheckClusterAsync().ConfigureAwait(false);
+            Become(error is null ? QuorateConnectionState.Connected : QuorateConnectionState.Disconnected, error);
+            await Task.Delay(error is null ? Interval : OutageInterval, endpoints.Closed)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    // One failed check is not an outage: all endpoints, including that one, must fail another.
+    private async Task<QuorateException?> CheckClusterAsync()
+    {
+        if (State != QuorateConnectionState.Disconnected
+            && await CheckAsync(endpoints.Current).ConfigureAwait(false) is null)
+        {
+            return null;
+        }
+
+        QuorateException? clearest = null;
+        await foreach (var check in Task.WhenEach(endpoints.All.Select(CheckAsync)).ConfigureAwait(false))
+        {
+            if (await check.ConfigureAwait(false) is not { } error)
+            {
+                return null;
+            }
+
+            clearest = clearest is null || error.Reason == QuorateErrorReason.NoLeader ? error : clearest;
+        }
+
+        return clearest;
+    }
+
+    // Listing members is a linearizable read that needs no permission for any key.
+    private async Task<QuorateException?> CheckAsync(Endpoint endpoint)
+    {
+        var limits = new CallOptions(Caller.LeaderNeeded, DateTime.UtcNow + options.ConnectTimeout, endpoints.Closed);
+        try
+        {
+            await (endpoint.Session is { } session
+                ? Caller.AskLoggedInAsync(endpoint, session, ListAsync, limits)
+                : ListAsync()).ConfigureAwait(false);
+            return null;
+        }
+        catch (RpcException cause)
+        {
+            var fault = await endpoint.ExplainAsync(
+                CallFault.Of(cause), mayProbePlaintext: false, Caller.TimeLeft(limits), CancellationToken.None)
+                .ConfigureAwait(false);
+
+            // A learner rejects the check, whether or not the cluster has a quorum.
+            return IsOutage(fault.Reason) ? fault.ToException(endpoint)
+                : fault.Reason == QuorateErrorReason.Refused
+                    ? new(QuorateErrorReason.Unreachable, $"{endpoint.Name} serves no calls: {fault.ServerMessage}")
+                    : null;
+        }
+        catch (Exception error) when (error is OperationCanceledException or ObjectDisposedException)
+        {
+            return new QuorateException(QuorateErrorReason.Unreachable, $"{endpoint.Name} is closed", error);
+        }
+
+        Task<MemberListResponse> ListAsync() =>
+            endpoint.Cluster.MemberListAsync(new MemberListRequest { Linearizable = true }, limits).ResponseAsync;
+    }
+
+    private void Become(QuorateConnectionState state, QuorateException? error)
+    {
+        lock (_gate)
+        {
+            if (State != state && State != QuorateConnectionState.Closed)
+            {
+                var change = _current = new(state, error);
+                _notified = Changed is { } handlers ? NotifyAsync(_notified, handlers, change) : _notified;
+            }
+        }
+    }
+
+    private async Task NotifyAsync(
+        Task previous, EventHandler<ConnectionStateChangedEventArgs> handlers, ConnectionStateChangedEventArgs change)
+    {
+        await previous.ConfigureAwait(ConfigureAwaitOptions.ForceYielding | ConfigureAwaitOptions.SuppressThrowing);
+        foreach (var handler in Delegate.EnumerateInvocationList(handlers))
+        {
+            try
+            {
+                handler(_sender, change);
+            }
+            catch (Exception error)
+            {
+                endpoints.Logger.StateHandlerFailed(error);
+            }
+        }
+    }
+}

@@ -1,0 +1,85 @@
+using Grpc.Core;
+
+namespace Quorate.Client.Calls;
+
+/// <summary>A put, delete or transaction in progress. Its id is fixed once an attempt may have been applied.</summary>
+/// <param name="ids">The client's slots.</param>
+/// <param name="startedAt">The timestamp from which the call timeout counts.</param>
+internal abstract class PendingWrite(WriteIds ids, long startedAt) : IDisposable
+{
+    private const string Header = "quorate-write-id";
+
+    private WriteIds.Slot? _slot;
+    private WriteIds.Support? _support;
+
+    public long StartedAt => startedAt;
+
+    /// <summary>Whether the last attempt carried an id, which makes it safe to resend.</summary>
+    public bool HasId => _support is { Floor: > 0 };
+
+    /// <summary>Adds the id to an attempt's headers, if the cluster supports ids.</summary>
+    /// <exception cref="RpcException">The attempt must not be sent.</exception>
+    public async ValueTask<CallOptions> PrepareAsync(Endpoint endpoint, CallOptions limits, bool isInDoubt)
+    {
+        if (isInDoubt)
+        {
+            // Another cluster at the same address, or a server that ignores the id, would apply the write again.
+            var now = await ids.DiscoverAsync(endpoint, limits).ConfigureAwait(false);
+            if (now.Floor == 0 || now.ClusterId != _support!.ClusterId)
+            {
+                throw new RpcException(new Status(StatusCode.Unavailable, "the endpoint belongs to another cluster"));
+            }
+        }
+        else
+        {
+            _support = ids.Recent ?? await TryDiscoverAsync(endpoint, limits).ConfigureAwait(false);
+        }
+
+        if (!HasId)
+        {
+            return limits;
+        }
+
+        _slot ??= await ids.TakeAsync(limits).ConfigureAwait(false);
+        return limits.WithHeaders(
+            [.. limits.Headers!, new(Header, $"{_slot.Id:x16}{_slot.Sequence:x16}{_support!.Floor:x16}")]);
+    }
+
+    /// <summary>Discards an id that the server has rejected as too old. The next attempt gets a new one.</summary>
+    public void DiscardId()
+    {
+        ids.Invalidate();
+        Dispose();
+    }
+
+    public void Dispose()
+    {
+        if (_slot is not null)
+        {
+            ids.Return(_slot);
+            _slot = null;
+        }
+    }
+
+    private async Task<WriteIds.Support?> TryDiscoverAsync(Endpoint endpoint, CallOptions limits)
+    {
+        try
+        {
+            return await ids.DiscoverAsync(endpoint, limits).ConfigureAwait(false);
+        }
+        catch (RpcException cause) when (CallFault.Of(cause) is { MayPass: false, Reason: var reason }
+            && reason != QuorateErrorReason.Timeout
+            && (reason != QuorateErrorReason.Unauthenticated || endpoint.Session is null))
+        {
+            // A proxy may pass only etcd's own methods. If the caller is at fault, the write reports that itself.
+            return null;
+        }
+    }
+}
+
+/// <summary>A write with its request message.</summary>
+internal sealed class PendingWrite<TRequest>(TRequest request, WriteIds ids, long startedAt)
+    : PendingWrite(ids, startedAt)
+{
+    public TRequest Request => request;
+}

@@ -1,0 +1,151 @@
+using Grpc.Core;
+using Grpc.Core.Interceptors;
+using Quorate.Client.Tests.Nodes;
+using Quorate.Client.Tests.Security;
+using Quorate.Protocol.V1;
+
+namespace Quorate.Client.Tests;
+
+/// <summary>What the client does after a write's response is lost.</summary>
+[Collection("real nodes")]
+public sealed class WriteIdTests(OneNode node) : IClassFixture<OneNode>, IAsyncLifetime
+{
+    private readonly string _key = $"{Guid.NewGuid()}";
+    private readonly LoseFirstWrite _proxy = new();
+    private QuorateClient _client = null!;
+
+    private IKvClient Other => node.OverSocket.Kv;
+
+    public async Task InitializeAsync()
+    {
+        // The lease makes this wait until the new cluster has raised its feature level.
+        await Other.PutAsync(_key, "old", TimeSpan.FromHours(1));
+        _client = new(node.Server.CallInvoker.Intercept(_proxy), SecureNode.Patient("unused") with
+        {
+            LeaderTimeout = TimeSpan.Zero,
+        });
+    }
+
+    public async Task DisposeAsync() => await _client.DisposeAsync();
+
+    [Fact]
+    public async Task Retried_transaction_returns_its_original_branch_and_reads()
+    {
+        _proxy.AfterFirst = () => Other.PutAsync(_key, "later");
+
+        var txn = await _client.Kv.TxnAsync(new Txn
+        {
+            If = [new Compare.Value(_key, CompareResult.Equal, "old")],
+            Then = [new Op.Get(_key), new Op.Put(_key, "new"), new Op.Get(_key)],
+        });
+
+        Assert.True(txn.Succeeded);
+        Assert.Equal(["old", "new"], txn.Answers.OfType<GetAnswer>().Select(static get => $"{get.First!.Value}"));
+        Assert.Equal(txn.Header.Revision + 1, (await Other.GetAsync(_key)).First!.ModRevision);
+    }
+
+    [Fact]
+    public async Task Retried_write_that_failed_at_apply_fails_again()
+    {
+        await Other.DeleteAsync(_key);
+        _proxy.AfterFirst = () => Other.PutAsync(_key, "later");
+
+        Assert.Equal(QuorateErrorReason.KeyNotFound, await FailureOfPutAsync(new() { IgnoreLease = true }));
+    }
+
+    [Fact]
+    public async Task Outcome_stays_unknown_if_the_response_needs_compacted_history()
+    {
+        _proxy.AfterFirst = async () => await Other.CompactAsync((await Other.GetAsync(_key)).Header.Revision);
+
+        Assert.Equal(QuorateErrorReason.OutcomeUnknown, await FailureOfPutAsync(new() { ReturnPrevious = true }));
+        Assert.Equal(2, (await Other.GetAsync(_key)).First!.Version);
+    }
+
+    [Theory]
+    [InlineData(0L)]
+    [InlineData(-1L)]
+    [InlineData(null)]
+    public async Task Write_is_not_resent_to_an_older_cluster_or_etcd(long? floor)
+    {
+        _proxy.OnDescribe = response =>
+            response.WriteIdFloor = floor ?? throw new RpcException(new Status(StatusCode.Unimplemented, ""));
+
+        Assert.Equal(QuorateErrorReason.OutcomeUnknown, await FailureOfPutAsync(new()));
+        Assert.Equal(1, _proxy.Writes);
+    }
+
+    [Fact]
+    public async Task Write_is_not_resent_to_another_cluster_and_disposal_ends_the_wait()
+    {
+        var clusters = 0UL;
+        _proxy.OnDescribe = response => response.Header.ClusterId = ++clusters;
+        var failure = FailureOfPutAsync(new());
+        await Eventually.HoldsAsync(() => clusters >= 3 || failure.IsCompleted);
+
+        await _client.DisposeAsync();
+
+        Assert.Equal(QuorateErrorReason.OutcomeUnknown, await failure.WaitAsync(Eventually.Limit / 2));
+        Assert.Equal(1, _proxy.Writes);
+    }
+
+    [Fact]
+    public async Task Rejected_floor_is_replaced_if_no_attempt_is_in_doubt()
+    {
+        _proxy.Writes = 1;
+        _proxy.OnDescribe = response => response.WriteIdFloor += _proxy.Writes == 1 ? 1_000_000 : 0;
+
+        await _client.Kv.PutAsync(_key, "new");
+
+        Assert.Equal((3, 2), (_proxy.Writes, (await Other.GetAsync(_key)).First!.Version));
+    }
+
+    [Theory]
+    [InlineData('0', 48)]
+    [InlineData('x', 48)]
+    [InlineData('1', 47)]
+    public async Task Malformed_id_is_rejected(char digit, int count)
+    {
+        var error = await Assert.ThrowsAsync<RpcException>(() => new Protocol.KV.KVClient(node.Server.CallInvoker)
+            .PutAsync(KvRequests.Of(_key, "new", null), [new("quorate-write-id", new string(digit, count))])
+            .ResponseAsync);
+
+        Assert.Equal(StatusCode.InvalidArgument, error.StatusCode);
+    }
+
+    private async Task<QuorateErrorReason> FailureOfPutAsync(PutOptions options) =>
+        (await Assert.ThrowsAsync<QuorateException>(() => _client.Kv.PutAsync(_key, "new", options))).Reason;
+
+    private sealed class LoseFirstWrite : Interceptor
+    {
+        public int Writes { get; set; }
+
+        public Func<Task> AfterFirst { get; set; } = static () => Task.CompletedTask;
+
+        public Action<DescribeResponse>? OnDescribe { get; set; }
+
+        public override AsyncUnaryCall<TResponse> AsyncUnaryCall<TRequest, TResponse>(
+            TRequest request, ClientInterceptorContext<TRequest, TResponse> context,
+            AsyncUnaryCallContinuation<TRequest, TResponse> continuation)
+        {
+            var call = continuation(request, context);
+            return new(RespondAsync(), call.ResponseHeadersAsync, call.GetStatus, call.GetTrailers, call.Dispose);
+
+            async Task<TResponse> RespondAsync()
+            {
+                if (call.ResponseAsync is Task<DescribeResponse> describing)
+                {
+                    OnDescribe?.Invoke(await describing);
+                }
+                else if (++Writes == 1)
+                {
+                    await Task.WhenAny(call.ResponseAsync);
+                    await AfterFirst();
+                    throw new RpcException(new Status(StatusCode.Unavailable, "", new IOException("reset")));
+                }
+
+                return await call;
+            }
+        }
+    }
+}
