@@ -19,15 +19,6 @@ internal enum OperationKind
     Keyless,
 }
 
-/// <summary>What the client was told.</summary>
-public enum OperationOutcome
-{
-    Pending,
-    Done,
-    NotDone,
-    Unknown,
-}
-
 /// <summary>One key with its value, as a client wrote or saw it.</summary>
 internal readonly record struct Pair(string Key, string Value, long CreateRevision, long ModRevision, long Version)
 {
