@@ -77,6 +77,17 @@ public sealed class AuthCommandTests(SecuredNode node) : IClassFixture<SecuredNo
     }
 
     [Fact]
+    public async Task A_password_for_a_user_who_cannot_have_one_is_rejected()
+    {
+        await node.RunAsync("user", "add", "robot", "--no-password");
+
+        var run = await node.RunAsync("user", "passwd", "robot", "--new-user-password", "s3cret");
+
+        Assert.Equal((1, ""), (run.ExitCode, run.Out));
+        Assert.Contains("added with --no-password and cannot have one; add another user", run.Error);
+    }
+
+    [Fact]
     public async Task A_piped_password_is_the_whole_first_line()
     {
         var empty = await node.RunWithAsync("\n", "user", "add", "piped", "--interactive=false");

@@ -19,6 +19,7 @@ internal sealed partial class AuthComparison(Side etcd, Side quorate, Findings f
 
     private readonly RandomAuthCalls _random = new(new Random(seed));
     private readonly Dictionary<string, string> _passwords = [];
+    private readonly HashSet<string> _certificateOnly = [];
     private readonly List<Session> _sessions = [Forged];
     private Session? _root;
     private bool _isEnabled;
@@ -133,7 +134,8 @@ internal sealed partial class AuthComparison(Side etcd, Side quorate, Findings f
     private async Task AskAsync(IMessage request, Session session)
     {
         _calls++;
-        var rejection = await new LaterChecks(probe => AskEtcdAsync(probe, session), KeysOfAsync).FindAsync(request);
+        var rejection = await new LaterChecks(probe => AskEtcdAsync(probe, session), KeysOfAsync, _certificateOnly)
+            .FindAsync(request);
         var ours = await quorate.AskAsync(request, HeadersOf(session.Quorate));
         if (rejection is not null)
         {
@@ -178,12 +180,18 @@ internal sealed partial class AuthComparison(Side etcd, Side quorate, Findings f
                 break;
             case AuthUserAddRequest add:
                 _passwords[add.Name] = add.Password;
+                if (add.Options is { NoPassword: true })
+                {
+                    _certificateOnly.Add(add.Name);
+                }
+
                 break;
             case AuthUserChangePasswordRequest change:
                 _passwords[change.Name] = change.Password;
                 break;
             case AuthUserDeleteRequest delete:
                 _passwords.Remove(delete.Name);
+                _certificateOnly.Remove(delete.Name);
                 break;
         }
     }

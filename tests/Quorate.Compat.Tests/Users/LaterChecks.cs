@@ -14,7 +14,9 @@ internal sealed record Rejection(string Rule, string Error);
 /// </summary>
 /// <param name="ask">Sends a request to etcd as the caller.</param>
 /// <param name="keysOf">Reads the keys of a lease from etcd, or of all leases for null.</param>
-internal sealed class LaterChecks(Func<IMessage, Task<string>> ask, Func<long?, Task<ByteString[]>> keysOf)
+/// <param name="certificateOnly">The users that were added without a password.</param>
+internal sealed class LaterChecks(
+    Func<IMessage, Task<string>> ask, Func<long?, Task<ByteString[]>> keysOf, IReadOnlySet<string> certificateOnly)
 {
     public const string Denied = "PermissionDenied: etcdserver: permission denied";
     public const string OldRevision = "InvalidArgument: etcdserver: revision of auth store is old";
@@ -29,6 +31,7 @@ internal sealed class LaterChecks(Func<IMessage, Task<string>> ask, Func<long?, 
     private const string Renewal = "renewing a lease needs write permission for its keys";
     private const string OpenWatch = "a watch from a key onwards needs permission for the whole range";
     private const string LongPassword = "a new password has at most 72 bytes";
+    private const string UnusedPassword = "a user without a password cannot get one";
     private const string EmptyRange = "the range of a permission is not empty";
 
     private static readonly ByteString FromKey = ByteString.CopyFrom(0);
@@ -131,11 +134,15 @@ internal sealed class LaterChecks(Func<IMessage, Task<string>> ask, Func<long?, 
         }
     }
 
-    private static Rejection? FindInvalid(IMessage request) => request switch
+    private Rejection? FindInvalid(IMessage request) => request switch
     {
         AuthUserAddRequest { Password.Length: > 72, Options: not { NoPassword: true } }
             or AuthUserChangePasswordRequest { Password.Length: > 72 } =>
             new(LongPassword, "Unknown: bcrypt: password length exceeds 72 bytes"),
+        AuthUserChangePasswordRequest { Password.Length: > 0 } change when certificateOnly.Contains(change.Name) => new(
+            UnusedPassword,
+            "FailedPrecondition: this user was added with --no-password and cannot have one; add another user and "
+            + "grant it the same roles"),
         AuthRoleGrantPermissionRequest { Perm: { RangeEnd: { IsEmpty: false } end, Key: var key } }
             when end != FromKey && key.Span.SequenceCompareTo(end.Span) >= 0 =>
             new(EmptyRange, "InvalidArgument: etcdserver: invalid auth management"),

@@ -74,9 +74,16 @@ internal sealed class AuthCalls(
         var hashed = password.Length + encodedHash.Length == 0
             ? Array.Empty<byte>()
             : await HashAsync(name, password, encodedHash, options);
-        return hashed.TryGet(out var hash, out var failure)
-            ? await ChangeAsync(new AuthCommand.ChangePassword(name, hash), options)
-            : failure;
+        if (!hashed.TryGet(out var hash, out var failure)
+            || !(await ReadAsync(Privilege.Root, options)).TryGet(out var table, out failure))
+        {
+            return failure;
+        }
+
+        // The state machine would discard the password and report success, as etcd does.
+        return hash.Length > 0 && table.Users.Find(name) is { NoPassword: true }
+            ? UserFailures.CertificateOnly
+            : await ChangeAsync(new AuthCommand.ChangePassword(name, hash), options);
     }
 
     /// <summary>Checks a password and issues a token.</summary>

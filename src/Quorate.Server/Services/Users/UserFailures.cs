@@ -11,6 +11,10 @@ internal static class UserFailures
     public static Failure NoPassword { get; } =
         WithoutCode("auth: authentication failed, password was given for no password user");
 
+    public static Failure CertificateOnly { get; } = new(
+        FailureCode.PreconditionFailed,
+        "this user was added with --no-password and cannot have one; add another user and grant it the same roles");
+
     public static Failure VerifyOnly { get; } = WithoutCode("auth: token signing attempted with verify-only key");
 
     public static Failure PasswordTooLong { get; } = WithoutCode("bcrypt: password length exceeds 72 bytes");

@@ -68,5 +68,5 @@ function quorate() {
   const cluster = currentCluster();
   const url = cluster?.members.find(({ isSelf }) => isSelf)?.clientUrls[0] ?? location.origin;
   const endpoints = /^http:\/\/(localhost|127\.0\.0\.1):2379$/.test(url) ? '' : ` --endpoints ${shellQuote(url)}`;
-  return `quorate${endpoints}${cluster?.user ? ' --user root' : ''}`;
+  return `quorate${endpoints}${cluster?.user ? ` --user ${shellQuote(cluster.user)}` : ''}`;
 }
