@@ -317,7 +317,7 @@ public sealed class MemberOptions
             var names = InitialCluster.Select(member => member.Name).ToArray();
             Require(IsDistinct(names), "initial cluster lists a member twice");
             Require(
-                names.Length == 0 || names.Contains(Name, StringComparer.Ordinal),
+                names.Length == 0 || StartsUnconfigured || names.Contains(Name, StringComparer.Ordinal),
                 $"initial cluster ({string.Join(", ", names)}) does not include this member ({Name})");
             var urls = InitialCluster.SelectMany(member => member.PeerUrls).ToArray();
             Require(IsDistinct(urls), "initial cluster lists a URL twice");

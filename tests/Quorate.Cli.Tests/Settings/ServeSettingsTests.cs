@@ -214,6 +214,21 @@ public sealed class ServeSettingsTests
         Assert.Equal(waits, settings.Node.StartsUnconfigured);
     }
 
+    [Theory]
+    [InlineData("--name=c --initial-cluster-state=existing", true)]
+    [InlineData("--name=c --initial-advertise-peer-urls=http://c:1", true)]
+    [InlineData("--name=c --initial-advertise-peer-urls=http://c:1 --initial-cluster-state=new", false)]
+    [InlineData("--name=c --initial-advertise-peer-urls=http://c:1 --bootstrap=auto", false)]
+    [InlineData("--name=typo --initial-advertise-peer-urls=http://b:1", false)]
+    [InlineData("--name=typo", false)]
+    public void An_unlisted_node_waits_to_be_added_unless_it_was_meant_to_bootstrap(string line, bool waits)
+    {
+        var (settings, faults) = StartLineRun.Of($"--initial-cluster=a=http://a:1,b=http://b:1 {line}");
+
+        Assert.Equal((waits, waits), (faults.Count == 0, settings.Node.StartsUnconfigured));
+        Assert.Equal(waits, settings.ToMemberOptions().Validate().Count == 0);
+    }
+
     [Fact]
     public void One_dash_is_as_good_as_two_and_a_value_may_begin_with_one()
     {

@@ -169,7 +169,16 @@ internal sealed class ServeSettingsReader(
         }
 
         var self = cluster.FirstOrDefault(member => member.Name == name);
-        raw.Require(self is not null, $"--initial-cluster does not list this node ('{name}', see --name)");
+        if (self is null && !_node.StartsUnconfigured && IsAdditionalNode(cluster, advertised))
+        {
+            _node.StartsUnconfigured = true;
+            draft.Note($"--initial-cluster does not list '{name}', so this node never bootstraps a cluster.");
+        }
+
+        raw.Require(
+            self is not null || _node.StartsUnconfigured,
+            $"--initial-cluster does not list this node ('{name}', see --name); to add it to a running cluster, use "
+            + "--initial-cluster-state existing");
         raw.Require(
             self is null || self.PeerUrls.Order().SequenceEqual(advertised.Order()),
             $"--initial-cluster has {string.Join(',', self?.PeerUrls ?? [])} for '{name}', but"
@@ -180,6 +189,12 @@ internal sealed class ServeSettingsReader(
         raw.Require(shared is null, $"--initial-cluster lists {shared?.Key} twice");
         return cluster;
     }
+
+    // All pods of a StatefulSet share one list. A node with a mistyped name has a listed URL, or none of its own.
+    private bool IsAdditionalNode(IReadOnlyList<StartMember> cluster, IReadOnlyList<string> advertised) =>
+        raw.Find("name") is not null && raw.Find("initial-advertise-peer-urls") is not null
+        && raw.Find("initial-cluster-state") is null && _values.Bootstrap is null
+        && !cluster.SelectMany(member => member.PeerUrls).Intersect(advertised).Any();
 
     private void ResolveJoin()
     {
