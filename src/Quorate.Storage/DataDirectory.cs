@@ -82,6 +82,9 @@ public sealed class DataDirectory : IDisposable
     /// <summary>Whether the log and snapshots are still in directory format 1; see <see cref="Migrate"/>.</summary>
     internal bool NeedsMigration => _content.IsFormat1;
 
+    /// <summary>The file in which a recovery would keep the current identity.</summary>
+    internal string KeptIdentityName => DirectoryInventory.KeptNameOf(_content.Life);
+
     private DirectoryInventory Inventory => new(_files, Path, _facts);
 
     /// <summary>Whether there is a directory with an identity, readable or not.</summary>

@@ -13,7 +13,7 @@ public sealed record DirectoryIdentity(UInt128 Cluster, NodeId Member, UInt128 D
     /// <summary>The name that the directory was made with, when a cluster gave it another one; else empty.</summary>
     public string Alias { get; init; } = "";
 
-    /// <summary>The token that went into the ids, when a start list gave them; else empty.</summary>
+    /// <summary>The token, if the directory was bootstrapped from a member list; otherwise empty.</summary>
     public string Token { get; init; } = "";
 
     /// <summary>Whether the node belongs to no cluster.</summary>

@@ -47,7 +47,8 @@ public sealed class DamageException : StorageException
     private const string Advice =
         "Keep the data directory: it may hold the only copy. With the node stopped, `quorate db verify DIR` lists the "
         + "damage, and `quorate db salvage DIR FILE` saves everything readable. If the other members have a healthy "
-        + "quorum, you can instead add this node back as a new member with a new data directory.";
+        + "quorum, you can instead add this node back as a new member: start it with --bootstrap never and a new data "
+        + "directory, and run `quorate member replace`.";
 }
 
 /// <summary>

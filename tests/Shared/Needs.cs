@@ -8,6 +8,7 @@ internal static class Needs
 {
     public const string Linux = "Linux";
     public const string Unix = "Linux or macOS";
+    public const string Root = "root privileges";
     public const string IPv6 = "IPv6";
     public const string Namespaces = "permission to create Linux mount and network namespaces";
     public const string Etcd = "etcd and etcdctl, on PATH or in the folder COMPAT_ETCD";
@@ -31,6 +32,7 @@ internal static class Needs
     {
         Linux => OperatingSystem.IsLinux(),
         Unix => !OperatingSystem.IsWindows(),
+        Root => Environment.IsPrivilegedProcess,
         IPv6 => Socket.OSSupportsIPv6,
         Namespaces => UnshareFlags is not null,
         Etcd => FindEtcdProgram("etcd") is not null && FindEtcdProgram("etcdctl") is not null,

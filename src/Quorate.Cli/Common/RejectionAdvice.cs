@@ -7,8 +7,9 @@ internal static class RejectionAdvice
 {
     /// <summary>Appended when none of the endpoints that the user gave can be reached.</summary>
     public const string NoNode =
-        "; start a node with `quorate serve`, or set --endpoints (`quorate serve ./data` listens on port 11000, "
-        + "but client commands default to 2379: use --endpoints 127.0.0.1:11000)";
+        "; start a node with `quorate serve` (an existing member needs its usual flags), or set --endpoints "
+        + "(`quorate serve ./data` listens on port 11000, but client commands default to 2379: use --endpoints "
+        + "127.0.0.1:11000)";
 
     private const string LogIn = "log in with --user NAME, or present a client certificate with --cert and --key";
     private const string CheckPassword = "check --user and the password";
@@ -40,7 +41,7 @@ internal static class RejectionAdvice
         "removed" => "; use --endpoints to connect to another member",
         "shutting_down" => "; use --endpoints to connect to another member, or try again later",
         "change_under_way" or "busy" or "overloaded" => "; add --wait 30s to keep retrying",
-        "would_lose_quorum" => "; add --force to proceed anyway",
+        "would_lose_quorum" => "; run `quorate status` to see which members are up",
         "not_caught_up" => "; run `quorate member list` to see its progress",
         "not_a_learner" => "; there is nothing to do",
         "url_taken" or "name_taken" or "unconfigured" when NamesCommand(fault) => "",

@@ -8,6 +8,9 @@ namespace Quorate.Cli.Offline;
 /// <summary>What the commands on the files of a node that does not run have in common.</summary>
 internal static class OfflineCommand
 {
+    /// <summary>The file system for changing a data directory. Under sudo, the service user still owns it.</summary>
+    public static RealFileSystem Files { get; } = new() { InheritsOwner = true };
+
     /// <summary>The directory that is worked on; there is no default for what cannot be taken back.</summary>
     public static Option<string> DataDirectory() => new("--data-dir")
     {

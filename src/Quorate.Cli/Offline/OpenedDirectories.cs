@@ -21,7 +21,7 @@ internal sealed class OpenedDirectories : IDisposable
 
     public static OpenedDirectories Open(string own, IReadOnlyList<string> surveyed)
     {
-        var files = new RealFileSystem();
+        var files = OfflineCommand.Files;
         var opened = new OpenedDirectories();
         try
         {

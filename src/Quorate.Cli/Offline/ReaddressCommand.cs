@@ -25,7 +25,7 @@ internal static class ReaddressCommand
         };
         OfflineCommand.SetBody(command, context, parsed =>
         {
-            var files = new RealFileSystem();
+            var files = OfflineCommand.Files;
             using var directory = OfflineCommand.Open(
                 files, OfflineCommand.FullPath(parsed.GetRequiredValue(path), context));
             var roster = RosterOf(directory);

@@ -41,6 +41,7 @@ internal static class RecoverCommand
                 Confirmation.Require(context, plan.Name, isGiven: parsed.GetValue(yes));
             }
 
+            var keptIdentity = directories.Own.KeptIdentityName;
             var cluster = QuorumRecovery.Run(
                 directories.Own, plan, state.Machine, new CryptoRandom(), TimeProvider.System.GetUtcNow(),
                 CliVersion.Number, new WalOptions());
@@ -50,7 +51,7 @@ internal static class RecoverCommand
             }
             else
             {
-                RecoverReport.PrintDone(context.Out, plan, cluster);
+                RecoverReport.PrintDone(context.Out, plan, cluster, keptIdentity);
             }
 
             return ExitCodes.Ok;

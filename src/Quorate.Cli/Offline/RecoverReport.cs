@@ -33,16 +33,16 @@ internal static class RecoverReport
             + $"{own.Last.Index}. Never start another member of the old cluster again.");
     }
 
-    public static void PrintDone(TextWriter output, RecoveryPlan plan, RecoveredCluster cluster)
+    public static void PrintDone(TextWriter output, RecoveryPlan plan, RecoveredCluster cluster, string keptIdentity)
     {
         var who = TablePrinter.Printable($"{cluster.Identity}");
         output.WriteLine($"done: {who}, {cluster.Keys} keys, revision {cluster.Revision}.");
         output.WriteLine(
             "Start the node with its usual flags. Keep the other nodes' data directories, which may hold later "
-            + "writes: start those nodes with new ones, then add them as new members.");
+            + "writes: start those nodes with new ones and --bootstrap never, then add them as new members.");
         output.WriteLine(
-            $"The previous data is still in {plan.Own.Path}. Once the cluster is healthy and backed up, delete "
-            + "the file identity-before-recovery there; the next startup then reclaims the space.");
+            $"The previous data is still in {plan.Own.Path}. Once the cluster is healthy and backed up, stop the "
+            + $"node and delete the file {keptIdentity} there; the next startup then reclaims the space.");
     }
 
     private static void Print(TextWriter output, DirectorySurvey survey)

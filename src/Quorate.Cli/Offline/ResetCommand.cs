@@ -19,7 +19,7 @@ internal static class ResetCommand
         OfflineCommand.RequireYes(command, yes, json);
         OfflineCommand.SetBody(command, context, parsed =>
         {
-            var files = new RealFileSystem();
+            var files = OfflineCommand.Files;
             using var directory = OfflineCommand.Open(
                 files, OfflineCommand.FullPath(parsed.GetRequiredValue(path), context));
             var before = directory.Identity;

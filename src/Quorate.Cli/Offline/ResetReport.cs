@@ -23,6 +23,7 @@ internal static class ResetReport
         {
             output.WriteLine(
                 "Its cluster will count this member as down until you remove or replace it there.");
+            output.WriteLine("Continue only if that cluster has a quorum without it, or a backup has this data.");
         }
     }
 

@@ -2,7 +2,7 @@ using Quorate.Node;
 
 namespace Quorate.Cli.Serve;
 
-/// <summary>A data directory of etcd's: it is known, and its keys are taken over through clients only.</summary>
+/// <summary>Recognizes an etcd data directory, and explains how to migrate it.</summary>
 internal static class EtcdDirectory
 {
     /// <summary>Whether it is one.</summary>
@@ -13,7 +13,8 @@ internal static class EtcdDirectory
     /// <param name="path">Where it is.</param>
     /// <param name="clientUrl">Where the node was to serve its clients.</param>
     public static string Explain(string path, string clientUrl) =>
-        $"{path} is an etcd data directory, which Quorate cannot read. Leave it in place, start this node with "
-        + "another --data-dir, and copy the keys from the running etcd: `etcdctl make-mirror "
-        + $"{NodeUrl.ToAddress(clientUrl)}`";
+        $"{path} is an etcd data directory, which Quorate cannot read. Leave it in place, and migrate to another "
+        + "--data-dir with `quorate snapshot save` and `quorate snapshot restore`. To copy only the keys, without "
+        + "leases, users or revisions, start this node with another --data-dir and run this against etcd: "
+        + $"`etcdctl make-mirror {NodeUrl.ToAddress(clientUrl)}`";
 }

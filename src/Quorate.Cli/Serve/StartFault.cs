@@ -26,6 +26,12 @@ internal static class StartFault
             return EtcdDirectory.Explain(settings.DataDirectory, settings.Node.AdvertiseClientUrls[0]);
         }
 
+        if (fault is StorageException && SystemFault.IsForbidden(fault.InnerException))
+        {
+            return $"{fault.Message} The data directory and everything in it must belong to the user that runs the "
+                + "node. If root created files there, change their owner.";
+        }
+
         if (fault is not IOException)
         {
             return fault.Message;

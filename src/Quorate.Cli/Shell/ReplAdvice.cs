@@ -31,7 +31,7 @@ internal static class ReplAdvice
         ClientErrors.TransactionLost => "`retry` runs its commands again",
         "removed" or "shutting_down" => "connect the shell to another member",
         "change_under_way" or "busy" or "overloaded" => "try again in a moment",
-        "would_lose_quorum" => "`quorate member remove --force` removes it anyway",
+        "would_lose_quorum" => "`raft-status` shows which members are connected",
         "url_taken" or "name_taken" or "not_caught_up" or "no_such_voter" =>
             "`raft-status` lists the members",
         _ => null,

@@ -51,7 +51,8 @@ public static class MemberList
         HaveSameList(FromStartList(token, list).ClusterId, cluster);
 
     /// <summary>Whether two clusters were bootstrapped, or restored, with the same token and list.</summary>
-    internal static bool HaveSameList(UInt128 cluster, UInt128 other) => cluster >> 64 == other >> 64;
+    internal static bool HaveSameList(UInt128 cluster, UInt128 other) =>
+        cluster >> 64 == other >> 64 && cluster >> 64 != 0;
 
     /// <summary>The member id of one entry of a list.</summary>
     internal static NodeId IdOf(string token, string name, IReadOnlyList<string> peerUrls)

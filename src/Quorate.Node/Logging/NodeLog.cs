@@ -237,9 +237,9 @@ internal static partial class NodeLog
 
     [LoggerMessage(
         1049, LogLevel.Warning,
-        "Ignoring --initial-cluster: {Path} is already initialized and was not bootstrapped from that list. To "
-        + "bootstrap the listed cluster, use an empty data directory; to grow the existing one, run `quorate member "
-        + "add`.")]
+        "Ignoring --initial-cluster: {Path} is already initialized and was not bootstrapped from that list. This "
+        + "node is a single-node cluster; to grow it with its data, run `quorate member add`. A new data directory "
+        + "would bootstrap the listed cluster without that data.")]
     public static partial void NoStartList(this ILogger logger, string path);
 
     [LoggerMessage(

@@ -193,7 +193,7 @@ internal sealed class ChangeQueue
                 Refuse(
                     pending, ChangeRefusal.WouldLoseQuorum,
                     "the cluster would lose quorum, because too few of the remaining voters are connected; bring them "
-                    + "back first, or force the change");
+                    + "back first, or remove the unreachable ones; a forced change would stop the cluster");
                 break;
             case ConfigRefusal.NotALearner or ConfigRefusal.StillAVoter:
                 const string Why = "only a learner can be promoted, and a voter cannot be demoted";

@@ -18,10 +18,15 @@ internal static class ClusterMismatch
     public static string? Explain(PeerHello own, PeerHello other, string token, IReadOnlyList<MemberInfo> members)
     {
         var both = $"\"{own.Name}\" and \"{other.Name}\"";
-        if (token.Length > 0 && MemberList.HaveSameList(own.ClusterId, other.ClusterId))
+        if (MemberList.HaveSameList(own.ClusterId, other.ClusterId))
         {
-            return $"{both} were not restored from the same snapshot. Restore every member from one file, into a "
-                + "new data directory";
+            // At least one side was restored, and may have accepted writes since. Restoring it again would lose them.
+            return own.State == NodeState.FirstStart ? NotRestored(own, other)
+                : other.State == NodeState.FirstStart ? NotRestored(other, own)
+                : $"{both} were not restored from the same snapshot with the same flags. Check both with `quorate "
+                    + "status`. If the cluster that you want has a leader, replace the member that is outside it: "
+                    + $"{TypedCommand.SetDataAside}; then run `quorate member replace`. If it has never had a leader, "
+                    + "restore that member like the others";
         }
 
         var isSameToken = other.Expected == own.Member || members.Any(member => member.Id == other.Member)
@@ -40,11 +45,18 @@ internal static class ClusterMismatch
         };
     }
 
+    private static string NotRestored(PeerHello empty, PeerHello restored) =>
+        $"\"{empty.Name}\" has no data, but \"{restored.Name}\" belongs to a cluster that was restored from a "
+        + $"snapshot. Run `{TypedCommand.Replace(empty.Name, empty.PeerUrls)}` against \"{restored.Name}\". Only if "
+        + $"that cluster has never had a leader, restore \"{empty.Name}\" like the others";
+
     private static string AlreadyRunning(PeerHello starting, PeerHello running, bool isSameToken) =>
         $"\"{starting.Name}\" is bootstrapping a new cluster, but \"{running.Name}\" already belongs to cluster "
-        + $"{running.ClusterId:x32}. If \"{starting.Name}\" is one of its original members, correct its "
-        + $"{(isSameToken ? "" : "--initial-cluster-token or ")}--initial-cluster and restart it; otherwise run "
-        + $"`{TypedCommand.Add(starting.Name, starting.PeerUrls)}` against \"{running.Name}\"";
+        + $"{running.ClusterId:x32}. If \"{starting.Name}\" is a member that has lost its data, run "
+        + $"`{TypedCommand.Replace(starting.Name, starting.PeerUrls)}` against \"{running.Name}\"; if it is a new "
+        + $"one, run `{TypedCommand.Add(starting.Name, starting.PeerUrls)}`. If it is an original member that has "
+        + $"never run, correct its {(isSameToken ? "" : "--initial-cluster-token or ")}--initial-cluster and restart "
+        + "it";
 
     private static string Format(IReadOnlyList<MemberInfo> members) => string.Join(',', members
         .OrderBy(static member => member.Name, StringComparer.Ordinal)

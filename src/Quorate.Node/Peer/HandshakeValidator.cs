@@ -52,7 +52,8 @@ internal static class HandshakeValidator
             PeerLink.Succession.IsYounger => Refuse(
                 RefusedBecause.Twin,
                 $"two processes are running as \"{other.Name}\" on copies of the same data directory. Stop the one "
-                + $"that started later, {other}; to make it a separate member, start it with a new --data-dir"),
+                + $"that started later, {other}; to make it a separate member, start it with --bootstrap never and a "
+                + "new --data-dir, then add it"),
             _ => null,
         };
 
@@ -158,8 +159,9 @@ internal static class HandshakeValidator
 
     // Comes first, because a long message is shortened at its end.
     private static string ComeBack(PeerHello lost) =>
-        $"\"{lost.Name}\" has lost its data directory and can only rejoin as a new member: run "
-            + $"`{TypedCommand.Replace(lost.Name, lost.PeerUrls)}` against a current member";
+        $"\"{lost.Name}\" has lost its data directory and can only rejoin as a new member: "
+            + (lost.State == NodeState.Member ? $"{TypedCommand.SetDataAside}; then " : "")
+            + $"run `{TypedCommand.Replace(lost.Name, lost.PeerUrls)}` against a current member";
 
     // A member that does not know the feature level in force cannot read the log.
     private static HandshakeRejection? CheckLevel(PeerHello who, PeerHello member) =>

@@ -25,7 +25,9 @@ public static class BackupRestore
         // The first pass validates the history, before any file is written. The second one copies the values.
         using var machine = state.LoadWithoutValues();
         var (identity, members) = NodeStarter.NewCluster(member, random);
-        identity = identity with { Cluster = MemberList.WithState(identity.Cluster, state) };
+
+        // The token is not recorded, so that the member starts with its usual flags whichever token the restore had.
+        identity = identity with { Cluster = MemberList.WithState(identity.Cluster, state), Token = "" };
         var start = SnapshotStart.Of(machine, NodeStarter.FirstId, NodeStarter.FirstConfig(members), note: null, state);
         DataDirectory.Create(files, member.DataDirectory, identity, start).Dispose();
         return new RecoveredCluster(identity, machine.CurrentRevision, machine.Stats.Keys);

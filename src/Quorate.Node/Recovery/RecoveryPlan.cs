@@ -113,14 +113,16 @@ public sealed class RecoveryPlan
         Require(
             furthest is not null,
             $"none of the directories contains entry {committed}, which is known to be committed");
+        var flags = $"--data-dir {TypedCommand.Word(furthest!.Path)}" + string.Concat(
+            all.Where(survey => survey != furthest).Select(survey => $" --survey {TypedCommand.Word(survey.Path)}"));
         Require(
             furthest == own,
             own.HoldsCommitted(committed)
-                ? $"{furthest!.Path} (\"{furthest.Identity.Name}\") is more up to date: its log ends at "
+                ? $"{furthest.Path} (\"{furthest.Identity.Name}\") is more up to date: its log ends at "
                     + $"{furthest.Last}, while the log of {own.Path} ends at {own.Last}. Recover from it instead: "
-                    + $"--data-dir {furthest.Path} --survey {own.Path}"
+                    + flags
                 : $"{own.Path} is missing entry {committed}, which is known to be committed. Recover from the "
-                    + $"directory that has it: --data-dir {furthest!.Path} --survey {own.Path}");
+                    + $"directory that has it: {flags}");
     }
 
     private static EntryId NewestCommitted(IReadOnlyList<DirectorySurvey> all) =>
@@ -173,12 +175,12 @@ public sealed class RecoveryPlan
         return reason is null ? null : $"{reason}; it does not count towards the majority";
     }
 
-    // The same start list gives an emptied directory the same cluster and member ids. Only a directory that took part
-    // in the cluster can confirm that it is the original.
+    // Repeating a bootstrap or a restore gives a new directory the same cluster and member ids. Only a directory that
+    // took part in the cluster can confirm that it is the original.
     private bool IsUnconfirmedBootstrap(DirectorySurvey survey)
     {
         var self = new PeerNote(survey.Identity.Member, survey.Identity.Directory);
-        return survey.Identity.Token.Length > 0 && survey.Last <= NodeStarter.FirstId
+        return (survey.Identity.Token.Length > 0 || survey.Snapshots.Count > 0) && survey.Last <= NodeStarter.FirstId
             && Own.Roster.Find(self.Member)?.Directory != self.Directory
             && !_all.Any(other => other.Last > NodeStarter.FirstId && other.Peers.Contains(self));
     }

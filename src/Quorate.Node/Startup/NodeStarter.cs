@@ -27,7 +27,9 @@ internal static class NodeStarter
         var directory = OpenDirectory(options, seams);
         try
         {
-            return Recover(options, seams, directory);
+            var recovered = Recover(options, seams, directory);
+            LogIgnoredList(options, seams, recovered);
+            return recovered;
         }
         catch
         {
@@ -49,7 +51,6 @@ internal static class NodeStarter
         {
             BootstrapAgainIfUnused(options, seams, directory);
             Expect(options, directory);
-            TellOtherList(options, seams, directory);
             Migrate(options, seams, directory);
             return directory;
         }
@@ -173,28 +174,34 @@ internal static class NodeStarter
         {
             throw new MemberStartException(
                 $"{directory.Path} belongs to a cluster that was bootstrapped with the token \"{identity.Token}\", not "
-                + $"\"{options.InitialClusterToken}\": start with --initial-cluster-token {identity.Token}, or use a "
-                + "different --data-dir");
+                + $"\"{options.InitialClusterToken}\": start with --initial-cluster-token "
+                + $"{TypedCommand.Word(identity.Token)}, or use a different --data-dir");
         }
     }
 
-    private static void TellOtherList(MemberOptions options, MemberSeams seams, DataDirectory directory)
+    private static void LogIgnoredList(MemberOptions options, MemberSeams seams, Recovered recovered)
     {
-        var identity = directory.Identity;
+        var (path, identity) = (recovered.Directory.Path, recovered.Directory.Identity);
         if (options.InitialCluster.Count < 2 || options.StartsUnconfigured || identity.IsUnconfigured)
         {
             return;
         }
 
-        // Three nodes that were each started alone once would else be three clusters, with not a word about it.
         var logger = seams.Loggers.CreateLogger("Quorate.Node");
         if (identity.Token.Length == 0)
         {
-            logger.NoStartList(directory.Path);
+            // Nodes that were each started or restored alone are separate clusters. A member of a larger cluster has
+            // joined it or was restored with it, and needs no warning.
+            var group = recovered.First;
+            var config = group.Log.Recovered.Configs is [.., var last] ? last.Config : group.Snapshot?.Config;
+            if (config is { Voters.Length: 1 } && config.IsVoter(identity.Member))
+            {
+                logger.NoStartList(path);
+            }
         }
         else if (!MemberList.IsFrom(identity.Cluster, options.InitialClusterToken, options.InitialCluster))
         {
-            logger.OtherStartList(directory.Path);
+            logger.OtherStartList(path);
         }
     }
 

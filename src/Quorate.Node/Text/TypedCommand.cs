@@ -5,9 +5,12 @@ public static class TypedCommand
 {
     private const string NoUrl = "URL";
 
-    /// <summary>How to empty a node whose data may exist nowhere else.</summary>
+    /// <summary>How to empty a node whose data may exist nowhere else, without creating another cluster.</summary>
     internal const string SetDataAside =
-        "restart it with a new --data-dir and keep the old one, which may hold the only copy of its data";
+        "restart it with --bootstrap never and a new --data-dir and keep the old one, which may hold the only copy of "
+        + "its data";
+
+    private static readonly string Harmless = OperatingSystem.IsWindows() ? "-_./:=,@%+\\~" : "-_./:=,@%+";
 
     /// <summary>Takes a node that runs into a cluster; typed at a member of it.</summary>
     public static string Add(string name, IReadOnlyList<string> peerUrls) =>
@@ -51,7 +54,7 @@ public static class TypedCommand
     public static string Word(string word)
     {
         ArgumentNullException.ThrowIfNull(word);
-        return word.Length > 0 && word.All(letter => char.IsAsciiLetterOrDigit(letter) || "-_./:=,@%+".Contains(letter))
+        return word.Length > 0 && word.All(letter => char.IsAsciiLetterOrDigit(letter) || Harmless.Contains(letter))
             ? word
             : $"'{word.Replace("'", "'\\''", StringComparison.Ordinal)}'";
     }

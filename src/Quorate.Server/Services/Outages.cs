@@ -94,8 +94,16 @@ internal sealed class Outages(IHostedMember member, MemberOptions settings, Func
             return $"\"{name}\" is not a member of a cluster yet and is trying to join one: {answer}";
         }
 
+        // Its flags name an existing cluster, so starting a new one would split the clients between two.
+        if (settings.InitialCluster.Count > 1)
+        {
+            return $"\"{name}\" is not a member of a cluster yet: if it is a member that has lost its data, run "
+                + $"`{TypedCommand.Replace(name, settings.AdvertisePeerUrls)}` against a current member; if it is a "
+                + $"new one, run `{TypedCommand.Add(name, settings.AdvertisePeerUrls)}`";
+        }
+
         var address = settings.AdvertisePeerUrls is [var url, ..] ? NodeUrl.ToAddress(url) : "HOST:PORT";
-        return $"\"{name}\" is not a member of a cluster yet: {WaysIn(name)}; to start a new cluster, run "
+        return $"\"{name}\" is not a member of a cluster yet: {WaysIn(name)}; to start a new, empty cluster, run "
             + $"`{TypedCommand.Begin(name, address)}` against this node";
     }
 
@@ -128,7 +136,8 @@ internal sealed class Outages(IHostedMember member, MemberOptions settings, Func
             "first_start",
             $"\"{status.Name}\" is bootstrapping and waiting for {string.Join(", ", missing.Select(Place))}: "
             + (TlsErrors(status, status.Away)
-                ?? "start the missing members, or use --bootstrap-quorum to continue with a majority"));
+                ?? "start the missing members. Use --bootstrap-quorum only if this cluster has never run, because it "
+                    + "lets a majority start an empty cluster"));
     }
 
     // Whoever leads may not have noticed yet.
@@ -143,15 +152,23 @@ internal sealed class Outages(IHostedMember member, MemberOptions settings, Func
 
         var faults = away.GroupBy(static peer => peer.Refused is null).Select(peers =>
             $"{Names(status, peers)} {FaultOf(peers.Key, peers.Count())}");
-        var (them, disks) = away.Length == 1 ? ("it", "its disk is") : ("them", "their disks are");
-        var recover = settings.InMemory
-            ? ""
-            : $", or, if {disks} permanently lost, stop this node and run "
-                + $"`{TypedCommand.Recover(settings.DataDirectory)}` to continue without {them}";
         return new Outage(
             "quorum_lost",
             $"quorum is lost: {(config.Voters.Length / 2) + 1} of {config.Voters.Length} voters are required, but "
-            + $"{string.Join(", ", faults)}; {TlsErrors(status, away) ?? $"restart {them}{recover}"}");
+            + $"{string.Join(", ", faults)}; {TlsErrors(status, away) ?? HowToRegainQuorum(away)}");
+    }
+
+    // This node cannot tell whether the others are down or have a quorum without it. In the second case, a recovery
+    // would create a second cluster from outdated data.
+    private string HowToRegainQuorum(PeerAway[] away)
+    {
+        var (them, disks) = away.Length == 1 ? ("it", "its data is") : ("them", "their data is");
+        var first = away.Select(static peer => peer.Message).OfType<string>().FirstOrDefault()
+            ?? $"restart {them}, or repair the network";
+        return settings.InMemory
+            ? first
+            : $"{first}. Only if no member has a leader and {disks} permanently lost, stop all members and run "
+                + $"`{TypedCommand.Recover(settings.DataDirectory)}`, which may lose writes";
     }
 
     // A member that fails TLS is running, so the advice to start it or to continue without it would mislead.

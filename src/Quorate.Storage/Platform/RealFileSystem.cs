@@ -16,6 +16,9 @@ public sealed class RealFileSystem : IFileSystem
 
     private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
 
+    /// <summary>Whether files and directories that root creates are given to the owner of their parent.</summary>
+    internal bool InheritsOwner { get; init; }
+
     /// <inheritdoc/>
     public void CreateDirectory(string path)
     {
@@ -28,6 +31,7 @@ public sealed class RealFileSystem : IFileSystem
             }
 
             SystemFault.Guard(path, "create the directory", () => MakeDirectory(path));
+            OnCreated(path);
         }
 
         // Also for one that was there: whoever has made it may not have made its name durable.
@@ -49,8 +53,13 @@ public sealed class RealFileSystem : IFileSystem
     });
 
     /// <inheritdoc/>
-    public IFile Create(string path) =>
-        SystemFault.Guard(path, "create", () => RealFile.Open(path, FileMode.CreateNew, FileAccess.ReadWrite));
+    public IFile Create(string path)
+    {
+        var file = SystemFault.Guard(
+            path, "create", () => RealFile.Open(path, FileMode.CreateNew, FileAccess.ReadWrite));
+        OnCreated(path);
+        return file;
+    }
 
     /// <inheritdoc/>
     public IFile Open(string path, bool writable) => SystemFault.Guard(
@@ -70,7 +79,25 @@ public sealed class RealFileSystem : IFileSystem
     public void SyncDirectory(string path) => SystemFault.Guard(path, "sync", () => _syncDirectory(path));
 
     /// <inheritdoc/>
-    public IDisposable? TryLock(string path) => SystemFault.Guard(path, "lock", () => FileLock.TryAcquire(path));
+    public IDisposable? TryLock(string path)
+    {
+        var isNew = !File.Exists(path);
+        var held = SystemFault.Guard(path, "lock", () => FileLock.TryAcquire(path));
+        if (isNew)
+        {
+            OnCreated(path);
+        }
+
+        return held;
+    }
+
+    private void OnCreated(string path)
+    {
+        if (InheritsOwner)
+        {
+            FileOwner.Inherit(path);
+        }
+    }
 
     // A parent that may not be read cannot be synced. The directory itself then takes its name along, where the file
     // system does that.

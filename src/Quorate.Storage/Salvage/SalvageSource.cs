@@ -15,6 +15,9 @@ internal sealed record SalvageSource(
 
     public string SnapshotPath => Path.Join(Directory, Generation.Snapshots);
 
+    /// <summary>The name that the node is started with; null if the identity file is lost.</summary>
+    public string? NodeName { get; private init; }
+
     /// <summary>The other generations that the directory retains.</summary>
     public IReadOnlyList<int> Retained { get; private init; } = [];
 
@@ -49,6 +52,7 @@ internal sealed record SalvageSource(
 
         return new SalvageSource(files, path, life, identity, content?.LastHeld ?? EntryId.Zero)
         {
+            NodeName = content?.Identity is { Alias: { Length: > 0 } alias } ? alias : content?.Identity.Name,
             Retained = [.. kept.Where(other => other != life).Select(static other => other.Number)],
         };
     }

@@ -215,7 +215,7 @@ public sealed class MemberCommandTests
     [InlineData(409, "other_cluster", "other_cluster", 1, "nothing was changed")]
     [InlineData(409, "other_cluster", "other_directory", 1, "nothing was changed")]
     [InlineData(412, "precondition_failed", "last_voter", 1, "add another member first")]
-    [InlineData(412, "precondition_failed", "would_lose_quorum", 1, "add --force to proceed anyway")]
+    [InlineData(412, "precondition_failed", "would_lose_quorum", 1, "to see which members are up")]
     [InlineData(412, "precondition_failed", "not_a_learner", 1, "there is nothing to do")]
     [InlineData(412, "precondition_failed", "too_many", 1, "remove a member first")]
     [InlineData(400, "invalid_argument", "invalid", 1, "because\n")]

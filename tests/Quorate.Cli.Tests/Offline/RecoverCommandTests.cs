@@ -66,6 +66,17 @@ public sealed class RecoverCommandTests : IDisposable
     }
 
     [Fact]
+    public async Task Suggested_flags_keep_every_surveyed_directory()
+    {
+        var (own, best, third) = (_made.Make(1, commit: 1, 2), _made.Make(2, commit: 1, 2, 2), _made.PathOf("n 3"));
+        Directory.Move(_made.Make(3, commit: 1, 2), third);
+
+        var run = await TestRun.OfAsync(["recover", "--data-dir", own, "--survey", best, third, "--yes"]);
+
+        Assert.EndsWith($" --survey '{third}'\n", run.Error);
+    }
+
+    [Fact]
     public async Task Further_directory_is_named_and_nothing_changes()
     {
         var own = _made.Make(1, commit: 1, 2);

@@ -26,6 +26,7 @@ public sealed class ResetCommandTests : IDisposable
                 "  members    \"n1\", \"n2\", \"n3\"",
                 "All of this will be deleted. The node gets a new identity and belongs to no cluster.",
                 "Its cluster will count this member as down until you remove or replace it there.",
+                "Continue only if that cluster has a quorum without it, or a backup has this data.",
                 $"{Question}done: \"n1\" (no cluster). Start the node with its usual flags; it waits until it is "
                     + "added to a cluster.",
             ],

@@ -154,7 +154,39 @@ public sealed class BootstrapTests : IDisposable
         _cluster.Tick(50);
 
         Assert.Contains("were not restored from the same snapshot", _logs[0].Warnings[0]);
-        Assert.Throws<MemberStartException>(() => Start(2, token: "prd"));
+        var before = _cluster[2].Member.Status().ClusterId;
+        Start(2, token: "prd");
+        Assert.Equal(before, _cluster[2].Member.Status().ClusterId);
+    }
+
+    [Theory]
+    [InlineData(Token)]
+    [InlineData("not the token of the restore")]
+    public void A_member_of_a_restored_cluster_that_loses_its_disk_is_replaced(string token)
+    {
+        for (var id = 1; id <= 3; id++)
+        {
+            Restore(id, hash: 1);
+            Start(id, token: token);
+        }
+
+        _cluster.Write(_cluster.UntilLed(), "since the restore");
+        Assert.Empty(_logs.SelectMany(log => log.Warnings));
+        var lost = _cluster[3].Member.Raft.Self;
+
+        _cluster[3].Stop();
+        _cluster[3].LoseDisk();
+        Start(3, token: token);
+        _cluster.Tick(300);
+
+        Assert.Contains("`quorate member replace n3 --peer-urls http://n3:2380`", _logs[2].Warnings[0]);
+
+        _cluster.Until(() => _cluster[1].Leads || _cluster[2].Leads);
+        _cluster.Change(_cluster.Leader, new MemberChange.Replace(lost, "", [_cluster[3].Url]));
+        _cluster.Until(() => _cluster[3].Holds("since the restore"));
+        Start(3, token: token);
+
+        Assert.DoesNotContain(_logs[2].Warnings, line => line.StartsWith("Ignoring", StringComparison.Ordinal));
     }
 
     private static StartMember Entry(int id) => new($"n{id}", [TestCluster.UrlOf(id)]);

@@ -16,7 +16,8 @@ public sealed class PlightTests
             "quorum lost", "quorum_lost",
             [
                 "quorum is lost: 2 of 2 voters are required, but \"n2\" (http://127.0.0.1:22380) is unreachable",
-                "restart it", "`quorate recover --data-dir none`",
+                "restart it", "Only if no member has a leader",
+                "stop all members and run `quorate recover --data-dir none`",
             ]
         },
         {
@@ -122,7 +123,7 @@ public sealed class PlightTests
         Assert.Equal(
             "\"n1\" is not a member of a cluster yet: to add it to a cluster, run `quorate member add n1 --peer-urls "
             + "http://127.0.0.1:2380` against a member, or `quorate member replace OLD --peer-urls "
-            + "http://127.0.0.1:2380 --name n1` to replace a lost member; to start a new cluster, run `quorate "
+            + "http://127.0.0.1:2380 --name n1` to replace a lost member; to start a new, empty cluster, run `quorate "
             + "raft-add n1 127.0.0.1:2380` against this node",
             answer.Message);
         Assert.EndsWith("is trying to join one: 127.0.0.1:9 says: \"n1\" has that name", asking.Message);

@@ -142,9 +142,7 @@ internal static class CheckCommand
             cancellationToken);
         if (found.Count > 0)
         {
-            throw new CommandException(
-                $"the check would delete the existing keys under {prefix}; use another --prefix, or run "
-                + $"`quorate del --prefix {ShellLine.Quoted(prefix)}` first")
+            throw new CommandException($"the check would delete the existing keys under {prefix}; use another --prefix")
             {
                 ExitCode = ExitCodes.PrefixInUse,
             };

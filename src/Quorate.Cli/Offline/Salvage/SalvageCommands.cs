@@ -77,7 +77,7 @@ internal sealed class SalvageCommands(CliContext context)
             using var run = Open(parsed, directory);
             Save(run, backup, parsed.GetValue(keep));
             var report = run.Report(backup, parsed.GetValue(keep));
-            Print(parsed, report, DescribeBackup(report, parsed.GetValue(keep)));
+            Print(parsed, report, DescribeBackup(report, run.NodeName, parsed.GetValue(keep)));
             return ExitCodes.Ok;
         });
         return command;
@@ -123,7 +123,7 @@ internal sealed class SalvageCommands(CliContext context)
         }
     }
 
-    private IEnumerable<string> DescribeBackup(SalvageReport report, bool keepsUncertain)
+    private IEnumerable<string> DescribeBackup(SalvageReport report, string? name, bool keepsUncertain)
     {
         yield return $"Saved {report.Keys} keys to {report.Backup}; {Summarize(report)}.";
         if (report.Uncertain.Count > 0)
@@ -138,9 +138,11 @@ internal sealed class SalvageCommands(CliContext context)
         string[] bump = report.Lost.Count + report.Gaps.Count + report.Uncertain.Count > 0
             ? ["--bump-revision", "1000000000", "--mark-compacted"]
             : [];
-        yield return "Keep the old directory, and restore into a new one, adding the member's --name:";
-        yield return "  " + ShellLine.Of(
-            context.Called, ["snapshot", "restore", report.Backup!, "--data-dir", $"{report.DataDir}.new", .. bump]);
+        yield return "If the other members have a quorum, replace this member instead of restoring. Otherwise stop "
+            + "them, keep the old directory, and restore a new single-node cluster"
+            + (name is null ? ", with the member's name for NAME:" : ":");
+        string[] target = ["--name", name ?? "NAME", "--data-dir", $"{report.DataDir}.new"];
+        yield return "  " + ShellLine.Of(context.Called, ["snapshot", "restore", report.Backup!, .. target, .. bump]);
     }
 
     private string[] PathsOf(ParseResult parsed, string? last) =>

@@ -71,11 +71,12 @@ internal static class RestoreCommand
 
     private static RecoveredCluster Restore(CliContext context, StateImport state, MemberOptions member)
     {
-        var files = new RealFileSystem();
+        var files = OfflineCommand.Files;
         if (DataDirectory.Exists(files, member.DataDirectory))
         {
             throw new CommandException(
-                $"{member.DataDirectory} already contains data: move it aside, or use another --data-dir");
+                $"{member.DataDirectory} already contains data: stop its node and move it aside, or use another "
+                + "--data-dir. If its cluster still has a quorum, use `quorate member replace` instead of a restore");
         }
 
         using var progress = new ProgressDisplay(context, "versions");
@@ -109,19 +110,18 @@ internal static class RestoreCommand
     private static void Print(
         CliContext context, BackupFile backup, MemberOptions member, RecoveredCluster cluster)
     {
-        var urls = string.Join(',', member.AdvertisePeerUrls);
-        string[] start = ["serve", "--name", member.Name, "--data-dir", member.DataDirectory];
         context.Out.WriteLine(
             $"""
             Restored {cluster.Keys} keys at revision {cluster.Revision} into {member.DataDirectory}
             Member {cluster.Identity.Member.Value:x16} of the new cluster {cluster.Identity.Cluster:x32}
-            Start it with its usual flags, or: {ShellLine.Of(context.Called, start)} --listen-peer-urls {urls}
             """);
+        RestoreSteps.Print(context, member);
         if (cluster.Revision <= backup.Revision)
         {
             context.Error.WriteLine(
                 $"note: if clients have seen revisions beyond {cluster.Revision}, their watches will miss changes; "
-                + "in that case restore with --bump-revision 1000000000 --mark-compacted instead");
+                + "in that case, before starting any member, restore with --bump-revision 1000000000 "
+                + "--mark-compacted instead");
         }
 
         if (backup.HadAuthentication)

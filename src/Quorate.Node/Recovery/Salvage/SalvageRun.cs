@@ -34,6 +34,9 @@ internal sealed class SalvageRun : IDisposable
 
     public SalvagedState State { get; }
 
+    /// <inheritdoc cref="SalvageSource.NodeName"/>
+    public string? NodeName => _source.NodeName;
+
     public SalvageReport Report(string? backup, bool keepsUncertain) => new(
         _source.Directory, backup, State.Machine.CurrentRevision.Value, State.CountKeys(keepsUncertain),
         _source.Files.Findings, State.Losses.Lost, State.Losses.Gaps, State.Losses.Uncertain, _notes);

@@ -1,0 +1,34 @@
+using Quorate.Cli.Common;
+using Quorate.Node;
+using Quorate.Storage;
+
+namespace Quorate.Cli.Offline.Snapshots;
+
+/// <summary>Prints what to do after <c>snapshot restore</c>.</summary>
+internal static class RestoreSteps
+{
+    public static void Print(CliContext context, MemberOptions member)
+    {
+        var directory = Path.GetFullPath(member.DataDirectory);
+        context.Out.WriteLine(member.InitialCluster.Count > 1
+            ? "Restore the other members from the same file, changing only their name, URLs and directory."
+            : "It is the only member. For a cluster of several, restore each one with --initial-cluster.");
+        if (FileOwner.Of(directory) is { User: 0 })
+        {
+            context.Out.WriteLine(
+                $"If the node does not run as root, first run: {ShellLine.Of("chown", ["-R", "USER:", directory])}");
+        }
+
+        // The line may end up in a service file. Without "existing" it would bootstrap a second, empty cluster after
+        // the loss of the directory.
+        string[] start =
+        [
+            "serve", "--name", member.Name, "--data-dir", directory,
+            "--listen-peer-urls", string.Join(',', member.AdvertisePeerUrls), "--initial-cluster-state", "existing",
+        ];
+        var needsCertificates = member.AdvertisePeerUrls.Any(static url => NodeUrl.TryParse(url, out var parsed)
+            && parsed.IsTls);
+        context.Out.WriteLine("Stop all old members. Start it with its usual flags and this directory"
+            + (needsCertificates ? "." : $", or: {ShellLine.Of(context.Called, start)}"));
+    }
+}
