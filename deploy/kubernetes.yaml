@@ -34,7 +34,7 @@ metadata:
   labels: {app.kubernetes.io/name: quorate}
 spec:
   serviceName: quorate-peers
-  # Changing this number does not change the cluster's membership. See docs/operations/package.md.
+  # Changing this number does not change the cluster's membership. See docs/operations/kubernetes.md.
   replicas: 3
   # Bootstrap needs all members. By default, Kubernetes would wait for the first to be ready before starting the second.
   podManagementPolicy: Parallel
@@ -43,6 +43,7 @@ spec:
   template:
     metadata:
       labels: {app.kubernetes.io/name: quorate}
+      annotations: {kubectl.kubernetes.io/default-container: quorate}
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false
@@ -63,8 +64,8 @@ spec:
                   matchLabels: {app.kubernetes.io/name: quorate}
       containers:
         - name: quorate
-          image: quorate:0.1.0
-          env:
+          image: &image quorate:0.1.0
+          env: &env
             - name: POD_NAME
               valueFrom:
                 fieldRef: {fieldPath: metadata.name}
@@ -73,6 +74,11 @@ spec:
                 fieldRef: {fieldPath: metadata.namespace}
             - name: DOMAIN
               value: quorate-peers.$(POD_NAMESPACE).svc
+            # The members to bootstrap or restore. Do not extend the list: further pods wait to be added.
+            - name: MEMBERS
+              value: "quorate-0=http://quorate-0.$(DOMAIN):2380,\
+                quorate-1=http://quorate-1.$(DOMAIN):2380,\
+                quorate-2=http://quorate-2.$(DOMAIN):2380"
           args:
             - serve
             - --name=$(POD_NAME)
@@ -82,10 +88,7 @@ spec:
             - --listen-metrics-urls=http://0.0.0.0:2381
             - --advertise-client-urls=http://$(POD_NAME).$(DOMAIN):2379
             - --initial-advertise-peer-urls=http://$(POD_NAME).$(DOMAIN):2380
-            - "--initial-cluster=\
-              quorate-0=http://quorate-0.$(DOMAIN):2380,\
-              quorate-1=http://quorate-1.$(DOMAIN):2380,\
-              quorate-2=http://quorate-2.$(DOMAIN):2380"
+            - --initial-cluster=$(MEMBERS)
             - --initial-cluster-token=quorate-$(POD_NAMESPACE)
           ports:
             - {name: client, containerPort: 2379}
@@ -109,16 +112,32 @@ spec:
             timeoutSeconds: 5
             failureThreshold: 3
           # Keys are held in memory, and puts stop before they outgrow the limit. The quota is half of the volume.
-          resources:
+          resources: &resources
             requests: {cpu: 250m, memory: 512Mi}
             limits: {memory: 4Gi}
-          securityContext:
+          securityContext: &security
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
             capabilities:
               drop: [ALL]
           volumeMounts:
             - {name: data, mountPath: /var/lib/quorate}
+      initContainers:
+        # A pod that starts while the ConfigMap quorate-maintenance exists waits here, so that offline commands such
+        # as a restore can use its volume.
+        - name: maintenance
+          image: *image
+          env: *env
+          envFrom:
+            - configMapRef: {name: quorate-maintenance, optional: true}
+          command: [sh, -c, 'if [ -n "$MAINTENANCE" ]; then trap "exit 1" TERM; sleep infinity & wait; exit 1; fi']
+          resources: *resources
+          securityContext: *security
+          volumeMounts:
+            - {name: data, mountPath: /var/lib/quorate}
+            - {name: scratch, mountPath: /mnt}
+      volumes:
+        - {name: scratch, emptyDir: {}}
   volumeClaimTemplates:
     - metadata:
         name: data

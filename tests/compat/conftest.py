@@ -1,9 +1,11 @@
+import contextlib
 import os
 import subprocess
 
 import pytest
 
 from cluster import Cluster
+from containers import Network
 
 
 def pytest_addoption(parser):
@@ -16,6 +18,12 @@ def pytest_addoption(parser):
 def built():
     """The launcher builds at its first call, which may take longer than a cluster is waited for."""
     subprocess.run([os.environ["QUORATE"], "--version"], check=True, stdout=subprocess.DEVNULL)
+
+
+@pytest.fixture
+def network(tmp_path):
+    with contextlib.closing(Network(tmp_path)) as created:
+        yield created
 
 
 @pytest.fixture

@@ -51,10 +51,10 @@ class Switch(Namespace):
         super().__init__()
         self.run("ip", "link", "add", "switch", "up", "type", "bridge")
 
-    def connect(self, machine: Namespace, name: str) -> None:
+    def connect(self, machine: Namespace, name: str, address: str) -> None:
         self.run("ip", "link", "add", name, "up", "master", "switch", "type", "veth",
                  "peer", "name", "eth0", "netns", str(machine.holder.pid))
-        machine.run("ip", "address", "add", f"{ADDRESSES[name]}/24", "dev", "eth0")
+        machine.run("ip", "address", "add", f"{address}/24", "dev", "eth0")
         machine.run("ip", "link", "set", "eth0", "up")
 
 
@@ -64,7 +64,7 @@ class Machine(Namespace):
     def __init__(self, folder: Path, name: str, switch: Switch) -> None:
         super().__init__(switch)
         self.name, self.address, self.root = name, ADDRESSES[name], folder / name
-        switch.connect(self, name)
+        switch.connect(self, name, self.address)
 
         # kubeadm's procedure for a highly available etcd lists all members in the configuration of each.
         members = ",".join(f"{member}=https://{address}:2380" for member, address in ADDRESSES.items())

@@ -1,0 +1,107 @@
+"""Hosts as network namespaces, and the commands of the guides that run on them."""
+
+import contextlib
+import json
+import os
+import re
+import shlex
+import signal
+import subprocess
+from pathlib import Path
+
+from cluster import PATIENCE, until
+from kubeadm import Namespace, Switch
+
+ROOT = Path(__file__).parents[2]
+
+
+def guide(page, heading):
+    """Returns the sh blocks under a heading of a page in docs/operations."""
+    sections = re.split(r"^#+ ", (ROOT / "docs/operations" / page).read_text(), flags=re.MULTILINE)
+    (section,) = (text for text in sections if text.startswith(f"{heading}\n"))
+    blocks = re.findall(r"```sh\n(.*?)```", section, re.DOTALL)
+    assert blocks, f"{heading} has no commands"
+    return blocks
+
+
+class Network(Switch):
+    """Hosts at 10.0.0.1 and up, as in the guides. It has no route to any other network."""
+
+    def __init__(self, folder):
+        super().__init__()
+        self.folder, self.hosts = folder, []
+        (folder / "bin").mkdir()
+        (folder / "bin/quorate").write_text(f'#!/bin/sh\nexec {shlex.quote(os.environ["QUORATE"])} "$@"\n')
+        (folder / "bin/quorate").chmod(0o755)
+
+    def add(self, name):
+        """Creates a host. A name that is used again keeps its volume and gets a new address, like a pod."""
+        number = len(self.hosts) + 1
+        host = Container(self, name, f"10.0.0.{number}")
+        self.hosts.append(host)
+        self.connect(host, f"link{number}", host.address)
+        addresses = {"localhost": "127.0.0.1"} | {each.name: each.address for each in self.hosts}
+        (self.folder / "hosts").write_text("".join(f"{address} {each}\n" for each, address in addresses.items()))
+        return host
+
+    def close(self):
+        for host in self.hosts:
+            host.stop()
+            host.close()
+        super().close()
+
+
+class Container(Namespace):
+    """A host with its own /var/lib/quorate and /mnt."""
+
+    def __init__(self, network, name, address):
+        super().__init__(network)
+        self.name, self.address, self.folder = name, address, network.folder / name
+        self.data = self.folder / "lib/quorate/data"
+        self.process, self.variables = None, {}
+        for path in ["lib/quorate", "mnt"]:
+            (self.folder / path).mkdir(parents=True, exist_ok=True)
+
+    def inside(self, *command):
+        """Returns a command line that runs the command on this host."""
+        mounts = ('mount --bind "$0/../hosts" /etc/hosts && mount --bind "$0/lib" /var/lib && '
+                  'mount --bind "$0/mnt" /mnt && cd /var/lib/quorate && PATH="$0/../bin:$PATH" exec env "$@"')
+        return [*self.enter, "unshare", "--mount", "sh", "-c", mounts, str(self.folder),
+                *(f"{name}={value}" for name, value in self.variables.items()), *command]
+
+    def launch(self, command, variables):
+        self.variables = variables
+        with (self.folder / "log").open("a") as log:
+            self.process = subprocess.Popen(self.inside(*command), stdout=log, stderr=log, start_new_session=True)
+
+    def serve(self, arguments, variables=None):
+        self.launch(["quorate", *arguments], variables or {})
+
+    def shell(self, script):
+        done = subprocess.run(
+            self.inside("bash", "-c", script), input="", capture_output=True, text=True, timeout=PATIENCE, check=False)
+        assert done.returncode == 0, f"{script}\n{done.stdout}{done.stderr}"
+        return done.stdout
+
+    def quorate(self, *arguments):
+        return self.shell(shlex.join(["quorate", *arguments, "--wait=60s", "--command-timeout=60s"]))
+
+    def http(self, path, *arguments):
+        """Returns the body, or None if the request fails."""
+        with contextlib.suppress(RuntimeError):
+            return self.run("curl", "--disable", "--noproxy", "*", "-sfL", "--max-time", "15", *arguments,
+                            f"http://127.0.0.1:2379{path}")
+        return None
+
+    def status(self):
+        return json.loads(until(f"status of {self.name}", lambda: self.http("/status"), interval=0.2))
+
+    def advice(self, command):
+        """Waits until the node suggests this quorate command, and returns the whole command line."""
+        return until(f"advice to run {command}",
+                     lambda: re.search(f"`(quorate {command} .*?)`", self.status()["trouble"])[1], interval=0.2)
+
+    def stop(self, how=signal.SIGKILL):
+        if self.process and self.process.poll() is None:
+            os.killpg(self.process.pid, how)
+            self.process.wait(PATIENCE)
