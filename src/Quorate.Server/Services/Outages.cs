@@ -164,7 +164,7 @@ internal sealed class Outages(IHostedMember member, MemberOptions settings, Func
     {
         var (them, disks) = away.Length == 1 ? ("it", "its data is") : ("them", "their data is");
         var first = away.Select(static peer => peer.Message).OfType<string>().FirstOrDefault()
-            ?? $"restart {them}, or repair the network";
+            ?? $"restart {them}";
         return settings.InMemory
             ? first
             : $"{first}. Only if no member has a leader and {disks} permanently lost, stop all members and run "
