@@ -110,7 +110,7 @@ internal sealed class TransactionService(ServiceLayer services, GrpcCalls calls)
             Limits = LimitsOf(_transactions.CommitBytesMax),
             Claims = { claims.Select(static claim => Of(claim.Terms)) },
             LastLinearizableUnixMs = _transactions.LastLinearizable?.ToUnixTimeMilliseconds() ?? 0,
-            WriteIdFloor = _transactions.WriteIdFloor,
+            WriteIdFloor = WriteIds.FloorAt(services.Kv.Reads, GrpcCallers.CallerOf(context)),
         });
     }
 

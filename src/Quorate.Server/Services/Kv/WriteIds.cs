@@ -1,6 +1,5 @@
 using System.Globalization;
 using Quorate.Mvcc;
-using Quorate.Node;
 
 namespace Quorate.Server.Services;
 
@@ -17,17 +16,10 @@ internal static class WriteIds
         $"{Header} must be a slot, a sequence number and a floor, each as 16 hexadecimal digits and greater than 0");
 
     /// <summary>The floor for new ids: the index that this member has applied.</summary>
-    public static long FloorAt(IHostedMember member)
+    public static long FloorAt(ReadPipeline reads, Caller caller)
     {
-        try
-        {
-            using var view = member.OpenView();
-            return view.Root.FeatureLevel >= WriteSlots.FirstLevel ? (long)view.Applied.Index : NotAvailableYet;
-        }
-        catch (MemberRestartingException)
-        {
-            return NotAvailableYet;
-        }
+        using var view = reads.Open(Privilege.AnyUser, caller).TryGet(out var opened, out _) ? opened : null;
+        return view?.Root.FeatureLevel >= WriteSlots.FirstLevel ? (long)view.Applied.Index : NotAvailableYet;
     }
 
     /// <summary>The command header for an id, or null if the id is invalid.</summary>

@@ -27,9 +27,6 @@ internal sealed class TransactionCalls(
     /// <summary>The size of a commit at most.</summary>
     public int CommitBytesMax => TransactionLimits.CommitBytesMax(bounds);
 
-    /// <inheritdoc cref="WriteIds.FloorAt"/>
-    public long WriteIdFloor => WriteIds.FloorAt(member);
-
     /// <summary>When a linearizable transaction last got through here; null before the first.</summary>
     public DateTimeOffset? LastLinearizable => Volatile.Read(ref _lastLinearizableUnixMs) is var unixMs and > 0
         ? DateTimeOffset.FromUnixTimeMilliseconds(unixMs)
