@@ -72,7 +72,7 @@ internal sealed record ConnectionOptions
             SilenceMax = silence > LeastSilence ? silence : LeastSilence,
         };
 
-        // Leaving a node makes the outcome of a pending write unknown, so a longer timeout also delays that.
+        // Leaving a node can make the outcome of a pending write unknown, so a longer timeout also delays that.
         return FailsOverEarly || silence <= options.StallTimeout ? options : options with { StallTimeout = silence };
     }
 

@@ -196,8 +196,9 @@ public sealed class KeyCommandTests(RealNode node) : IClassFixture<RealNode>
 
         var run = await TestRun.OfAsync(["put", "foo", "bar", "--timeout", "50ms", "--endpoints", hanging.Endpoint]);
 
+        // The put is never sent, because the node does not report whether it supports write ids.
         Assert.Equal(5, run.ExitCode);
-        Assert.Contains("read the keys before retrying", run.Error);
+        Assert.Contains($"timed out waiting for a response from {hanging.Endpoint}", run.Error);
     }
 
     [Fact]
