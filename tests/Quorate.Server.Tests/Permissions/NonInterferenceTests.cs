@@ -25,12 +25,13 @@ public sealed class NonInterferenceTests : IAsyncLifetime
     private static readonly Regex AboutMember = new(
         "^/(status|metrics|members|leader|info)|/(Status|MemberList)$|^/v3/(maintenance/status|cluster/member/list)");
 
-    // Fields that depend on the member or on time.
+    // Fields that depend on the member or on time. The write id floor is a log index.
     private static readonly Regex Incidental = new(
         """
-        "(cluster_?id|member_?id|raft_?term|index|ttl|remaining|lastLinearizableUnixMs)": ?"?\w+|127\.0\.0\.1:\d+
+        "(cluster_?id|member_?id|raft_?term|index|writeIdFloor|ttl|remaining|lastLinearizableUnixMs)":[ ]?"?\w+
+        |127\.0\.0\.1:\d+
         """,
-        RegexOptions.IgnoreCase);
+        RegexOptions.IgnoreCase | RegexOptions.IgnorePatternWhitespace);
 
     private readonly World[] _worlds = [new(0), new(1)];
     private int _alteredCursors;
