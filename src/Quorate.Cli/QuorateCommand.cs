@@ -7,6 +7,7 @@ using Quorate.Cli.Ctl;
 using Quorate.Cli.Ctl.Checks;
 using Quorate.Cli.Ctl.Cluster;
 using Quorate.Cli.Ctl.Completion;
+using Quorate.Cli.Ctl.Dumps;
 using Quorate.Cli.Ctl.Keys;
 using Quorate.Cli.Ctl.Leases;
 using Quorate.Cli.Ctl.Locks;
@@ -78,6 +79,8 @@ internal static class QuorateCommand
             DelCommand.Create(context),
             TxnCommand.Create(context),
             WatchCommand.Create(context),
+            ImportCommand.Create(context),
+            ExportCommand.Create(context),
             LeaseCommand.Create(context),
             LockCommand.Create(context),
             ElectCommand.Create(context),

@@ -43,7 +43,7 @@ internal sealed class ReplTransactions(ClientCall call, ReplNotices notices)
         ITransaction transaction;
         try
         {
-            transaction = await OpenAsync(options, cancellationToken);
+            transaction = await call.OpenAsync(options, cancellationToken);
         }
         catch (QuorateException e) when (e.Code == "unconfigured" && options.IsReadOnly)
         {
@@ -65,7 +65,7 @@ internal sealed class ReplTransactions(ClientCall call, ReplNotices notices)
         TransactionOptions options, Func<ITransaction, Task> read, CancellationToken cancellationToken)
     {
         await using var own = FindOpen() is null
-            ? await OpenAsync(options with { TimeLimit = Timeout.InfiniteTimeSpan }, cancellationToken)
+            ? await call.OpenAsync(options with { TimeLimit = Timeout.InfiniteTimeSpan }, cancellationToken)
             : null;
         await read(own ?? Require());
     }
@@ -82,7 +82,7 @@ internal sealed class ReplTransactions(ClientCall call, ReplNotices notices)
         await using var own = call.Client.BeginTransaction(
             new TransactionOptions { TimeLimit = Timeout.InfiniteTimeSpan, Label = label });
         own.Apply(writes);
-        return await SendAsync(own, cancellationToken);
+        return await call.CommitAsync(own, cancellationToken);
     }
 
     /// <summary>Commits. The transaction stays where asking again may still commit it.</summary>
@@ -92,7 +92,7 @@ internal sealed class ReplTransactions(ClientCall call, ReplNotices notices)
         try
         {
             RequireUnspoiled();
-            return await SendAsync(transaction, cancellationToken);
+            return await call.CommitAsync(transaction, cancellationToken);
         }
         finally
         {
@@ -152,30 +152,4 @@ internal sealed class ReplTransactions(ClientCall call, ReplNotices notices)
     private static string WhyLost(ITransaction transaction) => transaction.Conflict is { } conflict
         ? $"this transaction can no longer commit writes: {conflict}; `retry` or `rollback`"
         : "this transaction has timed out or lost its revision; `retry` or `rollback`";
-
-    // Each try is a new transaction, so that an election which is waited out does not use up its time.
-    private Task<ITransaction> OpenAsync(TransactionOptions options, CancellationToken cancellationToken) =>
-        call.AskAsync(
-            async client =>
-            {
-                var transaction = client.BeginTransaction(options);
-                try
-                {
-                    await transaction.OpenAsync(cancellationToken);
-                    return transaction;
-                }
-                catch
-                {
-                    await transaction.DisposeAsync();
-                    throw;
-                }
-            },
-            cancellationToken);
-
-    // Its request id makes it safe to send again when the outcome is unknown.
-    private Task<CommitAnswer> SendAsync(ITransaction transaction, CancellationToken cancellationToken) =>
-        Retry.RunAsync(
-            () => call.AskAsync(_ => transaction.CommitAsync(cancellationToken), cancellationToken),
-            fault => fault.OutcomeIsUnknown ? call.Options.Timeout + call.Options.ElectionWait : TimeSpan.Zero,
-            cancellationToken);
 }

@@ -12,7 +12,7 @@ public sealed class DumpInputTests(RealNode node) : InputFixture(node)
     [Theory]
     [InlineData("{\"city\":\"Köln\",\n\"n\":1}\n")]
     [InlineData($"{{\n  {City}\n}}\n{{\n  \"key\": \"bg==\",\n  \"value\": \"MQ==\"\n}}\n")]
-    [InlineData($"[{{{City}}},\n{{\"Key\":\"bg==\",\"Value\":\"MQ==\",\"x\":{{\"y\":[]}}}}]\n")]
+    [InlineData($"[{{{City}}},\n{{\"Key\":\"bg==\",\"Value\":\"MQ==\",\"Version\":1}}]\n")]
     [InlineData(
         $"{{\"header\":{{\"cluster_id\":5844017305253678527,\"revision\":285}},\"kvs\":[{{{City},\"version\":1}},"
         + "{\"key\":\"bg==\",\"mod_revision\":285,\"value\":\"MQ==\"}],\"count\":2}\n")]
@@ -43,7 +43,7 @@ public sealed class DumpInputTests(RealNode node) : InputFixture(node)
     [InlineData("{\"key\":\"hello\",\"value\":\"\"}", "line 1: \"key\" is not base64; if the file holds plain text")]
     [InlineData("{\"key\":\"YQ==\",\"val\":\"MQ==\"}", "line 1 is not a record")]
     [InlineData("{\"id\":1}\n{\"id\":2}\n", "line 1 is not a record")]
-    [InlineData("{\"a\":\"1\",\n\"header\":{\"b\":2}}", "line 2: \"header\" must be a string")]
+    [InlineData("{\"key\":\"YQ==\",\n\"value\":{\"b\":2}}", "line 2: \"value\" is not base64")]
     [InlineData("{\"a\":\"1\",\n\"city\":\"Köln\"}", "line 2 is not valid UTF-8")]
     [InlineData("key,value\na,1\ncity,Köln\n", "line 3 is not valid UTF-8")]
     [InlineData("a,1\nb,2\n", "the header key,value")]

@@ -1,7 +1,6 @@
 using System.CommandLine;
 using Quorate.Cli.Common;
-using Quorate.Cli.Common.Progress;
-using Quorate.Cli.Shell.Dumps;
+using Quorate.Cli.Ctl.Dumps;
 using Quorate.Client;
 
 namespace Quorate.Cli.Shell.Commands;
@@ -14,21 +13,25 @@ internal sealed class KvLoadCommand : ReplCommand
         KeyArguments.Flag("--atomic", "load in one transaction; fails if the file is too large");
 
     private readonly Option<bool> _text = KeyArguments.Flag("--text", "JSON records hold plain text, not base64");
+    private readonly Option<bool> _base64 = KeyArguments.Flag("--base64", "JSON records hold base64");
+    private readonly Option<string> _format = DumpFormats.NewOption("as in `quorate import`; overrides detection");
     private readonly Argument<string> _file = new("FILE");
+
+    public KvLoadCommand() => _format.HelpName = "FORMAT";
 
     /// <inheritdoc/>
     public override Command Syntax => field ??= new("kvload", "Load keys and values from a file.")
     {
-        _wipe, _atomic, _text, _file,
+        _wipe, _atomic, _text, _base64, _format, _file,
     };
 
     /// <inheritdoc/>
     public override string Details =>
         """
-        Reads what kvsave writes (XML, JSON lines or CSV), the output of `etcdctl get
-        -w json`, or a JSON object such as {"color":"green"}. The format is detected
-        from the content. The whole file is checked before anything changes, then it
-        is committed in batches. In an open transaction it joins that transaction.
+        Reads what kvsave writes, nested JSON, YAML, .env, and the JSON of etcdctl and
+        Consul. The whole file is checked before anything changes. It is committed in
+        one transaction if it fits, and otherwise in batches. In an open transaction
+        it joins that transaction.
         """;
 
     /// <inheritdoc/>
@@ -47,49 +50,31 @@ internal sealed class KvLoadCommand : ReplCommand
         await using var file = await DumpFile.OpenAsync(name, call.Context, cancellationToken);
         var cluster = await call.AskAsync(
             client => client.Transactions.DescribeAsync(cancellationToken), cancellationToken);
-        var batches = new DumpBatches(file, name, cluster.Limits)
+        var options = DumpOptions.Of(parsed.GetValue(_format), parsed.GetValue(_text), parsed.GetValue(_base64));
+        var reader = new DumpReader(file, name, options with { IsLenient = true }, cluster.Limits, call.Context);
+        DumpWrite[] wipe = parsed.GetValue(_wipe) ? [new(KeyRange.All, Value: null)] : [];
+        var (count, bytes) = (0L, wipe.Sum(write => write.SizeIn(cluster.Limits)));
+        foreach (var pair in reader.Read("checking", cancellationToken))
         {
-            Wipes = parsed.GetValue(_wipe),
-            IsText = parsed.GetValue(_text),
-            IsAtomic = parsed.GetValue(_atomic) || session.Transactions.Current is not null,
-        };
-        var (total, loaded) = (Shown("checking").Sum(batch => (long)batch.Puts.Count), 0L);
-        if (batches.MayBeText)
-        {
-            call.Context.Error.WriteLine(
-                "warning: every key decodes from base64 to unprintable bytes; if the file holds plain text, load it "
-                + "with `kvload --text` and delete these keys");
+            (count, bytes) = (count + 1, bytes + reader.SizeOf(pair));
         }
 
-        try
+        // An empty file is more likely a failed export than the dump of an empty store.
+        if (wipe is not [] && count == 0)
         {
-            foreach (var batch in Shown("loading"))
-            {
-                await session.Transactions.WriteAsync(batch, Syntax.Name, cancellationToken);
-                loaded += batch.Puts.Count;
-            }
-        }
-        catch (Exception e) when (loaded > 0 && e is QuorateException or CommandException or OperationCanceledException)
-        {
-            throw new CommandException(
-                $"{(e is OperationCanceledException ? "interrupted" : e.Message)}; at least {loaded} of {total} pairs "
-                + "were loaded; run the command again to load all of them");
+            throw reader.Fault("it is empty (no key/value pairs); to delete all keys, use `kvremove -range \"\"`");
         }
 
-        session.Out.WriteLine($"Read {loaded} key/value pairs from \"{TablePrinter.Printable(name)}\"");
-
-        IEnumerable<WriteBatch> Shown(string title)
+        var batches = new DumpBatches(cluster.Limits, wipe.Length + count, bytes);
+        if (!batches.IsAtomic && (parsed.GetValue(_atomic) || session.Transactions.Current is not null))
         {
-            using var progress = new ProgressDisplay(call.Context);
-            foreach (var batch in batches.Read())
-            {
-                cancellationToken.ThrowIfCancellationRequested();
-                yield return batch;
-                if (file.Length > DumpFile.QuietBytes)
-                {
-                    progress.Report(title, file.Position, file.Length);
-                }
-            }
+            throw reader.Fault($"{batches.TooLarge} and run kvload outside a transaction");
         }
+
+        reader.Accept(wipe is [] ? null : _wipe.Name);
+        await batches.WriteAsync(
+            wipe.Concat(reader.Read("loading", cancellationToken).Select(pair => new DumpWrite(pair.Key, pair.Value))),
+            batch => session.Transactions.WriteAsync(batch, Syntax.Name, cancellationToken));
+        session.Out.WriteLine($"Read {count} key/value pairs from \"{TablePrinter.Printable(name)}\"");
     }
 }

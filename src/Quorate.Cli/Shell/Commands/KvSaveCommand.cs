@@ -1,7 +1,6 @@
 using System.CommandLine;
 using Quorate.Cli.Common;
-using Quorate.Cli.Common.Progress;
-using Quorate.Cli.Shell.Dumps;
+using Quorate.Cli.Ctl.Dumps;
 using Quorate.Client;
 
 namespace Quorate.Cli.Shell.Commands;
@@ -9,8 +8,7 @@ namespace Quorate.Cli.Shell.Commands;
 /// <summary><c>kvsave [-i] [-w] FILE [MINKEY] [MAXKEY]</c></summary>
 internal sealed class KvSaveCommand(KeyArguments keys) : ReplCommand
 {
-    // Reading renews the pin; that of a shell which was killed is soon gone.
-    private static readonly TransactionOptions Pinned = new() { PinTime = TimeSpan.FromMinutes(1), Label = "kvsave" };
+    private static readonly TransactionOptions Pinned = DumpWriter.Pinned with { Label = "kvsave" };
     private static readonly TransactionOptions Weak = new() { Isolation = Isolation.EventualCommitted };
 
     private readonly Option<bool> _indent = KeyArguments.Flag("-i", "indent the XML");
@@ -55,39 +53,19 @@ internal sealed class KvSaveCommand(KeyArguments keys) : ReplCommand
         var name = ReplParser.Read(parsed.GetRequiredValue(_file)).Text;
         var first = keys.Find(parsed, _minKey) ?? [];
         var range = KeyArguments.Between(first, keys.Find(parsed, _maxKey) ?? []);
-        var format = parsed.GetValue(_format) ?? Path.GetExtension(name).TrimStart('.').ToLowerInvariant();
         var asText = parsed.GetValue(_text);
-        if (asText && format == "xml")
+        var format = (DumpFormats.Parse(parsed.GetValue(_format)) ?? DumpFormats.OfName(name)) switch
         {
-            throw new CommandException("XML dumps are always hexadecimal; use a .jsonl or .csv file with --text");
-        }
-
-        var count = 0L;
+            DumpFormat.Csv => DumpFormat.Csv,
+            DumpFormat.Xml => DumpFormat.Xml,
+            DumpFormat.Json or DumpFormat.Jsonl => DumpFormat.Jsonl,
+            _ => asText ? DumpFormat.Jsonl : DumpFormat.Xml,
+        };
+        var writer = new DumpWriter(session.Call, format) { AsText = asText, IndentsXml = parsed.GetValue(_indent) };
         await DumpFile.ReplaceAsync(name, session.Call.Context, file => session.Transactions.ReadAsync(
             parsed.GetValue(_weak) ? Weak : Pinned,
-            transaction => format == "csv" ? CsvDump.WriteAsync(PairsAsync(transaction), file)
-                : asText || format is "jsonl" or "ndjson" or "json"
-                    ? JsonDump.WriteAsync(PairsAsync(transaction), file, asText)
-                : XmlDump.WriteAsync(PairsAsync(transaction), file, parsed.GetValue(_indent)),
+            transaction => writer.WriteAsync(transaction, range, file, cancellationToken),
             cancellationToken));
-        session.Out.WriteLine($"Wrote {count} key/value pairs to \"{TablePrinter.Printable(name)}\"");
-
-        async IAsyncEnumerable<KeyValue> PairsAsync(ITransaction transaction)
-        {
-            using var progress = new ProgressDisplay(session.Call.Context, "keys");
-            var (bytes, total) = (0L, (long?)null);
-            await foreach (var pair in transaction.ScanAsync(range, cancellationToken: cancellationToken))
-            {
-                yield return pair;
-                count++;
-                if ((bytes += pair.Key.Length + pair.Value.Length) > DumpFile.QuietBytes)
-                {
-                    // Only for the bar, so the newest revision will do.
-                    var counting = new GetOptions { CountOnly = true, IsStaleAllowed = true };
-                    total ??= (await session.Call.Client.Kv.GetAsync(range, counting, cancellationToken)).Count;
-                    progress.Report("saving", count, total);
-                }
-            }
-        }
+        session.Out.WriteLine($"Wrote {writer.Count} key/value pairs to \"{TablePrinter.Printable(name)}\"");
     }
 }

@@ -1,4 +1,4 @@
-namespace Quorate.Cli.Serve.Settings;
+namespace Quorate.Cli.Common;
 
 /// <summary>A node of a YAML document whose aliases and merge keys are resolved.</summary>
 /// <param name="Line">The line where it starts.</param>
@@ -7,10 +7,17 @@ internal abstract record YamlNode(long Line)
     /// <summary>Whether aliases can refer to it, or to a node inside it.</summary>
     public bool HasAnchor { get; init; }
 
+    /// <summary>Its explicit tag, such as <c>!!binary</c>; null if it has none.</summary>
+    public string? Tag { get; init; }
+
     /// <summary>A single value.</summary>
     /// <param name="Line">The line where it starts.</param>
     /// <param name="Text">Null for YAML's null.</param>
-    public sealed record Value(long Line, string? Text) : YamlNode(Line);
+    public sealed record Value(long Line, string? Text) : YamlNode(Line)
+    {
+        /// <summary>Whether it was written without quotes.</summary>
+        public bool IsPlain { get; init; }
+    }
 
     /// <summary>A sequence.</summary>
     public sealed record List(long Line, IReadOnlyList<YamlNode> Items) : YamlNode(Line);

@@ -1,8 +1,8 @@
 using Quorate.Cli.Common;
 
-namespace Quorate.Cli.Shell.Dumps;
+namespace Quorate.Cli.Ctl.Dumps;
 
-/// <summary>The files of <c>kvsave</c> and <c>kvload</c>. Only their owner may read new ones.</summary>
+/// <summary>The files of imports and exports. Only their owner may read new ones.</summary>
 internal static class DumpFile
 {
     /// <summary>Up to this size no progress is shown.</summary>
@@ -14,20 +14,25 @@ internal static class DumpFile
     public static InvalidDataException TooLarge(long line, long bytesMax) =>
         new($"line {line}: the pair exceeds the limit of {bytesMax} bytes; raise --max-request-bytes on the members");
 
-    /// <summary>Opens a file to be read twice; what comes from a pipe is kept in a temporary one.</summary>
+    /// <summary>Opens a file, or standard input for null. A pipe is copied, so that it can be read twice.</summary>
     /// <exception cref="CommandException">It cannot be read.</exception>
     public static async Task<Stream> OpenAsync(
-        string name, CliContext context, CancellationToken cancellationToken)
+        string? name, CliContext context, CancellationToken cancellationToken)
     {
         try
         {
+            if (name is null)
+            {
+                return await SpoolAsync(context.RawIn, cancellationToken);
+            }
+
             var path = HomePath.Expand(name, context.Environment);
             var file = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.Read, BufferBytes);
             return file.CanSeek ? file : await SpoolAsync(file, cancellationToken);
         }
         catch (Exception e) when (IsOfFile(e))
         {
-            throw new CommandException(TablePrinter.Printable($"\"{name}\" cannot be read: {e.Message}"));
+            throw new CommandException(TablePrinter.Printable($"\"{name ?? "-"}\" cannot be read: {e.Message}"));
         }
     }
 
@@ -55,15 +60,37 @@ internal static class DumpFile
         }
     }
 
+    /// <summary>Writes to standard output.</summary>
+    /// <exception cref="CommandException">It cannot be written.</exception>
+    public static async Task WriteOutputAsync(CliContext context, Func<Stream, Task> write)
+    {
+        try
+        {
+            var output = new BufferedStream(context.RawOut, BufferBytes);
+            await write(output);
+            await output.FlushAsync();
+        }
+        catch (IOException e)
+        {
+            throw new CommandException($"standard output cannot be written: {e.Message}");
+        }
+    }
+
     private static bool IsOfFile(Exception e) => e is IOException or UnauthorizedAccessException or ArgumentException;
 
-    private static async Task<Stream> SpoolAsync(FileStream pipe, CancellationToken cancellationToken)
+    private static async Task<Stream> SpoolAsync(Stream pipe, CancellationToken cancellationToken)
     {
         await using var source = pipe;
         var copy = DurableFile.CreatePrivate(
             Path.Combine(Path.GetTempPath(), Path.GetRandomFileName()), FileOptions.DeleteOnClose);
         try
         {
+            // Without a name, the copy does not outlive a process that is killed.
+            if (!OperatingSystem.IsWindows())
+            {
+                File.Delete(copy.Name);
+            }
+
             await source.CopyToAsync(copy, cancellationToken);
             return copy;
         }

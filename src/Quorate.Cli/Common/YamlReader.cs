@@ -1,7 +1,7 @@
 using YamlDotNet.Core;
 using YamlDotNet.Core.Events;
 
-namespace Quorate.Cli.Serve.Settings;
+namespace Quorate.Cli.Common;
 
 /// <summary>
 /// Turns the events of YamlDotNet's parser into nodes. Unlike the library's own model, it bounds nesting and alias
@@ -107,6 +107,7 @@ internal sealed class YamlReader
             SequenceStart => ReadList(start, depth + 1),
             _ => ReadMap(start, depth + 1),
         };
+        node = start.Tag.IsEmpty ? node : node with { Tag = start.Tag.Value.Replace("tag:yaml.org,2002:", "!!") };
         if (!start.Anchor.IsEmpty)
         {
             _anchors[start.Anchor] = (node, _size - sizeBefore);
@@ -134,7 +135,10 @@ internal sealed class YamlReader
     {
         _size += scalar.Value.Length;
         var isNull = scalar is { Style: ScalarStyle.Plain, Value: "" or "~" or "null" or "Null" or "NULL" };
-        return new YamlNode.Value(scalar.Start.Line, isNull ? null : scalar.Value);
+        return new YamlNode.Value(scalar.Start.Line, isNull ? null : scalar.Value)
+        {
+            IsPlain = scalar.Style == ScalarStyle.Plain,
+        };
     }
 
     private YamlNode.List ReadList(NodeEvent start, int depth)
@@ -158,7 +162,7 @@ internal sealed class YamlReader
             var key = ReadNode(depth) as YamlNode.Value
                 ?? throw new RuleException(at, "the name of a setting must be a plain string");
             var node = ReadNode(depth);
-            if (key.Text == "<<")
+            if (key.Text == "<<" && (node is not YamlNode.Value || key.IsPlain))
             {
                 merged.AddRange(((node as YamlNode.List)?.Items ?? [node]).SelectMany(source =>
                     (source as YamlNode.Map)?.Entries

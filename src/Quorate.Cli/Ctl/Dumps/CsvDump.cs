@@ -4,7 +4,7 @@ using System.Text.RegularExpressions;
 using Quorate.Cli.Common;
 using Quorate.Client;
 
-namespace Quorate.Cli.Shell.Dumps;
+namespace Quorate.Cli.Ctl.Dumps;
 
 /// <summary>
 /// CSV with the columns <c>key</c>, <c>value</c> and <c>encoding</c>. The last is empty for text, and <c>base64</c> if
@@ -43,7 +43,7 @@ internal static partial class CsvDump
         var (key, value, encoding) = (header.IndexOf("key"), header.IndexOf("value"), header.IndexOf("encoding"));
         if (key < 0 || value < 0)
         {
-            throw rows.Error("expected XML, JSON, or CSV that starts with the header key,value");
+            throw rows.Error("expected XML, JSON, or CSV that starts with the header key,value; see --format");
         }
 
         while (rows.Read() is { } row)

@@ -1,7 +1,7 @@
 using System.Text;
 using Quorate.Cli.Common;
 
-namespace Quorate.Cli.Shell.Dumps;
+namespace Quorate.Cli.Ctl.Dumps;
 
 /// <summary>
 /// Reads RFC 4180 rows of bounded size, with the separator that the header uses: comma, semicolon, tab or bar. Empty

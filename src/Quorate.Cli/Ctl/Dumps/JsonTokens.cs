@@ -2,7 +2,7 @@ using System.Text;
 using System.Text.Json;
 using Quorate.Cli.Common;
 
-namespace Quorate.Cli.Shell.Dumps;
+namespace Quorate.Cli.Ctl.Dumps;
 
 /// <summary>Reads a sequence of JSON values of any length, one token at a time, and counts lines.</summary>
 internal sealed class JsonTokens(TextReader text, long bytesMax)

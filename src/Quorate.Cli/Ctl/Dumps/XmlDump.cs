@@ -3,7 +3,7 @@ using System.Text;
 using System.Xml;
 using Quorate.Client;
 
-namespace Quorate.Cli.Shell.Dumps;
+namespace Quorate.Cli.Ctl.Dumps;
 
 /// <summary>
 /// Permazen's dump: <c>entries</c> holds an <c>entry</c> for each pair, with a <c>key</c> and, unless it is empty, a

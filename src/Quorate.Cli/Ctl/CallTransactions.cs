@@ -1,0 +1,36 @@
+using Quorate.Cli.Common;
+using Quorate.Client;
+
+namespace Quorate.Cli.Ctl;
+
+/// <summary>Opens and commits transactions with the retries that a command's options allow.</summary>
+internal static class CallTransactions
+{
+    /// <summary>Each attempt is a new transaction, so that waiting for an election does not use up its time.</summary>
+    public static Task<ITransaction> OpenAsync(
+        this ClientCall call, TransactionOptions options, CancellationToken cancellationToken) =>
+        call.AskAsync(
+            async client =>
+            {
+                var transaction = client.BeginTransaction(options);
+                try
+                {
+                    await transaction.OpenAsync(cancellationToken);
+                    return transaction;
+                }
+                catch
+                {
+                    await transaction.DisposeAsync();
+                    throw;
+                }
+            },
+            cancellationToken);
+
+    /// <summary>The request id makes it safe to resend a commit whose outcome is unknown.</summary>
+    public static Task<CommitAnswer> CommitAsync(
+        this ClientCall call, ITransaction transaction, CancellationToken cancellationToken) =>
+        Retry.RunAsync(
+            () => call.AskAsync(_ => transaction.CommitAsync(cancellationToken), cancellationToken),
+            fault => fault.OutcomeIsUnknown ? call.Options.Timeout + call.Options.ElectionWait : TimeSpan.Zero,
+            cancellationToken);
+}

@@ -1,0 +1,79 @@
+using Quorate.Cli.Common;
+using Quorate.Client;
+
+namespace Quorate.Cli.Ctl.Dumps;
+
+/// <summary>A put of one key, or a delete if there is no value.</summary>
+internal readonly record struct DumpWrite(KeyRange Keys, byte[]? Value)
+{
+    /// <summary>The most that a deleted or read range adds to a commit.</summary>
+    public static long SizeOf(KeyRange keys, TransactionLimits limits) =>
+        limits.ItemBytes + keys.Key.Length + (keys.IsOneKey ? keys.Key.Length + 1 : keys.End.Length);
+
+    public long SizeIn(TransactionLimits limits) =>
+        Value is null ? SizeOf(Keys, limits) : limits.ItemBytes + Keys.Key.Length + Value.Length;
+}
+
+/// <summary>Commits writes in one transaction if they fit, and otherwise in batches.</summary>
+/// <param name="limits">What fits into a commit.</param>
+/// <param name="count">The number of writes.</param>
+/// <param name="bytes">Their total size.</param>
+internal sealed class DumpBatches(TransactionLimits limits, long count, long bytes)
+{
+    // Other clients' writes wait for a batch, so it stays well below the limit.
+    private const long BatchBytes = 512 * 1024;
+
+    public bool IsAtomic => bytes <= limits.CommitBytes;
+
+    /// <summary>The start of the error for writes that must be atomic and are not.</summary>
+    public string TooLarge =>
+        $"it does not fit into one transaction, whose limit is {limits.CommitBytes} bytes; to load it in batches, omit "
+        + "--atomic";
+
+    /// <exception cref="CommandException">Only some batches were committed.</exception>
+    public async Task WriteAsync(IEnumerable<DumpWrite> writes, Func<WriteBatch, Task> commit)
+    {
+        var done = 0L;
+        try
+        {
+            foreach (var batch in Split(writes))
+            {
+                await commit(batch);
+                done += batch.Puts.Count + batch.Removes.Count;
+            }
+        }
+        catch (Exception e) when (done > 0 && e is QuorateException or CommandException or OperationCanceledException)
+        {
+            throw new CommandException(
+                $"{(e is OperationCanceledException ? "interrupted" : e.Message)}; at least {done} of {count} changes "
+                + "were committed; run the command again to complete them");
+        }
+    }
+
+    private IEnumerable<WriteBatch> Split(IEnumerable<DumpWrite> writes)
+    {
+        var bytesMax = IsAtomic ? long.MaxValue : Math.Min(BatchBytes, limits.CommitBytes);
+        var (removes, puts, size) = (new List<KeyRange>(), new List<(Bytes, Bytes)>(), 0L);
+        foreach (var write in writes)
+        {
+            // A delete of all keys stays with the first put, so that it fails too if puts are rejected.
+            if (size > 0 && size + write.SizeIn(limits) > (puts.Count == 0 ? limits.CommitBytes : bytesMax))
+            {
+                yield return new WriteBatch { Removes = removes, Puts = puts };
+                (removes, puts, size) = ([], [], 0);
+            }
+
+            size += write.SizeIn(limits);
+            if (write.Value is null)
+            {
+                removes.Add(write.Keys);
+            }
+            else
+            {
+                puts.Add((write.Keys.Key, write.Value));
+            }
+        }
+
+        yield return new WriteBatch { Removes = removes, Puts = puts };
+    }
+}

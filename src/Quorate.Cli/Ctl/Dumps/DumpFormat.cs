@@ -1,0 +1,83 @@
+using System.CommandLine;
+using System.Text.RegularExpressions;
+using Quorate.Cli.Common;
+
+namespace Quorate.Cli.Ctl.Dumps;
+
+/// <summary>The file formats of docs/operations/import.md.</summary>
+internal enum DumpFormat
+{
+    /// <summary>An array of records when writing; any of the JSON formats when reading.</summary>
+    Json,
+    Jsonl,
+    Consul,
+    Csv,
+    Xml,
+    Nested,
+    Yaml,
+    Env,
+}
+
+/// <summary>Selects a format from an option, a file name or the content.</summary>
+internal static partial class DumpFormats
+{
+    private const int SampleChars = 64 * 1024;
+
+    public static Option<string> NewOption(string description) =>
+        new Option<string>("--format") { Description = description }.AcceptOnlyFromAmong(
+            [.. Enum.GetNames<DumpFormat>().Select(name => name.ToLowerInvariant())]);
+
+    public static DumpFormat? Parse(string? option) =>
+        option is null ? null : Enum.Parse<DumpFormat>(option, ignoreCase: true);
+
+    /// <summary>Whether the format holds setting names, which are relative to a prefix, instead of keys.</summary>
+    public static bool HoldsSettings(this DumpFormat format) =>
+        format is DumpFormat.Nested or DumpFormat.Yaml or DumpFormat.Env;
+
+    /// <summary>Adds a slash to the prefix of settings, as the configuration provider does.</summary>
+    public static byte[] CompletePrefix(this DumpFormat format, byte[] prefix) =>
+        !format.HoldsSettings() || prefix is [] or [.., (byte)'/' or (byte)':'] ? prefix : [.. prefix, (byte)'/'];
+
+    public static DumpFormat? OfName(string name) => Path.GetExtension(name).ToLowerInvariant() switch
+    {
+        ".json" => DumpFormat.Json,
+        ".jsonl" or ".ndjson" => DumpFormat.Jsonl,
+        ".csv" => DumpFormat.Csv,
+        ".xml" => DumpFormat.Xml,
+        ".yaml" or ".yml" => DumpFormat.Yaml,
+        ".env" => DumpFormat.Env,
+        _ => Path.GetFileName(name).StartsWith(".env.", StringComparison.Ordinal) ? DumpFormat.Env : null,
+    };
+
+    /// <summary>The content overrides the name, because <c>kvsave</c> writes its formats under any name.</summary>
+    public static DumpFormat Detect(Stream file, string name)
+    {
+        using var text = TextEncoding.Open(file);
+        while (text.Peek() is ' ' or '\t' or '\r' or '\n' or TextEncoding.ByteOrderMark)
+        {
+            text.Read();
+        }
+
+        var sample = new char[SampleChars];
+        var line = new string(sample, 0, text.ReadBlock(sample)).Split(['\r', '\n'], StringSplitOptions.TrimEntries)
+            .FirstOrDefault(one => one is not ("" or ['#', ..]), "");
+        return (line, OfName(name)) switch
+        {
+            (['`', '`', '`', ..], _) => throw new InvalidDataException("remove the Markdown code fence around it"),
+            (['<', not '<', ..], _) => DumpFormat.Xml,
+            (_, DumpFormat.Yaml) => DumpFormat.Yaml,
+            (['{' or '[', ..] or ['/', '/' or '*', ..], _) => DumpFormat.Json,
+            (_, DumpFormat.Env) => DumpFormat.Env,
+            (_, null) when EnvStart().IsMatch(line) => DumpFormat.Env,
+            (_, null) when YamlStart().IsMatch(line) => DumpFormat.Yaml,
+            _ => DumpFormat.Csv,
+        };
+    }
+
+    // "sep=;" is the first line of some CSV files.
+    [GeneratedRegex(@"^(?!sep=.?$)(export\s+)?[\w.-]+\s*=")]
+    private static partial Regex EnvStart();
+
+    [GeneratedRegex(@"^(---|%YAML|[^,;\t|]+:(\s|$))")]
+    private static partial Regex YamlStart();
+}

@@ -1,0 +1,81 @@
+using Quorate.Cli.Common;
+using Quorate.Cli.Common.Progress;
+using Quorate.Client;
+
+namespace Quorate.Cli.Ctl.Dumps;
+
+/// <summary>Writes the keys of one revision in any format, and shows the progress.</summary>
+internal sealed class DumpWriter(ClientCall call, DumpFormat format)
+{
+    /// <summary>Reading renews the pin, so that of a killed process expires soon.</summary>
+    public static readonly TransactionOptions Pinned =
+        new() { PinTime = TimeSpan.FromMinutes(1), TimeLimit = Timeout.InfiniteTimeSpan };
+
+    public DumpFormat Format => format;
+
+    /// <summary>Whether only binary JSON records are in base64.</summary>
+    public bool AsText
+    {
+        get;
+        init => field = value && format == DumpFormat.Xml
+            ? throw new CommandException("XML dumps are always hexadecimal; use a .jsonl or .csv file with --text")
+            : value;
+    }
+
+    /// <summary>Whether every JSON record has an <c>encoding</c> field.</summary>
+    public bool StatesEncoding { get; init; }
+
+    public bool IndentsXml { get; init; }
+
+    public bool ShowsProgress { get; init; } = true;
+
+    /// <summary>The length of the prefix that the names of settings omit.</summary>
+    public int PrefixLength { get; init; }
+
+    /// <summary>The number of keys written so far.</summary>
+    public long Count { get; private set; }
+
+    public static CommandException NotText(KeyValue pair) => new(
+        $"the key {QuotedBytes.Write(pair.Key.Span, onlyAscii: false)} or its value is binary, which this format "
+        + "cannot hold; use --format json");
+
+    public async Task WriteAsync(
+        ITransaction transaction, KeyRange range, Stream file, CancellationToken cancellationToken)
+    {
+        await (format switch
+        {
+            DumpFormat.Csv => CsvDump.WriteAsync(ScanAsync(), file),
+            DumpFormat.Xml => XmlDump.WriteAsync(ScanAsync(), file, IndentsXml),
+            DumpFormat.Nested => WriteSettingsAsync(NestedWriter.WriteJson),
+            DumpFormat.Yaml => WriteSettingsAsync(NestedWriter.WriteYaml),
+            DumpFormat.Env => WriteSettingsAsync(EnvDump.Write),
+            _ => JsonDump.WriteAsync(ScanAsync(), file, this),
+        });
+
+        async Task WriteSettingsAsync(Action<List<(string, string)>, Stream> write) =>
+            write(await ScanAsync().Select(ToSetting).ToListAsync(cancellationToken), file);
+
+        async IAsyncEnumerable<KeyValue> ScanAsync()
+        {
+            using var progress = new ProgressDisplay(call.Context, "keys");
+            var (bytes, total) = (0L, (long?)null);
+            await foreach (var pair in transaction.ScanAsync(range, cancellationToken: cancellationToken))
+            {
+                yield return pair;
+                Count++;
+                if (ShowsProgress && (bytes += pair.Key.Length + pair.Value.Length) > DumpFile.QuietBytes)
+                {
+                    // Only for the bar, so the newest revision will do.
+                    var counting = new GetOptions { CountOnly = true, IsStaleAllowed = true };
+                    total ??= (await call.Client.Kv.GetAsync(range, counting, cancellationToken)).Count;
+                    progress.Report("saving", Count, total);
+                }
+            }
+        }
+    }
+
+    private (string, string) ToSetting(KeyValue pair) =>
+        PlainText.Of(pair.Key.Span[PrefixLength..]) is { } name && PlainText.Of(pair.Value.Span) is { } value
+            ? (name, value)
+            : throw NotText(pair);
+}

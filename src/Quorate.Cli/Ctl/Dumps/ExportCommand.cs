@@ -1,0 +1,84 @@
+using System.CommandLine;
+using Quorate.Cli.Common;
+using Quorate.Cli.Ctl.Keys;
+using Quorate.Cli.Ctl.Printing;
+using Quorate.Client;
+
+namespace Quorate.Cli.Ctl.Dumps;
+
+/// <summary><c>quorate export [FILE]</c></summary>
+internal sealed class ExportCommand
+{
+    private readonly Argument<string> _file = new("FILE")
+    {
+        Description = "The file to write, or \"-\" for standard output.", DefaultValueFactory = _ => "-",
+    };
+
+    private readonly Option<string> _prefix = new("--prefix")
+    {
+        HelpName = "PREFIX", Description = "Export only keys with this prefix. Nested JSON, YAML and .env omit it.",
+    };
+
+    private readonly Option<string> _format =
+        DumpFormats.NewOption("The file format. The default follows the file extension, and is otherwise json.");
+
+    private readonly Option<bool> _text = new("--text") { Description = "Use base64 only for binary JSON records." };
+
+    public static Command Create(CliContext context)
+    {
+        var (export, options) = (new ExportCommand(), new ClientOptions(context) { FailsOverEarly = true });
+        var command = new Command("export", "Write the keys and values of one revision to a file.")
+        {
+            export._file, export._prefix, export._format, export._text,
+        };
+        options.AddTo(command);
+        ClientCommand.SetBody(command, options, context, export.RunAsync);
+        return command;
+    }
+
+    private async Task<int> RunAsync(ParseResult parsed, ClientCall call, CancellationToken cancellationToken)
+    {
+        var name = parsed.GetRequiredValue(_file);
+        var isOutput = name is "-" or "/dev/stdout";
+        var format = DumpFormats.Parse(parsed.GetValue(_format)) ?? DumpFormats.OfName(name) ?? DumpFormat.Json;
+        var prefix = format.CompletePrefix(ArgumentBytes.Of(parsed.GetValue(_prefix) ?? ""));
+        var writer = new DumpWriter(call, format)
+        {
+            AsText = parsed.GetValue(_text),
+            StatesEncoding = true,
+            IndentsXml = true,
+            PrefixLength = prefix.Length,
+            ShowsProgress = !(isOutput && call.Context.OutputIsTerminal),
+        };
+        await using var transaction = await call.OpenAsync(
+            DumpWriter.Pinned with { Label = "export" }, cancellationToken);
+        if (isOutput)
+        {
+            await DumpFile.WriteOutputAsync(
+                call.Context, file => writer.WriteAsync(transaction, KeyRange.Prefix(prefix), file, cancellationToken));
+            return ExitCodes.Ok;
+        }
+
+        using var interruption = new Interruption(call.Context, cancellationToken);
+        try
+        {
+            await DumpFile.ReplaceAsync(
+                name, call.Context,
+                file => writer.WriteAsync(transaction, KeyRange.Prefix(prefix), file, interruption.Token));
+        }
+        catch (OperationCanceledException) when (interruption.HasCome)
+        {
+            throw new CommandException("interrupted; the file was not written");
+        }
+
+        var revision = transaction.Basis!.Revision;
+        call.Context.Out.WriteLine(call.WantsJson
+            ? EtcdJson.Object(json =>
+            {
+                json.WriteNumber("keys", writer.Count);
+                json.WriteNumber("revision", revision);
+            })
+            : TablePrinter.Printable($"Exported {Plural.Of(writer.Count, "key")} at revision {revision} to {name}"));
+        return ExitCodes.Ok;
+    }
+}

@@ -1,0 +1,88 @@
+using System.CommandLine;
+using Quorate.Cli.Common;
+using Quorate.Cli.Ctl.Keys;
+using Quorate.Client;
+
+namespace Quorate.Cli.Ctl.Dumps;
+
+/// <summary><c>quorate import FILE</c></summary>
+internal sealed class ImportCommand
+{
+    private readonly Argument<string> _file = new("FILE") { Description = "The file, or \"-\" for standard input." };
+    private readonly Option<string> _format = DumpFormats.NewOption("The file format. It is detected by default.");
+    private readonly Option<string> _prefix = Prefix("--prefix", "Store the keys under this prefix.");
+    private readonly Option<string> _strip = Prefix("--strip-prefix", "First remove this prefix from the file's keys.");
+    private readonly Option<bool> _dryRun = Switch("--dry-run", "Show the differences and change nothing.");
+    private readonly Option<bool> _prune = Switch("--prune", "Delete keys under --prefix that are not in the file.");
+    private readonly Option<bool> _all = Switch("--all", "Allow --prune without a prefix, for the whole store.");
+    private readonly Option<bool> _atomic = Switch("--atomic", "Fail if the changes do not fit into one transaction.");
+    private readonly Option<bool> _text = Switch("--text", "JSON records hold plain text.");
+    private readonly Option<bool> _base64 = Switch("--base64", "JSON records hold base64.");
+
+    public static Command Create(CliContext context)
+    {
+        var (import, options) = (new ImportCommand(), new ClientOptions(context) { FailsOverEarly = true });
+        var command = new Command("import", "Store the keys of a JSON, YAML, .env, CSV, Consul or etcdctl file.")
+        {
+            import._file, import._prefix, import._strip, import._dryRun, import._prune, import._all, import._atomic,
+            import._format, import._text, import._base64,
+        };
+        options.AddTo(command);
+        ClientCommand.SetBody(command, options, context, import.RunAsync);
+        return command;
+    }
+
+    private static Option<bool> Switch(string name, string description) => new(name) { Description = description };
+
+    private static Option<string> Prefix(string name, string description) =>
+        new(name) { Description = description, HelpName = "PREFIX" };
+
+    private async Task<int> RunAsync(ParseResult parsed, ClientCall call, CancellationToken cancellationToken)
+    {
+        if (parsed.GetValue(_prune) && string.IsNullOrEmpty(parsed.GetValue(_prefix)) && !parsed.GetValue(_all))
+        {
+            throw CommandException.Usage(
+                "--prune without --prefix deletes every key that is not in the file; add --all if you mean that");
+        }
+
+        // The parser reads "--prefix $EMPTY --dry-run" as a prefix, which would turn a dry run into an import.
+        if (parsed.GetValue(_prefix) is ['-', '-', ..] flag)
+        {
+            throw CommandException.Usage($"--prefix needs a value, but is followed by {TablePrinter.Printable(flag)}");
+        }
+
+        var name = parsed.GetRequiredValue(_file);
+        var options = DumpOptions.Of(parsed.GetValue(_format), parsed.GetValue(_text), parsed.GetValue(_base64));
+        await using var file = await DumpFile.OpenAsync(name == "-" ? null : name, call.Context, cancellationToken);
+        var cluster = await call.AskAsync(
+            client => client.Transactions.DescribeAsync(cancellationToken), cancellationToken);
+        var reader = new DumpReader(file, name, options, cluster.Limits, call.Context);
+        using var interruption = new Interruption(call.Context, cancellationToken);
+        try
+        {
+            (await ImportAsync(parsed, call, reader, interruption.Token)).Print(call, reader.Warnings);
+            return ExitCodes.Ok;
+        }
+        catch (OperationCanceledException) when (interruption.HasCome)
+        {
+            throw new CommandException("interrupted; add --dry-run to see what remains to be imported");
+        }
+    }
+
+    private Task<ImportReport> ImportAsync(
+        ParseResult parsed, ClientCall call, DumpReader reader, CancellationToken cancellationToken)
+    {
+        var (prunes, isDryRun) = (parsed.GetValue(_prune), parsed.GetValue(_dryRun));
+        var prefix = reader.Format.CompletePrefix(ArgumentBytes.Of(parsed.GetValue(_prefix) ?? ""));
+        var stripped = parsed.GetValue(_strip) is { } text ? ArgumentBytes.Of(text) : null;
+        var source = new ImportSource(reader, prefix, stripped, isDryRun);
+        source.Load(cancellationToken);
+        reader.Accept(prunes ? _prune.Name : null);
+        return new Importer(call, reader, source)
+        {
+            Pruned = prunes ? KeyRange.Prefix(prefix) : default(KeyRange?),
+            IsDryRun = isDryRun,
+            MustBeAtomic = parsed.GetValue(_atomic),
+        }.RunAsync(cancellationToken);
+    }
+}

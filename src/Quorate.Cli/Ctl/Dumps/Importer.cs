@@ -1,0 +1,69 @@
+using Quorate.Client;
+
+namespace Quorate.Cli.Ctl.Dumps;
+
+/// <summary>
+/// Writes the difference between a file and the store. If it fits, the comparison and the writes are one transaction,
+/// so concurrent imports never leave a mix of their files.
+/// </summary>
+internal sealed class Importer(ClientCall call, DumpReader reader, ImportSource source)
+{
+    private const int AttemptsMax = 10;
+
+    private static readonly TransactionOptions Options =
+        new() { TimeLimit = Timeout.InfiniteTimeSpan, Label = "import" };
+
+    /// <summary>Where keys that the file lacks are deleted; null for nowhere.</summary>
+    public KeyRange? Pruned { get; init; }
+
+    public bool IsDryRun { get; init; }
+
+    public bool MustBeAtomic { get; init; }
+
+    public async Task<ImportReport> RunAsync(CancellationToken cancellationToken)
+    {
+        for (var attempt = 1; ; attempt++)
+        {
+            try
+            {
+                return await AttemptAsync(Options with { HasPriority = attempt > 2 && !IsDryRun }, cancellationToken);
+            }
+            catch (QuorateException e) when (
+                attempt < AttemptsMax && e.Reason is QuorateErrorReason.Conflict or QuorateErrorReason.Compacted)
+            {
+                // Nothing was written. With priority, other writers wait for the next attempt.
+            }
+        }
+    }
+
+    private async Task<ImportReport> AttemptAsync(TransactionOptions options, CancellationToken cancellationToken)
+    {
+        await using var transaction = await call.OpenAsync(options, cancellationToken);
+        var plan = await ImportPlan.ComputeAsync(source, Pruned, transaction, call.Context, cancellationToken);
+        var (limits, bytes) = (reader.Limits, plan.ComputeWriteBytes(reader.Limits));
+        var batches = new DumpBatches(limits, plan.Changes.Count, bytes);
+        if (MustBeAtomic && !batches.IsAtomic)
+        {
+            throw reader.Fault(batches.TooLarge);
+        }
+
+        if (!IsDryRun && plan.Changes.Count > 0)
+        {
+            var fitsWithReads = bytes + plan.Reads.Sum(keys => DumpWrite.SizeOf(keys, limits)) <= limits.CommitBytes;
+            if (!fitsWithReads)
+            {
+                // Its reservation, if it has one, would hold up our own batches.
+                await transaction.DisposeAsync();
+            }
+
+            await batches.WriteAsync(plan.ReadWrites(source, cancellationToken), async batch =>
+            {
+                await using var own = fitsWithReads ? null : call.Client.BeginTransaction(Options);
+                (own ?? transaction).Apply(batch);
+                await call.CommitAsync(own ?? transaction, cancellationToken);
+            });
+        }
+
+        return new ImportReport(plan, batches.IsAtomic, IsDryRun);
+    }
+}
