@@ -22,6 +22,9 @@ public sealed class ClusterNode(
     /// <summary>Where it listens for members, if a relay stands at <see cref="PeerUrl"/>.</summary>
     public string? ListenPeerUrl { get; set; }
 
+    /// <summary>The client URL that it publishes instead of <see cref="Url"/>.</summary>
+    public string? AdvertisedUrl { get; set; }
+
     /// <summary>The node's data directory.</summary>
     public string Data { get; } = Path.Combine(folder, name);
 
@@ -36,7 +39,7 @@ public sealed class ClusterNode(
         string[] arguments =
         [
             "--name", Name, "--data-dir", Data,
-            "--listen-client-urls", Url, "--advertise-client-urls", Url,
+            "--listen-client-urls", Url, "--advertise-client-urls", AdvertisedUrl ?? Url,
             "--listen-peer-urls", ListenPeerUrl ?? PeerUrl, "--initial-advertise-peer-urls", PeerUrl, .. more,
         ];
 

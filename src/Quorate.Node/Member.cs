@@ -224,6 +224,8 @@ public sealed partial class Member : IDisposable
             IsCorrupt = Corruption is not null || view.Alarms.StopsWrites,
             IsShortOfRoom = _group.IsShortOfRoom,
             Memory = _group.HealthMonitor.Memory.Status,
+            Disk = _group.HealthMonitor.Disk.Usage,
+            Connected = _process.Hub.FindConnected(),
             State = (view.Hash, view.Applied),
             Syncs = _process.Log.Syncs,
             UnappliedBytes = _group.Apply.QueuedBytes,

@@ -128,6 +128,7 @@ internal sealed class MemberProcess : IDisposable
             .. _directory.Addresses.Select(static noted => new StartMember(noted.Member, noted.PeerUrls)),
             .. Options.InitialCluster,
         ],
+        Stopwatch = Seams.Stopwatch,
         BootstrapToken = _directory.Identity.Token,
         Members = () => standing.Roster.Members,
         KnownDirectory = standing.DirectoryOf,

@@ -113,6 +113,27 @@ public sealed record NodeStatus
     /// <summary>The size at which puts are rejected; null if there is no quota.</summary>
     public long? QuotaBytes { get; init; }
 
+    /// <summary>The memory that the store uses; null if it has not been measured.</summary>
+    public long? StoreMemoryBytes { get; init; }
+
+    /// <summary>The memory use at which puts are rejected; null if it is unknown.</summary>
+    public long? StoreMemoryLimitBytes { get; init; }
+
+    /// <summary>The size of the data directory's file system; null if it is unknown.</summary>
+    public long? DiskSizeBytes { get; init; }
+
+    /// <summary>How much more can be written before the disk reserve is reached; null if it is unknown.</summary>
+    public long? DiskHeadroomBytes { get; init; }
+
+    /// <summary>Whether its WAL has stopped because the disk is full.</summary>
+    public bool NoSpace { get; init; }
+
+    /// <summary>Whether it rejects writes because its data, or that of an unidentified member, is corrupt.</summary>
+    public bool Corrupt { get; init; }
+
+    /// <summary>The names of the members that it has a peer connection to.</summary>
+    public IReadOnlyList<string> Connected { get => field ?? []; init; }
+
     /// <summary>The name of the member that it voted for in this term, if any.</summary>
     public string? VotedFor { get; init; }
 

@@ -39,6 +39,7 @@ internal sealed class DiskSpace(
     private long _walFlowedTick;
     private bool _isCheckpointing;
     private bool _isExhausted;
+    private volatile DiskUsage? _usage;
     private volatile bool _isShort;
     private volatile bool _hasReserve = true;
 
@@ -53,6 +54,9 @@ internal sealed class DiskSpace(
 
     /// <summary>Whether the reserve is free now, for a member that will flush nothing more. Any thread.</summary>
     public bool HasReserve => _hasReserve;
+
+    /// <summary>The last measurement; null if there is none. Any thread.</summary>
+    public DiskUsage? Usage => _usage;
 
     /// <summary>How much the member should give up.</summary>
     public DiskPressure Pressure { get; private set; }
@@ -139,6 +143,7 @@ internal sealed class DiskSpace(
         _headroomBytes = AvailableBytes - target - pending - reserve;
         _hasReserve = disk.FreeBytes >= reserve;
         UpdateShortage(reserve);
+        _usage = new DiskUsage(disk.TotalBytes, disk.FreeBytes, _isShort ? 0 : _headroomBytes);
         Pressure = isStalled || _isExhausted ? DiskPressure.Full
             : _isShort || _headroomBytes < UnflushedSegmentsMax * _segmentBytes ? DiskPressure.Low
             : DiskPressure.None;

@@ -15,7 +15,7 @@ public sealed class PeerFigures(NodeId peer, PeerMetrics all)
     /// <summary>Whether the link was up when figures were last asked for.</summary>
     public bool IsUp { get; private set; }
 
-    /// <summary>Round trips on the line: one for each time that figures were asked for.</summary>
+    /// <summary>The round-trip times of probes that the peer has echoed.</summary>
     public Durations RoundTrips { get; } = new();
 
     /// <summary>Bytes of frames read.</summary>
@@ -44,11 +44,6 @@ public sealed class PeerFigures(NodeId peer, PeerMetrics all)
     internal PeerFigures Measure(PeerSession? session)
     {
         IsUp = session is not null;
-        if (session?.RoundTrip is { } time)
-        {
-            RoundTrips.Add(time);
-        }
-
         return this;
     }
 }

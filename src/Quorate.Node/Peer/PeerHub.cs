@@ -135,7 +135,7 @@ public sealed partial class PeerHub
         return !(session?.RoundTrip <= _options.NearLine);
     }
 
-    /// <summary>What is counted of each other member, with the round trip as it is now.</summary>
+    /// <summary>The statistics of each other member.</summary>
     public IReadOnlyList<PeerFigures> MeasurePeers()
     {
         (PeerOutput Output, PeerSession? Session)[] peers;
@@ -145,6 +145,15 @@ public sealed partial class PeerHub
         }
 
         return Array.ConvertAll(peers, static peer => peer.Output.Figures.Measure(peer.Session));
+    }
+
+    /// <summary>The members whose link is up.</summary>
+    internal IReadOnlyList<NodeId> FindConnected()
+    {
+        lock (_gate)
+        {
+            return [.. from link in _links where link.Info is not null && link.IsUp select link.Id];
+        }
     }
 
     /// <summary>The members that are dialed in vain, and why.</summary>

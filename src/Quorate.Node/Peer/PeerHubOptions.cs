@@ -123,6 +123,9 @@ public sealed class PeerHubOptions
         }
     }
 
+    /// <summary>Times round trips to peers; null sends no probes.</summary>
+    internal TimeProvider? Stopwatch { get; init; }
+
     /// <summary>The token that this member was bootstrapped with; empty if it did not start from a list.</summary>
     internal string BootstrapToken { get; init; } = "";
 

@@ -19,6 +19,7 @@ internal sealed class PeerSession : IPeerConnectionHandler
     private volatile Phase _phase;
     private volatile bool _heard;
     private volatile bool _spoke;
+    private volatile bool _hasEchoed;
     private int _silentTicks;
     private int _quietTicks;
 
@@ -194,6 +195,7 @@ internal sealed class PeerSession : IPeerConnectionHandler
         _quietTicks = _spoke ? 0 : _quietTicks + 1;
         _heard = false;
         _spoke = false;
+        _hasEchoed = false;
         if (_silentTicks > _options.SilenceTicksMax)
         {
             End(refused: false, "timed out waiting for data from the peer");
@@ -204,6 +206,10 @@ internal sealed class PeerSession : IPeerConnectionHandler
             End(
                 refused: false,
                 $"the peer supports feature level {Hello.FeatureLevel}, but the cluster uses a higher one");
+        }
+        else if (_options.Stopwatch is { } time && UpTicks % _options.KeepAliveTicks == 0)
+        {
+            TrySend(new RoundTripProbe(IsEcho: false, time.GetTimestamp()).ToFrame());
         }
         else if (_quietTicks >= _options.KeepAliveTicks)
         {
@@ -316,6 +322,9 @@ internal sealed class PeerSession : IPeerConnectionHandler
     {
         switch (kind)
         {
+            case PeerFrameKind.KeepAlive when RoundTripProbe.TryRead(body, out var probe):
+                OnProbe(probe);
+                break;
             case PeerFrameKind.KeepAlive:
                 break;
             case PeerFrameKind.FrameRefused:
@@ -330,6 +339,20 @@ internal sealed class PeerSession : IPeerConnectionHandler
             default:
                 OnFrameOfGroup(kind, body);
                 break;
+        }
+    }
+
+    // At most one echo per tick, so that a member whose ticks have stopped still falls silent.
+    private void OnProbe(RoundTripProbe probe)
+    {
+        if (!probe.IsEcho && !_hasEchoed)
+        {
+            _hasEchoed = true;
+            TrySend((probe with { IsEcho = true }).ToFrame());
+        }
+        else if (probe.IsEcho && _options.Stopwatch?.GetElapsedTime(probe.Timestamp) is { Ticks: >= 0 } elapsed)
+        {
+            Figures?.RoundTrips.Add(elapsed);
         }
     }
 

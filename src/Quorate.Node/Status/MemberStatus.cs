@@ -70,6 +70,12 @@ public sealed record MemberStatus
     /// <summary>The store's memory; null until it has been measured, or if the limit is unknown.</summary>
     internal StoreMemory? Memory { get; init; }
 
+    /// <summary>The disk; null until it has been measured, or if there is none.</summary>
+    internal DiskUsage? Disk { get; init; }
+
+    /// <summary>The members that this one has a connection to.</summary>
+    internal IReadOnlyList<NodeId> Connected { get; init; } = [];
+
     /// <summary>The rolling hash of the state, and the entry at which it was taken.</summary>
     public required (ulong Hash, AppliedId At) State { get; init; }
 

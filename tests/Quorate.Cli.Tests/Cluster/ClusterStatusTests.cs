@@ -14,6 +14,7 @@ public sealed class ClusterStatusTests : IAsyncLifetime
     private readonly string?[] _advertised = new string?[3];
     private readonly string[] _states = ["voter", "voter", "voter"];
     private readonly string[] _leaders = ["n1", "n1", "n1"];
+    private readonly string[] _fields = ["", "", ""];
     private long _contactMs = LongAgoMs;
     private Action _onMembers = () => { };
 
@@ -138,6 +139,52 @@ public sealed class ClusterStatusTests : IAsyncLifetime
         Assert.EndsWith("\ncluster quorum=ok voters=3 up=2 down=n3\n", run.Out);
     }
 
+    [Fact]
+    public async Task Follower_vouches_for_the_members_that_it_is_connected_to()
+    {
+        (_advertised[0], _advertised[2], _contactMs) = (FreePorts.TakeAddress(), _nodes[1].Endpoint, 0);
+        _fields[1] = "\"connected\":[\"n1\",\"n3\"],";
+
+        var run = await RunAsync("-o", "wide");
+
+        Assert.Equal(0, run.ExitCode);
+        Assert.Contains("Quorum OK: 3 of 3 voters are up (2 needed); the leader is n1.", run.Out);
+    }
+
+    [Theory]
+    [InlineData("\"warnings\":[\"no TLS\"],\"stateBytes\":79,\"quotaBytes\":100", 3, 0, "^healthy\n$")]
+    [InlineData("\"stateBytes\":81,\"quotaBytes\":100", 1, 1, "^degraded\nn1: .*81% of its quota")]
+    [InlineData("\"storeMemoryBytes\":9,\"storeMemoryLimitBytes\":10", 1, 1, "90% of the memory")]
+    [InlineData("\"diskHeadroomBytes\":1,\"diskSizeBytes\":10", 1, 1, "above its reserve")]
+    [InlineData("\"certificates\":[{\"flag\":\"cert-file\",\"notAfter\":\"2020-01-01\"}]", 1, 1, "--cert-file")]
+    [InlineData("\"noSpace\":true", 1, 1, "n1: the disk is full")]
+    [InlineData("\"noSpace\":true", 2, 6, "^unwritable\n")]
+    [InlineData("\"alarms\":[\"NOSPACE\"]", 3, 6, "^unwritable\nNOSPACE")]
+    [InlineData("\"alarms\":[\"CORRUPT\"]", 3, 1, "^degraded\n")]
+    [InlineData("\"alarms\":[\"CORRUPT\"],\"corrupt\":true", 3, 6, "^unwritable\n")]
+    public async Task Check_reports_the_health_and_its_cause(string fields, int members, int exitCode, string pattern)
+    {
+        Array.Fill(_fields, $"{fields},", 0, members);
+
+        var run = await RunAsync("--check");
+
+        Assert.Matches(pattern, run.Out);
+        Assert.Equal(exitCode, run.ExitCode);
+    }
+
+    [Fact]
+    public async Task Check_is_degraded_with_one_member_down_and_unwritable_with_more()
+    {
+        _advertised[2] = FreePorts.TakeAddress();
+        var one = await RunAsync("--check", "--json");
+        _advertised[0] = FreePorts.TakeAddress();
+        var two = await RunAsync("--check");
+        var all = await TestRun.OfAsync(["status", "--check", "--endpoints", FreePorts.TakeAddress()]);
+
+        Assert.Equal((1, 6, 6), (one.ExitCode, two.ExitCode, all.ExitCode));
+        Assert.StartsWith("""{"health":"degraded","problems":["Quorum at risk""", one.Out);
+    }
+
     [Theory]
     [InlineData("learner", 1, " voters=2 up=2 down=n3\n")]
     [InlineData("announced", 0, " voters=2 up=2\n")]
@@ -201,7 +248,7 @@ public sealed class ClusterStatusTests : IAsyncLifetime
         $$"""
         {"me":{"id":"n{{i + 1}}"},"leader":{"id":"{{_leaders[i]}}"},"term":3,"clusterId":"c","memberId":"a{{i + 1}}",
          "role":"{{(_leaders[i] == $"n{i + 1}" ? "leader" : "follower")}}","nodeState":"member","heartbeatMs":1,
-         "leaderContactMs":{{_contactMs}}}
+         {{_fields[i]}}"leaderContactMs":{{_contactMs}}}
         """;
 
     private string Members()

@@ -140,8 +140,8 @@ internal sealed class ClusterSurvey(IAdminClient admin, TimeProvider time)
     private async Task<NodeReport[]> ConfirmAsync(NodeReport[] members, CancellationToken cancellationToken)
     {
         var witness = members.Select(member => member.Status)
-            .Where(status => status?.Leader?.Name is { Length: > 0 })
-            .MaxBy(status => (status!.Term, status.Role == "leader"));
+            .Where(status => status is { Leader.Name: [_, ..] } or { Connected: [_, ..] })
+            .MaxBy(status => (status!.Leader?.Name is [_, ..], status.Term, status.Role == "leader"));
         if (witness is null || members.All(member => member.Status is not null || member.IsUnstarted))
         {
             return members;
@@ -149,16 +149,17 @@ internal sealed class ClusterSurvey(IAdminClient admin, TimeProvider time)
 
         var pauseMs = Math.Clamp(PauseHeartbeats * witness.HeartbeatMs, 1, PauseMsMax);
         await Task.Delay(TimeSpan.FromMilliseconds(pauseMs), time, cancellationToken);
-        var heard = await RecentContactsAsync(witness, pauseMs, cancellationToken);
+        var (heard, leader) = await RecentContactsAsync(witness, pauseMs, cancellationToken);
         return Array.ConvertAll(members, member => member with
         {
             IsAliveIndirectly = member.Status is null && heard.Contains(member.Name),
-            IsLeaderIndirectly = member.Status is null && witness.Role != "leader" && heard.Contains(member.Name),
+            IsLeaderIndirectly = member.Status is null && member.Name == leader,
         });
     }
 
-    // A leader hears from all members; a follower only from its leader.
-    private async Task<string[]> RecentContactsAsync(
+    // A leader hears from all members; a follower from its leader. A follower also has a connection to every other
+    // member, which closes when that member exits or stops sending keep-alives.
+    private async Task<(string[] Heard, string? Leader)> RecentContactsAsync(
         NodeStatus witness, long withinMs, CancellationToken cancellationToken)
     {
         try
@@ -166,16 +167,20 @@ internal sealed class ClusterSurvey(IAdminClient admin, TimeProvider time)
             if (witness.Role == "leader")
             {
                 var (_, members, _) = await admin.GetMembersAsync(witness.Endpoint, cancellationToken);
-                return [.. members.Where(member => member.LastContactMs < withinMs).Select(member => member.NameOrId)];
+                var recent = members.Where(member => member.LastContactMs < withinMs);
+                return ([.. recent.Select(member => member.NameOrId)], null);
             }
 
             var status = await admin.GetStatusAsync(witness.Endpoint, cancellationToken);
-            return status.LeaderContactMs < withinMs && status.Leader?.Name is { } leader ? [leader] : [];
+            string[] others = [.. status.Connected.Where(name => name != status.Leader?.Name)];
+            return status.LeaderContactMs < withinMs && status.Leader?.Name is { } leader
+                ? ([leader, .. others], leader)
+                : (others, null);
         }
         catch (QuorateException)
         {
             // Without confirmation, the members that did not respond are reported as down.
-            return [];
+            return ([], null);
         }
     }
 }

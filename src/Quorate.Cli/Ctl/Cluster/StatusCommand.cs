@@ -18,11 +18,23 @@ internal static class StatusCommand
                 + "no leader. Use --cluster=false to query only --endpoints.",
             DefaultValueFactory = _ => true,
         };
-        var command = new Command("status", "Show all members and the state of the quorum.") { cluster };
+        var check = new Option<bool>("--check")
+        {
+            Description = "Print only the health and its causes. The exit code is 0 if the cluster is healthy, 1 if it "
+                + "is degraded, and 6 if it cannot accept writes.",
+        };
+        var command = new Command("status", "Show all members and the state of the quorum.") { cluster, check };
         options.AddTo(command);
         ClientCommand.SetBody(command, options, context, async (parsed, call, cancellationToken) =>
         {
             var survey = await SurveyAsync(call, parsed.GetValue(cluster), cancellationToken);
+            if (parsed.GetValue(check))
+            {
+                var health = new HealthReport(survey, call.Context.Time.GetUtcNow());
+                health.Print(call);
+                return health.ExitCode;
+            }
+
             new StatusPrinter(call, survey).Print();
             return survey.ExitCode;
         });

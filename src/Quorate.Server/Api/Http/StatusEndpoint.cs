@@ -70,6 +70,13 @@ internal sealed class StatusEndpoint(
         }
 
         json.WriteEndArray();
+        json.WriteStartArray("connected"u8);
+        foreach (var id in status.Connected)
+        {
+            json.WriteStringValue(LeaderInfo.NameOf(status, id));
+        }
+
+        json.WriteEndArray();
     }
 
     private void WriteFollower(Utf8JsonWriter json, MemberStatus status, NodeId id)
@@ -134,6 +141,8 @@ internal sealed class StatusEndpoint(
         WriteNumberOrNull(json, "quotaBytes"u8, status.QuotaBytes);
         WriteNumberOrNull(json, "storeMemoryBytes"u8, status.Memory?.UsedBytes);
         WriteNumberOrNull(json, "storeMemoryLimitBytes"u8, status.Memory?.AlarmBytes);
+        WriteNumberOrNull(json, "diskSizeBytes"u8, status.Disk?.SizeBytes);
+        WriteNumberOrNull(json, "diskHeadroomBytes"u8, status.Disk?.HeadroomBytes);
         WriteNumberOrNull(json, "historyMs"u8, (long?)status.History.Period?.TotalMilliseconds);
         WriteNumberOrNull(json, "historyRevisions"u8, status.History.Revisions is var kept and > 0 ? kept : null);
         json.WriteStartArray("alarms"u8);
@@ -205,6 +214,7 @@ internal sealed class StatusEndpoint(
             "electionMaxMs"u8, (long)(settings.ElectionTimeoutMax ?? 2 * settings.ElectionTimeout).TotalMilliseconds);
         json.WriteNumber("requestTimeoutMs"u8, (long)usualTimeout.TotalMilliseconds);
         json.WriteBoolean("noSpace"u8, status.NoSpace);
+        json.WriteBoolean("corrupt"u8, status.IsCorrupt);
         json.WriteBoolean("insecureAdmin"u8, options.InsecureAdmin);
         json.WriteBoolean("inMemory"u8, status.InMemory);
         WriteRecovery(json, status.Recovered);

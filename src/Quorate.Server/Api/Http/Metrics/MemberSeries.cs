@@ -13,6 +13,7 @@ internal static class MemberSeries
         WriteRaft(page, status.Raft);
         WriteLoops(page, node);
         WriteStore(page, status);
+        CapacitySeries.Write(page, status);
         if (figures is not null)
         {
             WriteFigures(page, figures);
@@ -85,18 +86,12 @@ internal static class MemberSeries
         page.Gauge(
             "etcd_mvcc_db_total_size_in_use_in_bytes",
             "Size of the store in use. Equals the total size: space is freed automatically.", status.StateBytes);
-        page.Gauge(
-            "etcd_server_quota_backend_bytes", "Storage quota. Puts are rejected above this size.",
-            status.QuotaBytes ?? double.PositiveInfinity);
         page.Gauge("etcd_debugging_mvcc_current_revision", "Current revision of the store.", status.Revision.Value);
         page.Gauge(
             "etcd_debugging_mvcc_compact_revision", "Revision of the last compaction.", status.CompactRevision.Value);
         page.Gauge(
             "quorate_apply_queued_bytes", "Bytes of committed entries waiting to be applied.", status.UnappliedBytes);
         page.Gauge("quorate_storage_full", "1 if the disk has no space left for the WAL, otherwise 0.", status.NoSpace);
-        page.Gauge(
-            "quorate_store_memory_limit_bytes", "Memory use of the store at which puts are rejected.",
-            status.Memory?.AlarmBytes ?? double.PositiveInfinity);
         foreach (var alarm in status.Alarms)
         {
             page.Gauge(
@@ -155,7 +150,7 @@ internal static class MemberSeries
             "Number of messages that could not be sent to a peer.", peer.DropsOut, ("To", id));
         page.Histogram(
             "etcd_network_peer_round_trip_time_seconds",
-            "Minimum recent round-trip time to a peer, sampled at each scrape.",
+            "Time until a peer echoes a probe.",
             peer.RoundTrips, ("To", id));
     }
 

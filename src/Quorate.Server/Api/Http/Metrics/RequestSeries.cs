@@ -120,6 +120,15 @@ internal static class RequestSeries
         var outcomes = new[] { (Success: "true", Times: method.Successes), (Success: "false", Times: method.Failures) };
         foreach (var (success, times) in outcomes.Where(static outcome => outcome.Times.Count > 0))
         {
+            // These calls last as long as another client holds the lock, which says nothing about the server.
+            if (method.Name is "Lock" or "Campaign")
+            {
+                page.Histogram(
+                    "quorate_lock_wait_duration_seconds", "Time spent waiting for a lock or an election.", times,
+                    ("success", success), ("type", method.Name));
+                continue;
+            }
+
             page.Histogram("grpc_server_handling_seconds", "Latency of RPCs, from start to completion.", times, labels);
             if (method.Type == MethodType.Unary)
             {

@@ -1,0 +1,106 @@
+using Quorate.Cli.Common;
+using Quorate.Cli.Ctl.Printing;
+using Quorate.Client.Admin;
+
+namespace Quorate.Cli.Ctl.Cluster;
+
+/// <summary>The result of <c>status --check</c>. Its thresholds are those of the alert rules in deploy.</summary>
+internal sealed class HealthReport
+{
+    private const double NearlyFull = 0.8;
+    private const long AmpleDiskBytes = 5L << 30;
+    private static readonly TimeSpan CertificateNotice = TimeSpan.FromDays(7);
+
+    private readonly string _health;
+    private readonly string[] _problems;
+
+    public HealthReport(ClusterSurvey survey, DateTimeOffset now)
+    {
+        string[] outages = [.. FindOutages(survey)];
+        _problems =
+        [
+            .. outages,
+            .. from quorum in survey.Quorums where quorum is { HasQuorum: true, Down: not [] } select quorum.Verdict,
+            .. survey.ListFaults.Select(fault => fault.Message),
+            .. from node in survey.Nodes
+               from problem in node.HasFailed ? [node.Fault!.Message] : FindProblems(node.Status, now)
+               select $"{(node.Name is "" ? node.Endpoint : node.Name)}: {problem}",
+        ];
+        (_health, ExitCode) = outages is not [] ? ("unwritable", ExitCodes.NoQuorum)
+            : _problems is not [] ? ("degraded", ExitCodes.Error)
+            : ("healthy", ExitCodes.Ok);
+    }
+
+    public int ExitCode { get; }
+
+    public void Print(ClientCall call) => call.Context.Out.WriteLine(call.WantsJson
+        ? EtcdJson.Object(json =>
+        {
+            json.WriteString("health", _health);
+            EtcdJson.WriteTexts(json, "problems", _problems);
+        })
+        : string.Join(call.Context.Out.NewLine, _problems.Select(TerminalText.Escape).Prepend(_health)));
+
+    private static IEnumerable<string> FindOutages(ClusterSurvey survey)
+    {
+        NodeStatus[] following =
+        [
+            .. survey.Nodes.Select(node => node.Status).OfType<NodeStatus>()
+                .Where(status => status is { IsRemoved: false, Leader.Name: [_, ..] }),
+        ];
+        foreach (var quorum in survey.Quorums.Where(quorum => !quorum.HasQuorum))
+        {
+            yield return quorum.Verdict;
+        }
+
+        if (survey.Quorums is [] && following is [])
+        {
+            yield return "No endpoint reports a leader.";
+        }
+
+        // A member that has stopped applying entries may still show an alarm that has been cleared.
+        if (following.MaxBy(status => status.Applied)?.Alarms.Contains("NOSPACE") == true)
+        {
+            yield return "NOSPACE alarm: puts are rejected. See docs/troubleshooting.md#puts-are-rejected.";
+        }
+
+        if ((following is not [] && following.All(IsStopped)) || survey.Quorums.Any(LacksWorkingVoters))
+        {
+            yield return "Too many members have a full disk or corrupt data.";
+        }
+
+        bool LacksWorkingVoters(QuorumReport quorum) => quorum.Up >= quorum.Needed && quorum.Up - quorum.Needed
+            < survey.Nodes.Count(node => node.Quorum == quorum && !node.Member!.IsLearner && IsStopped(node.Status));
+
+        static bool IsStopped(NodeStatus? status) =>
+            status is { Leader.Name: [_, ..] } and ({ NoSpace: true } or { Corrupt: true });
+    }
+
+    private static IEnumerable<string> FindProblems(NodeStatus? status, DateTimeOffset now)
+    {
+        if (status is null)
+        {
+            return [];
+        }
+
+        var (quota, memory) = (
+            (double)status.StateBytes / status.QuotaBytes,
+            (double?)status.StoreMemoryBytes / status.StoreMemoryLimitBytes);
+        var headroom = status.DiskHeadroomBytes ?? long.MaxValue;
+        (bool Applies, string Text)[] checks =
+        [
+            (status.Trouble is [_, ..], status.Trouble ?? ""),
+            (status.Alarms.Contains("CORRUPT"), "the CORRUPT alarm is raised; run `quorate alarm list`"),
+            (status.Damaged is not null, "damaged files were found since startup; check the disk"),
+            (status.NoSpace, "the disk is full"),
+            (status.Backup?.IsFailing == true, "backups are failing or overdue; run `quorate status` for the cause"),
+            (quota > NearlyFull, $"the store uses {quota * 100:F0}% of its quota"),
+            (memory > NearlyFull, $"the store uses {memory * 100:F0}% of the memory at which puts are rejected"),
+            (headroom < AmpleDiskBytes && headroom < (1 - NearlyFull) * status.DiskSizeBytes,
+                $"the disk has {headroom >> 20} MiB left above its reserve"),
+            .. status.Certificates.Select(file =>
+                (file.NotAfter - now < CertificateNotice, $"--{file.Flag} is valid only until {file.NotAfter:u}")),
+        ];
+        return from check in checks where check.Applies select check.Text;
+    }
+}

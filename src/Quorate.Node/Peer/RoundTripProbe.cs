@@ -1,0 +1,28 @@
+using Quorate.Raft;
+
+namespace Quorate.Node;
+
+/// <summary>
+/// A KeepAlive frame with a timestamp that the peer echoes. Unlike TCP's own estimate, this round trip includes
+/// proxies, send queues and pauses of the peer's process. A release without probes ignores the fields.
+/// </summary>
+internal readonly record struct RoundTripProbe(bool IsEcho, long Timestamp)
+{
+    /// <summary>Returns false for a plain KeepAlive frame.</summary>
+    public static bool TryRead(ReadOnlySpan<byte> body, out RoundTripProbe probe)
+    {
+        var reader = new PeerReader(body[PeerFrame.BodyHeadBytes..]);
+        probe = new RoundTripProbe(reader.Bool(), unchecked((long)reader.U64()));
+        return reader.IsWhole;
+    }
+
+    public ReadOnlySpan<byte> ToFrame()
+    {
+        var buffer = new PeerBuffer();
+        var start = PeerFrame.Begin(buffer, PeerFrameKind.KeepAlive);
+        buffer.Bool(IsEcho);
+        buffer.U64(unchecked((ulong)Timestamp));
+        Invariant.Holds(PeerFrame.End(buffer, start), "a probe fits into a frame");
+        return buffer.Written;
+    }
+}

@@ -1,0 +1,196 @@
+using System.Net;
+using System.Net.Http.Json;
+using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
+using Quorate.Cli.Tests.Fakes;
+using Quorate.Eng;
+
+namespace Quorate.Cli.Tests.Processes;
+
+/// <summary>The alert rules, the dashboard's queries and <c>status --check</c> against real nodes.</summary>
+[Trait("Tier", "System")]
+public sealed class AlertProcessTests : IDisposable
+{
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(3);
+
+    private readonly string _folder = Directory.CreateTempSubdirectory("quorate-alerts-").FullName;
+    private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false });
+
+    public void Dispose()
+    {
+        _http.Dispose();
+        Directory.Delete(_folder, recursive: true);
+    }
+
+    [FactNeeding("promtool")]
+    public async Task Every_alert_has_a_passing_test_and_a_troubleshooting_entry()
+    {
+        var headings = File.ReadAllLines(Path.Combine(Checkout.Root, "docs/troubleshooting.md"))
+            .Where(line => line.StartsWith("## ")).Select(line => line[3..].ToLowerInvariant().Replace(' ', '-'));
+
+        using var tool = new ChildProcess(
+            ["promtool", "test", "rules", Path.Combine(PrometheusProcess.Deployed, "alerts.test.yaml")]);
+
+        Assert.True(await tool.AwaitExitAsync() == 0, tool.Output);
+        Assert.All(Read("alerts.yaml").Split("- alert: ")[1..], rule =>
+        {
+            Assert.Contains($"alertname=\"{rule.Split('\n')[0]}\"", Read("alerts.test.yaml"));
+            Assert.Contains(Regex.Match(rule, "runbook_url: docs/troubleshooting.md#(.+)").Groups[1].Value, headings);
+        });
+    }
+
+    [FactNeeding(Needs.Unix, "prometheus")]
+    public async Task Busy_cluster_raises_no_alert_and_fills_the_dashboard()
+    {
+        await using var cluster = new Eng.Cluster(_folder, FreePorts.TakeRow(30), nodes: 3, Build.UnderTest);
+        foreach (var node in cluster.Nodes)
+        {
+            cluster.Flags = ["--election-timeout=3000", $"--backup-dir={node.Data}-backups", "--backup-interval=1h"];
+            cluster.Start(node);
+        }
+
+        await cluster.WaitForHealthAsync(Patience);
+        using var prometheus = new PrometheusProcess(_folder, cluster.Urls);
+        var writers = new Writers(cluster, connections: 4, "load/");
+        writers.Start();
+
+        // The second call waits until the first lease expires.
+        foreach (var lease in (int[])[1, 2])
+        {
+            await PostAsync("lease/grant", $$"""{"ID":{{lease}},"TTL":{{(lease == 1 ? 8 : 600)}} }""");
+            await PostAsync("lock/lock", $$"""{"name":"bA==","lease":{{lease}} }""");
+        }
+
+        await prometheus.WaitForAsync("count(count_over_time(quorate_build_info[5m]) > 15) == 3");
+        await writers.WaitForMoreAsync(500);
+        await writers.StopAsync();
+
+        // Pending alerts count too, except those that a loaded test machine causes for a moment.
+        const string Brief = "Quorate(Slow.*|.*Down|PeerDisconnected|DiskFillingUp|BackupFailing)";
+        Assert.Empty(await prometheus.QueryAsync("""count_over_time(ALERTS{alertstate="firing"}[5m])"""));
+        Assert.Empty(await prometheus.QueryAsync($$"""count_over_time(ALERTS{alertname!~"{{Brief}}"}[5m])"""));
+        await prometheus.WaitForAsync("""absent(ALERTS{alertname!~"Quorate(Slow.*|DiskFillingUp)"})""");
+        Assert.Empty(await prometheus.QueryAsync("""grpc_server_handling_seconds_count{grpc_method="Lock"}"""));
+        Assert.Equal(new TestRun(0, "healthy\n", ""), await CheckAsync(cluster.Urls));
+        foreach (var query in DashboardQueries().Concat(MetricsOfRules()))
+        {
+            await prometheus.WaitForAsync(query);
+        }
+
+        async Task PostAsync(string path, string json) =>
+            (await _http.PostAsync($"{cluster.Nodes[0].Url}/v3/{path}", new StringContent(json)))
+                .EnsureSuccessStatusCode();
+    }
+
+    [FactNeeding(Needs.Namespaces, "prometheus")]
+    public async Task Alerts_fire_before_puts_stop_for_quota_memory_and_disk()
+    {
+        string[] at = [FreePorts.TakeAddress(), FreePorts.TakeAddress(), FreePorts.TakeAddress()];
+        using var quota = new ChildProcess(Serve(0, "--quota-backend-bytes=4000000"));
+        using var memory = new ChildProcess(Serve(1), [("DOTNET_GCTotalPhysicalMemory", $"{256 << 20:x}")]);
+        using var disk = new ChildProcess(
+        [
+            "unshare", .. Needs.UnshareFlags!.Except(["--net"]), "sh", "-c",
+            "mkdir \"$0\" && mount -t tmpfs -o size=320m none \"$0\" && exec \"$@\"", $"{_folder}/2",
+            .. Serve(2, "--quota-backend-bytes=-1"),
+        ]);
+        using var prometheus = new PrometheusProcess(_folder, string.Join(',', at));
+
+        await Task.WhenAll(
+            FillAsync(prometheus, at[0], "Quota", keyBytes: 10, valueBytes: 10),
+            FillAsync(prometheus, at[1], "Memory", keyBytes: 1000, valueBytes: 0),
+            FillAsync(prometheus, at[2], "Disk", keyBytes: 10, valueBytes: 4000));
+
+        string[] Serve(int i, params string[] flags) =>
+        [
+            .. Build.UnderTest.Command, $"--data-dir={_folder}/{i}/data", $"--listen-client-urls=http://{at[i]}",
+            $"--listen-peer-urls=http://{FreePorts.TakeAddress()}", .. flags,
+        ];
+    }
+
+    [FactNeeding(Needs.Unix)]
+    public async Task Follower_sees_its_peers_without_their_client_urls_and_measures_their_pauses()
+    {
+        await using var cluster = new Eng.Cluster(_folder, FreePorts.TakeRow(30), nodes: 3, Build.UnderTest);
+
+        // As with the loopback URLs of other hosts, nothing responds there.
+        cluster.Nodes.ToList().ForEach(node => node.AdvertisedUrl = $"http://{FreePorts.TakeAddress()}");
+        cluster.Flags = ["--election-timeout=3000"];
+        var followers = cluster.Nodes.Except([await cluster.StartAllAsync()]).ToArray();
+        var (url, other) = (followers[0].Url, followers[1]);
+        await Eng.Cluster.WaitAsync("health", Patience, async () => (await CheckAsync(url)).ExitCode == 0);
+
+        // The kernel of a paused process still acknowledges packets at once.
+        await Eng.Cluster.WaitAsync("slow round trip", Patience, async () =>
+        {
+            other.Pause();
+            await Task.Delay(TimeSpan.FromSeconds(1));
+            other.Continue();
+            await cluster.WaitForHealthAsync(Patience);
+            var page = await _http.GetStringAsync($"{url}/metrics");
+            return CountRoundTrips(page, @"\+Inf") > CountRoundTrips(page, "0.256");
+        });
+
+        await other.KillAsync();
+        await Eng.Cluster.WaitAsync("degraded state", Patience, async () =>
+            await CheckAsync(url) is { ExitCode: 1 } run && run.Out.Contains($"\n{other.Name}: "));
+
+        static int CountRoundTrips(string page, string bound) =>
+            Regex.Matches(page, $"round_trip_time_seconds_bucket.*le=\"{bound}\"}} (.+)")
+                .Sum(match => int.Parse(match.Groups[1].Value));
+    }
+
+    private static string Read(string name) => File.ReadAllText(Path.Combine(PrometheusProcess.Deployed, name));
+
+    private static Task<TestRun> CheckAsync(string endpoints) =>
+        TestRun.OfAsync(["status", "--check", "--endpoints", endpoints, "--timeout", "1m", "--wait", "1m"]);
+
+    private static IEnumerable<string> DashboardQueries() =>
+        from panel in JsonNode.Parse(Read("dashboard.json"))!["panels"]!.AsArray()
+        from target in panel!["targets"]!.AsArray()
+        select $"{target!["expr"]}".Replace("$job", "kv").Replace("$__rate_interval", "5m").Replace(" > 0", "");
+
+    // A rule with a misspelled metric is silent too. This cluster has no alarm and no certificate.
+    private static IEnumerable<string> MetricsOfRules() =>
+        Regex.Matches(Read("alerts.yaml"), @"\b(etcd|quorate|grpc_server)_\w+").Select(match => match.Value)
+            .Except(["etcd_debugging_server_alarms", "quorate_tls_certificate_expiry_timestamp_seconds"]);
+
+    // Writes a few percent of the limit per scrape until the alert fires, and then until puts are rejected.
+    private async Task FillAsync(PrometheusProcess prometheus, string node, string limit, int keyBytes, int valueBytes)
+    {
+        var (instance, puts) = ($"instance=\"{node}\"", 0);
+        var alert = $$"""ALERTS{alertname="Quorate{{limit}}NearlyFull", alertstate="firing", {{instance}} }""";
+        await prometheus.WaitForAsync($"etcd_server_has_leader{{{instance}}} == 1");
+        Assert.Equal("healthy\n", (await CheckAsync(node)).Out);
+        while (await prometheus.QueryAsync(alert) is [])
+        {
+            for (var i = 0; i < 10; i++)
+            {
+                Assert.True(await TryPutAsync(), $"{limit}: puts stopped before the alert fired");
+            }
+
+            await prometheus.WaitForAsync($"etcd_debugging_mvcc_current_revision{{{instance}}} > {puts}");
+        }
+
+        Assert.True(puts > 50 && await TryPutAsync(), $"{limit}: the alert fired after {puts} puts");
+
+        // A checkpoint may free enough to clear the alarm again, so keep writing.
+        await Eng.Cluster.WaitAsync($"{limit} alarm", Patience, async () => !await TryPutAsync()
+            && await CheckAsync(node) is { ExitCode: 6 } run && run.Out.Contains(limit.ToLowerInvariant())
+            && await prometheus.QueryAsync(
+                $$"""
+                ALERTS{alertname="QuoratePutsRejected", {{instance}} } and on (instance)
+                etcd_mvcc_db_total_size_in_bytes / etcd_server_quota_backend_bytes >= 0.89
+                """) is not []);
+
+        async Task<bool> TryPutAsync()
+        {
+            Assert.InRange(puts, 0, 2000);
+            var pairs = Enumerable.Range(100 * puts, 100)
+                .ToDictionary(i => $"{i}".PadRight(keyBytes, 'k'), _ => new string('v', valueBytes));
+            using var response = await _http.PostAsJsonAsync($"http://{node}/key?timeout=1m", pairs);
+            puts += response.StatusCode == HttpStatusCode.OK ? 1 : 0;
+            return response.StatusCode == HttpStatusCode.OK;
+        }
+    }
+}
