@@ -63,10 +63,26 @@ public sealed partial class DocumentsTests
     {
         Finding.AssertNone(
             from file in Repository.FilesUnder(".cs", "src", "tests", "bench", "eng")
+                .Concat(Repository.FilesUnder(".js", "src")).Concat(Repository.FilesUnder(".html", "src"))
+                .Concat(Repository.FilesUnder("", "deploy"))
             from line in Repository.Lines(file).Index()
             from Match named in DocumentPath().Matches(line.Item)
-            where !ExistsAsPattern(named.Value)
+            let parts = named.Value.Split('#')
+            where !ExistsAsPattern(parts[0]) || (parts.Length == 2 && !Anchors(parts[0]).Contains(parts[1]))
             select new Finding(file, line.Index + 1, $"names {named.Value}, which does not exist"));
+    }
+
+    [Fact]
+    public void The_index_links_to_every_page_of_the_manual()
+    {
+        const string index = "docs/README.md";
+        var linked = Link().Matches(Repository.Read(index))
+            .Select(link => Resolve(index, link.Groups["target"].Value.Split('#')[0])).Append(index);
+
+        Finding.AssertNone(
+            from file in Documents.Except(linked)
+            where Regex.IsMatch(file, "^docs/(operations/)?[^/]+$")
+            select new Finding(file, 1, $"is not in {index}"));
     }
 
     // The thesis and the paper of Raft number their sections differently.
@@ -145,7 +161,7 @@ public sealed partial class DocumentsTests
     [GeneratedRegex(@"\]\((?<target>[^)\s]+)\)")]
     private static partial Regex Link();
 
-    [GeneratedRegex(@"\bdocs/[\w/*-]+\.md\b")]
+    [GeneratedRegex(@"\bdocs/[\w/*-]+\.md\b(#[\w-]+)?")]
     private static partial Regex DocumentPath();
 
     [GeneratedRegex(@"\bsections? \d", RegexOptions.IgnoreCase)]
