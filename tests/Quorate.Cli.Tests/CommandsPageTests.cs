@@ -98,7 +98,12 @@ public sealed class CommandsPageTests
     private static string[] Row(string usage, object? fallback, string? help)
     {
         const string described = @" \[default: (.*?)\]";
-        var value = fallback is bool on ? (on ? "true" : "") : Convert.ToString(fallback, CultureInfo.InvariantCulture);
+        var value = fallback switch
+        {
+            bool on => on ? "true" : "",
+            string[] list => string.Join(',', list),
+            _ => Convert.ToString(fallback, CultureInfo.InvariantCulture),
+        };
         return
         [
             usage,
