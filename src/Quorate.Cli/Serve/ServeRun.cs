@@ -34,7 +34,7 @@ internal sealed class ServeRun(ServeSettings start, bool verbose, TextWriter err
     {
         InlineSockets.Prefer();
         using var loggers = LoggerFactory.Create(
-            builder => builder.AddQuorateConsole(_settings.LogLevel, _settings.LogFormat, ShowsStacks));
+            builder => builder.AddQuorateConsole(_settings, ShowsStacks));
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         using var signals = new StopSignals(stop.Cancel);
         var parentGone = parentPid is { } pid

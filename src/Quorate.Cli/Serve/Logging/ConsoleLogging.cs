@@ -5,12 +5,12 @@ using Quorate.Cli.Serve.Settings;
 
 namespace Quorate.Cli.Serve.Logging;
 
-/// <summary>Sends the log to standard error, so that standard output stays free.</summary>
+/// <summary>Sends the log to standard error by default, so that standard output stays free.</summary>
 internal static class ConsoleLogging
 {
-    public static void AddQuorateConsole(
-        this ILoggingBuilder builder, LogLevel level, LogFormat format, bool withStacks)
+    public static void AddQuorateConsole(this ILoggingBuilder builder, ServeSettings settings, bool withStacks)
     {
+        var level = settings.LogLevel;
         builder.ClearProviders();
         builder.SetMinimumLevel(level);
 
@@ -21,8 +21,8 @@ internal static class ConsoleLogging
         builder.Services.AddSingleton(TimeProvider.System);
         builder.AddConsole(console =>
         {
-            console.LogToStandardErrorThreshold = LogLevel.Trace;
-            console.FormatterName = format == LogFormat.Json
+            console.LogToStandardErrorThreshold = settings.LogsToStdout ? LogLevel.Error : LogLevel.Trace;
+            console.FormatterName = settings.LogFormat == LogFormat.Json
                 ? JsonLineFormatter.FormatterName
                 : LineFormatter.FormatterName;
         });

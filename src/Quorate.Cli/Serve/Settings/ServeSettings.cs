@@ -49,6 +49,8 @@ internal sealed record ServeSettings
 
     public required LogFormat LogFormat { get; init; }
 
+    public required bool LogsToStdout { get; init; }
+
     /// <summary>Informational messages about the settings, for the log.</summary>
     public required IReadOnlyList<string> Notes { get; init; }
 

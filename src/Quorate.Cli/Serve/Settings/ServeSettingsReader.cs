@@ -45,6 +45,7 @@ internal sealed class ServeSettingsReader(
             Traces = _values.IsTracing ? ReadTraces(_values.TraceCollector) : null,
             LogLevel = ReadLogLevel(),
             LogFormat = _values.LogFormat == "json" ? LogFormat.Json : LogFormat.Simple,
+            LogsToStdout = _values.LogsToStdout,
             Notes = [.. draft.Notes, .. _values.Notes],
         };
     }

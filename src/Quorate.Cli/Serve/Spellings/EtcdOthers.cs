@@ -14,7 +14,8 @@ internal static class EtcdOthers
         "The WAL is stored in the data directory, so that directory needs the fast disk and the space for it.";
 
     private const string LogWarning =
-        "Quorate logs only to standard error. Use the service manager or the shell to redirect and rotate the log.";
+        "Quorate logs only to standard error, unless --log-stdout is set. "
+        + "Use the service manager or the shell to redirect and rotate the log.";
 
     private static readonly ForeignDemand Discovery = new(
         "a discovery service, which Quorate does not support",

@@ -240,6 +240,8 @@ internal static class SettingTable
             (o, v) => o.IsDebug = v, o => o.IsDebug) with { Aliases = ["debug"] },
         HostRow("log-format", key: null, OneOf("simple", "json", "console") with { Placeholder = "simple|json" },
             "Format of log lines.", (o, v) => o.LogFormat = v, o => o.LogFormat),
+        HostRow("log-stdout", key: null, Switch, "Log to standard output. Errors still go to standard error.",
+            (o, v) => o.LogsToStdout = v, o => o.LogsToStdout),
         Row("warning-unary-request-duration", "SlowRequest", Duration.ZeroIsDefault().InConfiguration(Duration.Parse),
             "Log requests that take longer.", (o, v) => o.SlowRequest = v, o => o.SlowRequest).OrExperimental(),
         Row("warning-apply-duration", key: null, Duration.ZeroIsDefault(), "Log applies that take longer.",

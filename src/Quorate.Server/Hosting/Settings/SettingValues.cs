@@ -46,6 +46,8 @@ internal sealed class SettingValues(EmbeddedNodeOptions node)
 
     public string LogFormat { get; set; } = "simple";
 
+    public bool LogsToStdout { get; set; }
+
     public bool IsDebug { get; set; }
 
     public bool IsTracing { get; set; }
