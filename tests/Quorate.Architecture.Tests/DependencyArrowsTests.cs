@@ -17,6 +17,8 @@ public sealed class DependencyArrowsTests
         ("Quorate.Client", ["Quorate.Protocol"]),
         ("Quorate.Extensions", ["Quorate.Client"]),
         ("Quorate.DistributedLock", ["Quorate.Client"]),
+        ("Quorate.Orleans", ["Quorate.Client"]),
+        ("Quorate.Aspire.Hosting", ["Quorate.Cli"]),
         ("Quorate.Testing", ["Quorate.Server"]),
         ("Quorate.Cli", ["Quorate.Server", "Quorate.Client"]),
     ];

@@ -104,7 +104,8 @@ public sealed class SourceRulesTests
 
                 // By convention, extension methods are in the namespace of the framework type that they extend.
                 && !(file.EndsWith("Extensions.cs", StringComparison.Ordinal)
-                    && Regex.IsMatch(line, @"^namespace Microsoft\.(Extensions|AspNetCore)\.\w+;$"))
+                    && Regex.IsMatch(
+                        line, @"^namespace (Microsoft\.(Extensions|AspNetCore)\.\w+|(Aspire|Orleans)\.Hosting);$"))
             select new Finding(file, 1, $"'{line}' is not of {project}"));
     }
 

@@ -1,0 +1,27 @@
+using Microsoft.Extensions.Options;
+using Orleans.Configuration;
+
+namespace Quorate.Orleans;
+
+/// <summary>Lets a silo stop while Quorate has no quorum, as the last silo with an embedded node must.</summary>
+/// <remarks>
+/// Orleans retries each status update of a stopping silo for <c>MaxJoinAttemptTime</c>, which is minutes, regardless of
+/// the host's shutdown timeout. Giving up is safe: to other silos it looks like a crash.
+/// </remarks>
+internal sealed class ShutdownRetryLimit(IOptions<ClusterMembershipOptions> options)
+    : ILifecycleParticipant<ISiloLifecycle>, ILifecycleObserver
+{
+    private static readonly TimeSpan Limit = TimeSpan.FromSeconds(3);
+
+    // The last stage stops first.
+    public void Participate(ISiloLifecycle lifecycle) =>
+        lifecycle.Subscribe(nameof(ShutdownRetryLimit), ServiceLifecycleStage.Last, this);
+
+    public Task OnStart(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    public Task OnStop(CancellationToken cancellationToken)
+    {
+        options.Value.MaxJoinAttemptTime = Limit;
+        return Task.CompletedTask;
+    }
+}

@@ -1,0 +1,93 @@
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Options;
+using Orleans.Providers;
+using Orleans.Storage;
+using Quorate.Client;
+using Quorate.Orleans;
+
+[assembly: RegisterProvider("Quorate", "Clustering", "Silo", typeof(ProviderConfiguration.Clustering))]
+[assembly: RegisterProvider("Quorate", "Clustering", "Client", typeof(ProviderConfiguration.Clustering))]
+[assembly: RegisterProvider("Quorate", "GrainStorage", "Silo", typeof(ProviderConfiguration.GrainStorage))]
+[assembly: RegisterProvider("Quorate", "Reminders", "Silo", typeof(ProviderConfiguration.Reminders))]
+
+namespace Quorate.Orleans;
+
+/// <summary>Adds the providers whose configuration section has the <c>ProviderType</c> Quorate.</summary>
+internal static class ProviderConfiguration
+{
+    private static readonly string[] Keys =
+        ["ProviderType", "ServiceKey", "ConnectionName", "ConnectionString", "Prefix", "SerializerKey"];
+
+    private static OptionsBuilder<T> Read<T>(
+        this OptionsBuilder<T> builder, IConfigurationSection section, IConfiguration root)
+        where T : QuorateProviderOptions
+    {
+        // A misspelled key would silently select another cluster or prefix.
+        if (section.GetChildren().ExceptBy(Keys, static child => child.Key, StringComparer.OrdinalIgnoreCase)
+            .FirstOrDefault() is { } unknown)
+        {
+            throw new OrleansConfigurationException(
+                $"Unknown setting {unknown.Path}. Valid settings are {string.Join(", ", Keys)}.");
+        }
+
+        var ownClientKey = AddClient(builder.Services, section, root);
+        var serviceKey = section.Find("ServiceKey");
+        return builder.Configure<IServiceProvider>((options, services) =>
+        {
+            var isRegistered = serviceKey is not null
+                && services.GetKeyedService<IQuorateClient>(serviceKey) is not null;
+            options.ClientKey = isRegistered ? serviceKey : ownClientKey ?? serviceKey;
+            options.Prefix = section["Prefix"] ?? options.Prefix;
+        });
+    }
+
+    // Registers a client if the section leads to a connection string, and returns its key. Aspire sets ServiceKey and
+    // a connection string of the same name.
+    private static string? AddClient(IServiceCollection services, IConfigurationSection section, IConfiguration root)
+    {
+        var name = section.Find("ConnectionName");
+        var path = section.Find("ConnectionString") is null
+            ? $"ConnectionStrings:{name ?? section["ServiceKey"]}"
+            : $"{section.Path}:ConnectionString";
+        if (root.Find(path) is not { } connectionString)
+        {
+            return name is null ? null : throw new OrleansConfigurationException(
+                $"{section.Path}:ConnectionName is '{name}', but {path} is not set.");
+        }
+
+        services.AddKeyedQuorateClient(path, connectionString);
+        return path;
+    }
+
+    private static string? Find(this IConfiguration configuration, string key) =>
+        configuration[key] is { Length: > 0 } value ? value : null;
+
+    internal sealed class Clustering : IProviderBuilder<ISiloBuilder>, IProviderBuilder<IClientBuilder>
+    {
+        public void Configure(ISiloBuilder builder, string? name, IConfigurationSection section) =>
+            ProviderServices.AddMembership(builder.Services).Read(section, builder.Configuration);
+
+        public void Configure(IClientBuilder builder, string? name, IConfigurationSection section) =>
+            ProviderServices.AddGateways(builder.Services).Read(section, builder.Configuration);
+    }
+
+    internal sealed class GrainStorage : IProviderBuilder<ISiloBuilder>
+    {
+        public void Configure(ISiloBuilder builder, string? name, IConfigurationSection section)
+        {
+            var storage = ProviderServices.AddStorage(builder.Services, name!).Read(section, builder.Configuration);
+            if (section.Find("SerializerKey") is { } key)
+            {
+                storage.Configure<IServiceProvider>((options, services) =>
+                    options.GrainStorageSerializer = services.GetRequiredKeyedService<IGrainStorageSerializer>(key));
+            }
+        }
+    }
+
+    internal sealed class Reminders : IProviderBuilder<ISiloBuilder>
+    {
+        public void Configure(ISiloBuilder builder, string? name, IConfigurationSection section) =>
+            ProviderServices.AddReminders(builder.Services).Read(section, builder.Configuration);
+    }
+}

@@ -1,0 +1,54 @@
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Options;
+using Orleans.Configuration;
+using Orleans.Messaging;
+using Orleans.Runtime.Hosting;
+using Orleans.Serialization.Serializers;
+using Orleans.Storage;
+
+namespace Quorate.Orleans;
+
+/// <summary>Registers each provider and returns its options, which code or configuration then fills in.</summary>
+internal static class ProviderServices
+{
+    private const string Clustering = "Clustering";
+    private const string Reminders = "Reminders";
+
+    public static OptionsBuilder<QuorateProviderOptions> AddMembership(IServiceCollection services) => services
+        .AddSingleton<IMembershipTable>(CreateMembershipTable)
+        .AddSingleton<ILifecycleParticipant<ISiloLifecycle>, ShutdownRetryLimit>()
+        .AddOptions<QuorateProviderOptions>(Clustering);
+
+    public static OptionsBuilder<QuorateProviderOptions> AddGateways(IServiceCollection services) => services
+        .AddSingleton(CreateMembershipTable)
+        .AddSingleton<IGatewayListProvider, QuorateGatewayListProvider>()
+        .AddOptions<QuorateProviderOptions>(Clustering);
+
+    public static OptionsBuilder<QuorateProviderOptions> AddReminders(IServiceCollection services)
+    {
+        services.AddReminders();
+        return services
+            .AddSingleton<IReminderTable>(static provider => new QuorateReminderTable(CreateStore(provider, Reminders)))
+            .AddOptions<QuorateProviderOptions>(Reminders);
+    }
+
+    public static OptionsBuilder<QuorateGrainStorageOptions> AddStorage(IServiceCollection services, string name) =>
+        services.AddGrainStorage(name, CreateStorage).AddOptions<QuorateGrainStorageOptions>(name);
+
+    private static QuorateMembershipTable CreateMembershipTable(IServiceProvider services) =>
+        new(CreateStore(services, Clustering), services.GetRequiredService<IOptions<ClusterOptions>>().Value.ClusterId);
+
+    private static QuorateGrainStorage CreateStorage(IServiceProvider services, string name)
+    {
+        var options = services.GetOptionsByName<QuorateGrainStorageOptions>(name);
+        var serializer = options.GrainStorageSerializer
+            ?? services.GetKeyedService<IGrainStorageSerializer>(name)
+            ?? services.GetRequiredService<IGrainStorageSerializer>();
+        return new(
+            name, ProviderStore.Create(services, options), serializer,
+            services.GetRequiredService<IActivatorProvider>());
+    }
+
+    private static ProviderStore CreateStore(IServiceProvider services, string optionsName) =>
+        ProviderStore.Create(services, services.GetOptionsByName<QuorateProviderOptions>(optionsName));
+}

@@ -1,0 +1,105 @@
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
+using Orleans.Configuration;
+using Quorate.Client;
+using Quorate.Extensions;
+
+namespace Quorate.Orleans;
+
+/// <summary>A provider's access to the keys of one Orleans service.</summary>
+/// <remarks>
+/// A write with an unknown outcome fails and is not resent here. If a second copy were acknowledged, the first could
+/// still arrive after a later delete and recreate the key. Only the client can resend safely, with a write ID.
+/// </remarks>
+internal sealed class ProviderStore(IKvClient kv, string prefix, TimeSpan startupTimeout, ILogger logger)
+{
+    private static readonly TimeSpan StartupRetryDelay = TimeSpan.FromMilliseconds(500);
+
+    private static readonly JsonSerializerOptions Json = new(JsonSerializerDefaults.Web)
+    {
+        Converters = { new JsonStringEnumConverter() },
+        RespectNullableAnnotations = true,
+        RespectRequiredConstructorParameters = true,
+    };
+
+    /// <summary>The prefix of the service's keys. It ends with a slash.</summary>
+    public string Prefix => prefix;
+
+    public static ProviderStore Create(IServiceProvider services, QuorateProviderOptions options) => new(
+        services.GetQuorateClient(options.ClientKey).Kv,
+        options.Prefix
+            + $"{KeySegment.Escape(services.GetRequiredService<IOptions<ClusterOptions>>().Value.ServiceId)}/",
+        services.GetRequiredService<IOptions<ClusterMembershipOptions>>().Value.MaxJoinAttemptTime,
+        services.GetRequiredService<ILoggerFactory>().CreateLogger("Quorate.Orleans"));
+
+    public static Op PutJson<T>(string key, T value) =>
+        new Op.Put(key, JsonSerializer.SerializeToUtf8Bytes(value, Json));
+
+    public static T ReadJson<T>(KeyValue stored)
+    {
+        try
+        {
+            return JsonSerializer.Deserialize<T>(stored.Value.Span, Json) ?? throw new JsonException("It is null.");
+        }
+        catch (JsonException error)
+        {
+            throw new OrleansException($"The Quorate key '{stored.Key}' has an invalid value. {error.Message}");
+        }
+    }
+
+    /// <summary>Waits for a quorum, which embedded nodes have only after other silos have started.</summary>
+    public Task WaitUntilAvailableAsync(CancellationToken cancellationToken) =>
+        TranslateErrorsAsync(ProbeAsync(cancellationToken));
+
+    public Task<GetAnswer> GetAsync(KeyRange keys, CancellationToken cancellationToken) =>
+        GetAsync(keys, options: null, cancellationToken);
+
+    public Task<GetAnswer> GetAsync(KeyRange keys, GetOptions? options, CancellationToken cancellationToken) =>
+        TranslateErrorsAsync(kv.GetAsync(keys, options, cancellationToken));
+
+    /// <summary>Applies the writes atomically. Returns their ETag, or null if a condition did not hold.</summary>
+    public async Task<string?> TryWriteAsync(Compare[] conditions, Op[] writes, CancellationToken cancellationToken)
+    {
+        var txn = new Txn { If = conditions, Then = writes };
+        var response = await TranslateErrorsAsync(kv.TxnAsync(txn, cancellationToken)).ConfigureAwait(false);
+        return response.Succeeded ? ETag.Of(response.Header.Revision) : null;
+    }
+
+    public Task DeletePrefixAsync(string keyPrefix, CancellationToken cancellationToken) =>
+        TranslateErrorsAsync(kv.DeleteAsync(KeyRange.Prefix(keyPrefix), options: null, cancellationToken));
+
+    // Orleans sends exceptions to a grain's caller, and cannot serialize the client's, even as inner exceptions.
+    private static async Task<T> TranslateErrorsAsync<T>(Task<T> call)
+    {
+        try
+        {
+            return await call.ConfigureAwait(false);
+        }
+        catch (QuorateException error)
+        {
+            throw new OrleansException($"A Quorate request failed ({error.Reason}): {error.Message}");
+        }
+    }
+
+    private async Task<GetAnswer> ProbeAsync(CancellationToken cancellationToken)
+    {
+        var startedAt = TimeProvider.System.GetTimestamp();
+        while (true)
+        {
+            try
+            {
+                return await kv.GetAsync(prefix, options: null, cancellationToken).ConfigureAwait(false);
+            }
+            catch (QuorateException error) when (TimeProvider.System.GetElapsedTime(startedAt) < startupTimeout
+                && error.Reason is QuorateErrorReason.NoLeader or QuorateErrorReason.Unreachable
+                    or QuorateErrorReason.Timeout or QuorateErrorReason.TooManyRequests)
+            {
+                logger.WaitingForCluster(error.Message);
+                await Task.Delay(StartupRetryDelay, cancellationToken).ConfigureAwait(false);
+            }
+        }
+    }
+}

@@ -1,0 +1,11 @@
+using Orleans.Storage;
+
+namespace Quorate.Orleans;
+
+/// <summary>Options for grain storage. They are named after their storage provider.</summary>
+public sealed class QuorateGrainStorageOptions : QuorateProviderOptions
+{
+    /// <summary>Gets or sets the serializer of grain state.</summary>
+    /// <value>By default, the serializer that is keyed by the provider's name, or else the silo's.</value>
+    public IGrainStorageSerializer? GrainStorageSerializer { get; set; }
+}

@@ -1,0 +1,141 @@
+using Aspire.Hosting;
+using Aspire.Hosting.ApplicationModel;
+using Aspire.Hosting.Testing;
+using Quorate.Aspire.Hosting;
+using Quorate.Eng;
+
+namespace Quorate.Hosts.Tests;
+
+[Collection("Processes")]
+public sealed class AspireTests : IDisposable
+{
+    private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("quorate-apphost-");
+    private readonly CancellationTokenSource _limit = new(TimeSpan.FromMinutes(3));
+
+    [Fact]
+    [Trait("Tier", "System")]
+    public async Task Web_app_uses_a_cluster_that_survives_a_stopped_node_and_a_restart_on_other_ports()
+    {
+        await RunWebAppAsync(async (app, cluster, web) =>
+        {
+            (await web.PutAsync("/color?value=green", null)).EnsureSuccessStatusCode();
+            await AssertInfoLogsAreNoErrorsAsync(app, cluster.Nodes[0]);
+
+            await app.ResourceCommands.ExecuteCommandAsync(cluster.Nodes[0], KnownResourceCommands.StopCommand);
+
+            var second = $":{cluster.Nodes[1].GetEndpoint("client").Port}/";
+            var moved = await app.ResourceNotifications.WaitForResourceAsync(
+                "kv", change => change.Snapshot.Urls.Any(link => link.Url.Contains(second)), _limit.Token);
+            Assert.Contains("<title>Quorate", await web.GetStringAsync(moved.Snapshot.Urls[0].Url));
+            Assert.Equal("green", await web.GetStringAsync("/color"));
+        });
+
+        await RunWebAppAsync(async (_, _, web) => Assert.Equal("green", await web.GetStringAsync("/color")));
+    }
+
+    [Fact]
+    [Trait("Tier", "System")]
+    public async Task Single_node_uses_its_port_and_temporary_data_and_a_failed_cluster_ends_the_wait()
+    {
+        await using var builder = CreateBuilder();
+        var (port, data) = (FreePorts.Take(), "");
+        builder.AddQuorate("kv", port: port).WithTemporaryData().ConfigureNodes(node => node.WithArgs(
+            context => data = (string)context.Args[context.Args.IndexOf("--data-dir") + 1]));
+        builder.AddQuorate("broken").WithTemporaryData().WithExecutable("no/such/quorate");
+
+        await using (var app = await builder.BuildAsync())
+        {
+            await app.StartAsync(_limit.Token);
+
+            await app.ResourceNotifications.WaitForResourceHealthyAsync("kv", _limit.Token);
+            Assert.Equal($"127.0.0.1:{port}", await app.GetConnectionStringAsync("kv"));
+            Assert.True(Directory.Exists(data));
+            await Assert.ThrowsAsync<DistributedApplicationException>(
+                () => app.ResourceNotifications.WaitForResourceHealthyAsync("broken", _limit.Token));
+        }
+
+        Assert.False(Directory.Exists(data));
+    }
+
+    [Fact]
+    [Trait("Tier", "System")]
+    public async Task Data_of_another_cluster_size_fails_startup()
+    {
+        await using var builder = CreateBuilder();
+        _folder.CreateSubdirectory("n1-of-1");
+        builder.AddQuorate("kv", nodes: 3).WithDataDirectory(_folder.FullName);
+        await using var app = await builder.BuildAsync();
+
+        var error = await Assert.ThrowsAsync<DistributedApplicationException>(() => app.StartAsync(_limit.Token));
+
+        Assert.Contains("'nodes: 1'", error.Message);
+    }
+
+    [Fact]
+    public void Publishing_asks_for_a_connection_string_instead_of_adding_nodes()
+    {
+        var builder = DistributedApplication.CreateBuilder(["--operation", "publish"]);
+
+        var cluster = builder.AddQuorate("kv", nodes: 3).Resource;
+
+        Assert.Equal("{kv-connection-string.value}", cluster.ConnectionStringExpression.ValueExpression);
+        Assert.Empty(builder.Resources.OfType<ExecutableResource>());
+    }
+
+    [Theory]
+    [InlineData(2, null, "nodes")]
+    [InlineData(1, 0, "port")]
+    [InlineData(3, 65534, "port")]
+    public void Invalid_arguments_are_rejected(int nodes, int? port, string parameter) =>
+        Assert.Throws<ArgumentOutOfRangeException>(
+            parameter, () => DistributedApplication.CreateBuilder().AddQuorate("kv", nodes, port));
+
+    public void Dispose()
+    {
+        _limit.Dispose();
+        _folder.Delete(recursive: true);
+    }
+
+    private IDistributedApplicationTestingBuilder CreateBuilder()
+    {
+        var ports = FreePorts.Take(20);
+        return DistributedApplicationTestingBuilder.Create(
+            "ASPIRE_DASHBOARD_TELEMETRY_OPTOUT=true", "ASPIRE_VERSION_CHECK_DISABLED=true",
+
+            // Aspire probes a container runtime even without containers. This keeps it away from the Docker daemon.
+            "ASPIRE_CONTAINER_RUNTIME=podman",
+            $"Aspire:Store:Path={_folder.FullName}", "DcpPublisher:DashboardPath=unused",
+            $"DcpPublisher:ProxylessEndpointPortRangeStart={ports[0]}",
+            $"DcpPublisher:ProxylessEndpointPortRangeEnd={ports[^1]}");
+    }
+
+    private async Task RunWebAppAsync(Func<DistributedApplication, QuorateResource, HttpClient, Task> test)
+    {
+        await using var builder = CreateBuilder();
+        var kv = builder.AddQuorate("kv", nodes: 3).WithDataDirectory(_folder.FullName);
+        if (Environment.GetEnvironmentVariable("QUORATE") is { Length: > 0 })
+        {
+            kv.WithExecutable(Build.UnderTest.Executable);
+        }
+
+        builder.AddExecutable("web", "dotnet", _folder.FullName, Program.Path, "web")
+            .WithHttpEndpoint(env: "PORT", isProxied: false).WithHttpHealthCheck("/").WithReference(kv).WaitFor(kv);
+        await using var app = await builder.BuildAsync();
+        await app.StartAsync(_limit.Token);
+        foreach (var name in kv.Resource.Nodes.Select(node => node.Name).Append("web"))
+        {
+            await app.ResourceNotifications.WaitForResourceHealthyAsync(name, _limit.Token);
+        }
+
+        using var web = app.CreateHttpClient("web");
+        await test(app, kv.Resource, web);
+    }
+
+    private async Task AssertInfoLogsAreNoErrorsAsync(DistributedApplication app, IResource node)
+    {
+        var ready = await app.Services.GetRequiredService<ResourceLoggerService>().WatchAsync(node)
+            .SelectMany(lines => lines)
+            .FirstAsync(line => line.Content.Contains("ready to serve client requests"), _limit.Token);
+        Assert.False(ready.IsErrorMessage);
+    }
+}

@@ -1,0 +1,42 @@
+using Orleans.Storage;
+
+namespace Quorate.Hosts.Tests;
+
+public sealed class ProviderConfigurationTests(ProviderFixture node) : IClassFixture<ProviderFixture>
+{
+    private static readonly string[] Sections = ["Clustering", "Reminders", "GrainStorage:Default"];
+
+    [Theory]
+    [InlineData("ServiceKey=kv")]
+    [InlineData("ServiceKey=keyed")]
+    [InlineData("ConnectionName=kv")]
+    public async Task Configuration_alone_selects_the_providers(string setting)
+    {
+        var (prefix, grain) = ($"{Guid.NewGuid()}/", GrainId.Create("cart", "ada"));
+        var silo = Silo(setting, $"Prefix={prefix}");
+
+        await silo.GetRequiredService<IMembershipTable>().InsertRowAsync(
+            new() { SiloAddress = SiloAddress.FromParsableString("127.0.0.1:1@1") }, new(1, "0"));
+        await silo.GetRequiredService<IReminderTable>().UpsertRow(new() { GrainId = grain, ReminderName = "r" });
+        await silo.GetRequiredService<IGrainStorage>().WriteStateAsync("s", grain, new GrainState<int>(1));
+
+        Assert.Equal(4, (await node.Kv.GetAsync(KeyRange.Prefix(prefix))).Count);
+    }
+
+    [Theory]
+    [InlineData("Prefx=a/", "Unknown setting Orleans:Clustering:Prefx")]
+    [InlineData("ConnectionName=other", "ConnectionStrings:other is not set")]
+    [InlineData("ServiceKey=other", "AddKeyedQuorateClient")]
+    [InlineData("Prefix=a/", "AddQuorateClient")]
+    public void Invalid_configuration_is_explained(string setting, string expected) => Assert.Contains(
+        expected, Assert.ThrowsAny<Exception>(() => Silo(setting).GetRequiredService<IMembershipTable>()).Message);
+
+    private IServiceProvider Silo(params string[] settings) => node.Build(
+        [
+            $"ConnectionStrings:kv={node.Cluster.ConnectionString}",
+            .. from section in Sections
+               from setting in settings.Append("ProviderType=Quorate")
+               select $"Orleans:{section}:{setting}",
+        ],
+        builder => builder.UseOrleans().Services.AddKeyedSingleton<IQuorateClient>("keyed", node.Cluster.Client));
+}
