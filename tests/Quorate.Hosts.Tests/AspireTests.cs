@@ -12,7 +12,7 @@ public sealed class AspireTests : IDisposable
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("quorate-apphost-");
     private readonly CancellationTokenSource _limit = new(TimeSpan.FromMinutes(3));
 
-    [Fact]
+    [FactNeeding(Needs.Linux)]
     [Trait("Tier", "System")]
     public async Task Web_app_uses_a_cluster_that_survives_a_stopped_node_and_a_restart_on_other_ports()
     {
@@ -33,7 +33,7 @@ public sealed class AspireTests : IDisposable
         await RunWebAppAsync(async (_, _, web) => Assert.Equal("green", await web.GetStringAsync("/color")));
     }
 
-    [Fact]
+    [FactNeeding(Needs.Linux)]
     [Trait("Tier", "System")]
     public async Task Single_node_uses_its_port_and_temporary_data_and_a_failed_cluster_ends_the_wait()
     {
@@ -57,7 +57,7 @@ public sealed class AspireTests : IDisposable
         Assert.False(Directory.Exists(data));
     }
 
-    [Fact]
+    [FactNeeding(Needs.Linux)]
     [Trait("Tier", "System")]
     public async Task Data_of_another_cluster_size_fails_startup()
     {
