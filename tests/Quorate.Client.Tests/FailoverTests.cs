@@ -15,13 +15,13 @@ public sealed class FailoverTests : IAsyncLifetime
     [Fact]
     public async Task Client_finds_the_leader_and_goes_on_when_that_stops()
     {
-        await using var client = _cluster.NewClient();
-        var leader = _cluster.Leader!;
+        await using var client = _cluster.CreateClient();
+        var leader = await _cluster.WaitForLeaderAsync();
         await Eventually.HoldsAsync(async () =>
-            (await client.Kv.GetAsync("k")).Header.Endpoint == TestCluster.EndpointOf(leader));
+            (await client.Kv.GetAsync("k")).Header.Endpoint == leader.Endpoint);
         var before = await client.Kv.PutAsync("k", "before");
 
-        await _cluster.StopAsync(leader);
+        await leader.StopAsync();
 
         var read = await client.Kv.GetAsync("k");
         var after = await client.Kv.PutAsync("k", "after");
@@ -29,16 +29,16 @@ public sealed class FailoverTests : IAsyncLifetime
         Assert.True(after.Header.Revision > before.Header.Revision);
         Assert.NotEqual(before.Header.Endpoint, after.Header.Endpoint);
         await Eventually.HoldsAsync(async () =>
-            _cluster.Leader is { } next
-            && (await client.Kv.GetAsync("k")).Header.Endpoint == TestCluster.EndpointOf(next));
+            await _cluster.WaitForLeaderAsync() is var next
+            && (await client.Kv.GetAsync("k")).Header.Endpoint == next.Endpoint);
     }
 
     [Fact]
     public async Task Watch_goes_on_over_the_end_of_its_member_without_gap_or_duplicate()
     {
         const int count = 200;
-        await using var writer = _cluster.NewClient();
-        await using var reader = _cluster.NewClient();
+        await using var writer = _cluster.CreateClient();
+        await using var reader = _cluster.CreateClient();
         var watch = reader.Watch.WatchAsync("n", new WatchOptions { TellCreated = true }).GetAsyncEnumerator();
         Assert.True(await watch.MoveNextAsync());
         var first = watch.Current.Header.Endpoint;
@@ -49,7 +49,7 @@ public sealed class FailoverTests : IAsyncLifetime
         {
             if (i == count / 2)
             {
-                await _cluster.StopAsync(_cluster.Running.Single(node => TestCluster.EndpointOf(node) == first));
+                await _cluster.Nodes.Single(node => node.Endpoint == first).StopAsync();
             }
 
             await PutOnceAsync(writer, "n", $"{i}");
@@ -69,8 +69,8 @@ public sealed class FailoverTests : IAsyncLifetime
     [Fact]
     public async Task Quiet_watch_needs_no_history_of_other_keys_when_its_member_ends()
     {
-        await using var writer = _cluster.NewClient();
-        await using var reader = _cluster.NewClient();
+        await using var writer = _cluster.CreateClient();
+        await using var reader = _cluster.CreateClient();
         var options = new WatchOptions { TellCreated = true, TellProgress = true };
         var watch = reader.Watch.WatchAsync("quiet", options).GetAsyncEnumerator();
         Assert.True(await watch.MoveNextAsync());
@@ -92,7 +92,7 @@ public sealed class FailoverTests : IAsyncLifetime
         }
 
         await writer.Kv.CompactAsync(now);
-        await _cluster.StopAsync(_cluster.Running.Single(node => TestCluster.EndpointOf(node) == first));
+        await _cluster.Nodes.Single(node => node.Endpoint == first).StopAsync();
         await PutOnceAsync(writer, "quiet", "1");
 
         do
@@ -108,10 +108,10 @@ public sealed class FailoverTests : IAsyncLifetime
     [Fact]
     public async Task Twenty_clients_hold_a_lock_in_turn_while_the_leader_stops()
     {
-        var clients = Enumerable.Range(0, 20).Select(_ => _cluster.NewClient()).ToArray();
+        var clients = Enumerable.Range(0, 20).Select(_ => _cluster.CreateClient()).ToArray();
         var turns = clients.Select(TakeTurnAsync).ToArray();
         await Eventually.HoldsAsync(async () => (await TurnsAsync(clients[0])).Count >= 5);
-        await _cluster.StopAsync(_cluster.Leader!);
+        await (await _cluster.WaitForLeaderAsync()).StopAsync();
         await Task.WhenAll(turns);
 
         var all = await TurnsAsync(clients[0]);
@@ -129,13 +129,13 @@ public sealed class FailoverTests : IAsyncLifetime
     [Fact]
     public async Task Lease_is_told_lost_when_nobody_is_left_to_renew_it()
     {
-        await using var client = _cluster.NewClient();
+        await using var client = _cluster.CreateClient();
         var lease = await client.Lease.KeepNewAsync(TimeSpan.FromSeconds(3));
         Assert.False(lease.Lost.IsCancellationRequested);
 
-        foreach (var node in _cluster.Running.ToArray())
+        foreach (var node in _cluster.Nodes)
         {
-            await _cluster.StopAsync(node);
+            await node.StopAsync();
         }
 
         await Eventually.IsCancelledAsync(lease.Lost);
@@ -144,7 +144,7 @@ public sealed class FailoverTests : IAsyncLifetime
     [Fact]
     public async Task Single_members_can_be_asked()
     {
-        await using var client = _cluster.NewClient();
+        await using var client = _cluster.CreateClient();
         await client.Kv.PutAsync("same", "everywhere");
         var members = await client.Cluster.GetMembersAsync();
 
@@ -156,7 +156,7 @@ public sealed class FailoverTests : IAsyncLifetime
         });
         var hashes = await Task.WhenAll(
             client.Endpoints.Select(at => client.Maintenance.HashKvAsync(at, revision)));
-        var leader = await client.Maintenance.GetStatusAsync(TestCluster.EndpointOf(_cluster.Leader!));
+        var leader = await client.Maintenance.GetStatusAsync((await _cluster.WaitForLeaderAsync()).Endpoint);
 
         Assert.Equal(["n1", "n2", "n3"], members.Members.Select(static member => member.Name).Order());
         Assert.Equal(leader.Header.MemberId, leader.Leader);

@@ -1,5 +1,3 @@
-using Microsoft.Extensions.Logging.Abstractions;
-using Quorate.Node;
 using Quorate.Raft;
 using Quorate.Server;
 
@@ -8,7 +6,8 @@ namespace Quorate.Client.Tests.Nodes;
 /// <summary>Nodes that are started one by one, and whose election timeout outlasts a stalled machine.</summary>
 internal sealed class CalmNodes : IAsyncDisposable
 {
-    private readonly List<IAsyncDisposable> _owned = [];
+    private readonly TestCluster _cluster = new();
+    private readonly List<QuorateClient> _clients = [];
 
     /// <summary>What the nodes allow.</summary>
     public ClientLimits Limits { get; init; } = new();
@@ -18,36 +17,23 @@ internal sealed class CalmNodes : IAsyncDisposable
     /// <summary>Starts a cluster of one, and waits until it serves.</summary>
     public async Task<CalmNode> StartFirstAsync()
     {
-        var url = NewPeerUrl();
-        var node = await StartAsync("n1", url, new StartMember("n1", [url]));
+        var node = await StartAsync("n1", NewPeerUrl());
         await node.Client.Kv.PutAsync("first", "1");
         return node;
     }
 
-    /// <summary>Starts a node; without a list it waits to be taken in.</summary>
-    public async Task<CalmNode> StartAsync(string name, string peerUrl, params StartMember[] list)
+    /// <summary>Starts a node. All but the first wait to be added.</summary>
+    public async Task<CalmNode> StartAsync(string name, string peerUrl)
     {
-        var server = await QuorateServer.StartAsync(
-            new ServerOptions
-            {
-                ListenClientUrls = ["http://127.0.0.1:0"], ListenPeerUrls = [peerUrl], Limits = Limits,
-            },
-            new MemberOptions
-            {
-                Name = name,
-                DataDirectory = "unused",
-                InMemory = true,
-                InitialCluster = list,
-                StartsUnconfigured = list.Length == 0,
-                AdvertisePeerUrls = [peerUrl],
-                HeartbeatInterval = TimeSpan.FromMilliseconds(20),
-                ElectionTimeout = TimeSpan.FromSeconds(50),
-            },
-            NullLoggerFactory.Instance,
-            meters: null,
-            CancellationToken.None);
-        _owned.Add(server);
-        return new CalmNode(server, NewClient(TestCluster.EndpointOf(server)));
+        var node = _cluster.AddNode(options =>
+        {
+            (options.Name, options.InitialCluster, options.Limits) = (name, [], Limits);
+            options.ListenPeerUrls = options.AdvertisePeerUrls = [peerUrl];
+            options.HeartbeatInterval = TimeSpan.FromMilliseconds(20);
+            options.ElectionTimeout = TimeSpan.FromSeconds(50);
+        });
+        await node.StartAsync();
+        return new CalmNode(node.Server, NewClient(node.Endpoint));
     }
 
     /// <summary>Starts a node, adds it as a voter, and waits until both know that it votes.</summary>
@@ -69,28 +55,14 @@ internal sealed class CalmNodes : IAsyncDisposable
         {
             Endpoints = endpoints, CallTimeout = patience, ConnectTimeout = patience, LeaderTimeout = TimeSpan.Zero,
         });
-        _owned.Add(client);
+        _clients.Add(client);
         return client;
     }
 
     public async ValueTask DisposeAsync()
     {
-        // A leader that stops would wait an election timeout for a successor that has stopped already.
-        var members = _owned.OfType<QuorateServer>().Select(static server => server.Member);
-        if (members.FirstOrDefault(static member => member.Raft.Role == RaftRole.Leader) is { } leader)
-        {
-            foreach (var other in leader.Status().Members.Where(other => other.Id != leader.Self))
-            {
-                await leader.ChangeAsync(new MemberChange.Remove(other.Id), force: true, TimeSpan.FromMinutes(2));
-            }
-
-            await Eventually.HoldsAsync(() => leader.Raft is { IsChanging: false, Config.Voters.Length: 1 });
-        }
-
-        foreach (var owned in Enumerable.Reverse(_owned))
-        {
-            await owned.DisposeAsync();
-        }
+        await Task.WhenAll(_clients.Select(static client => client.DisposeAsync().AsTask()));
+        await _cluster.DisposeAsync();
     }
 }
 

@@ -7,22 +7,20 @@ public sealed class OneNode : IAsyncLifetime
 {
     private TestCluster _cluster = null!;
 
-    public QuorateClient OverSocket { get; private set; } = null!;
+    public QuorateClient OverSocket => _cluster.Client;
 
     public QuorateClient InProcess { get; private set; } = null!;
 
-    public QuorateServer Server => _cluster.Running[0];
+    public QuorateServer Server => _cluster.Nodes[0].Server;
 
     public async Task InitializeAsync()
     {
         _cluster = await TestCluster.StartAsync(1);
-        OverSocket = _cluster.NewClient();
         InProcess = new QuorateClient(Server.CallInvoker);
     }
 
     public async Task DisposeAsync()
     {
-        await OverSocket.DisposeAsync();
         await InProcess.DisposeAsync();
         await _cluster.DisposeAsync();
     }

@@ -256,8 +256,8 @@ public sealed class CredentialTests(SecureNode node) : IClassFixture<SecureNode>
         await EnsureAsync(() => client.Kv.PutAsync("k", "1"));
         Assert.Equal("1", (await ReadUntilAsync(watch, "1"))[..1]);
 
-        await cluster.StopAsync(cluster.Running[1]);
-        await Eventually.HoldsAsync(() => cluster.Running[0].Member.Raft.Leader == Raft.NodeId.None);
+        await cluster.Nodes[1].StopAsync();
+        await Eventually.HoldsAsync(() => cluster.Nodes[0].Server.Member.Raft.Leader == Raft.NodeId.None);
         await using var late = new QuorateClient(options);
 
         Assert.NotNull((await late.Kv.GetAsync("k", new() { IsStaleAllowed = true })).First);

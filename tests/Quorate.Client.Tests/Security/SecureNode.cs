@@ -1,6 +1,4 @@
-using Microsoft.Extensions.Logging.Abstractions;
 using Quorate.Client.Tests.Nodes;
-using Quorate.Node;
 using Quorate.Server;
 
 namespace Quorate.Client.Tests.Security;
@@ -11,12 +9,14 @@ namespace Quorate.Client.Tests.Security;
 /// </summary>
 public sealed class SecureNode : IAsyncLifetime
 {
+    private readonly TestCluster _cluster = new();
+
     internal TestCertificates Certificates { get; } = new();
 
-    public QuorateServer Server { get; private set; } = null!;
+    public QuorateServer Server => _cluster.Nodes[0].Server;
 
     /// <summary>The plaintext port, as <c>host:port</c>.</summary>
-    public string Plain { get; } = FreePorts.TakeAddress();
+    public string Plain => _cluster.Endpoints[0];
 
     /// <summary>The TLS port, as <c>host:port</c>.</summary>
     public string Secure { get; } = FreePorts.TakeAddress();
@@ -40,46 +40,37 @@ public sealed class SecureNode : IAsyncLifetime
 
     public async Task InitializeAsync()
     {
-        var (peerUrl, own) = (CalmNodes.NewPeerUrl(), Certificates.Intermediate().Node("n1", "127.0.0.1", "n1.test"));
+        var own = Certificates.Intermediate().Node("n1", "127.0.0.1", "n1.test");
         var secret = Certificates.Write("jwt", new string('s', 64));
-        Server = await QuorateServer.StartAsync(
-            new ServerOptions
+
+        // Windows allows no colon in a file name.
+        string[] sockets = OperatingSystem.IsWindows()
+            ? []
+            : [$"unix://{Directory}/p", $"unixs://{Directory}/n1.test:1"];
+        _cluster.AddNode(node =>
+        {
+            node.ListenClientUrls = [$"http://{Plain}", $"https://{Secure}", .. sockets];
+            node.AdvertiseClientUrls = [];
+            node.ClientTls = new()
             {
-                ListenClientUrls =
-                    [$"http://{Plain}", $"https://{Secure}", $"unix://{Directory}/p", $"unixs://{Directory}/n1.test:1"],
-                ListenPeerUrls = [peerUrl],
-                ClientTls = new()
-                {
-                    CertFile = own.CertFile,
-                    KeyFile = own.KeyFile,
-                    TrustedCaFile = Certificates.CaFile,
-                    ClientCertAuth = true,
-                },
-                Auth = new()
-                {
-                    BcryptCost = 4,
-                    Jwt = new() { SignMethod = "HS256", PrivateKeyFile = secret, Ttl = TimeSpan.FromHours(1) },
-                },
-            },
-            new MemberOptions
+                CertFile = own.CertFile,
+                KeyFile = own.KeyFile,
+                TrustedCaFile = Certificates.CaFile,
+                ClientCertAuth = true,
+            };
+            node.Auth = new()
             {
-                Name = "n1",
-                DataDirectory = "unused",
-                InMemory = true,
-                InitialCluster = [new StartMember("n1", [peerUrl])],
-                AdvertisePeerUrls = [peerUrl],
-                ElectionTimeout = TimeSpan.FromSeconds(50),
-            },
-            NullLoggerFactory.Instance,
-            meters: null,
-            CancellationToken.None);
-        await using var client = new QuorateClient(Patient(Plain));
-        await client.Kv.PutAsync("first", "1");
+                BcryptCost = 4,
+                Jwt = new() { SignMethod = "HS256", PrivateKeyFile = secret, Ttl = TimeSpan.FromHours(1) },
+            };
+        });
+        await _cluster.StartNodesAsync();
+        await _cluster.Client.Kv.PutAsync("first", "1");
     }
 
     public async Task DisposeAsync()
     {
-        await Server.DisposeAsync();
+        await _cluster.DisposeAsync();
         Certificates.Dispose();
     }
 }

@@ -8,12 +8,16 @@ public sealed class TlsTests(SecureNode node) : IClassFixture<SecureNode>
 {
     private static readonly string[] ServerUsage = [TestCertificates.ServerAuth];
 
+    [TheoryNeeding(Needs.Unix)]
+    [InlineData("unix://{directory}/p")]
+    [InlineData("unixs:{directory}/n1.test:1")]
+    public Task Unix_sockets_serve_gRPC_and_admin_calls(string form) =>
+        Every_kind_of_endpoint_serves_gRPC_and_admin_calls(form);
+
     [Theory]
     [InlineData("{secure}")]
     [InlineData("https://{secure}")]
     [InlineData("http://{plain}")]
-    [InlineData("unix://{directory}/p")]
-    [InlineData("unixs:{directory}/n1.test:1")]
     public async Task Every_kind_of_endpoint_serves_gRPC_and_admin_calls(string form)
     {
         var endpoint = form.Replace("{secure}", node.Secure).Replace("{plain}", node.Plain)
