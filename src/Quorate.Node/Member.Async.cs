@@ -8,11 +8,13 @@ public sealed partial class Member
     private readonly WaiterPool<ProposeOutcome> _proposalWaiters = new();
     private readonly WaiterPool<ReadOutcome> _readWaiters = new();
 
-    /// <summary>Proposes an encoded command that was validated; its bytes stay as they are until it returns.</summary>
+    /// <summary>Proposes a validated, encoded command. Do not modify its bytes until the task completes.</summary>
     public ValueTask<ProposeOutcome> ProposeAsync(ReadOnlyMemory<byte> encodedCommand, TimeSpan timeout) =>
         ProposeAsync(encodedCommand, timeout, ownsPendingResult: false);
 
-    /// <summary>The same for a caller that may take over <see cref="Mvcc.ApplyResult.Pending"/>.</summary>
+    /// <summary>
+    /// Proposes a command for a caller that may take ownership of <see cref="Mvcc.ApplyResult.Pending"/>.
+    /// </summary>
     internal ValueTask<ProposeOutcome> ProposeAsync(
         ReadOnlyMemory<byte> encodedCommand, TimeSpan timeout, bool ownsPendingResult)
     {
@@ -23,7 +25,7 @@ public sealed partial class Member
         return task;
     }
 
-    /// <summary>Asks for a confirmed index; see <see cref="ReadIndex"/>.</summary>
+    /// <summary>The awaitable form of <see cref="ReadIndex"/>.</summary>
     public ValueTask<ReadOutcome> ReadIndexAsync(TimeSpan timeout)
     {
         var waiter = _readWaiters.Rent();
@@ -32,12 +34,12 @@ public sealed partial class Member
         return task;
     }
 
-    /// <summary>Waits until a leader is known; false when none was in time.</summary>
+    /// <summary>Waits until a leader is known. Returns false on timeout.</summary>
     public Task<bool> WaitForLeaderAsync(
         TimeSpan timeout, TimeProvider time, CancellationToken cancellationToken) =>
         _group.Status.WaitAsync(() => Raft.Leader != NodeId.None, timeout, time, cancellationToken);
 
-    /// <summary>Waits until a published status fulfils something; false when none did in time.</summary>
+    /// <summary>Waits until the published status satisfies a condition. Returns false on timeout.</summary>
     public Task<bool> WaitForAsync(
         Func<MemberStatus, bool> holds, TimeSpan timeout, TimeProvider time, CancellationToken cancellationToken)
     {

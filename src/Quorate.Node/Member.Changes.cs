@@ -6,8 +6,8 @@ namespace Quorate.Node;
 public sealed partial class Member
 {
     /// <summary>
-    /// Called once, from a pump, when this node has been invited into another cluster and holds nothing: its host
-    /// stops it, lets the data directory be taken over, and starts it again. Set it before anything is pumped.
+    /// Called once, from a pump, when this node has no data and is invited into another cluster. The host then stops
+    /// it, gives the data directory its new identity, and restarts it. Set this before the first pump.
     /// </summary>
     public Action<Invitation>? TakenOver
     {
@@ -16,8 +16,8 @@ public sealed partial class Member
     }
 
     /// <summary>
-    /// Asks a node that holds nothing to take nothing in any more, so that its host may stop it and give its directory
-    /// another identity. Told true when that holds, false when it holds something or belongs to a cluster of others.
+    /// Makes an empty node stop accepting writes, so that its host can stop it and change its identity. The callback
+    /// gets true on success, and false if the node has data or its cluster has other members.
     /// </summary>
     public void Leave(Action<bool> told)
     {
@@ -29,13 +29,13 @@ public sealed partial class Member
     }
 
     /// <summary>
-    /// Asks for a change of the members, on any member: it is done by the leader. One change is under way at a time;
-    /// the request waits for its turn until the deadline.
+    /// Requests a membership change. Any member accepts the request, and the leader executes it. Changes run one at a
+    /// time, so the request is queued until its deadline.
     /// </summary>
     /// <param name="change">What to change.</param>
-    /// <param name="force">Takes it although too few of the voters that remain are connected.</param>
-    /// <param name="deadlineTicks">Ticks until the waiter is told at the latest, but for an election timeout.</param>
-    /// <param name="waiter">Who is told.</param>
+    /// <param name="force">Accepts the change even if too few of the remaining voters are connected.</param>
+    /// <param name="deadlineTicks">The timeout in ticks. It may be exceeded by one election timeout.</param>
+    /// <param name="waiter">Receives the outcome.</param>
     public void Change(MemberChange change, bool force, int deadlineTicks, IChangeWaiter waiter)
     {
         ArgumentNullException.ThrowIfNull(change);
@@ -46,7 +46,7 @@ public sealed partial class Member
         }
     }
 
-    /// <summary>The same for callers that await.</summary>
+    /// <summary>The awaitable form of <see cref="Change"/>.</summary>
     public Task<ChangeOutcome> ChangeAsync(MemberChange change, bool force, TimeSpan timeout)
     {
         var waiter = new ChangeTask();
@@ -55,8 +55,9 @@ public sealed partial class Member
     }
 
     /// <summary>
-    /// Hands leadership of this member to a voter, or (none) to the most advanced one. Told null when it does not lead
-    /// any more, else why not; <see cref="TransferRefusal.UnderWay"/> also when the target did not take it in time.
+    /// Transfers leadership to a voter, or to the most up-to-date voter if no target is given. The callback gets null
+    /// once this member is no longer the leader, and otherwise the reason. A timeout is reported as
+    /// <see cref="TransferRefusal.UnderWay"/>.
     /// </summary>
     public void TransferLeadership(NodeId target, Action<TransferRefusal?> told)
     {
@@ -67,12 +68,12 @@ public sealed partial class Member
         }
     }
 
-    /// <summary>The same for callers that await.</summary>
+    /// <summary>The awaitable form of <see cref="TransferLeadership"/>.</summary>
     public Task<TransferRefusal?> TransferLeadershipAsync(NodeId target, TimeSpan timeout) =>
         AnswerAsync(told => TransferLeadership(target, told), timeout);
 
     /// <summary>
-    /// Begins an election now; see <see cref="RaftCore.ForceElection"/>. Told null when it has begun.
+    /// Starts an election now; see <see cref="RaftCore.ForceElection"/>. The callback gets null on success.
     /// </summary>
     public void ForceElection(Action<TransferRefusal?> told)
     {
@@ -83,7 +84,7 @@ public sealed partial class Member
         }
     }
 
-    /// <summary>The same for callers that await.</summary>
+    /// <summary>The awaitable form of <see cref="ForceElection"/>.</summary>
     public Task<TransferRefusal?> ForceElectionAsync(TimeSpan timeout) => AnswerAsync(ForceElection, timeout);
 
     private static async Task<TransferRefusal?> AnswerAsync(Action<Action<TransferRefusal?>> ask, TimeSpan timeout)

@@ -5,12 +5,12 @@ using Quorate.Storage;
 namespace Quorate.Node;
 
 /// <summary>
-/// One member of a cluster, for callers: what its process has once, and its first Raft group. Nothing here has a
-/// thread: a <see cref="NodeHost"/> is pumped, and pumps it.
+/// One member of a cluster: the resources of its process and its first Raft group. It has no threads of its own; a
+/// <see cref="NodeHost"/> calls its pumps.
 /// </summary>
 /// <remarks>
-/// Requests are told their outcome exactly once, from a pump or from the call itself when it is refused. Before the
-/// first leader everything answers: proposals and reads are refused, views and status show what is there.
+/// Each request completes exactly once: from a pump, or synchronously if it is rejected. All methods work before a
+/// leader is elected: proposals and reads are rejected, and views and status show the local state.
 /// </remarks>
 public sealed partial class Member : IDisposable
 {
@@ -43,21 +43,21 @@ public sealed partial class Member : IDisposable
     public long Now => _group.Clock.Now;
 
     /// <summary>
-    /// Whether it has applied everything that its log knew to be committed when it started. Before that a view shows
-    /// less than this member has answered with.
+    /// Whether the member has applied all entries that were known to be committed at startup. Until then, a view may be
+    /// older than responses that this member sent before the restart.
     /// </summary>
     public bool IsRestored => CatchUp is not (CatchUp.Replaying or CatchUp.Restoring);
 
-    /// <summary>Whether <see cref="PumpNode"/> would find anything to do.</summary>
+    /// <summary>Whether <see cref="PumpNode"/> has work to do.</summary>
     public bool NodeHasWork => _group.HasWork;
 
-    /// <summary>Whether <see cref="PumpApply"/> would find anything to do.</summary>
+    /// <summary>Whether <see cref="PumpApply"/> has work to do.</summary>
     public bool ApplyHasWork => _group.Apply.HasWork;
 
-    /// <summary>Whether <see cref="PumpBackground"/> would find anything to do.</summary>
+    /// <summary>Whether <see cref="PumpBackground"/> has work to do.</summary>
     public bool BackgroundHasWork => _process.Background.HasWork;
 
-    /// <summary>What the node must stop for, if it came to be known only while the member was stopped.</summary>
+    /// <summary>A fatal error that was only discovered while the member was stopping, or null.</summary>
     internal Exception? Fault => _group.Fault;
 
     /// <inheritdoc cref="HealthMonitor.Corruption"/>
@@ -73,14 +73,14 @@ public sealed partial class Member : IDisposable
     /// <summary>The core, for the simulator's checkers.</summary>
     internal RaftCore Core => _group.Core;
 
-    /// <summary>Hears every fact of the core, in order; for the simulator's checkers.</summary>
+    /// <summary>Receives every event of the Raft core, in order; for the simulator's checkers.</summary>
     internal Action<RaftFact>? FactHappened
     {
         get => _group.FactHappened;
         set => _group.FactHappened = value;
     }
 
-    /// <summary>What this node is to a cluster, for the simulator's checkers.</summary>
+    /// <summary>The node's membership state, for the simulator's checkers.</summary>
     internal NodeState NodeState => _group.MembershipState.State;
 
     /// <summary>The state machine in use, for the simulator's checkers.</summary>
@@ -106,7 +106,7 @@ public sealed partial class Member : IDisposable
     /// <inheritdoc cref="IHostedMember.Auth"/>
     internal AuthTable Auth => _group.State.Root.Tables.Auth;
 
-    /// <summary>Recovers the data directory and puts a member together; it talks to nobody before a pump.</summary>
+    /// <summary>Recovers the data directory and creates a member. It contacts no peer until it is pumped.</summary>
     /// <exception cref="MemberStartException">The settings do not fit the directory.</exception>
     /// <exception cref="StorageException">The directory cannot be used; the message says why.</exception>
     public static Member Start(MemberOptions options, MemberSeams seams)
@@ -119,28 +119,26 @@ public sealed partial class Member : IDisposable
         return member;
     }
 
-    /// <summary>Turns of the node loop; at most <paramref name="max"/>. Returns how many did something.</summary>
+    /// <summary>Runs up to <paramref name="max"/> turns of the node loop. Returns how many did work.</summary>
     public int PumpNode(int max) => _group.Pump(max);
 
-    /// <summary>Units of apply; at most <paramref name="max"/>. Returns how many did something.</summary>
+    /// <summary>Runs up to <paramref name="max"/> steps of the apply loop. Returns how many did work.</summary>
     public int PumpApply(int max) => _group.Apply.Pump(max);
 
-    /// <summary>Steps of background work; at most <paramref name="max"/>. Returns how many did something.</summary>
+    /// <summary>Runs up to <paramref name="max"/> background steps. Returns how many did work.</summary>
     public int PumpBackground(int max) => _process.Background.Pump(max);
 
-    /// <summary>Tells watchers; at most <paramref name="max"/> pieces. Returns how many did something.</summary>
+    /// <summary>Runs up to <paramref name="max"/> steps of watch delivery. Returns how many did work.</summary>
     public int PumpWatches(int max) => _group.Watches.Pump(max);
 
-    /// <summary>A tick has passed.</summary>
+    /// <summary>Advances the member's time by one tick.</summary>
     public void Tick()
     {
         _group.Watches.Tick();
         _group.Inbox.PostTick();
     }
 
-    /// <summary>
-    /// Proposes an encoded command that was validated. Its bytes stay as they are until the waiter is told.
-    /// </summary>
+    /// <summary>Proposes a validated, encoded command. Do not modify its bytes until the waiter completes.</summary>
     public void Propose(ReadOnlyMemory<byte> encodedCommand, int deadlineTicks, IProposalWaiter waiter)
     {
         ArgumentNullException.ThrowIfNull(waiter);
@@ -151,8 +149,8 @@ public sealed partial class Member : IDisposable
     }
 
     /// <summary>
-    /// Asks for a confirmed index: when it is told, <see cref="OpenView"/> shows at least everything that was
-    /// acknowledged before this call.
+    /// Requests a read index. Once the waiter completes successfully, <see cref="OpenView"/> includes every write that
+    /// was acknowledged before this call.
     /// </summary>
     public void ReadIndex(int deadlineTicks, IReadWaiter waiter)
     {
@@ -170,8 +168,8 @@ public sealed partial class Member : IDisposable
     public long SecondsLeft(in Lease lease) => _group.Leases.SecondsLeft(lease);
 
     /// <summary>
-    /// Asks for copies of the entries behind one index and up to another, as far as the log goes, committed or not.
-    /// Told null when they are more than a few mebibytes, or not all in memory.
+    /// Copies the log entries after <paramref name="after"/> and up to <paramref name="upTo"/> or the end of the log,
+    /// committed or not. The callback gets null if they exceed a few MiB or are not all in memory.
     /// </summary>
     public void ReadTail(LogIndex after, LogIndex upTo, Action<CommittedEntry[]?> told)
     {
@@ -185,16 +183,16 @@ public sealed partial class Member : IDisposable
     /// <summary>The conflicts of transactions that this member has seen.</summary>
     public ConflictBook Conflicts => _group.Apply.Conflicts;
 
-    /// <summary>Who is told of changes, as they are applied here.</summary>
+    /// <summary>Notifies watchers of changes as this member applies them.</summary>
     public WatchHub Watches => _group.Watches;
 
     /// <summary>A view of the local state as it is now: consistent, maybe stale. Any thread; dispose it.</summary>
     public ReadView OpenView() => _group.State.OpenView();
 
-    /// <summary>The core as of the last tick or change of role. Any thread; costs nothing.</summary>
+    /// <summary>The Raft status as of the last tick or role change. Cheap and thread-safe.</summary>
     public RaftStatus Raft => _group.Status.Raft;
 
-    /// <summary>A picture of the member as of the last tick. Any thread.</summary>
+    /// <summary>The member's status as of the last tick. Thread-safe.</summary>
     public MemberStatus Status()
     {
         var raft = Raft;
@@ -239,10 +237,10 @@ public sealed partial class Member : IDisposable
         };
     }
 
-    /// <summary>What its loops count. Any thread.</summary>
+    /// <summary>The metrics of the member's loops. Thread-safe.</summary>
     public NodeMetrics Metrics => _process.Metrics;
 
-    /// <summary>Gathers what monitoring wants beside the status. Any thread.</summary>
+    /// <summary>Collects the monitoring statistics that are not part of the status. Thread-safe.</summary>
     public MemberFigures Figures()
     {
         using var view = OpenView();
@@ -255,7 +253,9 @@ public sealed partial class Member : IDisposable
         };
     }
 
-    /// <summary>Takes no more requests, says goodbye to peers and tells every waiter. Not pumped any more.</summary>
+    /// <summary>
+    /// Stops accepting requests, closes the peer links and completes all waiters. Do not pump afterwards.
+    /// </summary>
     public void Stop()
     {
         _group.Close();
@@ -264,8 +264,7 @@ public sealed partial class Member : IDisposable
     }
 
     /// <summary>
-    /// Ends the log's disk after the write under way, closes files and lets go of memory. Call when nothing pumps
-    /// any more.
+    /// Waits for the WAL write in progress, closes files and frees memory. Call it after all pumps have stopped.
     /// </summary>
     public void Dispose()
     {
@@ -275,7 +274,7 @@ public sealed partial class Member : IDisposable
 
     internal bool PumpBriefApply() => _group.Apply.PumpBrief();
 
-    /// <summary>Tells what happened to the directory just before this member was started on it.</summary>
+    /// <summary>Logs the storage events that occurred just before this member started.</summary>
     internal void Tell(IReadOnlyList<StorageFact> facts) => _process.Facts.Tell(facts);
 
     internal void OnSignals(HostSignals signals)
@@ -328,7 +327,7 @@ public sealed partial class Member : IDisposable
         }
     }
 
-    // Who was just taken in knows nobody yet.
+    // A member that has just joined does not know the member list yet.
     private string WithWhom()
     {
         var members = _group.MembershipState.Roster.Members.Where(static member => !member.IsAnnounced).ToArray();

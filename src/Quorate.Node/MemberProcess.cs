@@ -5,8 +5,8 @@ using Quorate.Storage;
 namespace Quorate.Node;
 
 /// <summary>
-/// What a process has once, however many Raft groups run in it: the data directory and who it makes us, the log with
-/// its disk, the links with other members, and the background. Each <see cref="RaftGroup"/> opens its part of them.
+/// The resources that all Raft groups of a process share: the data directory and its identity, the WAL, the peer links
+/// and the background loop. Each <see cref="RaftGroup"/> opens its own part of them.
 /// </summary>
 internal sealed class MemberProcess : IDisposable
 {
@@ -14,11 +14,11 @@ internal sealed class MemberProcess : IDisposable
     private readonly Wal _wal;
 
     /// <param name="options">The settings.</param>
-    /// <param name="seams">Everything outside.</param>
-    /// <param name="directory">The data directory; this owns it.</param>
-    /// <param name="wal">The log in it; this owns it.</param>
-    /// <param name="notes">The data directories that members have shown.</param>
-    /// <param name="standing">What this node is to its cluster: what a handshake says.</param>
+    /// <param name="seams">The external dependencies.</param>
+    /// <param name="directory">The data directory. This object takes ownership.</param>
+    /// <param name="wal">The directory's WAL. This object takes ownership.</param>
+    /// <param name="notes">The known directory ids of the peers.</param>
+    /// <param name="standing">The membership state to report in handshakes.</param>
     public MemberProcess(
         MemberOptions options, MemberSeams seams, DataDirectory directory, Wal wal, PeerNotes notes,
         MembershipState standing)
@@ -45,43 +45,36 @@ internal sealed class MemberProcess : IDisposable
         Facts.Tell(wal.RecoveryFacts);
     }
 
-    /// <summary>The settings.</summary>
     public MemberOptions Options { get; }
 
-    /// <summary>Everything outside.</summary>
+    /// <summary>The external dependencies, which the simulator replaces.</summary>
     public MemberSeams Seams { get; }
 
     /// <summary>The quota in use; null for none.</summary>
     public long? QuotaBytes { get; }
 
-    /// <summary>Who this member is.</summary>
     public MemberIdentity Identity { get; }
 
-    /// <summary>The recovery from a lost quorum that made this directory, or null.</summary>
+    /// <summary>The quorum recovery that created this directory, or null.</summary>
     public RecoveryNote? Recovered { get; }
 
-    /// <summary>Where the lines of the log go.</summary>
     public ILogger Logger { get; }
 
-    /// <summary>What is counted.</summary>
     public NodeMetrics Metrics { get; }
 
-    /// <summary>Makes log lines of what happens to files.</summary>
+    /// <summary>Logs storage events.</summary>
     public StorageLogger Facts { get; }
 
-    /// <summary>The data directories that members have shown.</summary>
+    /// <summary>The known directory ids of the peers.</summary>
     public PeerNotes Notes { get; }
 
-    /// <summary>The files of the log.</summary>
     public Wal Wal => _wal;
 
-    /// <summary>The way to the log.</summary>
     public LogWriter Log { get; }
 
     /// <summary>The links with other members.</summary>
     public PeerHub Hub { get; }
 
-    /// <summary>What takes long.</summary>
     public BackgroundLoop Background { get; }
 
     /// <summary>Deletes the files that were set aside as damaged, if a leader's snapshot needs their space.</summary>
@@ -96,7 +89,7 @@ internal sealed class MemberProcess : IDisposable
         }
     }
 
-    /// <summary>Ends the log's disk after the write under way, and closes files.</summary>
+    /// <summary>Waits for the WAL write in progress, and closes the files.</summary>
     public void Dispose()
     {
         Log.Dispose();

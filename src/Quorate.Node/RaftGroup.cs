@@ -4,8 +4,8 @@ using Quorate.Storage;
 namespace Quorate.Node;
 
 /// <summary>
-/// What one Raft group of a process has: its core and the loop around it, its state and the loop that applies to it,
-/// its snapshots, and its part of the log, the links and the background that all groups share.
+/// One Raft group of a process: its core and node loop, its state and apply loop, its snapshots, and its part of the
+/// shared WAL, peer links and background loop.
 /// </summary>
 internal sealed class RaftGroup : IDisposable
 {
@@ -21,15 +21,15 @@ internal sealed class RaftGroup : IDisposable
     private readonly Scrubber _scrubber;
     private readonly DiskSpace _space;
 
-    /// <param name="id">Which group.</param>
+    /// <param name="id">The group's id.</param>
     /// <param name="process">What all groups of the process share.</param>
-    /// <param name="start">What was found of it.</param>
-    /// <param name="state">Its state, in use.</param>
-    /// <param name="standing">Where it publishes what this node is to the group's members.</param>
+    /// <param name="start">The group's data, as recovered from disk.</param>
+    /// <param name="state">The group's state machine.</param>
+    /// <param name="standing">Where the group publishes this node's membership state.</param>
     public RaftGroup(
         GroupId id, MemberProcess process, RecoveredGroup start, StateInUse state, MembershipState standing)
     {
-        // What it is: the core, and what all that stands around it shares.
+        // The core, and the context that all components share.
         var (options, hub) = (process.Options, process.Hub);
         var raftOptions = options.ToRaftOptions(process.Identity.Self);
         var core = new RaftCore(raftOptions, start.ToRaftStart(), process.Seams.Random);
@@ -45,7 +45,7 @@ internal sealed class RaftGroup : IDisposable
         MembershipState = standing;
         Bootstrap = BootstrapBarrier.Of(_context, core.Config.Config, start, process.Notes);
 
-        // Its part of what the process has once.
+        // The group's part of the process-wide resources.
         var link = hub.LinkOf(id);
         link.Observer = options.Observer;
         var sender = new PeerSender(link);
@@ -77,7 +77,7 @@ internal sealed class RaftGroup : IDisposable
         Receiver = new PeerReceiver(_context.Inbox, process.Notes, snapshots, background, values);
         hub.Open(id, Receiver, new EntryId(core.Term, core.Last.Index));
 
-        // Those who wait, and apply, which tells them.
+        // Pending requests, and the apply loop that completes them.
         var waiters = new GroupWaiters(
             new ProposalTable(_context.Self, process.Identity.BootNonce),
             new PendingReads(Status.Raft.Applied, options.PendingReadsMax));
@@ -88,8 +88,8 @@ internal sealed class RaftGroup : IDisposable
         Apply = new ApplyLoop(_context, waiters, state, checkpoints, snapshots, ranges, Watches) { Leases = Leases };
         Repairer.Progressed = Apply.Retry;
 
-        // The loop's owners, each made of those before it, and the loop. Members of a list may have moved before they
-        // met.
+        // The node loop's components in dependency order, then the loop. An initial member's address may have changed
+        // before it first contacted the others.
         var cameBack = core.Last.Index > LogIndex.Zero
             && (!start.IsFirstStart || core.Config.Config.Voters.Length > 1);
         var queue = new ChangeQueue(_context, view, waiters.Proposals, hub, link, standing, process.Seams.Random);
@@ -121,19 +121,15 @@ internal sealed class RaftGroup : IDisposable
         process.Facts.Tell(start.Checkpoints.Snapshots.TakeFacts());
     }
 
-    /// <summary>What reaches the node loop.</summary>
+    /// <summary>The node loop's input queues.</summary>
     public Inbox Inbox => _context.Inbox;
 
-    /// <summary>Its time.</summary>
     public LoopClock Clock => _context.Clock;
 
-    /// <summary>The way to its log.</summary>
     public GroupWriter Log { get; }
 
-    /// <summary>The loop that applies.</summary>
     public ApplyLoop Apply { get; }
 
-    /// <summary>Who is told of changes.</summary>
     public WatchHub Watches { get; }
 
     /// <summary>The clock, expiry and metrics of its leases.</summary>
@@ -142,16 +138,15 @@ internal sealed class RaftGroup : IDisposable
     /// <summary>Its replicated state.</summary>
     public StateInUse State { get; }
 
-    /// <summary>The core as it was last published.</summary>
+    /// <summary>The last published Raft status.</summary>
     public StatusPublisher Status { get; }
 
-    /// <summary>What this node is to the group's members, as it was last published.</summary>
+    /// <summary>This node's last published membership state.</summary>
     public MembershipState MembershipState { get; }
 
-    /// <summary>The first start of a list.</summary>
+    /// <summary>Holds back voting while a new cluster bootstraps.</summary>
     public BootstrapBarrier Bootstrap { get; }
 
-    /// <summary>Who belongs to the group.</summary>
     public Membership Membership { get; }
 
     /// <summary>Compares this member with the others.</summary>
@@ -166,36 +161,36 @@ internal sealed class RaftGroup : IDisposable
     /// <inheritdoc cref="Scrubber.CompletedAt"/>
     public long ScrubCompletedAt => _scrubber.CompletedAt;
 
-    /// <summary>Where the hub delivers.</summary>
+    /// <summary>Receives this group's messages from the peer hub.</summary>
     public PeerReceiver Receiver { get; }
 
-    /// <summary>The core, for checkers; nobody but the loop may change it.</summary>
+    /// <summary>The Raft core, for the simulator's checkers. Only the node loop may change it.</summary>
     public RaftCore Core { get; }
 
-    /// <summary>Whether the node loop would find anything to do.</summary>
+    /// <summary>Whether there is work to do.</summary>
     public bool HasWork => _loop.HasWork;
 
-    /// <summary>What the node must stop for, if it came to be known only at the stop.</summary>
+    /// <summary>A fatal error that was only discovered while stopping, or null.</summary>
     public Exception? Fault => _loop.Fault;
 
-    /// <summary>Hears every fact of the core, in order; for checkers.</summary>
+    /// <summary>Receives every event of the Raft core, in order; for the simulator's checkers.</summary>
     public Action<RaftFact>? FactHappened
     {
         get => _ready.FactHappened;
         set => _ready.FactHappened = value;
     }
 
-    /// <summary>Turns of the node loop; at most <paramref name="max"/>. Returns how many did something.</summary>
+    /// <summary>Runs up to <paramref name="max"/> turns of the node loop. Returns how many did work.</summary>
     public int Pump(int max) => _loop.Pump(max);
 
-    /// <summary>Takes no more requests.</summary>
+    /// <summary>Stops accepting requests.</summary>
     public void Close()
     {
         Inbox.Close();
         Watches.Close();
     }
 
-    /// <summary>Tells every waiter that is left, and ends snapshots under way; not pumped any more.</summary>
+    /// <summary>Completes the remaining waiters and aborts snapshots in progress. Do not pump afterwards.</summary>
     public void Stop()
     {
         _loop.Stop();

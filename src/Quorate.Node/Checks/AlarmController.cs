@@ -5,18 +5,18 @@ using Quorate.Raft;
 namespace Quorate.Node;
 
 /// <summary>
-/// The alarms that a leader raises and disarms by itself, from the vitals of the members. Owned by the node loop.
+/// Raises and disarms alarms on the leader, based on the members' health reports. Owned by the node loop.
 /// </summary>
 internal sealed class AlarmController(ILogger logger) : IProposalWaiter
 {
-    // So long a member that could break the tie may take to start again.
+    // How long to wait for a member that could break the tie to restart.
     private const int DeadlockRoundsMax = 20;
     private (long KeptBytes, long LiveBytes) _size;
     private bool _hasGrownByPuts;
     private int _deadlockRounds;
     private int _underWay;
 
-    /// <summary>Follows the size of the state; on every member, so that a new leader knows as well.</summary>
+    /// <summary>Tracks the size of the state. Every member does this, so that a new leader is up to date.</summary>
     public void Note(ReadView view)
     {
         var now = view.Stats;
@@ -85,8 +85,8 @@ internal sealed class AlarmController(ILogger logger) : IProposalWaiter
                 && (cluster.HasRoom || cluster.Of(member) is { IsShortOfRoom: false }));
     }
 
-    // As in etcd, the quota of a member counts also for puts that came in elsewhere. Deletes make the state larger too,
-    // until they are compacted, and raise nothing.
+    // As in etcd, a member's quota also applies to puts received by other members. Deletes also grow the state until
+    // they are compacted, but they raise no alarm.
     private void WatchQuotas(ClusterVitals cluster, List<AlarmCommand> commands)
     {
         if (_hasGrownByPuts && cluster.All.FirstOrDefault(vitals => _size.KeptBytes >= vitals.QuotaBytes) is { } full)
@@ -96,7 +96,7 @@ internal sealed class AlarmController(ILogger logger) : IProposalWaiter
         }
     }
 
-    // As in etcd, the alarm names member 0 when nobody can tell which one is wrong.
+    // As in etcd, the alarm names member 0 when the corrupt member cannot be identified.
     private void WatchForDeadlock(string? deadlock, List<AlarmCommand> commands)
     {
         _deadlockRounds = deadlock is null ? 0 : _deadlockRounds + 1;

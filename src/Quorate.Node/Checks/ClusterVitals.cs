@@ -4,29 +4,29 @@ using Quorate.Raft;
 namespace Quorate.Node;
 
 /// <summary>
-/// The vitals of all members that are heard, and what follows from them. Decides, and changes nothing; see
-/// docs/raft/corruption.md.
+/// Evaluates the health reports of all reachable members, without side effects; see docs/raft/corruption.md.
 /// </summary>
-/// <param name="config">Who votes.</param>
-/// <param name="all">The vitals, our own among them.</param>
+/// <param name="config">The configuration that defines the quorum.</param>
+/// <param name="all">The health reports, including this member's.</param>
 internal sealed class ClusterVitals(ClusterConfig config, IReadOnlyList<Vitals> all)
 {
-    /// <summary>The vitals.</summary>
     public IReadOnlyList<Vitals> All => all;
 
-    /// <summary>Whether every quorum needs a member that is short of room.</summary>
+    /// <summary>Whether every quorum includes a member that is low on disk space.</summary>
     public bool LacksRoom => !IsQuorum(id => Of(id) is not { IsShortOfRoom: true });
 
-    /// <summary>Whether a quorum is known to have room.</summary>
+    /// <summary>Whether a quorum is known to have enough disk space.</summary>
     public bool HasRoom => IsQuorum(id => Of(id) is { IsShortOfRoom: false });
 
     /// <summary>Whether a member belongs to the configuration.</summary>
     public bool Has(NodeId member) => config.Contains(member);
 
-    /// <summary>The vitals of a member; null when it is not heard.</summary>
+    /// <summary>A member's health report, or null if there is no recent one.</summary>
     public Vitals? Of(NodeId member) => all.FirstOrDefault(vitals => vitals.Member == member);
 
-    /// <summary>Where a quorum agrees on another hash than a member has, in words; null when nowhere.</summary>
+    /// <summary>
+    /// Describes a position at which a quorum agrees on a hash other than this member's, or returns null.
+    /// </summary>
     public string? FindOutvoted(Vitals own)
     {
         foreach (var (mark, other) in DifferencesOf(own))
@@ -41,12 +41,12 @@ internal sealed class ClusterVitals(ClusterConfig config, IReadOnlyList<Vitals> 
     }
 
     /// <summary>
-    /// Where a member differs from another and those that are heard can make no quorum for any hash, in words; null
-    /// when nowhere.
+    /// Describes a position at which members disagree and no hash can reach a quorum among the reachable members, or
+    /// returns null.
     /// </summary>
     public string? FindDeadlock(Vitals own)
     {
-        // Whoever has no mark there may yet come down on either side.
+        // A voter that has reported no hash at this position could still support either side.
         bool CanWin(Mark mark, ulong hash) =>
             IsQuorum(id => Of(id) is { IsCorrupt: false } voter && (mark.HashOf(voter) ?? hash) == hash);
 
@@ -61,7 +61,7 @@ internal sealed class ClusterVitals(ClusterConfig config, IReadOnlyList<Vitals> 
         return null;
     }
 
-    /// <summary>Whether a member shows its hashes, and they are those of everybody else.</summary>
+    /// <summary>Whether a member reports its hashes, and they match those of all other members.</summary>
     public bool IsSound(NodeId member) =>
         Of(member) is { IsCorrupt: false, Entries.Newest: > 0 } vitals && !DifferencesOf(vitals).Any();
 
@@ -71,7 +71,9 @@ internal sealed class ClusterVitals(ClusterConfig config, IReadOnlyList<Vitals> 
     /// <summary>Whether the cluster can continue without a member.</summary>
     public bool IsSoundWithout(NodeId member) => IsQuorum(id => id != member && IsIntact(id));
 
-    /// <summary>Whether a quorum of others allows us to give up a log that ends here, and needs none of it.</summary>
+    /// <summary>
+    /// Whether a quorum of other members has applied our log up to <paramref name="last"/> and allows us to discard it.
+    /// </summary>
     public bool AllowsRepair(EntryId last) =>
         IsQuorum(id => Of(id) is { AllowsRepair: true } voter && voter.Applied >= last);
 
@@ -105,7 +107,9 @@ internal sealed class ClusterVitals(ClusterConfig config, IReadOnlyList<Vitals> 
         }
     }
 
-    /// <summary>A hash of entries, or one of records, which holds for one compact revision.</summary>
+    /// <summary>
+    /// A hash of the applied entries, or a hash of the records that is valid for one compact revision.
+    /// </summary>
     private sealed record Mark(ulong Position, ulong Hash, Revision? Compact)
     {
         public ulong? HashOf(Vitals vitals) =>

@@ -9,7 +9,7 @@ namespace Quorate.Node;
 /// </summary>
 internal sealed class EarlyCompactor(GroupContext context, ILogger logger) : IProposalWaiter
 {
-    // The compact revision, and an index at which it was in force. Vitals from before that are out of date.
+    // The compact revision, and an index at which it was in effect. Health reports from before that are stale.
     private (Revision Compact, ulong Index) _seen;
 
     // A view from before the newest compaction keeps memory from being freed. So the next one waits for a while, or

@@ -5,21 +5,21 @@ using Quorate.Raft;
 namespace Quorate.Node;
 
 /// <summary>
-/// Twice in an election timeout: tells the other members our vitals, compares them with theirs, and on a leader keeps
-/// the alarms true. Owned by the node loop; see docs/raft/corruption.md.
+/// Twice per election timeout, sends this member's health report to its peers and compares it with theirs. On the
+/// leader, it also updates the alarms. Owned by the node loop; see docs/raft/corruption.md.
 /// </summary>
 /// <remarks>
-/// Rules: a member is found corrupt only by itself; from then on it takes part in nothing; it gives up its log only
-/// when a quorum of others has applied all of it.
+/// Invariants: only a member itself decides that it is corrupt; it then stops participating in Raft; it discards its
+/// log only after a quorum of other members has applied all of it.
 /// </remarks>
-/// <param name="context">What the owners of the group share.</param>
-/// <param name="core">The core as it can be seen.</param>
+/// <param name="context">The group's shared context.</param>
+/// <param name="core">A read-only view of the Raft core.</param>
 /// <param name="state">The state that is compared.</param>
-/// <param name="scrubber">What is known of the records.</param>
+/// <param name="scrubber">Provides the hashes of the records.</param>
 /// <param name="repairer">Repairs damaged values.</param>
-/// <param name="link">The way to the peers.</param>
+/// <param name="link">Sends messages to peers.</param>
 /// <param name="lastHeld">The last entry that this member held before it lost or gave up its log, if it did.</param>
-/// <param name="logger">Where findings are told.</param>
+/// <param name="logger">Logs the findings.</param>
 internal sealed class HealthMonitor(
     GroupContext context, CoreView core, StateInUse state, Scrubber scrubber, ValueRepairer repairer, GroupLink link,
     EntryId lastHeld, ILogger logger)
@@ -39,7 +39,7 @@ internal sealed class HealthMonitor(
     private bool _isRepairAsked;
     private volatile string? _corruption;
 
-    /// <summary>How this member's state was found corrupt; null while it was not. Any thread.</summary>
+    /// <summary>Why this member's state is considered corrupt, or null if it is not. Thread-safe.</summary>
     public string? Corruption => _corruption;
 
     /// <summary>The quota in use; null for none.</summary>
@@ -57,7 +57,7 @@ internal sealed class HealthMonitor(
     /// <summary>Called once, when a corrupt member may give up its state and its log: its host restarts it.</summary>
     public Action<string>? RepairAllowed { get; set; }
 
-    /// <summary>A peer's vitals have come.</summary>
+    /// <summary>Records a peer's health report.</summary>
     public void OnVitals(Vitals vitals)
     {
         var before = _heard.Find(known => known.Vitals.Member == vitals.Member).Vitals;
@@ -74,7 +74,9 @@ internal sealed class HealthMonitor(
         }
     }
 
-    /// <summary>Ticks have passed: does a round if one is due, and adds to the proposals of this turn.</summary>
+    /// <summary>
+    /// Runs a round of checks if one is due, and adds any resulting commands to this turn's proposals.
+    /// </summary>
     public void Tick(Queue<ProposalRequest> proposals)
     {
         var now = context.Clock.Now;
@@ -140,7 +142,7 @@ internal sealed class HealthMonitor(
         };
     }
 
-    // While an operator is asked to decide, nobody gives anything up.
+    // No member may discard its state while an alarm is waiting for an operator's decision.
     private void Send(Vitals own, ClusterVitals cluster, AlarmTable alarms)
     {
         foreach (var peer in context.Facts.Members.Where(member => member.Id != context.Self && link.IsUp(member.Id)))
@@ -166,7 +168,7 @@ internal sealed class HealthMonitor(
     {
         _alarms.Note(view);
 
-        // Before it has applied an entry of its own term, a leader may be looking at the past.
+        // Until it has applied an entry of its own term, a leader's state may be stale.
         if (core.Leader != context.Self || own.Applied.Term != core.Term)
         {
             return;

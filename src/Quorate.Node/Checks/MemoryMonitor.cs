@@ -47,7 +47,7 @@ internal sealed class MemoryMonitor(MemberOptions options, long? limitBytes, ILo
     /// <inheritdoc cref="Vitals.WantsCompaction"/>
     public bool WantsCompaction { get; private set; }
 
-    /// <summary>The result of the last round; null before the first, or without a limit. Any thread.</summary>
+    /// <summary>The result of the last round; null before the first, or without a limit. Thread-safe.</summary>
     public StoreMemory? Status => _status;
 
     /// <summary>Whether the store has grown or shrunk so much that it should be measured again now.</summary>

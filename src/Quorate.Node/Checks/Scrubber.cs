@@ -7,10 +7,9 @@ namespace Quorate.Node;
 
 /// <summary>
 /// Slowly and continuously verifies what may otherwise go unread for months: the records and their values, the newest
-/// snapshot and its segments, and the log.
-/// Stepped by the background loop; what it has found may be read on any thread.
+/// snapshot and its segments, and the log. It runs on the background loop; its results may be read on any thread.
 /// </summary>
-/// <remarks>Each of its walks does a bounded step, and yields the ticks to rest before the next.</remarks>
+/// <remarks>Each scan is an iterator that does a bounded step, then yields the number of ticks to pause.</remarks>
 internal sealed class Scrubber : IDisposable
 {
     // A store that takes fewer steps than this needs no saved position.
@@ -19,10 +18,10 @@ internal sealed class Scrubber : IDisposable
     // Per tick: 6 MiB a second at the default settings.
     private const int FileStepBytes = 64 * 1024;
 
-    // Each may have a page of its own, which is read along.
+    // Few, because each entry may require reading a whole page.
     private const int LogStepEntries = 16;
 
-    // Reading files costs the disk's time, so that walk rests longer, and the longer the more there was to read.
+    // The file scan uses the disk, so it pauses longer between passes, and longer still if it had much to read.
     private const int FileRestFactor = 3;
 
     private static readonly TimeSpan LogInterval = TimeSpan.FromMinutes(1);
@@ -44,10 +43,10 @@ internal sealed class Scrubber : IDisposable
 
     /// <param name="options">The settings of the member.</param>
     /// <param name="logger">The logger for I/O errors.</param>
-    /// <param name="clock">The time of the group.</param>
-    /// <param name="state">Its records.</param>
-    /// <param name="files">Its log and its snapshots.</param>
-    /// <param name="wantSnapshot">Has the state written out anew, in place of a damaged file.</param>
+    /// <param name="clock">The group's clock.</param>
+    /// <param name="state">The state whose records are verified.</param>
+    /// <param name="files">The log and snapshots to verify.</param>
+    /// <param name="wantSnapshot">Requests a new snapshot to replace a damaged file.</param>
     public Scrubber(
         MemberOptions options, ILogger logger, LoopClock clock, StateInUse state,
         RecoveredGroup files, Action wantSnapshot)
@@ -66,7 +65,7 @@ internal sealed class Scrubber : IDisposable
             (_progress, _isSaved) = (saved, true);
         }
 
-        // A start has just read the files.
+        // The file scan starts late, because startup has just read the files.
         _walks =
         [
             (WalkRecords(), _options.ElectionTicks),
@@ -77,7 +76,7 @@ internal sealed class Scrubber : IDisposable
     /// <summary>The last complete run over the records, or null.</summary>
     public RecordAudit? Audit => _audit;
 
-    /// <summary>Says that records are not what an earlier run saw; null while they are.</summary>
+    /// <summary>Describes how records have changed in memory since an earlier pass, or null if they have not.</summary>
     public string? Change =>
         _hasFoundChange ? "records in memory have changed since they were last verified" : _segments.MemoryDamage;
 
@@ -89,7 +88,7 @@ internal sealed class Scrubber : IDisposable
 
     private long RestTicks => _options.Ticks(_options.ScrubRest);
 
-    /// <summary>One step of a walk that is due; false when none is.</summary>
+    /// <summary>Runs one step of a scan that is due. Returns false if none is due.</summary>
     public bool Step()
     {
         foreach (ref var walk in _walks.AsSpan())
@@ -104,7 +103,7 @@ internal sealed class Scrubber : IDisposable
         return false;
     }
 
-    /// <summary>Closes what is being read. Not stepped any more.</summary>
+    /// <summary>Closes the files being scanned. Do not call <see cref="Step"/> afterwards.</summary>
     public void Dispose() => Array.ForEach(_walks, static walk => walk.Steps.Dispose());
 
     private IEnumerator<long> WalkRecords()
@@ -159,7 +158,7 @@ internal sealed class Scrubber : IDisposable
         }
     }
 
-    // Only what is applied: the state in memory can stand in for that.
+    // Scans only applied data, because that can be rewritten from the state in memory.
     private IEnumerator<long> WalkFiles()
     {
         while (true)
@@ -217,7 +216,7 @@ internal sealed class Scrubber : IDisposable
         }
     }
 
-    // It may pass, and the next walk tries again.
+    // The error may be transient, and the next pass tries again.
     private void LogIoError(StorageException fault)
     {
         if (fault is not DamageException { MayPass: false } && _clock.Now >= _quietUntil)
@@ -246,7 +245,7 @@ internal sealed class Scrubber : IDisposable
         }
     }
 
-    // Returns how far the log is dealt with.
+    // Returns the index up to which the log has been checked.
     private LogIndex ReadLogBehind(LogIndex done, LogIndex last)
     {
         done = LogIndex.Max(done, LogIndex.Max(_log.Before.Index, _log.DamagedUpTo));
@@ -258,7 +257,7 @@ internal sealed class Scrubber : IDisposable
         }
         catch (DamageException)
         {
-            // The log has noted and told it.
+            // The log has already recorded and reported the damage.
             _wantSnapshot();
             return last;
         }

@@ -20,7 +20,7 @@ internal sealed class ValueRepairer(
     private const long MemoryBytesMax = 32 * 1024 * 1024;
     private const int BytesPerValue = 256;
 
-    // A response may take one election timeout, and another for each of these.
+    // A response may take one election timeout, plus one more per this many bytes.
     private const int BytesPerTimeout = 1024 * 1024;
     private const int LoggedPerPassMax = 100;
     private const int RetryDoublingsMax = 5;
@@ -43,10 +43,10 @@ internal sealed class ValueRepairer(
     /// <summary>Called when an entry that needs a damaged value should be tried again.</summary>
     public Action? Progressed { get; set; }
 
-    /// <summary>How many values were still missing after the last attempt to repair them. Any thread.</summary>
+    /// <summary>How many values were still missing after the last attempt to repair them. Thread-safe.</summary>
     public int MissingValues => _missingValues;
 
-    /// <summary>Describes damage that only a copy of the whole state can repair, if any. Any thread.</summary>
+    /// <summary>Describes damage that only a copy of the whole state can repair, if any. Thread-safe.</summary>
     public string? FullCopyReason => _fullCopyReason;
 
     /// <summary>Does one bounded step. Returns false if there was nothing to do.</summary>
@@ -208,7 +208,7 @@ internal sealed class ValueRepairer(
 
     private IEnumerable<bool> Fetch(SegmentFaults file, DamagedValue[] values)
     {
-        // The value may be cached or in a newer file, and a read error may have passed.
+        // The value may be cached or in a newer file, and a read error may have been transient.
         var searches = Array.ConvertAll(values, static value => new Search(value));
         foreach (var search in searches)
         {

@@ -1,11 +1,12 @@
 namespace Quorate.Node;
 
 /// <summary>
-/// Why a change of the members was not done. Each means: not done, and never will be. Part of the wire.
+/// Why a membership change was rejected. A rejected change never takes effect. The values are part of the peer
+/// protocol.
 /// </summary>
 public enum ChangeRefusal : byte
 {
-    /// <summary>No leader is known here, or the one asked does not lead any more.</summary>
+    /// <summary>No leader is known, or the member that received the request is no longer the leader.</summary>
     NoLeader = 1,
 
     /// <summary>This node belongs to no cluster.</summary>
@@ -20,28 +21,30 @@ public enum ChangeRefusal : byte
     /// <summary>Another change was not finished in time; try again.</summary>
     ChangeUnderWay = 5,
 
-    /// <summary>The leader has not committed an entry of its term in time, or hands over; try again.</summary>
+    /// <summary>
+    /// The leader has not committed an entry in its term yet, or is transferring leadership; try again.
+    /// </summary>
     NotReady = 6,
 
     /// <summary>Too much is waiting for disk, quorum or apply; try again.</summary>
     Overloaded = 7,
 
-    /// <summary>No member of that id.</summary>
+    /// <summary>No member has that id.</summary>
     NoSuchMember = 8,
 
-    /// <summary>It is the last voter.</summary>
+    /// <summary>The member is the last voter.</summary>
     LastVoter = 9,
 
     /// <summary>Too few of the voters that would remain are connected.</summary>
     WouldLoseQuorum = 10,
 
-    /// <summary>It is a voter already.</summary>
+    /// <summary>The member is already a voter.</summary>
     NotALearner = 11,
 
-    /// <summary>It has not caught up in time; try again.</summary>
+    /// <summary>The learner did not catch up in time; try again.</summary>
     NotCaughtUp = 12,
 
-    /// <summary>A name or a URL that cannot be.</summary>
+    /// <summary>A name or URL is invalid.</summary>
     Invalid = 13,
 
     /// <summary>Another member has that name.</summary>
@@ -50,27 +53,27 @@ public enum ChangeRefusal : byte
     /// <summary>Another member has that URL.</summary>
     UrlTaken = 15,
 
-    /// <summary>Nobody answered at that address.</summary>
+    /// <summary>No node responded at that address.</summary>
     Unreachable = 16,
 
-    /// <summary>The node there holds data of its own.</summary>
+    /// <summary>The target node has data of its own.</summary>
     HasData = 17,
 
-    /// <summary>The node there belongs to another cluster, or is another member than was meant.</summary>
+    /// <summary>The target node belongs to another cluster, or is not the expected member.</summary>
     OtherCluster = 18,
 
-    /// <summary>The node there speaks no protocol version of ours.</summary>
+    /// <summary>The target node supports none of our protocol versions.</summary>
     OtherProtocol = 19,
 
-    /// <summary>The member there has lost its data directory; it must come back as a new one.</summary>
+    /// <summary>The target member has lost its data directory and must rejoin as a new member.</summary>
     OtherDirectory = 20,
 
-    /// <summary>The node there is busy joining, or taking somebody in; try again.</summary>
+    /// <summary>The target node is joining a cluster or adding a member; try again.</summary>
     Busy = 21,
 
     /// <summary>Too many members, or too many learners.</summary>
     TooMany = 22,
 
-    /// <summary>The node there does not know the feature level that the cluster uses.</summary>
+    /// <summary>The target node does not support the cluster's feature level.</summary>
     OlderFeatures = 23,
 }

@@ -2,16 +2,14 @@ using Quorate.Raft;
 
 namespace Quorate.Node;
 
-/// <summary>
-/// A change of who belongs to the cluster, as it is asked for. Sealed: what can be asked is this list.
-/// </summary>
+/// <summary>A requested membership change. The nested records are the only cases.</summary>
 public abstract record MemberChange
 {
     private MemberChange()
     {
     }
 
-    /// <summary>What is wrong with it in any cluster, such as a URL that is none; null when nothing is.</summary>
+    /// <summary>Checks the name and URLs, independently of any cluster. Returns the error, or null.</summary>
     public string? FindFault()
     {
         var (name, urls) = this switch
@@ -26,44 +24,44 @@ public abstract record MemberChange
     }
 
     /// <summary>
-    /// Adds a node that runs. It is reached first, at the first of its URLs that answers: what cannot be reached, or
-    /// holds data, is refused. It enters as a learner and becomes a voter by itself once it has caught up.
+    /// Adds a running node. The leader first contacts it, trying its URLs in order, and rejects it if it is unreachable
+    /// or has data. It joins as a learner and is promoted automatically once it has caught up.
     /// </summary>
-    /// <param name="Name">Its name in the cluster; empty for the one it has.</param>
-    /// <param name="PeerUrls">Where its Raft listener is reached.</param>
-    /// <param name="StaysLearner">It is not promoted by itself.</param>
+    /// <param name="Name">Its name in the cluster; empty to keep its current name.</param>
+    /// <param name="PeerUrls">The URLs of its peer listener.</param>
+    /// <param name="StaysLearner">Disables automatic promotion.</param>
     public sealed record Add(string Name, IReadOnlyList<string> PeerUrls, bool StaysLearner) : MemberChange
     {
-        /// <summary>The data directory of the node that is meant, where the caller knows it; 0 for any.</summary>
+        /// <summary>The directory id that the node must have; 0 accepts any.</summary>
         public UInt128 Directory { get; init; }
     }
 
     /// <summary>
-    /// Records a member before its process exists, as etcd does. It counts in no quorum; when it first answers under
-    /// its URLs it becomes a learner, as by <see cref="Add"/>.
+    /// Registers a member before its process exists, as etcd does. It does not count toward the quorum. When it first
+    /// responds at one of its URLs it becomes a learner, as with <see cref="Add"/>.
     /// </summary>
-    /// <param name="PeerUrls">Where its Raft listener will be reached.</param>
-    /// <param name="StaysLearner">It is not promoted by itself.</param>
+    /// <param name="PeerUrls">The URLs that its peer listener will have.</param>
+    /// <param name="StaysLearner">Disables automatic promotion.</param>
     public sealed record Announce(IReadOnlyList<string> PeerUrls, bool StaysLearner) : MemberChange;
 
     /// <summary>
-    /// Changes where a member is reached. The new address must answer with the member's own directory, unless the
-    /// change is forced.
+    /// Changes a member's peer URLs. Unless the change is forced, the node at the new address must respond with the
+    /// member's directory id.
     /// </summary>
     public sealed record Update(NodeId Member, IReadOnlyList<string> PeerUrls) : MemberChange;
 
-    /// <summary>Makes a learner that has caught up a voter.</summary>
+    /// <summary>Promotes a learner that has caught up to a voter.</summary>
     public sealed record Promote(NodeId Member) : MemberChange;
 
     /// <summary>Removes a member, for ever: its id is never used again.</summary>
     public sealed record Remove(NodeId Member) : MemberChange;
 
     /// <summary>
-    /// Puts a node that runs in a member's place: it enters as a learner, and once it has caught up it becomes a voter
-    /// and the member leaves in one step, so that the quorum is never smaller.
+    /// Replaces a member with a running node. The node joins as a learner. Once it has caught up, one step promotes it
+    /// and removes the old member, so the quorum never shrinks.
     /// </summary>
-    /// <param name="Member">Who leaves.</param>
-    /// <param name="Name">The new one's name in the cluster; empty for the one it has.</param>
-    /// <param name="PeerUrls">Where the new one's Raft listener is reached.</param>
+    /// <param name="Member">The member to remove.</param>
+    /// <param name="Name">The new member's name; empty to keep its current name.</param>
+    /// <param name="PeerUrls">The URLs of the new member's peer listener.</param>
     public sealed record Replace(NodeId Member, string Name, IReadOnlyList<string> PeerUrls) : MemberChange;
 }

@@ -6,16 +6,16 @@ using Quorate.Raft;
 
 namespace Quorate.Node;
 
-/// <summary>The ids of a cluster that is started from a list.</summary>
+/// <summary>Derives cluster and member ids from the initial member list.</summary>
 public static class MemberList
 {
     /// <summary>
-    /// The identity of a cluster that is started from a list: a pure function of token and list, so that every
-    /// member of the list arrives at the same ids and the same first log entry without talking.
+    /// Computes the ids of a new cluster. They depend only on the token and the list, so all initial members derive the
+    /// same ids and the same first log entry without communicating.
     /// </summary>
-    /// <param name="token">Keeps clusters with equal lists apart.</param>
-    /// <param name="list">Names and peer URLs; a name that stands twice has several URLs.</param>
-    /// <exception cref="ArgumentException">Two members come out with the same id.</exception>
+    /// <param name="token">Distinguishes clusters that have the same list.</param>
+    /// <param name="list">Names and peer URLs. A repeated name has several URLs.</param>
+    /// <exception cref="ArgumentException">Two members hash to the same id.</exception>
     public static (UInt128 ClusterId, IReadOnlyList<MemberInfo> Members) FromStartList(
         string token, IReadOnlyList<StartMember> list)
     {
@@ -39,8 +39,8 @@ public static class MemberList
     }
 
     /// <summary>
-    /// The id of a cluster that begins with a restored state, which goes into the low half. So its members refuse those
-    /// of the cluster before, and one that was restored from another file.
+    /// Computes the id of a restored cluster, with a hash of the restored state in the low half. Its members therefore
+    /// reject members of the original cluster and members restored from a different file.
     /// </summary>
     internal static UInt128 WithState(UInt128 cluster, StateImport state) => new(
         (ulong)(cluster >> 64),
@@ -69,7 +69,7 @@ public static class MemberList
     }
 }
 
-/// <summary>One line of a start list: <c>name=url[,name=url...]</c>.</summary>
+/// <summary>One entry of the initial member list: <c>name=url[,name=url...]</c>.</summary>
 /// <param name="Name">The member's name.</param>
-/// <param name="PeerUrls">Where its Raft listener is reached.</param>
+/// <param name="PeerUrls">The URLs of its peer listener.</param>
 public sealed record StartMember(string Name, IReadOnlyList<string> PeerUrls);

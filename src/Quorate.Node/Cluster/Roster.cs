@@ -6,8 +6,8 @@ using Quorate.Raft;
 namespace Quorate.Node;
 
 /// <summary>
-/// Who belongs to the cluster, as a configuration says it: the members, announced ones among them, and the ids of those
-/// that were removed. Immutable. It travels as the attachment of a <see cref="ClusterConfig"/>:
+/// The member list of a configuration, including announced members, and the ids of removed members. Immutable. It is
+/// stored as the attachment of a <see cref="ClusterConfig"/>:
 /// <code>
 /// | version 2 | count u16 | members | count u16 | removed ids u64 |
 /// member: | id u64 | flags u8 | directory u128 | replaces u64 | name | count u16 | urls |
@@ -23,7 +23,7 @@ public sealed class Roster
     private const byte LearnerFlag = 2;
     private const int TextBytesMax = 4096;
 
-    /// <summary>Most ids of removed members that are kept; the oldest go first.</summary>
+    /// <summary>The maximum number of removed member ids to keep. The oldest are dropped first.</summary>
     public const int RemovedMax = 1024;
 
     /// <summary>Makes a roster; the lists need not be sorted.</summary>
@@ -33,7 +33,7 @@ public sealed class Roster
         Removed = [.. removed.TakeLast(RemovedMax)];
     }
 
-    /// <summary>Nobody.</summary>
+    /// <summary>A roster without members.</summary>
     public static Roster Empty { get; } = new([], []);
 
     /// <summary>The members, by id.</summary>
@@ -43,8 +43,8 @@ public sealed class Roster
     public IReadOnlyList<NodeId> Removed { get; }
 
     /// <summary>
-    /// The roster of a configuration. A member that is neither announced nor in one of the lists left with the last
-    /// joint configuration, and is passed over.
+    /// Reads the roster of a configuration. Skips members that are neither announced nor voters or learners: they left
+    /// when the last joint configuration ended.
     /// </summary>
     public static Roster Of(ClusterConfig config)
     {
@@ -74,13 +74,13 @@ public sealed class Roster
     public MemberInfo? FindChanged(Roster older) =>
         Members.FirstOrDefault(member => !member.Equals(older.Find(member.Id)));
 
-    /// <summary>The same with one member added, or changed.</summary>
+    /// <summary>Returns a copy with one member added or updated.</summary>
     public Roster With(MemberInfo member) =>
         new(Members.Where(other => other.Id != member.Id).Append(member), Removed);
 
     /// <summary>
-    /// The same with a member removed. Its id is kept for good. Its address is kept until no configuration names it: a
-    /// voter that leaves takes part in decisions until then, so the others must be able to reach it.
+    /// Returns a copy with a member marked as removed, which retires its id. Its address stays until no configuration
+    /// lists it, because a departing voter counts toward the quorum until then and must be reachable.
     /// </summary>
     public Roster Without(NodeId id) =>
         new(Members.Where(other => other.Id != id || !other.IsAnnounced), Removed.Append(id));

@@ -3,22 +3,27 @@ using Quorate.Raft;
 
 namespace Quorate.Node;
 
-/// <summary>What a member tells each of the others about its state and its disk; see docs/format/peer.md.</summary>
+/// <summary>
+/// The health report that a member sends to each peer about its state and disk; see docs/format/peer.md.
+/// </summary>
 internal sealed record Vitals
 {
-    /// <summary>Whose they are.</summary>
+    /// <summary>The member that sent the report.</summary>
     public required NodeId Member { get; init; }
 
     /// <summary>The last entry that it has applied, which is committed and on its disk.</summary>
     public EntryId Applied { get; init; }
 
-    /// <summary>It has found its state corrupt, and takes part in nothing.</summary>
+    /// <summary>Whether the sender has found its state corrupt and has stopped participating in Raft.</summary>
     public bool IsCorrupt { get; init; }
 
-    /// <summary>It is well, knows that the receiver is not, and the cluster has raised the alarm for that.</summary>
+    /// <summary>
+    /// Whether the receiver may repair itself: the sender is healthy, knows that the receiver is corrupt, and has seen
+    /// the alarm for it.
+    /// </summary>
     public bool AllowsRepair { get; init; }
 
-    /// <summary>Its disk has less room than is to stay free.</summary>
+    /// <summary>Whether the sender's free disk space is below the reserve.</summary>
     public bool IsShortOfRoom { get; init; }
 
     /// <summary>Its store uses so much memory that puts must stop.</summary>
@@ -30,13 +35,15 @@ internal sealed record Vitals
     /// <summary>Its memory is running low, history takes much of it, and its retention is the default.</summary>
     public bool WantsCompaction { get; init; }
 
-    /// <summary>The size of the state from which on it takes no puts.</summary>
+    /// <summary>The state size at which the sender rejects puts.</summary>
     public long QuotaBytes { get; init; } = long.MaxValue;
 
-    /// <summary>Its rolling hash by index; none while it is corrupt, or has less than it once had.</summary>
+    /// <summary>
+    /// The sender's rolling hashes by log index. Empty while it is corrupt or has not regained entries that it lost.
+    /// </summary>
     public HashMarks Entries { get; init; } = HashMarks.None;
 
-    /// <summary>The compact revision for which <see cref="Records"/> hold.</summary>
+    /// <summary>The compact revision for which <see cref="Records"/> is valid.</summary>
     public Revision CompactRevision { get; init; }
 
     /// <summary>The hash of its records by revision, from its last complete run over them.</summary>

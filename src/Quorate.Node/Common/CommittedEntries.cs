@@ -4,12 +4,14 @@ using Quorate.Raft;
 namespace Quorate.Node;
 
 /// <summary>
-/// Entries of the log as the state machine takes them. Whoever applies a log makes them here: equal logs give equal
+/// Converts log entries to state machine input. All code that applies a log uses this, so that equal logs produce equal
 /// states.
 /// </summary>
 internal static class CommittedEntries
 {
-    /// <summary>One entry; <paramref name="wantsResult"/> if somebody here waits for what it gives.</summary>
+    /// <summary>
+    /// Converts one entry. Set <paramref name="wantsResult"/> if a local caller is waiting for its result.
+    /// </summary>
     public static CommittedEntry Of(EntryId id, EntryKind kind, ReadOnlyMemory<byte> payload, bool wantsResult) =>
         new(new AppliedId(id.Term.Value, id.Index.Value), (CommittedKind)kind, payload, wantsResult)
         {

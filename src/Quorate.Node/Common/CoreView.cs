@@ -2,10 +2,7 @@ using Quorate.Raft;
 
 namespace Quorate.Node;
 
-/// <summary>
-/// The core as the owners of a group's work see it: all that it says, and nothing that would change it. Read within a
-/// turn of the node loop.
-/// </summary>
+/// <summary>A read-only view of the Raft core for the node loop's components. Use it only within a turn.</summary>
 internal readonly struct CoreView(RaftCore core)
 {
     /// <inheritdoc cref="RaftCore.Leader"/>

@@ -1,6 +1,6 @@
 namespace Quorate.Node;
 
-/// <summary>Damaged files that a member has found since it was started, and goes on without.</summary>
-/// <param name="Files">How many.</param>
-/// <param name="Latest">The last one: where it is kept for whoever looks into it.</param>
+/// <summary>The damaged files that a member has found since startup and is running without.</summary>
+/// <param name="Files">The number of files.</param>
+/// <param name="Latest">The path at which the most recent one is kept for inspection.</param>
 public sealed record DamageReport(int Files, string Latest);

@@ -3,12 +3,14 @@ namespace Quorate.Node;
 /// <summary>How much a member gives up to save disk space.</summary>
 internal enum DiskPressure
 {
-    /// <summary>Nothing.</summary>
+    /// <summary>There is enough free space, so nothing is dropped.</summary>
     None,
 
-    /// <summary>Free space is near the reserve: older checkpoints, and WAL that no connected follower needs.</summary>
+    /// <summary>
+    /// Free space is near the reserve: drop older checkpoints, and WAL that no connected follower needs.
+    /// </summary>
     Low,
 
-    /// <summary>A write does not fit: also the WAL that followers need.</summary>
+    /// <summary>A write does not fit: also drop the WAL that followers need.</summary>
     Full,
 }

@@ -10,7 +10,7 @@ internal interface IRaftObserver
     /// <param name="isSent">False if it was dropped, because the link is down or full.</param>
     void OnSend(Message message, bool isSent);
 
-    /// <summary>The same for an append, which the core describes by its range of entries.</summary>
+    /// <summary>An append was handed to the link. The core describes it by its range of entries.</summary>
     void OnSend(in AppendToSend append, bool isSent);
 
     /// <summary>The core reported an event. Called by the node loop, before it sends the resulting messages.</summary>

@@ -6,14 +6,14 @@ namespace Quorate.Node;
 /// <summary>Ranges of durable entries read back from the log. Blocking; never called by the node loop.</summary>
 internal sealed class LogRanges(LogStore store)
 {
-    // With the gaps between frames still below the large-object heap, whose every array is fresh memory.
+    // Even with the padding between frames, this stays off the large object heap, where each array needs fresh memory.
     private const int ReadBytesMax = 48 * 1024;
 
-    /// <summary>Whether damaged entries keep their segment in the log, which only a newer snapshot ends.</summary>
+    /// <summary>Whether the log retains a segment with damaged entries. Only a newer snapshot can release it.</summary>
     public bool HoldsUpDamaged => store.HoldsUpDamaged;
 
     /// <summary>
-    /// Reads a whole committed range; false when the marker of a received snapshot has taken it from the log.
+    /// Reads a whole committed range. Returns false if a received snapshot has replaced it in the log.
     /// </summary>
     public bool TryReadAll(EntryRange range, List<ReadOnlyMemory<byte>> records)
     {

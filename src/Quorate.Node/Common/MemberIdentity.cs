@@ -2,11 +2,11 @@ using Quorate.Raft;
 
 namespace Quorate.Node;
 
-/// <summary>Who this member is, from its data directory.</summary>
+/// <summary>This member's identity, as stored in its data directory.</summary>
 /// <param name="Self">Its member id.</param>
 /// <param name="ClusterId">Its cluster.</param>
 /// <param name="DirectoryId">Its data directory.</param>
 /// <param name="Name">Its name.</param>
-/// <param name="BootNonce">Drawn at this start of the process.</param>
+/// <param name="BootNonce">A random number chosen at each startup.</param>
 internal sealed record MemberIdentity(
     NodeId Self, UInt128 ClusterId, UInt128 DirectoryId, string Name, ulong BootNonce);

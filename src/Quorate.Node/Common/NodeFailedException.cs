@@ -1,9 +1,7 @@
 namespace Quorate.Node;
 
-/// <summary>This node cannot go on: a sync failed, data is damaged, or a law was broken. The process ends.</summary>
-/// <param name="cause">What happened.</param>
+/// <summary>A fatal error: an fsync failed, data is damaged, or an invariant was violated. The process exits.</summary>
 public sealed class NodeFailedException(Exception cause) : Exception(cause.Message, cause);
 
 /// <summary>This node cannot start; the message says what is wrong, where, and what to do.</summary>
-/// <param name="message">The sentence.</param>
 public sealed class MemberStartException(string message) : Exception(message);

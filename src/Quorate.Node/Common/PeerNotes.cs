@@ -3,13 +3,13 @@ using Quorate.Storage;
 
 namespace Quorate.Node;
 
-/// <summary>The directory id that each member showed when it was first met. Read on any thread.</summary>
+/// <summary>The directory id that each peer presented on first contact. Thread-safe.</summary>
 internal sealed class PeerNotes(IReadOnlyList<PeerNote> durable)
 {
     private readonly Lock _gate = new();
     private PeerNote[] _notes = [.. durable];
 
-    /// <summary>What is known of a member, or null.</summary>
+    /// <summary>A member's recorded directory id, or null.</summary>
     public UInt128? Find(NodeId member)
     {
         foreach (var note in Volatile.Read(ref _notes))
@@ -23,7 +23,7 @@ internal sealed class PeerNotes(IReadOnlyList<PeerNote> durable)
         return null;
     }
 
-    /// <summary>Keeps the first note of a member; false when there was one.</summary>
+    /// <summary>Records a member's directory id. Returns false if one is already recorded.</summary>
     public bool TryAdd(PeerNote note)
     {
         lock (_gate)

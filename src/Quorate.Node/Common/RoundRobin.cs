@@ -1,14 +1,14 @@
 namespace Quorate.Node;
 
 /// <summary>
-/// Kinds of work that take turns: each does one bounded step, and none that always has more holds up another.
+/// Runs several tasks in rotation, one bounded step at a time, so that a busy task cannot starve the others.
 /// </summary>
-/// <param name="kinds">Each does a step; false when it had nothing to do.</param>
+/// <param name="kinds">The tasks. Each runs one step, and returns false if it had no work.</param>
 internal sealed class RoundRobin(params Func<bool>[] kinds)
 {
     private int _last;
 
-    /// <summary>One step of the next kind that has something to do; false when none has.</summary>
+    /// <summary>Runs one step of the next task that has work. Returns false if none has.</summary>
     public bool Step()
     {
         for (var tried = 0; tried < kinds.Length; tried++)
@@ -23,6 +23,6 @@ internal sealed class RoundRobin(params Func<bool>[] kinds)
         return false;
     }
 
-    /// <summary>The same and more.</summary>
+    /// <summary>Returns a copy with additional tasks.</summary>
     public RoundRobin With(params Func<bool>[] more) => new([.. kinds, .. more]);
 }

@@ -3,8 +3,8 @@ using Quorate.Mvcc;
 namespace Quorate.Node;
 
 /// <summary>
-/// The state machine in use. Apply writes to it, and puts another in its place when a snapshot is installed; readers on
-/// other threads use the one that is in use.
+/// Holds the current state machine. The apply loop writes to it, and replaces it when a snapshot is installed. Readers
+/// on other threads always get the current one.
 /// </summary>
 internal sealed class StateInUse(StateMachine machine) : IDisposable
 {
@@ -39,7 +39,7 @@ internal sealed class StateInUse(StateMachine machine) : IDisposable
     /// <summary>The replicated pins and reservations.</summary>
     public ClaimTable Claims => Look(static store => store.Claims);
 
-    /// <summary>The feature level in force, as applied here.</summary>
+    /// <summary>The cluster's feature level, as applied on this member.</summary>
     public uint FeatureLevel => Look(static store => store.FeatureLevel);
 
     /// <summary>The store's revision, and its compact revision.</summary>
@@ -54,7 +54,7 @@ internal sealed class StateInUse(StateMachine machine) : IDisposable
     /// <summary>A view of the state as it is now. Any thread; dispose it.</summary>
     public ReadView OpenView() => Look(static store => store.OpenView());
 
-    /// <summary>Whether the level in force allows a command; see <see cref="StateMachine.Allows"/>.</summary>
+    /// <summary>Whether the cluster's feature level allows a command; see <see cref="StateMachine.Allows"/>.</summary>
     public bool Allows(ReadOnlySpan<byte> encodedCommand)
     {
         while (true)
@@ -66,12 +66,12 @@ internal sealed class StateInUse(StateMachine machine) : IDisposable
             }
             catch (ObjectDisposedException) when (!ReferenceEquals(machine, Machine))
             {
-                // A snapshot has just taken its place.
+                // A snapshot has just replaced the state machine. Retry with the new one.
             }
         }
     }
 
-    /// <summary>A snapshot takes the place of the state. Called by apply only.</summary>
+    /// <summary>Replaces the state machine when a snapshot is installed. Only the apply loop calls this.</summary>
     public void Replace(StateMachine next)
     {
         var old = _machine;
@@ -93,7 +93,7 @@ internal sealed class StateInUse(StateMachine machine) : IDisposable
             }
             catch (ObjectDisposedException) when (!ReferenceEquals(machine, Machine))
             {
-                // A snapshot has just taken its place.
+                // A snapshot has just replaced the state machine. Retry with the new one.
             }
         }
     }

@@ -3,8 +3,8 @@ using Quorate.Raft;
 namespace Quorate.Node;
 
 /// <summary>
-/// The core as of the last tick or change of role, and those who wait for a picture that fulfils something. Published
-/// by the node loop, read on any thread.
+/// Holds the Raft status as of the last tick or role change, and lets callers wait for a condition on it. Published by
+/// the node loop, read on any thread.
 /// </summary>
 internal sealed class StatusPublisher(RaftStatus first)
 {
@@ -12,10 +12,10 @@ internal sealed class StatusPublisher(RaftStatus first)
     private readonly List<Waiter> _waiters = [];
     private RaftStatus _raft = first;
 
-    /// <summary>The last picture. Immutable; costs nothing.</summary>
+    /// <summary>The latest status. It is immutable and cheap to read.</summary>
     public RaftStatus Raft => Volatile.Read(ref _raft);
 
-    /// <summary>Puts a new picture up.</summary>
+    /// <summary>Publishes a new status and rechecks the waiters' conditions.</summary>
     public void Publish(RaftStatus raft)
     {
         Volatile.Write(ref _raft, raft);
@@ -28,7 +28,7 @@ internal sealed class StatusPublisher(RaftStatus first)
         }
     }
 
-    /// <summary>Waits until a picture fulfils something; false when none did in time.</summary>
+    /// <summary>Waits until a condition is true. Returns false on timeout.</summary>
     public async Task<bool> WaitAsync(
         Func<bool> holds, TimeSpan timeout, TimeProvider time, CancellationToken cancellationToken)
     {

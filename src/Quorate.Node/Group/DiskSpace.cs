@@ -49,10 +49,10 @@ internal sealed class DiskSpace(
     /// <summary>The size of the committed entries that wait for apply.</summary>
     public required Func<long> UnappliedBytes { get; init; }
 
-    /// <summary>Whether free space is below the reserve once all accepted values are flushed. Any thread.</summary>
+    /// <summary>Whether free space is below the reserve once all accepted values are flushed. Thread-safe.</summary>
     public bool IsShort => _isShort;
 
-    /// <summary>Whether the reserve is free now, for a member that will flush nothing more. Any thread.</summary>
+    /// <summary>Whether the reserve is free now, for a member that will flush nothing more. Thread-safe.</summary>
     public bool HasReserve => _hasReserve;
 
     /// <summary>The last measurement; null if there is none. Any thread.</summary>

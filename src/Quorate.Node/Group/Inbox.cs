@@ -7,10 +7,10 @@ namespace Quorate.Node;
 internal readonly record struct InboxBounds(int RequestsMax, long RequestBytesMax, long PeerBytesMax);
 
 /// <summary>
-/// All that reaches a node loop. Every lane has its own bound, so a full lane never blocks another: acknowledgements
-/// are watermarks and ticks a counter, never refused; frames are dropped when a peer's share is full, and Raft sends
-/// again; proposals and reads are refused, and the caller is told. So is a peer that forwards them: what it forwards
-/// has a lane of its own, and no vote or acknowledgement waits behind it.
+/// The input queues of a node loop. Each has its own limit, so a full queue never blocks another. Acknowledgements are
+/// watermarks and ticks are a counter, so they are never rejected. Frames over a peer's limit are dropped, and Raft
+/// resends them. Proposals and reads over the limit are rejected with an error to the caller or forwarding peer.
+/// Forwarded requests have their own queue, so they never delay a vote or an acknowledgement.
 /// </summary>
 internal sealed class Inbox(InboxBounds bounds, ICompletionDispatcher? dispatcher = null)
 {
@@ -34,14 +34,14 @@ internal sealed class Inbox(InboxBounds bounds, ICompletionDispatcher? dispatche
     private volatile bool _isCrowded;
 
     /// <summary>
-    /// Called outside the lock when the first thing since the last turn is posted. True: who posted holds no lock and
-    /// has time, so its thread may run the loop.
+    /// Called outside the lock for the first input since the last turn. The argument is true if the posting thread
+    /// holds no lock and may run the loop inline.
     /// </summary>
     public Action<bool>? Signal { get; set; }
 
     /// <summary>
-    /// Whether several requests wait for their answers. Then who posts one more does not run the loop: the next turn
-    /// takes its place behind the requests that are still to be read, and serves them all together.
+    /// Whether several requests are pending. If so, posting another does not run the loop inline: the next turn is
+    /// scheduled after the requests that are still to be read, and handles them as one batch.
     /// </summary>
     public bool IsCrowded
     {
@@ -49,7 +49,7 @@ internal sealed class Inbox(InboxBounds bounds, ICompletionDispatcher? dispatche
         set => _isCrowded = value;
     }
 
-    /// <summary>Whether it takes no requests any more. What is in it stays to be told.</summary>
+    /// <summary>Whether new requests are rejected. Requests that are already queued must still be completed.</summary>
     public bool IsClosed
     {
         get
@@ -61,7 +61,7 @@ internal sealed class Inbox(InboxBounds bounds, ICompletionDispatcher? dispatche
         }
     }
 
-    /// <summary>Whether a turn would find anything.</summary>
+    /// <summary>Whether any input is queued.</summary>
     public bool HasWork
     {
         get
@@ -73,9 +73,9 @@ internal sealed class Inbox(InboxBounds bounds, ICompletionDispatcher? dispatche
         }
     }
 
-    /// <summary>Every write up to this one is durable.</summary>
-    /// <param name="upTo">The newest of them.</param>
-    /// <param name="mayRunLoop">Whether the caller has nothing better to do than to run the loop.</param>
+    /// <summary>Reports that WAL writes have become durable.</summary>
+    /// <param name="upTo">The newest durable write.</param>
+    /// <param name="mayRunLoop">Whether the calling thread may run the loop inline.</param>
     public void PostPersisted(WriteId upTo, bool mayRunLoop)
     {
         lock (_gate)
@@ -87,7 +87,7 @@ internal sealed class Inbox(InboxBounds bounds, ICompletionDispatcher? dispatche
         Wake(mayRunLoop);
     }
 
-    /// <summary>Every entry up to this one, and every apply batch up to this number, is applied.</summary>
+    /// <summary>Reports that every entry up to this one, and every apply batch up to this number, is applied.</summary>
     public void PostApplied(LogIndex upTo, ulong batch)
     {
         lock (_gate)
@@ -100,7 +100,6 @@ internal sealed class Inbox(InboxBounds bounds, ICompletionDispatcher? dispatche
         Wake();
     }
 
-    /// <summary>A tick has passed.</summary>
     public void PostTick()
     {
         lock (_gate)
@@ -111,7 +110,7 @@ internal sealed class Inbox(InboxBounds bounds, ICompletionDispatcher? dispatche
         Wake();
     }
 
-    /// <summary>Something rare has happened.</summary>
+    /// <summary>Queues an infrequent event.</summary>
     public void Post(NodeInput input)
     {
         lock (_gate)
@@ -122,7 +121,7 @@ internal sealed class Inbox(InboxBounds bounds, ICompletionDispatcher? dispatche
         Wake(mayRunLoop: false);
     }
 
-    /// <summary>Somebody asks for something rare, and waits. False when the inbox is closed.</summary>
+    /// <summary>Queues an infrequent request that a caller waits for. Returns false if the inbox is closed.</summary>
     public bool TryPost(NodeInput request)
     {
         lock (_gate)
@@ -139,7 +138,7 @@ internal sealed class Inbox(InboxBounds bounds, ICompletionDispatcher? dispatche
         return true;
     }
 
-    /// <summary>A message body from a peer; copied. False when that peer's share is full.</summary>
+    /// <summary>Queues a copy of a peer's message body. Returns false if that peer's limit is reached.</summary>
     public bool TryPostFrame(NodeId from, ReadOnlySpan<byte> body)
     {
         var frame = Copy(from, body);
@@ -149,13 +148,15 @@ internal sealed class Inbox(InboxBounds bounds, ICompletionDispatcher? dispatche
             return TryPost(frame, _frames, _frameBytes, bounds.PeerBytesMax);
         }
 
-        // A question for an index is short, and so are proposals that are only to be refused. Both may pass the bound.
+        // Read index requests are small, and so are proposals stripped for rejection. Both may exceed the limit.
         var isForward = kind == PeerFrameKind.ForwardedProposals;
         return TryPost(frame, _forwards, _forwardBytes, isForward ? bounds.PeerBytesMax : 2 * bounds.PeerBytesMax)
             || (isForward && TryPostRefused(from, body));
     }
 
-    /// <summary>A proposal. False when too many, or too many bytes, are waiting, or the inbox is closed.</summary>
+    /// <summary>
+    /// Queues a proposal. Returns false if the count or byte limit is reached, or the inbox is closed.
+    /// </summary>
     public bool TryPost(in ProposalRequest proposal)
     {
         lock (_gate)
@@ -174,7 +175,7 @@ internal sealed class Inbox(InboxBounds bounds, ICompletionDispatcher? dispatche
         return true;
     }
 
-    /// <summary>A read. False when too many are waiting, or the inbox is closed.</summary>
+    /// <summary>Queues a read. Returns false if the queue is full or the inbox is closed.</summary>
     public bool TryPost(in ReadRequest read)
     {
         lock (_gate)
@@ -191,7 +192,7 @@ internal sealed class Inbox(InboxBounds bounds, ICompletionDispatcher? dispatche
         return true;
     }
 
-    /// <summary>Takes no requests from now on, so that whoever tells what is in it tells everybody.</summary>
+    /// <summary>Rejects further requests, so that draining the inbox completes every waiter.</summary>
     public void Close()
     {
         lock (_gate)
@@ -200,7 +201,9 @@ internal sealed class Inbox(InboxBounds bounds, ICompletionDispatcher? dispatche
         }
     }
 
-    /// <summary>Moves what one turn may serve into <paramref name="turn"/>; false when there was nothing.</summary>
+    /// <summary>
+    /// Moves one turn's worth of input into <paramref name="turn"/>. Returns false if there was none.
+    /// </summary>
     public bool TryTake(InboxTurn turn)
     {
         turn.Clear();
@@ -236,7 +239,7 @@ internal sealed class Inbox(InboxBounds bounds, ICompletionDispatcher? dispatche
         return new ArrivedFrame(from, rented, body.Length);
     }
 
-    // In the same lane: forwards are judged in the order in which they were sent.
+    // Uses the same queue, because forwarded proposals must be processed in the order in which they were sent.
     private bool TryPostRefused(NodeId from, ReadOnlySpan<byte> body)
     {
         var stripped = new PeerBuffer();
@@ -295,8 +298,8 @@ internal sealed class Inbox(InboxBounds bounds, ICompletionDispatcher? dispatche
         }
     }
 
-    // Ticks and frames wake the loop all the same, so it never depends on a dispatcher that is behind. A burst gathers
-    // its requests by itself.
+    // Ticks and frames still wake the loop directly, so it never depends on a backlogged dispatcher. A burst already
+    // batches its requests.
     private void WakeForRequest()
     {
         if (!_isCrowded || dispatcher is null || Burst.IsOpen)
@@ -328,14 +331,16 @@ internal sealed class Inbox(InboxBounds bounds, ICompletionDispatcher? dispatche
 }
 
 /// <summary>
-/// What one turn of the node loop serves; reused from turn to turn. What somebody waits for is taken off when it is
-/// served: at a stop, the rest is what nobody was told about.
+/// The inputs of one turn of the node loop; reused between turns. A request is dequeued when it is handled, so at
+/// shutdown the remaining ones are exactly those that still need an outcome.
 /// </summary>
-/// <param name="ticksMax">At most one heartbeat's worth, so that a pause does not depose a leader whose peers'
-/// answers already lie in its inbox.</param>
+/// <param name="ticksMax">
+/// At most one heartbeat interval, so that after a pause a leader does not step down while its peers' responses are
+/// already in its inbox.
+/// </param>
 internal sealed class InboxTurn(int ticksMax)
 {
-    /// <summary>Most frames of each of their two lanes.</summary>
+    /// <summary>The maximum number of frames to take from each of the two frame queues.</summary>
     public const int FramesMax = 256;
 
     public int TicksMax { get; } = ticksMax;
@@ -354,7 +359,7 @@ internal sealed class InboxTurn(int ticksMax)
 
     public List<ArrivedFrame> Frames { get; } = [];
 
-    /// <summary>What peers ask for: forwarded proposals, and questions for an index.</summary>
+    /// <summary>Requests from peers: forwarded proposals and read index requests.</summary>
     public List<ArrivedFrame> Forwards { get; } = [];
 
     public Queue<ProposalRequest> Proposals { get; } = [];

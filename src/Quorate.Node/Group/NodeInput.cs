@@ -6,8 +6,8 @@ using Quorate.Storage;
 namespace Quorate.Node;
 
 /// <summary>
-/// One of the rare things that can happen to a node. Acknowledgements, ticks, frames, proposals and reads have
-/// lanes of their own in <see cref="Inbox"/>; everything else the loop reacts to is here.
+/// An infrequent input to the node loop: anything but acknowledgements, ticks, frames, proposals and reads, which have
+/// their own queues in <see cref="Inbox"/>.
 /// </summary>
 internal abstract record NodeInput
 {
@@ -16,8 +16,8 @@ internal abstract record NodeInput
     }
 
     /// <summary>
-    /// A snapshot of our own state is durable, and was read back. The one before it ends at <paramref name="Before"/>;
-    /// 0 if there is none.
+    /// A local snapshot is durable and verified. <paramref name="Before"/> is the last index of the previous snapshot,
+    /// or 0.
     /// </summary>
     public sealed record SnapshotTaken(SnapshotMetadata Metadata, long Bytes, LogIndex Before) : NodeInput
     {
@@ -37,87 +37,91 @@ internal abstract record NodeInput
     /// <summary>Entries that a peer needs can no longer be read from our log.</summary>
     public sealed record RangeDamaged(EntryRange Range, DamageException Damage) : NodeInput;
 
-    /// <summary>A snapshot of our state is to be begun, however few entries came since the last.</summary>
+    /// <summary>Requests a snapshot, regardless of how many entries were applied since the last one.</summary>
     public sealed record SnapshotWanted : NodeInput;
 
     /// <summary>The start of a range that was no longer in memory, read from the log.</summary>
     public sealed record RangeRead(AppendToSend Append, IReadOnlyList<ReadOnlyMemory<byte>> Records) : NodeInput;
 
-    /// <summary>A link to a peer stands, both identities checked.</summary>
+    /// <summary>A peer link is established, and both identities are verified.</summary>
     public sealed record LinkUp(NodeId Peer, string Name) : NodeInput;
 
-    /// <summary>The link broke. Refused: a redial was turned away, so the host lives and the process is gone.</summary>
+    /// <summary>
+    /// A peer link broke. <paramref name="Refused"/> means that reconnecting was refused: the host is up but the
+    /// process is gone.
+    /// </summary>
     public sealed record LinkDown(NodeId Peer, bool Refused) : NodeInput;
 
-    /// <summary>A peer's directory id is durably noted (first start of a list).</summary>
+    /// <summary>A peer's directory id has been persisted, which bootstrap waits for.</summary>
     public sealed record PeerNoted(NodeId Peer) : NodeInput;
 
-    /// <summary>A change of the members is asked for here.</summary>
+    /// <summary>A local caller requests a membership change.</summary>
     public sealed record ChangeAsked(MemberChange Change, bool Force, long DeadlineTick, IChangeWaiter Waiter)
         : NodeInput;
 
-    /// <summary>A member passes on a change that it was asked for.</summary>
+    /// <summary>A peer has forwarded a membership change.</summary>
     public sealed record ChangeRequested(NodeId From, ChangeRequest Request) : NodeInput;
 
-    /// <summary>The leader answers a change that we passed on.</summary>
+    /// <summary>The leader has responded to a membership change that this member forwarded.</summary>
     public sealed record ChangeAnswered(ChangeAnswer Answer) : NodeInput;
 
-    /// <summary>A quorum has confirmed that this member led after a change was asked for.</summary>
+    /// <summary>A quorum has confirmed that this member was still the leader after a change was requested.</summary>
     public sealed record LeadConfirmed(ProposalId Change) : NodeInput;
 
-    /// <summary>What an inquiry found.</summary>
+    /// <summary>The result of probing a node's address.</summary>
     public sealed record InquiryEnded(ulong Token, InquiryResult Result) : NodeInput;
 
     /// <summary>Another cluster's committed configuration names this node.</summary>
     public sealed record Invited(Invitation Invitation) : NodeInput;
 
-    /// <summary>The host wants to give the node another identity; told whether it holds nothing.</summary>
+    /// <summary>The host wants to change the node's identity. The callback gets whether the node is empty.</summary>
     public sealed record LeaveAsked(Action<bool> Told) : NodeInput;
 
-    /// <summary>A member says that this one was removed.</summary>
+    /// <summary>A peer reports that this member was removed.</summary>
     public sealed record ToldRemoved : NodeInput;
 
-    /// <summary>A peer has come back with less than it had acknowledged.</summary>
+    /// <summary>A peer has reconnected without entries that it had acknowledged.</summary>
     public sealed record PeerWentBack(NodeId Peer) : NodeInput;
 
-    /// <summary>A member says that this one has.</summary>
+    /// <summary>A peer reports that this member has lost entries that it had acknowledged.</summary>
     public sealed record ToldWentBack : NodeInput;
 
-    /// <summary>Leadership is to be handed over; told null when that was done.</summary>
+    /// <summary>Requests a leadership transfer. The callback gets null on success.</summary>
     public sealed record TransferAsked(NodeId Target, Action<TransferRefusal?> Told) : NodeInput;
 
     /// <summary>This member should not lead. No caller waits for the transfer.</summary>
     public sealed record TransferWanted(NodeId Target) : NodeInput;
 
-    /// <summary>An election is to be begun; told null when that was done.</summary>
+    /// <summary>Requests an election. The callback gets null once it has started.</summary>
     public sealed record ElectionAsked(Action<TransferRefusal?> Told) : NodeInput;
 
-    /// <summary>Entries of the log are wanted, committed or not; see <see cref="Member.ReadTail"/>.</summary>
+    /// <summary>Requests log entries, committed or not; see <see cref="Member.ReadTail"/>.</summary>
     public sealed record TailAsked(LogIndex After, LogIndex UpTo, Action<CommittedEntry[]?> Told) : NodeInput;
 
-    /// <summary>Something this node cannot go on after; the next turn throws it.</summary>
+    /// <summary>A fatal error, which the next turn throws.</summary>
     public sealed record Fatal(Exception Cause) : NodeInput;
 }
 
 /// <summary>A proposal on its way to the node loop.</summary>
-/// <param name="Command">The encoded command; stays as it is until the waiter is told.</param>
-/// <param name="DeadlineTick">The tick at which the waiter is told "unknown" at the latest.</param>
-/// <param name="Waiter">Who is told.</param>
+/// <param name="Command">The encoded command. It must not change until the waiter completes.</param>
+/// <param name="DeadlineTick">The tick at which the proposal times out with an unknown outcome.</param>
+/// <param name="Waiter">Receives the outcome.</param>
 internal readonly record struct ProposalRequest(
     ReadOnlyMemory<byte> Command, long DeadlineTick, IProposalWaiter Waiter);
 
-/// <summary>A read's question for a confirmed index, on its way to the node loop.</summary>
+/// <summary>A read index request on its way to the node loop.</summary>
 internal readonly record struct ReadRequest(long DeadlineTick, IReadWaiter Waiter);
 
 /// <summary>A message body from a peer, copied out of the socket's buffer; the bytes are rented.</summary>
 internal readonly record struct ArrivedFrame(NodeId From, byte[] Rented, int Length)
 {
-    /// <summary>Forwarded proposals without their payloads: there was no room for them, and they are refused.</summary>
+    /// <summary>
+    /// Whether these are forwarded proposals to reject. The queue was full, so their payloads were dropped.
+    /// </summary>
     public bool IsRefused { get; init; }
 
-    /// <summary>The body.</summary>
     public ReadOnlyMemory<byte> Body => Rented.AsMemory(0, Length);
 
-    /// <summary>Gives the bytes back; they are not looked at any more.</summary>
+    /// <summary>Returns the buffer to the pool. The frame must not be used afterwards.</summary>
     public void Return() => ArrayPool<byte>.Shared.Return(Rented);
 }

@@ -1,8 +1,8 @@
 namespace Quorate.Node;
 
 /// <summary>
-/// Runs a host in production: a thread for each pump and one that ticks. When a loop fails the node stops; the process
-/// is to end with the message of <see cref="Failed"/>.
+/// Runs a host in production, with one thread per pump and one for ticks. If a loop fails, the node stops and the
+/// process should exit with the error from <see cref="Failed"/>.
 /// </summary>
 public sealed class HostRunner : IAsyncDisposable
 {
@@ -25,7 +25,7 @@ public sealed class HostRunner : IAsyncDisposable
     // Belongs to the watch thread, which starts them when it first needs a value from disk.
     private readonly List<PumpThread> _watchReaders = [];
 
-    // Belongs to whoever runs the node loop.
+    // Accessed only by the thread that is running the node loop.
     private bool _isApplyDue;
 
     private HostRunner(NodeHost host, MemberOptions options, TimeProvider time)
@@ -41,7 +41,10 @@ public sealed class HostRunner : IAsyncDisposable
         _ticker = new Thread(Tick) { Name = "quorate-tick", IsBackground = true };
     }
 
-    /// <summary>Faults (<see cref="NodeFailedException"/>) when a loop or a step failed; else does not end.</summary>
+    /// <summary>
+    /// Faults with <see cref="NodeFailedException"/> if a loop or an identity change fails. Otherwise it never
+    /// completes.
+    /// </summary>
     public Task Failed => _failure.Task;
 
     /// <summary>Starts the threads.</summary>
@@ -65,7 +68,7 @@ public sealed class HostRunner : IAsyncDisposable
         return runner;
     }
 
-    /// <summary>Stops the loops, tells every waiter that is left, closes the files.</summary>
+    /// <summary>Stops the loops, completes the remaining waiters and closes the files.</summary>
     public ValueTask DisposeAsync()
     {
         if (Interlocked.Exchange(ref _disposed, 1) == 0)
@@ -109,7 +112,7 @@ public sealed class HostRunner : IAsyncDisposable
         _watchReaders.ForEach(static reader => reader.Signal());
     }
 
-    // A brief batch is applied behind the turn that committed it, when the turn's messages have left.
+    // A small batch is applied inline after the turn that committed it, once that turn's messages are sent.
     private int Turn()
     {
         var turns = _host.PumpNode(1);
@@ -125,7 +128,7 @@ public sealed class HostRunner : IAsyncDisposable
         return turns;
     }
 
-    // Monotonic time to ticks. After a pause of the process not more than one election timeout is told at once.
+    // Converts monotonic time to ticks. After a process pause, at most one election timeout is delivered at once.
     private void Tick()
     {
         var last = _time.GetTimestamp();
@@ -153,7 +156,7 @@ public sealed class HostRunner : IAsyncDisposable
             return;
         }
 
-        // Said before the task faults: the process may end right then.
+        // Log before faulting the task, because the process may then exit immediately.
         _host.Fail(cause.InnerException ?? cause);
         _failure.TrySetException(cause);
     }

@@ -4,35 +4,37 @@ using Quorate.Raft;
 namespace Quorate.Node;
 
 /// <summary>
-/// Whichever member runs here, for callers that outlive it: a node that is taken into a cluster goes on in the same
-/// process as another member, and whoever waits, waits on.
+/// The current member, for callers that outlive it. A node that joins a cluster continues in the same process as a
+/// different member, and pending waits carry over.
 /// </summary>
 public interface IHostedMember
 {
-    /// <summary>A picture of the member as of the last tick; while it is restarted, the last one there was.</summary>
+    /// <summary>The member's status as of the last tick. During a restart, the last known status.</summary>
     MemberStatus Status { get; }
 
-    /// <summary>The core as of the last tick or change of role; costs nothing.</summary>
+    /// <summary>The Raft status as of the last tick or role change. Cheap.</summary>
     RaftStatus Raft { get; }
 
-    /// <summary>What the loops of the member that runs now count.</summary>
+    /// <summary>The metrics of the current member.</summary>
     NodeMetrics Metrics { get; }
 
-    /// <summary>Gathers what monitoring wants beside the status; null while the member is restarted.</summary>
+    /// <summary>Collects the monitoring statistics that are not in the status. Returns null during a restart.</summary>
     MemberFigures? FindFigures();
 
-    /// <summary>Proposes an encoded command that was validated; its bytes stay as they are until it returns.</summary>
+    /// <summary>Proposes a validated, encoded command. Do not modify its bytes until the task completes.</summary>
     ValueTask<ProposeOutcome> ProposeAsync(ReadOnlyMemory<byte> encodedCommand, TimeSpan timeout);
 
-    /// <summary>The same for a caller that completes and disposes <see cref="ApplyResult.Pending"/> itself.</summary>
+    /// <summary>
+    /// Proposes a command for a caller that completes and disposes <see cref="ApplyResult.Pending"/> itself.
+    /// </summary>
     internal ValueTask<ProposeOutcome> ProposeDeferredAsync(ReadOnlyMemory<byte> encodedCommand, TimeSpan timeout) =>
         ProposeAsync(encodedCommand, timeout);
 
-    /// <summary>Asks for a confirmed index; see <see cref="Member.ReadIndex"/>.</summary>
+    /// <summary>Requests a read index; see <see cref="Member.ReadIndex"/>.</summary>
     ValueTask<ReadOutcome> ReadIndexAsync(TimeSpan timeout);
 
     /// <summary>A view of the local state as it is now: consistent, maybe stale. Dispose it.</summary>
-    /// <exception cref="MemberRestartingException">There is none for a moment.</exception>
+    /// <exception cref="MemberRestartingException">The store is temporarily unavailable.</exception>
     ReadView OpenView();
 
     /// <summary>
@@ -65,8 +67,8 @@ public interface IHostedMember
     /// <summary>The conflicts of transactions that the member has seen.</summary>
     ConflictBook Conflicts { get; }
 
-    /// <summary>Who is told of changes; ends with the member that runs now.</summary>
-    /// <exception cref="MemberRestartingException">There is no member for a moment.</exception>
+    /// <summary>Notifies watchers of changes. It closes when the current member stops.</summary>
+    /// <exception cref="MemberRestartingException">The member is restarting.</exception>
     WatchHub Watches { get; }
 
     /// <summary>Cancelled when the member that runs now stops or is replaced.</summary>
@@ -75,28 +77,28 @@ public interface IHostedMember
     /// <summary>How much is left of a lease by the clock of this member, in seconds.</summary>
     long SecondsLeft(in Lease lease);
 
-    /// <summary>Waits until a published status fulfils something; false when none did in time.</summary>
-    /// <exception cref="MemberRestartingException">There is no member for a moment.</exception>
+    /// <summary>Waits until the published status satisfies a condition. Returns false on timeout.</summary>
+    /// <exception cref="MemberRestartingException">The member is restarting.</exception>
     Task<bool> WaitForAsync(Func<MemberStatus, bool> holds, TimeSpan timeout, CancellationToken cancellationToken);
 
-    /// <summary>Waits until a leader is known; false when none was in time.</summary>
+    /// <summary>Waits until a leader is known. Returns false on timeout.</summary>
     Task<bool> WaitForLeaderAsync(TimeSpan timeout, CancellationToken cancellationToken);
 
-    /// <summary>Asks for a change of the members; see <see cref="Member.Change"/>.</summary>
+    /// <summary>Requests a membership change; see <see cref="Member.Change"/>.</summary>
     Task<ChangeOutcome> ChangeAsync(MemberChange change, bool force, TimeSpan timeout);
 
-    /// <summary>Hands leadership of this member over; see <see cref="Member.TransferLeadership"/>.</summary>
+    /// <summary>Transfers leadership; see <see cref="Member.TransferLeadership"/>.</summary>
     Task<TransferRefusal?> TransferLeadershipAsync(NodeId target, TimeSpan timeout);
 
     /// <summary>Begins an election now; see <see cref="Member.ForceElection"/>.</summary>
     Task<TransferRefusal?> ForceElectionAsync(TimeSpan timeout);
 
     /// <summary>
-    /// A node that holds nothing goes on as a cluster of one, under this name and reached at these URLs. Done at once
-    /// if it already is.
+    /// Turns an empty node into a single-node cluster with this name and these URLs. Succeeds immediately if it already
+    /// is one.
     /// </summary>
     Task<ChangeOutcome> BecomeClusterOfOneAsync(string name, IReadOnlyList<string> peerUrls);
 
-    /// <summary>A node that holds nothing goes on as one that belongs to no cluster, under new ids.</summary>
+    /// <summary>Resets an empty node, so that it has new ids and belongs to no cluster.</summary>
     Task<ChangeOutcome> BecomeUnconfiguredAsync();
 }

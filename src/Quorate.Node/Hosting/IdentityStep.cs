@@ -4,8 +4,8 @@ using Quorate.Storage;
 namespace Quorate.Node;
 
 /// <summary>
-/// From one identity of a node that holds nothing to the next: one durable change of its directory, with an empty log
-/// behind it. The member is stopped meanwhile, and starts again on the same directory. Sealed: the steps are this list.
+/// An identity change of an empty node: one durable update of its directory, which starts a new log. The member is
+/// stopped for it, and restarts on the same directory. The nested records are the only cases.
 /// </summary>
 public abstract record IdentityStep
 {
@@ -13,14 +13,14 @@ public abstract record IdentityStep
     {
     }
 
-    /// <summary>Changes the directory. A crash leaves the old identity or the new one, whole.</summary>
+    /// <summary>Updates the directory atomically: a crash leaves either the old identity or the new one.</summary>
     /// <param name="directory">The directory; nothing else has it open.</param>
     /// <param name="random">Where new ids come from.</param>
-    /// <param name="log">Settings of the log that is begun.</param>
+    /// <param name="log">The settings of the new log.</param>
     /// <exception cref="StorageException">The disk failed.</exception>
     public abstract void Apply(DataDirectory directory, IRandomSource random, WalOptions log);
 
-    /// <summary>Becomes the member that a cluster has made of it.</summary>
+    /// <summary>Joins a cluster with the identity given in its invitation.</summary>
     public sealed record Follow(Invitation Invitation) : IdentityStep
     {
         /// <inheritdoc/>
@@ -32,7 +32,7 @@ public abstract record IdentityStep
         }
     }
 
-    /// <summary>Becomes a cluster of one, under this name and reached at these URLs.</summary>
+    /// <summary>Becomes a single-node cluster with this name and these URLs.</summary>
     public sealed record BeginCluster(string Name, IReadOnlyList<string> PeerUrls) : IdentityStep
     {
         /// <inheritdoc/>
@@ -46,7 +46,7 @@ public abstract record IdentityStep
         }
     }
 
-    /// <summary>Belongs to no cluster, under new ids.</summary>
+    /// <summary>Becomes unconfigured, with new ids.</summary>
     public sealed record LeaveAll : IdentityStep
     {
         /// <inheritdoc/>
@@ -58,8 +58,8 @@ public abstract record IdentityStep
     }
 
     /// <summary>
-    /// Stays who it is, and sets aside a corrupt state and its log, of which a quorum of others needs nothing; see
-    /// docs/raft/corruption.md.
+    /// Keeps the identity, but sets aside the corrupt state and the log, which a quorum of other members has fully
+    /// applied; see docs/raft/corruption.md.
     /// </summary>
     public sealed record Repair(string Finding) : IdentityStep
     {

@@ -6,7 +6,7 @@ namespace Quorate.Node;
 /// </summary>
 public sealed class MemberRestartingException(string why) : Exception(why)
 {
-    /// <summary>The node takes another identity just now.</summary>
+    /// <summary>Creates the exception for a node that is changing its identity.</summary>
     public MemberRestartingException()
         : this("this node is switching to a new member identity; try again")
     {

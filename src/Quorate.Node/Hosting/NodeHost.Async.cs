@@ -8,7 +8,7 @@ public sealed partial class NodeHost
 {
     private CancellationTokenSource _ends = new();
 
-    // What the member before was: the picture while a step is taken.
+    // The previous member's status, reported during an identity change.
     private MemberStatus _last;
 
     /// <inheritdoc/>
@@ -192,7 +192,7 @@ public sealed partial class NodeHost
             {
                 if (!IsReplaced(member))
                 {
-                    // The node has stopped: what is waited for does not come.
+                    // The node has stopped, so the condition can never become true.
                     return false;
                 }
 
@@ -245,7 +245,7 @@ public sealed partial class NodeHost
             IsStarting = true,
         };
 
-    // Callers that wait for the status of the old member go on with that of the new one.
+    // Callers that wait on the old member's status continue with the new member's.
     private void TellRestarted()
     {
         CancellationTokenSource ended;
@@ -254,7 +254,7 @@ public sealed partial class NodeHost
             (ended, _ends) = (_ends, new CancellationTokenSource());
         }
 
-        // Not here: they would go on inside the step.
+        // Cancel asynchronously, or the callers would resume in the middle of the identity change.
         _ = ended.CancelAsync();
     }
 

@@ -5,14 +5,13 @@ using Quorate.Storage;
 namespace Quorate.Node;
 
 /// <summary>
-/// Owns which member runs here, and every step from one identity to the next: the first start, being taken over by a
-/// cluster, beginning a cluster of one, belonging to none. Has no thread: a <see cref="HostRunner"/>, or the simulator,
-/// calls the pumps.
+/// Owns the running member and performs its identity changes: bootstrap, joining a cluster, starting a single-node
+/// cluster, and reset. It has no threads: a <see cref="HostRunner"/> or the simulator calls the pumps.
 /// </summary>
 /// <remarks>
-/// Rules: one member runs at a time, on one directory; a step runs while no pump is inside the member; whoever asks
-/// for a step is told exactly once; a node that has failed takes no step. A step that fails ends the node: the
-/// directory is the old one or the new one, whole, and the next start reads which.
+/// Invariants: one member runs at a time, on one directory; no pump runs in the member during an identity change; each
+/// request for a change completes exactly once; a failed node makes no more changes. A failed change stops the node,
+/// and leaves either the old or the new directory intact for the next startup.
 /// </remarks>
 public sealed partial class NodeHost : IHostedMember, IDisposable
 {
@@ -21,7 +20,7 @@ public sealed partial class NodeHost : IHostedMember, IDisposable
     private readonly TimeProvider _time;
     private readonly ILogger _logger;
 
-    // One for each pump, so that no pump waits for another. A step takes all of them.
+    // One lock per pump, so that pumps do not block each other. An identity change takes all of them.
     private readonly Lock _nodePump = new();
     private readonly Lock _applyPump = new();
     private readonly Lock _backgroundPump = new();
@@ -46,10 +45,10 @@ public sealed partial class NodeHost : IHostedMember, IDisposable
         _last = _member.Status();
     }
 
-    /// <summary>The member that runs now. It is another one after a step, so do not keep it.</summary>
+    /// <summary>The current member. Do not cache it, because an identity change replaces it.</summary>
     public Member Member => _member;
 
-    /// <summary>Whether <see cref="PumpHost"/> would find anything to do.</summary>
+    /// <summary>Whether <see cref="PumpHost"/> has work to do.</summary>
     public bool HostHasWork
     {
         get
@@ -61,10 +60,10 @@ public sealed partial class NodeHost : IHostedMember, IDisposable
         }
     }
 
-    /// <summary>Called with each member that takes the place of another, before it is pumped, and the step.</summary>
+    /// <summary>Called after an identity change with the new member, before that member is first pumped.</summary>
     internal Action<Member, IdentityStep> MemberReplaced { get; set; } = static (_, _) => { };
 
-    /// <summary>Recovers the data directory and starts the member on it; it talks to nobody before a pump.</summary>
+    /// <summary>Recovers the data directory and starts its member. It contacts no peer until it is pumped.</summary>
     /// <exception cref="MemberStartException">The settings do not fit the directory.</exception>
     /// <exception cref="StorageException">The directory cannot be used; the message says why.</exception>
     public static NodeHost Start(MemberOptions options, MemberSeams seams, TimeProvider time)
@@ -74,23 +73,23 @@ public sealed partial class NodeHost : IHostedMember, IDisposable
         return new NodeHost(options, seams, time);
     }
 
-    /// <summary>Turns of the node loop; at most <paramref name="max"/>. Returns how many did something.</summary>
+    /// <summary>Runs up to <paramref name="max"/> turns of the node loop. Returns how many did work.</summary>
     public int PumpNode(int max) => Pump(_nodePump, static (member, turns) => member.PumpNode(turns), max);
 
-    /// <summary>Units of apply; at most <paramref name="max"/>. Returns how many did something.</summary>
+    /// <summary>Runs up to <paramref name="max"/> steps of the apply loop. Returns how many did work.</summary>
     public int PumpApply(int max) => Pump(_applyPump, static (member, units) => member.PumpApply(units), max);
 
-    /// <summary>Steps of background work; at most <paramref name="max"/>. Returns how many did something.</summary>
+    /// <summary>Runs up to <paramref name="max"/> background steps. Returns how many did work.</summary>
     public int PumpBackground(int max) =>
         Pump(_backgroundPump, static (member, steps) => member.PumpBackground(steps), max);
 
-    /// <summary>Tells watchers; at most <paramref name="max"/> pieces. Returns how many did something.</summary>
+    /// <summary>Runs up to <paramref name="max"/> steps of watch delivery. Returns how many did work.</summary>
     public int PumpWatches(int max) => _hasFailed ? 0 : _member.PumpWatches(max);
 
     /// <inheritdoc cref="BatchLoader.Pump"/>
     internal int PumpWatchReads(int max) => _hasFailed ? 0 : _member.Watches.Loader.Pump(max);
 
-    /// <summary>Takes the step that is waiting, if one is: the member behind it is another one.</summary>
+    /// <summary>Performs the pending identity change, if any, which replaces the member.</summary>
     /// <exception cref="StorageException">The disk failed: the node must stop.</exception>
     public int PumpHost(int max)
     {
@@ -114,12 +113,12 @@ public sealed partial class NodeHost : IHostedMember, IDisposable
         return 1;
     }
 
-    /// <summary>A tick has passed.</summary>
+    /// <summary>Advances the member's time by one tick.</summary>
     public void Tick() => _member.Tick();
 
     /// <summary>
-    /// A node that holds nothing goes on as a cluster of one, under this name and reached at these URLs. Done at once
-    /// if it already is.
+    /// Turns an empty node into a single-node cluster with this name and these URLs. Succeeds immediately if it already
+    /// is one.
     /// </summary>
     public void BecomeClusterOfOne(string name, IReadOnlyList<string> peerUrls, IChangeWaiter waiter)
     {
@@ -142,11 +141,11 @@ public sealed partial class NodeHost : IHostedMember, IDisposable
             waiter);
     }
 
-    /// <summary>A node that holds nothing goes on as one that belongs to no cluster, under new ids.</summary>
+    /// <summary>Resets an empty node, so that it has new ids and belongs to no cluster.</summary>
     public void BecomeUnconfigured(IChangeWaiter waiter) =>
         Become(new IdentityStep.LeaveAll(), Status.NodeState == NodeState.Unconfigured, waiter);
 
-    /// <summary>Takes no more requests and tells every waiter. Not pumped any more.</summary>
+    /// <summary>Stops accepting requests and completes all waiters. Do not pump afterwards.</summary>
     public void Stop()
     {
         PendingStep? untaken;
@@ -163,7 +162,7 @@ public sealed partial class NodeHost : IHostedMember, IDisposable
         }
     }
 
-    /// <summary>Closes files and lets go of memory. Call when nothing pumps any more.</summary>
+    /// <summary>Closes files and frees memory. Call it after all pumps have stopped.</summary>
     public void Dispose()
     {
         if (!_isWithoutMember)
@@ -173,12 +172,12 @@ public sealed partial class NodeHost : IHostedMember, IDisposable
     }
 
     /// <summary>
-    /// Applies a brief batch on this thread, unless apply is busy. Returns whether work is left for
-    /// <see cref="PumpApply"/>, which may have been turned away meanwhile.
+    /// Applies a small batch on this thread, unless the apply loop is busy. Returns whether work remains for
+    /// <see cref="PumpApply"/>, which may have failed to get the lock meanwhile.
     /// </summary>
     internal bool PumpBriefApply()
     {
-        // Apply may itself be who runs the node loop.
+        // The apply thread itself may be running the node loop inline.
         if (!_applyPump.IsHeldByCurrentThread)
         {
             Pump(_applyPump, static (member, _) => member.PumpBriefApply() ? 1 : 0, max: 1);
@@ -187,14 +186,14 @@ public sealed partial class NodeHost : IHostedMember, IDisposable
         return _member.ApplyHasWork;
     }
 
-    /// <summary>Who is to be called when work has come to an idle pump, of whichever member runs.</summary>
+    /// <summary>Sets the callbacks that wake idle pumps, for the current member and later ones.</summary>
     internal void OnSignals(HostSignals signals)
     {
         _signals = signals;
         _member.OnSignals(_signals);
     }
 
-    /// <summary>Something that this node needs has failed: it says so, and takes no step any more.</summary>
+    /// <summary>Logs a fatal error and prevents further identity changes.</summary>
     internal void Fail(Exception cause)
     {
         _hasFailed = true;
@@ -210,8 +209,8 @@ public sealed partial class NodeHost : IHostedMember, IDisposable
 
     private int Pump(Lock pump, Func<Member, int, int> turns, int max)
     {
-        // Held by a step to another identity, which signals all pumps when it is done: who pumps may be inside another
-        // one, and must not wait here.
+        // An identity change holds this lock, and signals all pumps when it is done. Do not block here, because the
+        // caller may hold another pump's lock.
         if (!pump.TryEnter())
         {
             return 0;
@@ -249,8 +248,7 @@ public sealed partial class NodeHost : IHostedMember, IDisposable
             return;
         }
 
-        // From here on the member takes nothing in. What is on its way is waited for; then it is known whether it holds
-        // data.
+        // The member stops accepting writes, waits for those in flight, and then reports whether it has data.
         member.Leave(holdsNothing =>
         {
             if (!holdsNothing)
@@ -264,7 +262,7 @@ public sealed partial class NodeHost : IHostedMember, IDisposable
         });
     }
 
-    // Called from a pump of the member that is to be stopped: the step is taken when the host is pumped.
+    // Called from a pump of the member that must be stopped, so the change is left to the host's pump.
     private void OnTakenOver(Invitation invitation) =>
         TryPend(new PendingStep(new IdentityStep.Follow(invitation), Asker: null));
 
@@ -397,6 +395,6 @@ public sealed partial class NodeHost : IHostedMember, IDisposable
         };
     }
 
-    /// <summary>A step that is decided and not yet taken, and who asked for it.</summary>
+    /// <summary>A pending identity change and the caller that requested it.</summary>
     private sealed record PendingStep(IdentityStep Step, IChangeWaiter? Asker);
 }

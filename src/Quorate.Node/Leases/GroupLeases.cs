@@ -25,7 +25,7 @@ internal sealed class GroupLeases
     /// <summary>The lease metrics.</summary>
     public LeaseCounters Counters { get; } = new();
 
-    /// <summary>The remaining time to live, rounded down; negative once the lease is due. Any thread.</summary>
+    /// <summary>The remaining time to live, rounded down; negative once the lease is due. Thread-safe.</summary>
     public long SecondsLeft(in Lease lease) =>
         (long)Math.Floor(_clock.MsLeft(lease, _store.Root.Tables.LeaseCheckpoints) / 1000.0);
 

@@ -24,10 +24,10 @@ internal sealed class LeaseExpirer(LeaseClock clock) : IProposalWaiter
     private ulong _term;
     private int _inFlight;
 
-    /// <summary>Whether this member is the one that expires leases. Any thread.</summary>
+    /// <summary>Whether this member is the one that expires leases. Thread-safe.</summary>
     public bool IsActive => Volatile.Read(ref _term) != 0;
 
-    /// <summary>A grant was applied, and is visible in the state. Any thread.</summary>
+    /// <summary>A grant was applied, and is visible in the state. Thread-safe.</summary>
     public void OnGranted(long id)
     {
         // Either this thread sees the leader active, or the leader's first scan sees the lease.

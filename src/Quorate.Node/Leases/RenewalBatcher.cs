@@ -94,7 +94,7 @@ internal sealed class RenewalBatcher(GroupContext context, StateInUse store)
         }
     }
 
-    // An acknowledgement of nothing wakes the loop, which then proposes what has been waiting.
+    // An empty acknowledgement wakes the loop, which then proposes the waiting renewals.
     private void OnCompleted()
     {
         Interlocked.Decrement(ref _inFlight);

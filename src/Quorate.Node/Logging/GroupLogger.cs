@@ -5,7 +5,7 @@ using Quorate.Storage;
 
 namespace Quorate.Node;
 
-/// <summary>Turns what happened in a group into log lines and counts; the only place that does.</summary>
+/// <summary>The only place that turns a group's events into log messages and metrics.</summary>
 internal sealed class GroupLogger(ILogger logger, NodeMetrics metrics, IReadOnlyList<MemberInfo> members)
 {
     private readonly Dictionary<NodeId, string> _met = [];
@@ -17,19 +17,19 @@ internal sealed class GroupLogger(ILogger logger, NodeMetrics metrics, IReadOnly
     private bool _handsOver;
     private string _refusedSnapshot = "";
 
-    /// <summary>Those whose names are known.</summary>
+    /// <summary>The members, for looking up names.</summary>
     public IReadOnlyList<MemberInfo> Members { get; set; } = members;
 
-    /// <summary>Who the members are at the start is told with it: from here on changes are.</summary>
+    /// <summary>Records the configuration at startup, so that only later changes are logged.</summary>
     public void Begin(ConfigEntry entry) => KeepTold(entry, Describe(entry.Config), Roster.Of(entry.Config));
 
-    /// <summary>A link is up with a member that says its name, maybe before a configuration does.</summary>
+    /// <summary>Remembers the name from a peer's handshake, which may not be in the configuration yet.</summary>
     public void Met(NodeId id, string name) => _met[id] = name;
 
-    /// <summary>That link is down.</summary>
+    /// <summary>Forgets that name when the link goes down.</summary>
     public void Parted(NodeId id) => _met.Remove(id);
 
-    /// <summary>Tells one fact of the core; true when it changed who leads or what this member is.</summary>
+    /// <summary>Logs an event of the Raft core. Returns true if it changed the leader or this member's role.</summary>
     public bool Tell(RaftFact fact)
     {
         switch (fact)
@@ -52,8 +52,8 @@ internal sealed class GroupLogger(ILogger logger, NodeMetrics metrics, IReadOnly
                 logger.SteppedDown("leader", down.Term, CoreText.Of(down.Because, FindName));
                 return true;
             case RaftFact.PreVoteStarted started when started.Asked != _askedBefore:
-                // Asking again for the same term, as a minority does for ever, is no news; nor is it that somebody must
-                // be the first.
+                // Do not log repeated pre-votes for one term, which a minority sends forever, or the first election
+                // after startup.
                 _askedBefore = started.Asked;
                 if (_lastLeader is not null || started.Because == ElectionCause.Asked)
                 {
@@ -91,8 +91,8 @@ internal sealed class GroupLogger(ILogger logger, NodeMetrics metrics, IReadOnly
     }
 
     /// <summary>
-    /// A configuration is committed. Of a joint one nothing is told: the next one ends it. Nor of one that only notes
-    /// data directories.
+    /// Logs a committed configuration. Skips joint configurations, which are transient, and those that only record
+    /// directory ids.
     /// </summary>
     public void Committed(ConfigEntry entry)
     {
@@ -119,7 +119,7 @@ internal sealed class GroupLogger(ILogger logger, NodeMetrics metrics, IReadOnly
         KeepTold(entry, members, roster);
     }
 
-    /// <summary>A batch was applied; a slow one is logged with what it held and how long it had waited.</summary>
+    /// <summary>Records the metrics of an applied batch. A slow batch is logged with its size and queue time.</summary>
     public void Applied(List<ReadOnlyMemory<byte>> records, in ApplyTimes times, TimeSpan slow)
     {
         metrics.Applied(records.Count, times);
@@ -138,7 +138,9 @@ internal sealed class GroupLogger(ILogger logger, NodeMetrics metrics, IReadOnly
     public void SnapshotReceived(SnapshotMetadata snapshot, long bytes) =>
         logger.SnapshotReceived(snapshot.Last.Index, bytes);
 
-    /// <summary>A snapshot from a leader is damaged, or holds what this build does not know. Said once.</summary>
+    /// <summary>
+    /// Logs once that a leader's snapshot is damaged or has content that this build does not support.
+    /// </summary>
     public void SnapshotRefused(SnapshotMetadata snapshot, StateFormatException why)
     {
         if (_refusedSnapshot != why.Message)
@@ -157,7 +159,9 @@ internal sealed class GroupLogger(ILogger logger, NodeMetrics metrics, IReadOnly
     /// <summary>This node is about to become a member of another cluster.</summary>
     public void Joins(Invitation invitation) => logger.Joins(invitation, invitation.From);
 
-    /// <summary>Who is to be added, or has moved, has answered; one slower than heartbeats may never keep up.</summary>
+    /// <summary>
+    /// Logs that a new or moved member responded. One that is slower than the heartbeat interval may never keep up.
+    /// </summary>
     public void Reached(PeerHello found, uint milliseconds, TimeSpan heartbeat)
     {
         if (milliseconds > heartbeat.TotalMilliseconds)
@@ -170,7 +174,7 @@ internal sealed class GroupLogger(ILogger logger, NodeMetrics metrics, IReadOnly
         }
     }
 
-    /// <summary>An announced member has answered, and cannot be taken in.</summary>
+    /// <summary>Logs that an announced member responded but cannot be added.</summary>
     public void CannotTakeIn(IReadOnlyList<string> urls, string why) =>
         logger.CannotTakeIn(string.Join(',', urls), why);
 
@@ -178,18 +182,18 @@ internal sealed class GroupLogger(ILogger logger, NodeMetrics metrics, IReadOnly
     public void RecordedWithTls(IReadOnlyList<string> recorded, IReadOnlyList<string> advertised) =>
         logger.RecordedWithTls(string.Join(',', recorded), string.Join(',', advertised));
 
-    /// <summary>The cluster does not take this member's new address.</summary>
+    /// <summary>Logs that the cluster rejected this member's new address.</summary>
     public void CannotMove(string why) => logger.CannotMove(why);
 
-    /// <summary>A member says that this one was removed.</summary>
+    /// <summary>Logs a peer's report that this member was removed.</summary>
     public void WasRemoved(string name, MemberOptions options) =>
         logger.WasRemoved(name, TypedCommand.StepsToComeBack(name, options));
 
-    /// <summary>A member says that this one has come back with less than it had acknowledged.</summary>
+    /// <summary>Logs a peer's report that this member has lost entries that it had acknowledged.</summary>
     public void WentBack(string name, MemberOptions options) =>
         logger.WentBack(name, TypedCommand.StepsToBeReplaced(name, options));
 
-    /// <summary>Other alarms stand than before.</summary>
+    /// <summary>Logs the alarms that were raised or disarmed.</summary>
     public void AlarmsChanged(IReadOnlyList<Alarm> before, IReadOnlyList<Alarm> now)
     {
         now.Except(before).Select(Describe).ToList().ForEach(logger.AlarmRaised);
@@ -219,7 +223,7 @@ internal sealed class GroupLogger(ILogger logger, NodeMetrics metrics, IReadOnly
 
     private void TellQuietly(RaftFact fact)
     {
-        // The text is made only for those who listen: there is one such fact per batch.
+        // Format the text only if it will be logged, because every batch produces such an event.
         if (logger.IsEnabled(LogLevel.Debug))
         {
             logger.Fact(fact.ToString());

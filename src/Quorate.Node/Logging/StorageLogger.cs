@@ -3,15 +3,13 @@ using Quorate.Storage;
 
 namespace Quorate.Node;
 
-/// <summary>
-/// Turns what happened to files into log lines, and keeps what status shows of it; the only place that does.
-/// </summary>
+/// <summary>The only place that logs storage events. It also tracks damaged files for the status.</summary>
 internal sealed class StorageLogger(ILogger logger, NodeMetrics metrics)
 {
     private readonly Lock _gate = new();
     private DamageReport? _damage;
 
-    /// <summary>The damaged files that were found; null when there were none. Any thread.</summary>
+    /// <summary>The damaged files that were found; null when there were none. Thread-safe.</summary>
     public DamageReport? Damage
     {
         get
@@ -23,7 +21,6 @@ internal sealed class StorageLogger(ILogger logger, NodeMetrics metrics)
         }
     }
 
-    /// <summary>Tells each of them.</summary>
     public void Tell(IReadOnlyList<StorageFact> facts)
     {
         foreach (var fact in facts)

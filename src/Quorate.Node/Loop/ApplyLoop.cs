@@ -6,15 +6,16 @@ using Quorate.Storage;
 namespace Quorate.Node;
 
 /// <summary>
-/// Applies what is committed, answers the waiters, and lets reads go. The only writer of the state machine.
+/// Applies committed entries, completes proposals and releases waiting reads. It is the only writer of the state
+/// machine.
 /// </summary>
 /// <remarks>
-/// Rules: entries are applied in the order of their indexes without a gap; that a proposal is done is said here and
-/// nowhere else; compaction and snapshots go in bounded steps between batches.
+/// Invariants: entries are applied in index order without gaps; only this class reports a proposal as done; compaction
+/// and snapshots run in bounded steps between batches.
 /// </remarks>
 internal sealed class ApplyLoop : IApplySink, IDisposable
 {
-    // A chunk is rewritten when a quarter of it can go: to free as much as is written, this much more is looked at.
+    // A chunk is rewritten when a quarter of it is garbage, so compaction must scan four bytes per byte written.
     private const int LookedAtPerWritten = 4;
     private const int LowMemorySpeedup = 8;
     private const int StallElectionsUnlogged = 3;
@@ -45,13 +46,6 @@ internal sealed class ApplyLoop : IApplySink, IDisposable
     private long _logStallTick;
     private volatile bool _isRetryDue;
 
-    /// <param name="context">What the owners of the group share.</param>
-    /// <param name="waiters">Whom it answers.</param>
-    /// <param name="state">What it applies to.</param>
-    /// <param name="checkpoints">Decides when the state is saved.</param>
-    /// <param name="snapshots">Where snapshots are loaded from.</param>
-    /// <param name="log">Where entries are read that are no longer in memory.</param>
-    /// <param name="watches">Whom it tells that the state has moved.</param>
     public ApplyLoop(
         GroupContext context, GroupWaiters waiters, StateInUse state, CheckpointDriver checkpoints,
         SnapshotCoordinator snapshots, LogRanges log, WatchHub watches)
@@ -85,16 +79,16 @@ internal sealed class ApplyLoop : IApplySink, IDisposable
     /// <summary>Bytes of committed entries that wait to be applied.</summary>
     public long QueuedBytes => Interlocked.Read(ref _queuedBytes);
 
-    /// <summary>How many wait for it to tell them.</summary>
+    /// <summary>The numbers of pending proposals and reads.</summary>
     public (int Proposals, int Reads) Waiting => (_waiters.Proposals.Count, _waiters.Reads.Count);
 
-    /// <summary>Whether so much waits that appends are to be answered late.</summary>
+    /// <summary>Whether the apply backlog is so large that incoming appends must be deferred.</summary>
     public bool IsBehind => QueuedBytes > _context.Options.UnappliedBytesMax;
 
     /// <inheritdoc cref="CheckpointDriver.IsReclaiming"/>
     public bool IsReclaimingDisk => _checkpoints.IsReclaiming;
 
-    /// <summary>Whether a pump would find anything to do.</summary>
+    /// <summary>Whether there is work to do.</summary>
     public bool HasWork
     {
         get
@@ -107,7 +101,7 @@ internal sealed class ApplyLoop : IApplySink, IDisposable
         }
     }
 
-    /// <summary>A batch to fill; the node loop gives it back to the queue.</summary>
+    /// <summary>Gets an empty batch from the pool, for the node loop to fill and enqueue.</summary>
     public ApplyBatch Rent(EntryRange range, ulong number)
     {
         lock (_gate)
@@ -119,7 +113,7 @@ internal sealed class ApplyLoop : IApplySink, IDisposable
         }
     }
 
-    /// <summary>Committed entries, behind all queued before. Without records they are read from the log.</summary>
+    /// <summary>Queues committed entries. If the batch has no records, they are read from the log.</summary>
     public void Enqueue(ApplyBatch batch)
     {
         batch.QueuedAt = _context.Metrics.Now;
@@ -128,17 +122,17 @@ internal sealed class ApplyLoop : IApplySink, IDisposable
         Enqueue(new ApplyWork(batch, null));
     }
 
-    /// <summary>A durable snapshot, to replace the state before any later entry.</summary>
+    /// <summary>Queues a durable snapshot, which replaces the state before any later entry is applied.</summary>
     public void Install(SnapshotMetadata snapshot) => Enqueue(new ApplyWork(null, snapshot));
 
-    /// <summary>A snapshot is to be begun before the next batch, if one may be begun.</summary>
+    /// <summary>Requests a snapshot before the next batch, if one can be started.</summary>
     public void WantSnapshot()
     {
         _checkpoints.Want();
         Signal?.Invoke();
     }
 
-    /// <summary>A tick has passed. Called by the node loop.</summary>
+    /// <summary>Advances time by one tick. Called by the node loop.</summary>
     public void Tick()
     {
         if (_context.Clock.Now % _context.Options.ElectionTicks == 0)
@@ -167,7 +161,9 @@ internal sealed class ApplyLoop : IApplySink, IDisposable
         return done;
     }
 
-    /// <summary>Applies the next batch if it is brief and nothing else is under way. Returns whether it did.</summary>
+    /// <summary>
+    /// Applies the next batch if it is brief and nothing else is in progress. Returns whether it did.
+    /// </summary>
     public bool PumpBrief()
     {
         ApplyWork work;
@@ -210,7 +206,7 @@ internal sealed class ApplyLoop : IApplySink, IDisposable
 
         if (_compacting && _uncompactedBytes * LookedAtPerWritten >= _context.Options.CompactStepBytes)
         {
-            // Entries that come without a pause must not hold it up.
+            // A continuous stream of entries must not starve compaction.
             _uncompactedBytes -= _context.Options.CompactStepBytes / LookedAtPerWritten
                 / (_state.IsMemoryLow ? LowMemorySpeedup : 1);
             return StepCompaction();
@@ -317,7 +313,7 @@ internal sealed class ApplyLoop : IApplySink, IDisposable
         _compacting = _state.Machine.CanCompact();
         _uncompactedBytes = _compacting ? _uncompactedBytes : 0;
 
-        // Before the waiters are told: they look for their entries on the timeline.
+        // Record the times before completing the waiters, which look up their entries in the timeline.
         var times = new ApplyTimes(range, batch.QueuedAt, began, _context.Metrics.Now);
         _context.Facts.Applied(records, times, _context.Options.SlowApply);
 
@@ -337,7 +333,7 @@ internal sealed class ApplyLoop : IApplySink, IDisposable
             Recycle(batch);
         }
 
-        // Told first: a small snapshot may be complete before this thread runs on.
+        // Notify the node loop first, because a small snapshot may finish before this thread continues.
         _context.Inbox.PostApplied(applied, number);
         _checkpoints.BeginIfDue();
     }
@@ -382,7 +378,7 @@ internal sealed class ApplyLoop : IApplySink, IDisposable
     private static ReadOnlyMemory<byte> PayloadOf(ReadOnlyMemory<byte> record) =>
         record[EntryRecord.PayloadOffset..^(EntryRecord.Overhead - EntryRecord.PayloadOffset)];
 
-    // Null when they are gone, or stand behind such: a snapshot that holds what they do is on its way to this loop.
+    // Returns null if these or earlier entries are gone from the log. A snapshot that covers them will follow.
     private List<ReadOnlyMemory<byte>>? FindRecords(ApplyBatch batch)
     {
         if (_passedOver != LogIndex.Zero)
@@ -441,7 +437,7 @@ internal sealed class ApplyLoop : IApplySink, IDisposable
 
     private void Enqueue(in ApplyWork work)
     {
-        // Chosen first: a batch in the queue may be applied and filled anew at any time.
+        // Choose the signal first: once queued, the batch may be applied and reused at any time.
         var signal = work.IsBrief ? BriefSignal ?? Signal : Signal;
         lock (_gate)
         {
@@ -488,10 +484,11 @@ internal sealed class ApplyBatch
     private const int BriefOperationsMax = 160;
     private const int BriefBytesMax = 192 * 1024;
 
-    /// <summary>Which entries.</summary>
     public EntryRange Range { get; set; }
 
-    /// <summary>Counts hand-overs to apply; the arena's chunks wait for it.</summary>
+    /// <summary>
+    /// The batch's sequence number. Arena chunks are not reused until the batches that use them are applied.
+    /// </summary>
     public ulong Number { get; set; }
 
     /// <summary>When it was queued, for metrics.</summary>
@@ -506,7 +503,7 @@ internal sealed class ApplyBatch
     /// <summary>Their records; empty when they are to be read from the log.</summary>
     public List<ReadOnlyMemory<byte>> Records { get; } = [];
 
-    /// <summary>Takes its measures, once it is filled.</summary>
+    /// <summary>Computes <see cref="Bytes"/> and <see cref="IsBrief"/> after the batch is filled.</summary>
     public void Measure()
     {
         var operations = 0L;

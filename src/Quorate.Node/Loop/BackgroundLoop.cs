@@ -4,12 +4,12 @@ using Quorate.Storage;
 namespace Quorate.Node;
 
 /// <summary>
-/// Everything of a process that reads or writes files and is not the log's hot path: preparing segments, noting peers,
-/// and what each group has to do.
+/// Runs a process's file I/O outside the WAL's hot path: preallocating segments, persisting peers' directory ids, and
+/// each group's background work.
 /// </summary>
 /// <remarks>
-/// Rules: each kind of work does one bounded step in its turn, so that none holds up another. Where the disk has no
-/// room, that is told once, and tried again after longer and longer pauses; it never ends the node.
+/// Tasks run in rotation, one bounded step each, so none starves another. A full disk is logged once and retried with
+/// backoff; it never stops the node.
 /// </remarks>
 internal sealed class BackgroundLoop(
     Wal wal, LogWriter log, DataDirectory directory, StorageLogger facts, int electionTicks)
@@ -24,7 +24,7 @@ internal sealed class BackgroundLoop(
     /// <summary>Called when work has come to an idle loop.</summary>
     public Action? Signal { get; set; }
 
-    /// <summary>Whether a pump would find anything to do.</summary>
+    /// <summary>Whether there is work to do.</summary>
     public bool HasWork
     {
         get
@@ -38,7 +38,7 @@ internal sealed class BackgroundLoop(
 
     private bool HasNote => _notes.Count > 0 && _noteBackOff.IsOver;
 
-    /// <summary>Steps the work of a group from now on; before the loop is pumped.</summary>
+    /// <summary>Registers a group's background work. Call it before the loop is pumped.</summary>
     public void Open(GroupBackground group)
     {
         _groups = [.. _groups, group];
@@ -46,10 +46,10 @@ internal sealed class BackgroundLoop(
             .With(group.StepRange, group.StepSnapshots, group.StepScrubber, group.StepRepair);
     }
 
-    /// <summary>There may be something to do.</summary>
+    /// <summary>Signals that there may be work.</summary>
     public void Wake() => Signal?.Invoke();
 
-    /// <summary>A peer's directory id, to be noted durably; the inbox is told when it is.</summary>
+    /// <summary>Queues a peer's directory id to be persisted, and notifies the inbox when it is durable.</summary>
     public void Note(PeerNote note, Inbox told)
     {
         lock (_gate)
@@ -60,7 +60,7 @@ internal sealed class BackgroundLoop(
         Wake();
     }
 
-    /// <summary>A tick has passed: there may be room again.</summary>
+    /// <summary>Advances the backoff and retries, because disk space may have been freed.</summary>
     public void Tick()
     {
         lock (_gate)
@@ -71,7 +71,7 @@ internal sealed class BackgroundLoop(
         Prepare();
     }
 
-    /// <summary>Looks whether the log wants a segment.</summary>
+    /// <summary>Schedules a check of whether the WAL needs a preallocated segment.</summary>
     public void Prepare()
     {
         lock (_gate)
@@ -144,7 +144,7 @@ internal sealed class BackgroundLoop(
                 return false;
             }
 
-            // Before the look: who asks during it is not forgotten.
+            // Clear the flag before the check, so that a request made during the check is not lost.
             _preparing = false;
         }
 

@@ -1,18 +1,18 @@
 namespace Quorate.Node;
 
 /// <summary>
-/// Appends that are put off while apply is far behind: the answer comes late, which slows the leader down, and memory
-/// stays bounded. Owned by the node loop.
+/// Defers incoming appends while apply is far behind. The late responses slow the leader down, which keeps memory
+/// bounded. Owned by the node loop.
 /// </summary>
 internal sealed class DeferredAppends(GroupContext context, ApplyLoop apply)
 {
     private readonly Queue<ArrivedFrame> _frames = new();
     private long _bytes;
 
-    /// <summary>Whether an append that comes now is to be put off.</summary>
+    /// <summary>Whether incoming appends must be deferred.</summary>
     public bool ArePutOff => apply.IsBehind;
 
-    /// <summary>Puts one off. Beyond what a peer may have waiting it is dropped: the leader sends it again.</summary>
+    /// <summary>Defers an append. If the per-peer limit is exceeded it is dropped, and the leader resends it.</summary>
     public void PutOff(ArrivedFrame frame)
     {
         if (_frames.Count > 0 && _bytes + frame.Length > context.Options.PeerBytesMax)
@@ -26,7 +26,7 @@ internal sealed class DeferredAppends(GroupContext context, ApplyLoop apply)
         _frames.Enqueue(frame);
     }
 
-    /// <summary>The next one whose time has come.</summary>
+    /// <summary>Dequeues the next append, unless apply is still behind.</summary>
     public bool TryTake(out ArrivedFrame frame)
     {
         frame = default;

@@ -4,8 +4,8 @@ using Quorate.Storage;
 namespace Quorate.Node;
 
 /// <summary>
-/// What one group has for the background loop: reading old entries for slow followers, and its snapshots, in and out.
-/// Asked by the group's loops, stepped by the <see cref="BackgroundLoop"/> of the process.
+/// One group's background work: reading old entries for slow followers, and sending and receiving snapshots. The
+/// group's loops queue the work, and the process's <see cref="BackgroundLoop"/> runs it.
 /// </summary>
 internal sealed class GroupBackground(
     BackgroundLoop loop, LogRanges log, SnapshotCoordinator snapshots, Scrubber scrubber, ValueRepairer repairer,
@@ -15,7 +15,7 @@ internal sealed class GroupBackground(
     private readonly Lock _gate = new();
     private readonly Queue<AppendToSend> _ranges = new();
 
-    /// <summary>Whether a step would find anything to do.</summary>
+    /// <summary>Whether there is work to do.</summary>
     public bool HasWork
     {
         get
@@ -27,7 +27,7 @@ internal sealed class GroupBackground(
         }
     }
 
-    /// <summary>An append whose entries are no longer in memory.</summary>
+    /// <summary>Queues a log read for an append whose entries are no longer in memory.</summary>
     public void ReadRange(in AppendToSend append)
     {
         lock (_gate)
@@ -38,10 +38,10 @@ internal sealed class GroupBackground(
         loop.Wake();
     }
 
-    /// <summary>A peer's directory id, to be noted durably.</summary>
+    /// <summary>Queues a peer's directory id to be persisted.</summary>
     public void Note(PeerNote note) => loop.Note(note, inbox);
 
-    /// <summary>A tick has passed: moves time limits.</summary>
+    /// <summary>Advances the timeouts by one tick.</summary>
     public void Tick()
     {
         if (log.HoldsUpDamaged)

@@ -6,7 +6,7 @@ namespace Quorate.Node;
 /// <content>The rare inputs: each goes to the core, or to the owner that it concerns.</content>
 internal sealed partial class NodeLoop
 {
-    // A large state costs much to send, so the log for a member that is away may grow to a share of it.
+    // A large snapshot is expensive to send, so the log kept for an offline member may grow to 1/8 of its size.
     private const int AbsentShare = 8;
     private const long AbsentBytesMax = 256 * 1024 * 1024;
 
@@ -107,8 +107,8 @@ internal sealed partial class NodeLoop
         }
     }
 
-    // If the newest snapshot rots, a member of several gets another one from its leader. A lone voter needs the one
-    // before, and the log behind that.
+    // If the newest snapshot gets damaged, a member with peers gets another from the leader. A sole voter needs the
+    // previous snapshot and the log after it.
     private void OnSnapshotTaken(NodeInput.SnapshotTaken taken)
     {
         var (options, last) = (_context.Options, taken.Metadata.Last.Index);
@@ -141,7 +141,7 @@ internal sealed partial class NodeLoop
         return LogIndex.Min(upTo, _log.Log.Store.LastBeforeNewestSegment);
     }
 
-    // The entry before those that stay for slow followers: so many, and not too many bytes of them.
+    // Returns the index to trim up to, keeping a limited number and size of entries for slow followers.
     private LogIndex KeepSomeUpTo(LogIndex last, long entriesMax, long bytesMax)
     {
         var (upTo, bytes) = (last, 0L);
@@ -159,8 +159,8 @@ internal sealed partial class NodeLoop
         return upTo;
     }
 
-    // The peer is asked again with the next heartbeat, until a snapshot has taken the place of these entries. What is
-    // not applied is in no snapshot of ours: then only a start without it helps.
+    // The append is retried at each heartbeat until a snapshot replaces these entries. No local snapshot can replace
+    // unapplied entries, so then the node must restart without them.
     private void OnRangeDamaged(NodeInput.RangeDamaged damaged)
     {
         if (damaged.Range.First > _applied)
@@ -187,7 +187,7 @@ internal sealed partial class NodeLoop
         }
     }
 
-    // A change is judged once, like a forwarded proposal. A repeated one is dropped in silence.
+    // Like a forwarded proposal, a change is processed once. Duplicates are silently dropped.
     private void OnChangeRequested(NodeInput.ChangeRequested requested)
     {
         if (_core.TryJudgeForward(requested.Request.Proposal))

@@ -4,11 +4,11 @@ using Quorate.Storage;
 namespace Quorate.Node;
 
 /// <summary>
-/// The loop around the core: the order of a turn. What each step does is with the owner that it names.
+/// The event loop around the Raft core. It defines the order of a turn, and delegates each step to a component.
 /// </summary>
 /// <remarks>
-/// Only the loop calls what changes the core; its owners see a <see cref="CoreView"/>, and hand back what is to be
-/// done. Never waits: not for a disk, not for a queue, not for a peer. Only apply says that a proposal is done.
+/// Only the loop changes the core; its components see a <see cref="CoreView"/> and return the actions to take. It never
+/// blocks on a disk, queue or peer. Only the apply loop reports a proposal as done.
 /// </remarks>
 internal sealed partial class NodeLoop
 {
@@ -28,18 +28,6 @@ internal sealed partial class NodeLoop
     private WriteId _persisted;
     private LogIndex _applied;
 
-    /// <param name="context">What the owners of the group share.</param>
-    /// <param name="core">The core, which from here on is this loop's.</param>
-    /// <param name="entries">The bytes of entries.</param>
-    /// <param name="requests">Proposals and reads.</param>
-    /// <param name="membership">Who belongs to the cluster.</param>
-    /// <param name="own">What this member proposes by itself.</param>
-    /// <param name="ready">Does what the core says.</param>
-    /// <param name="late">Appends that are put off.</param>
-    /// <param name="log">The way to the disk.</param>
-    /// <param name="link">The way to the peers.</param>
-    /// <param name="background">What takes long.</param>
-    /// <param name="health">Compares this member with the others.</param>
     public NodeLoop(
         GroupContext context, RaftCore core, EntryRecords entries, RequestRouter requests, Membership membership,
         InternalProposals own, ReadyExecutor ready, DeferredAppends late, GroupWriter log, GroupLink link,
@@ -60,10 +48,10 @@ internal sealed partial class NodeLoop
         _turn = new InboxTurn(context.Options.HeartbeatTicks);
     }
 
-    /// <summary>Whether a turn would find anything to do.</summary>
+    /// <summary>Whether there is work to do.</summary>
     public bool HasWork => _context.Inbox.HasWork;
 
-    /// <summary>What the node must stop for, found in the inbox by <see cref="Stop"/>.</summary>
+    /// <summary>A fatal error that <see cref="Stop"/> found in the inbox, or null.</summary>
     public Exception? Fault { get; private set; }
 
     /// <summary>Does up to <paramref name="max"/> turns and returns how many found something to do.</summary>
@@ -79,7 +67,7 @@ internal sealed partial class NodeLoop
         return done;
     }
 
-    /// <summary>Tells every waiter that is left; the loop is not pumped any more.</summary>
+    /// <summary>Completes the remaining waiters. Do not pump afterwards.</summary>
     public void Stop()
     {
         do
@@ -152,7 +140,7 @@ internal sealed partial class NodeLoop
             return;
         }
 
-        // Once a turn: after a pause no link is called silent for what already lies in the inbox.
+        // Only once per turn, so that after a pause a link does not time out while its frames are in the inbox.
         _link.Tick();
         _entries.Tick(_context.Clock.Now);
         MeasureLines();

@@ -2,7 +2,9 @@ using Quorate.Raft;
 
 namespace Quorate.Node;
 
-/// <summary>Sends what may not wait for a turn: what a write has released, and pieces of snapshots.</summary>
+/// <summary>
+/// Sends the messages that must not wait for a turn: those released by an fsync, and snapshot chunks.
+/// </summary>
 internal sealed class PeerSender(GroupLink link) : ISnapshotLink, IHeldSender
 {
     public bool TrySend(NodeId to, in SnapshotChunk chunk) => link.SendSnapshotChunk(to, chunk);

@@ -4,11 +4,11 @@ using Quorate.Storage;
 namespace Quorate.Node;
 
 /// <summary>
-/// Does what a <see cref="Ready"/> says, each list at the time at which it may be acted on: appends leave at once,
-/// writes go to the log, committed ranges to apply. Owned by the node loop.
+/// Executes a <see cref="Ready"/>, each part as soon as it is safe: appends are sent immediately, writes go to the WAL,
+/// and committed entries go to the apply loop. Owned by the node loop.
 /// </summary>
 /// <remarks>
-/// Rule: a received snapshot is installed once its marker is durable, and before any later entry is applied.
+/// Invariant: a received snapshot is installed once its marker is durable, and before any later entry is applied.
 /// </remarks>
 internal sealed class ReadyExecutor
 {
@@ -27,16 +27,6 @@ internal sealed class ReadyExecutor
     private ulong _lastApplyBatch;
     private (WriteId Write, SnapshotMetadata Snapshot)? _install;
 
-    /// <param name="context">What the owners of the group share.</param>
-    /// <param name="core">The core as it can be seen.</param>
-    /// <param name="entries">The bytes of entries.</param>
-    /// <param name="requests">Those who wait for reads and proposals.</param>
-    /// <param name="membership">Publishes what the core has become.</param>
-    /// <param name="log">Takes writes, and holds what waits for them.</param>
-    /// <param name="link">Takes what leaves with the turn.</param>
-    /// <param name="apply">Takes what is committed.</param>
-    /// <param name="snapshots">Sends snapshots.</param>
-    /// <param name="background">Reads what is no longer in memory.</param>
     public ReadyExecutor(
         GroupContext context, CoreView core, EntryRecords entries, RequestRouter requests, Membership membership,
         GroupWriter log, GroupLink link, ApplyLoop apply, SnapshotCoordinator snapshots, GroupBackground background)
@@ -53,10 +43,9 @@ internal sealed class ReadyExecutor
         _background = background;
     }
 
-    /// <summary>Hears every fact of the core, in order; for the simulator's checkers.</summary>
+    /// <summary>Receives every event of the Raft core, in order; for the simulator's checkers.</summary>
     public Action<RaftFact>? FactHappened { get; set; }
 
-    /// <summary>Does all that it says.</summary>
     public void Execute(Ready ready)
     {
         Tell(ready.Facts);
@@ -77,7 +66,7 @@ internal sealed class ReadyExecutor
             _log.Hold(ready.HeldMessages, ready.HeldUntil);
         }
 
-        // Installed only now, so that the tables come before any later entry in the apply queue.
+        // Install here, so that the snapshot precedes any later entry in the apply queue.
         InstallIfDurable();
         Apply(ready.Committed);
         foreach (var read in ready.Reads)
@@ -96,13 +85,12 @@ internal sealed class ReadyExecutor
         }
     }
 
-    /// <summary>A snapshot of our state is to be begun now.</summary>
+    /// <summary>Requests a local snapshot now.</summary>
     public void TakeSnapshot() => _apply.WantSnapshot();
 
-    /// <summary>A tick has passed.</summary>
     public void Tick() => _apply.Tick();
 
-    /// <summary>Every write up to this one is durable.</summary>
+    /// <summary>Reports that every write up to this one is durable.</summary>
     public void Persisted(WriteId upTo)
     {
         _persisted = upTo;
@@ -110,8 +98,8 @@ internal sealed class ReadyExecutor
     }
 
     /// <summary>
-    /// The start of a range was read back. Sent only while we lead the term in which it was wanted: then it is still
-    /// what our log holds there. False when a snapshot took it from the log while it was read.
+    /// Sends entries that were read back from disk, but only if this member still leads the term in which they were
+    /// requested; otherwise the log may have changed. Returns false if a snapshot replaced them during the read.
     /// </summary>
     public bool TrySendRange(NodeInput.RangeRead read)
     {
@@ -174,8 +162,8 @@ internal sealed class ReadyExecutor
     {
         if (install is not null)
         {
-            // A newer one may come before the marker of the last is durable: it holds all that the last one held, and
-            // the core has handed nothing to apply between them.
+            // A newer snapshot may arrive before the previous one's marker is durable. It can replace that one, because
+            // it covers it and the core has released no entries for apply in between.
             _install = (write.Id, install);
         }
 
@@ -203,7 +191,7 @@ internal sealed class ReadyExecutor
             return;
         }
 
-        // Without records, when some are older than the cache, as after a start: apply reads them from the log.
+        // If some entries are older than the cache, as after startup, the batch stays empty and apply reads the log.
         var batch = _apply.Rent(committed, ++_lastApplyBatch);
         if (_entries.TryResolve(committed, batch.Records))
         {

@@ -4,8 +4,8 @@ using Quorate.Storage;
 namespace Quorate.Node;
 
 /// <summary>
-/// Proposals and reads on their way to the core and while the log decides: judges what may be proposed, keeps the
-/// waiters, forwards to the leader, and watches for forwards that were lost. Owned by the node loop.
+/// Tracks proposals and reads until they have an outcome: it validates proposals, registers waiters, forwards to the
+/// leader and detects lost forwards. Owned by the node loop.
 /// </summary>
 internal sealed class RequestRouter
 {
@@ -25,13 +25,6 @@ internal sealed class RequestRouter
     private Term _termSeen;
     private long? _noRoomSince;
 
-    /// <param name="context">What the owners of the group share.</param>
-    /// <param name="core">The core as it can be seen.</param>
-    /// <param name="waiters">Where waiters are kept.</param>
-    /// <param name="membership">Says whether this node takes requests.</param>
-    /// <param name="store">Says whether the feature level allows a command.</param>
-    /// <param name="log">Says whether there is room for more.</param>
-    /// <param name="link">Takes forwards to the leader.</param>
     public RequestRouter(
         GroupContext context, CoreView core, GroupWaiters waiters, Membership membership, StateInUse store,
         GroupWriter log, GroupLink link)
@@ -47,21 +40,21 @@ internal sealed class RequestRouter
         _termSeen = core.Term;
     }
 
-    /// <summary>Whether more requests wait for their answers than one or two clients make.</summary>
+    /// <summary>Whether more requests are pending than one or two clients would cause.</summary>
     public bool AreMany => _waiters.Proposals.Count + _waiters.Reads.Count > Few;
 
-    /// <summary>The proposals of one call to the core.</summary>
+    /// <summary>The headers of the current batch of proposals.</summary>
     public IReadOnlyList<ProposalHeader> Headers => _headers;
 
-    /// <summary>Their commands.</summary>
+    /// <summary>The commands of the current batch.</summary>
     public IReadOnlyList<ReadOnlyMemory<byte>> Payloads => _payloads;
 
     /// <inheritdoc cref="RenewalBatcher.Merge"/>
     public void MergeRenewals(Queue<ProposalRequest> proposals) => _renewals.Merge(proposals);
 
     /// <summary>
-    /// Judges what was asked, keeps its waiters, and gathers what goes to the core in one call; false when nothing is
-    /// left. What becomes of each call is said before the next.
+    /// Validates queued proposals, registers their waiters and collects one batch for the core. Returns false if none
+    /// remain. Report the core's result to <see cref="Proposed"/> before the next call.
     /// </summary>
     public bool TryGather(Queue<ProposalRequest> asked)
     {
@@ -87,7 +80,7 @@ internal sealed class RequestRouter
         return _headers.Count > 0;
     }
 
-    /// <summary>What the core says of the proposals gathered last: in the log, to be forwarded, or refused.</summary>
+    /// <summary>Handles the core's result for the last batch: appended, to be forwarded, or rejected.</summary>
     public void Proposed(in StepOutcome outcome)
     {
         if (outcome.Refused is { } reason)
@@ -107,7 +100,9 @@ internal sealed class RequestRouter
         }
     }
 
-    /// <summary>Entries of a leader stand in our log; some may be of ours, forwarded.</summary>
+    /// <summary>
+    /// Records the log positions of our forwarded proposals among the entries received from the leader.
+    /// </summary>
     public void Placed(IReadOnlyList<EntryHeader> entries, in StepOutcome taken)
     {
         for (var i = taken.Skipped; i < taken.Skipped + taken.Count; i++)
@@ -121,7 +116,7 @@ internal sealed class RequestRouter
         }
     }
 
-    /// <summary>Takes the reads of this turn into one question.</summary>
+    /// <summary>Batches this turn's reads into one read index request.</summary>
     public bool TryBeginReads(Queue<ReadRequest> asked, out ReadId question)
     {
         question = default;
@@ -141,7 +136,7 @@ internal sealed class RequestRouter
         return refused is null;
     }
 
-    /// <summary>Ticks have passed.</summary>
+    /// <summary>Expires requests, and checks for lost forwards and a full disk.</summary>
     public void Tick()
     {
         _waiters.Proposals.Advance(_context.Clock.Now, _context.Completions);
@@ -150,7 +145,9 @@ internal sealed class RequestRouter
         WatchForRoom();
     }
 
-    /// <summary>Ends a turn. Nobody tells a removed member what has become of its last proposals.</summary>
+    /// <summary>
+    /// Gives up on pending requests once this member is removed, because it will never learn their outcomes.
+    /// </summary>
     public void EndTurn()
     {
         if (_membership.HasLeft)
@@ -159,7 +156,7 @@ internal sealed class RequestRouter
         }
     }
 
-    /// <summary>A read has its index, or a reason why there is none.</summary>
+    /// <summary>Handles the core's response to a read index request.</summary>
     public void Answer(in ReadAnswer read)
     {
         if (read.Refused is { } reason)
@@ -172,7 +169,7 @@ internal sealed class RequestRouter
         }
     }
 
-    /// <summary>The leader has refused what was forwarded.</summary>
+    /// <summary>Completes forwarded proposals that the leader has rejected.</summary>
     public void Refused(Message.ProposalsRefused refused)
     {
         foreach (var id in refused.Proposals)
@@ -184,10 +181,10 @@ internal sealed class RequestRouter
         }
     }
 
-    /// <summary>A snapshot takes the place of the log up to here.</summary>
+    /// <summary>Called when a snapshot replaces the log up to this index.</summary>
     public void SnapshotPassed(LogIndex upTo) => _waiters.Proposals.SnapshotPassed(upTo, _context.Completions);
 
-    /// <summary>The node stops before it has taken these.</summary>
+    /// <summary>Rejects requests that were still queued when the node stopped.</summary>
     public void Refuse(Queue<ProposalRequest> proposals, Queue<ReadRequest> reads)
     {
         _renewals.Stop(proposals);
@@ -200,7 +197,7 @@ internal sealed class RequestRouter
         reads.Clear();
     }
 
-    /// <summary>The node stops: tells all who wait here.</summary>
+    /// <summary>Completes all pending requests, because the node is stopping.</summary>
     public void Stop()
     {
         _waiters.Proposals.GiveUp(_context.Completions);
@@ -223,7 +220,7 @@ internal sealed class RequestRouter
             return RefusalReason.NoSpace;
         }
 
-        // Judged where it is asked only: the level never falls, and the entry that raised it stands before this one.
+        // Only the proposing member checks this: the level never falls, and the entry that raised it precedes this one.
         if (!_store.Allows(proposal.Command.Span))
         {
             return RefusalReason.FeatureLevel;
@@ -244,7 +241,7 @@ internal sealed class RequestRouter
         var forward = new Message.ForwardedProposals(_context.Self, leader, _core.Term, _headers.ToArray());
         if (!_link.SendForward(forward, _payloads))
         {
-            // No byte of it was given to a socket.
+            // Nothing was written to the socket, so the proposals are certainly not done.
             RefuseAll(_link.IsUp(leader) ? RefusalReason.Overloaded : _membership.Explain(RefusalReason.NoLeader));
             return;
         }
@@ -271,8 +268,8 @@ internal sealed class RequestRouter
         }
     }
 
-    // What our disk has no room for is not applied here, whatever the cluster does. Nobody need wait for a time limit
-    // to hear it.
+    // Entries that do not fit on our disk are not applied here even if they commit, so fail the waiters early instead
+    // of letting them time out.
     private void WatchForRoom()
     {
         if (!_log.NoSpace)
@@ -288,15 +285,16 @@ internal sealed class RequestRouter
         }
     }
 
-    // Nothing more is applied here.
+    // Completes the waiters when this member cannot apply any more entries.
     private void GiveUp(RefusalReason why)
     {
         _waiters.Proposals.GiveUp(_context.Completions);
         _waiters.Reads.RefuseUnapplied(why, _context.Completions);
     }
 
-    // Forwarded, not in our log, and that leader is gone: one election timeout into the new term it is unknown. Sooner
-    // once our log has an entry of that term, behind which nothing of the old leader can come.
+    // A proposal that was forwarded to a former leader and is not in our log gets the outcome "unknown" one election
+    // timeout into the new term. That happens sooner if our log has an entry of the new term, because no entry of the
+    // old leader can follow it.
     private void WatchForLostForwards()
     {
         var now = _context.Clock.Now;

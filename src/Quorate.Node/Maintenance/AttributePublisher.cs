@@ -4,8 +4,8 @@ using Quorate.Mvcc;
 namespace Quorate.Node;
 
 /// <summary>
-/// Tells everyone, through the log, what this member is called and where clients reach it; again until the replicated
-/// table says so. When apply refuses it, it waits twice as long each time: trying again costs an entry in every log.
+/// Publishes this member's name and client URLs through the log, retrying until the replicated table has them. If apply
+/// rejects the command it backs off exponentially, because each retry adds an entry to every log.
 /// </summary>
 internal sealed class AttributePublisher(MemberAttributes ours, int retryTicks) : IProposalWaiter
 {

@@ -3,14 +3,14 @@ using Quorate.Mvcc;
 namespace Quorate.Node;
 
 /// <summary>
-/// Gives up history by itself: a leader proposes a compaction once revisions are older than is wanted, or more. Every
-/// member notes which revision stood when, so that a new leader knows as well. Owned by the node loop.
+/// Compacts history automatically: the leader proposes a compaction when revisions exceed the retention period or
+/// count. Every member samples the revision over time, so that a new leader can continue. Owned by the node loop.
 /// </summary>
-/// <param name="history">How much is kept.</param>
-/// <param name="ticksOf">The number of ticks in a span.</param>
+/// <param name="history">The retention setting.</param>
+/// <param name="ticksOf">Converts a duration to ticks.</param>
 internal sealed class AutoCompactor(HistoryKept history, Func<TimeSpan, int> ticksOf) : IProposalWaiter
 {
-    // As etcd: a tenth of the period, and of an hour for a longer one; five minutes where revisions are counted.
+    // As in etcd, check every tenth of the period (capped at an hour), or every five minutes in revision mode.
     private const int NotesPerPeriod = 10;
     private static readonly TimeSpan LongestPeriod = TimeSpan.FromHours(1);
     private static readonly TimeSpan CountingInterval = TimeSpan.FromMinutes(5);
@@ -27,8 +27,8 @@ internal sealed class AutoCompactor(HistoryKept history, Func<TimeSpan, int> tic
     /// <param name="current">The store's revision.</param>
     /// <param name="compact">Its compact revision.</param>
     /// <param name="leads">Whether this member leads.</param>
-    /// <param name="tick">Now.</param>
-    /// <param name="claims">What transactions have pinned is kept too.</param>
+    /// <param name="tick">The current tick.</param>
+    /// <param name="claims">Revisions that transactions have pinned are not compacted.</param>
     public byte[]? Next(Revision current, Revision compact, bool leads, long tick, ClaimTable? claims = null)
     {
         if (history.IsAll || tick < _nextTick)
@@ -53,7 +53,7 @@ internal sealed class AutoCompactor(HistoryKept history, Func<TimeSpan, int> tic
     /// <inheritdoc/>
     public void Completed(in ProposeOutcome outcome) => Volatile.Write(ref _underWay, false);
 
-    // The revision that stood a period ago; none before there is a note so old.
+    // Returns the revision that was current one period ago, or none if no sample is that old.
     private Revision FindOldest(Revision current, long tick, int periodTicks)
     {
         _notes.Enqueue((tick, current));

@@ -4,13 +4,13 @@ using Quorate.Raft;
 namespace Quorate.Node;
 
 /// <summary>
-/// Raises the feature level in force once every member knows a higher one: a leader proposes it, and the log tells all.
-/// A member that is down might come back as an older build, so it holds the rise up. Owned by the node loop.
+/// On the leader, proposes a higher feature level once every member supports it. A member that is down blocks the
+/// upgrade, because it might return with an older build. Owned by the node loop.
 /// </summary>
 /// <param name="self">This member.</param>
-/// <param name="levelKnown">The highest level that it knows.</param>
-/// <param name="levelOf">The level that a peer shows on a link that is up now; 0 without one.</param>
-/// <param name="retryTicks">How long after a proposal the next one may follow.</param>
+/// <param name="levelKnown">The highest level that this member supports.</param>
+/// <param name="levelOf">Returns the level that a connected peer supports, or 0 if it is not connected.</param>
+/// <param name="retryTicks">The minimum time between proposals.</param>
 internal sealed class FeatureUpgrader(NodeId self, uint levelKnown, Func<NodeId, uint> levelOf, int retryTicks)
     : IProposalWaiter
 {
@@ -18,10 +18,10 @@ internal sealed class FeatureUpgrader(NodeId self, uint levelKnown, Func<NodeId,
     private long _nextTick;
 
     /// <summary>The command to propose now, or null.</summary>
-    /// <param name="config">The configuration in force.</param>
-    /// <param name="levelInForce">The level in force, as applied here.</param>
+    /// <param name="config">The current configuration.</param>
+    /// <param name="levelInForce">The cluster's level, as applied on this member.</param>
     /// <param name="leads">Whether this member leads.</param>
-    /// <param name="tick">Now.</param>
+    /// <param name="tick">The current tick.</param>
     public byte[]? Next(ClusterConfig config, uint levelInForce, bool leads, long tick)
     {
         if (levelKnown <= levelInForce || !leads || tick < _nextTick || Volatile.Read(ref _underWay))
@@ -43,8 +43,7 @@ internal sealed class FeatureUpgrader(NodeId self, uint levelKnown, Func<NodeId,
     /// <inheritdoc/>
     public void Completed(in ProposeOutcome outcome) => Volatile.Write(ref _underWay, false);
 
-    // Every member that gets entries must know the level: also learners, and voters that leave with a joint
-    // configuration.
+    // Every member that receives entries must support the level, including learners and outgoing voters.
     private uint ComputeLevelOfAll(ClusterConfig config) => Math.Min(
         ComputeLevel(config.Voters), Math.Min(ComputeLevel(config.OutgoingVoters), ComputeLevel(config.Learners)));
 

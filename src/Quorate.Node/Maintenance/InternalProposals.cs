@@ -4,15 +4,14 @@ using Quorate.Raft;
 namespace Quorate.Node;
 
 /// <summary>
-/// What this member proposes by itself, beside the proposals of clients: its name and addresses for clients, a higher
-/// feature level once all members know it, compactions of old history, and the end of leases, claims and request ids.
-/// Owned by the node loop.
+/// Creates the proposals that do not come from clients: publishing this member's name and client URLs, raising the
+/// feature level, auto-compaction, and expiring leases, claims and request ids. Owned by the node loop.
 /// </summary>
-/// <param name="context">What the owners of the group share.</param>
-/// <param name="core">The core as it can be seen.</param>
-/// <param name="store">Says what is published, and which level is in force.</param>
-/// <param name="levelKnown">The highest feature level that this member knows.</param>
-/// <param name="levelOf">The level that a peer shows on a link that is up now; 0 without one.</param>
+/// <param name="context">The group's shared context.</param>
+/// <param name="core">A read-only view of the Raft core.</param>
+/// <param name="store">Provides the published attributes and the cluster's feature level.</param>
+/// <param name="levelKnown">The highest feature level that this member supports.</param>
+/// <param name="levelOf">Returns the level that a connected peer supports, or 0 if it is not connected.</param>
 /// <param name="leases">Proposes expiries and checkpoints.</param>
 /// <param name="time">The clock for claims and request ids.</param>
 internal sealed class InternalProposals(
@@ -36,7 +35,7 @@ internal sealed class InternalProposals(
         var now = context.Clock.Now;
         var deadline = now + context.Options.ElectionTicks;
 
-        // What somebody had published who is no member any more is gone for good.
+        // A removed member's attributes are deleted permanently, so it must not publish them again.
         var isHeard = core.Leader != NodeId.None && core.Config.Config.Contains(context.Self);
         _publisher.ClientUrls = context.Options.AdvertiseClientUrls;
         if (_publisher.Next(store.Members, isHeard, now) is { } command)

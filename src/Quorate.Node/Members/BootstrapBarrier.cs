@@ -3,9 +3,9 @@ using Quorate.Raft;
 namespace Quorate.Node;
 
 /// <summary>
-/// The first start of a list: a voter takes no part in elections before it has met every other voter of the list
-/// and durably noted its directory. Otherwise a voter that lost its disk before the last one ever started could
-/// help to elect an empty log. Over once and for all when everybody (or, on request, a majority) was met.
+/// During bootstrap, keeps a voter out of elections until it has contacted every other initial voter and persisted its
+/// directory id. Otherwise a voter that lost its disk before the last one ever started could help to elect a leader
+/// with an empty log. The barrier lifts permanently once all voters (optionally, a majority) are contacted.
 /// </summary>
 internal sealed class BootstrapBarrier
 {
@@ -14,8 +14,8 @@ internal sealed class BootstrapBarrier
     private string[] _waitingFor = [];
     private bool _isGivenUp;
 
-    /// <param name="missing">The other voters of the list whose directory is not noted yet.</param>
-    /// <param name="missingAllowed">How many of them need not be met.</param>
+    /// <param name="missing">The other initial voters whose directory ids are not recorded yet.</param>
+    /// <param name="missingAllowed">How many of them may remain uncontacted.</param>
     public BootstrapBarrier(IEnumerable<MemberInfo> missing, int missingAllowed)
     {
         _missing = [.. missing];
@@ -32,13 +32,13 @@ internal sealed class BootstrapBarrier
         return new BootstrapBarrier(missing, context.Options.BootstrapQuorum ? (config.Voters.Length - 1) / 2 : 0);
     }
 
-    /// <summary>Whether the node takes part.</summary>
+    /// <summary>Whether the barrier has lifted, so that the node participates in Raft.</summary>
     public bool IsOver { get; private set; }
 
-    /// <summary>The names of those it still waits for. Safe to read on any thread.</summary>
+    /// <summary>The names of the voters that have not been contacted yet. Thread-safe.</summary>
     public IReadOnlyList<string> WaitingFor => Volatile.Read(ref _waitingFor);
 
-    /// <summary>A member's directory is durably noted.</summary>
+    /// <summary>Called when a peer's directory id has been persisted.</summary>
     public void Met(NodeId peer)
     {
         if (_missing.RemoveAll(member => member.Id == peer) > 0)
@@ -47,7 +47,7 @@ internal sealed class BootstrapBarrier
         }
     }
 
-    /// <summary>This node goes on as another member: it never takes part as this one.</summary>
+    /// <summary>Keeps the barrier closed permanently, because this node is changing its identity.</summary>
     public void GiveUp() => _isGivenUp = true;
 
     private void Publish()

@@ -3,15 +3,14 @@ using Quorate.Raft;
 namespace Quorate.Node;
 
 /// <summary>
-/// Changes of the members that were asked for and are in no log yet: those of our own callers and, on a leader, those
-/// that other members passed on. Owned by the node loop.
+/// Queues membership changes that are not in the log yet: those of local callers and, on the leader, those that other
+/// members forwarded. Owned by the node loop.
 /// </summary>
 /// <remarks>
-/// Rules: a change is passed on to one leader, once. A leader asks the address in question before it proposes, and a
-/// quorum before it says that there is nothing to do. A change
-/// that still waits for its turn at its deadline is refused, and was certainly not done. A caller is told exactly once:
-/// by the table of proposals, when the log has decided; or from here, when the change was refused or there was nothing
-/// to do.
+/// Invariants: a change is forwarded once, to one leader. The leader probes the target address before it proposes, and
+/// confirms its leadership with a quorum before it reports a no-op. A change that is still queued at its deadline is
+/// rejected and never takes effect. Each caller completes exactly once: through the proposal table if the change
+/// reached the log, or from here if it was rejected or a no-op.
 /// </remarks>
 internal sealed class ChangeQueue
 {
@@ -29,13 +28,6 @@ internal sealed class ChangeQueue
     private int _at;
     private ulong _lastToken;
 
-    /// <param name="context">What the owners of the group share.</param>
-    /// <param name="core">The core as it can be seen.</param>
-    /// <param name="proposals">Where callers wait while the log decides.</param>
-    /// <param name="hub">Asks who is at an address.</param>
-    /// <param name="link">Takes changes to the leader, and answers back.</param>
-    /// <param name="standing">What this node is to a cluster.</param>
-    /// <param name="random">Draws the ids of new members.</param>
     public ChangeQueue(
         GroupContext context, CoreView core, ProposalTable proposals, PeerHub hub, GroupLink link,
         MembershipState standing, IRandomSource random)
@@ -49,37 +41,36 @@ internal sealed class ChangeQueue
         _random = random;
     }
 
-    /// <summary>Whether somebody is being asked to join, so that this node itself may not.</summary>
+    /// <summary>Whether this node is adding a member, in which case it must not join another cluster itself.</summary>
     public bool IsInviting => _waiting.Exists(pending => pending.Token != 0 || pending.Found is not null);
 
     private NodeId Self => _context.Self;
 
     private long Now => _context.Clock.Now;
 
-    /// <summary>A caller of this node asks.</summary>
+    /// <summary>Queues a change from a local caller.</summary>
     public void Ask(MemberChange change, bool force, long deadlineTick, IChangeWaiter waiter)
     {
         var ticket = new ChangeTicket(change, waiter);
 
-        // While the change waits here, this queue keeps its deadline. The later one of the table is for a change that
-        // was passed on or proposed.
+        // This queue enforces the deadline while the change is queued. The table's later deadline applies once it has
+        // been forwarded or proposed.
         ticket.Proposal = _proposals.Add(ticket, deadlineTick + _context.Options.ElectionTicks);
         _tickets.RemoveAll(other => other.IsTold);
         _tickets.Add(ticket);
         Take(new PendingChange(ticket.Proposal, Self, change, force, deadlineTick) { Ticket = ticket });
     }
 
-    /// <summary>A member passes on what it was asked, for the first time.</summary>
+    /// <summary>Queues a change that a peer forwarded. Duplicates are already filtered out.</summary>
     public void Requested(NodeId from, ChangeRequest request)
     {
-        // The leader gives up a little before the member that asked, so that its refusal, with its reason, arrives in
-        // time.
+        // The leader times out slightly before the forwarding member, so that the reason reaches it in time.
         var ticks = _context.Options.Ticks(TimeSpan.FromMilliseconds(request.TimeoutMs));
         var deadline = Now + ticks - Math.Min(ticks / 4, _context.Options.ElectionTicks);
         Take(new PendingChange(request.Proposal, from, request.Change, request.Force, deadline));
     }
 
-    /// <summary>The leader answers what we passed on.</summary>
+    /// <summary>Handles the leader's response to a forwarded change.</summary>
     public void Answered(ChangeAnswer answer)
     {
         if (_tickets.Find(ticket => ticket.Proposal == answer.Proposal) is not { IsTold: false } ticket)
@@ -100,8 +91,8 @@ internal sealed class ChangeQueue
     }
 
     /// <summary>
-    /// A change that we passed on is in our log. The entry itself says whom it is about, since the leader's answer may
-    /// be lost.
+    /// Called when a change that we forwarded appears in our log. The affected member is taken from the entry, because
+    /// the leader's response may be lost.
     /// </summary>
     public void Placed(in EntryHeader entry)
     {
@@ -117,7 +108,7 @@ internal sealed class ChangeQueue
         ticket.Member = MemberChanger.Subject(ticket.Change) ?? changed?.Id ?? NodeId.None;
     }
 
-    /// <summary>An inquiry at an address has ended. False when it was not ours.</summary>
+    /// <summary>Handles the result of an address probe. Returns false if this queue did not start it.</summary>
     public bool InquiryEnded(ulong token, in InquiryResult result)
     {
         if (_waiting.Find(pending => pending.Token == token) is not { } pending)
@@ -146,7 +137,9 @@ internal sealed class ChangeQueue
         return true;
     }
 
-    /// <summary>A quorum has confirmed that this member led after the change was asked for.</summary>
+    /// <summary>
+    /// Called when a quorum confirms that this member was still the leader after the change was requested.
+    /// </summary>
     public void Confirmed(ProposalId proposal)
     {
         if (_waiting.Find(pending => pending.Proposal == proposal) is { } pending)
@@ -156,8 +149,8 @@ internal sealed class ChangeQueue
     }
 
     /// <summary>
-    /// Looks at the waiting changes in the order in which they were asked for, and returns the next one that can be
-    /// proposed. Called until it returns null: then each was looked at once.
+    /// Returns the next queued change that can be proposed, in request order. Call it until it returns null, which
+    /// visits each change once.
     /// </summary>
     public ConfigProposal? NextProposal()
     {
@@ -177,7 +170,7 @@ internal sealed class ChangeQueue
         return null;
     }
 
-    /// <summary>What the core says of the proposal that was handed out last.</summary>
+    /// <summary>Handles the core's result for the last proposal from <see cref="NextProposal"/>.</summary>
     public void Proposed(in ConfigOutcome outcome)
     {
         var pending = _proposed!;
@@ -208,7 +201,7 @@ internal sealed class ChangeQueue
         GoOnBehind(pending);
     }
 
-    /// <summary>Refuses everything that waits.</summary>
+    /// <summary>Rejects all queued changes.</summary>
     public void RefuseAll(ChangeRefusal why, string words)
     {
         while (_waiting.Count > 0)
@@ -217,7 +210,7 @@ internal sealed class ChangeQueue
         }
     }
 
-    /// <summary>A number for an inquiry, never used twice.</summary>
+    /// <summary>Returns a unique id for an address probe.</summary>
     public ulong NextToken() => ++_lastToken;
 
     /// <inheritdoc/>
@@ -295,21 +288,21 @@ internal sealed class ChangeQueue
                 : "no leader; an election may be in progress");
             if (pending.Change is MemberChange.Update moved)
             {
-                // When many have moved there may be no leader until they find each other.
+                // If many members have new addresses, there may be no leader until they find each other.
                 _hub.Hint(moved.Member, moved.PeerUrls);
             }
         }
         else if (IsFirstToPassOn(pending)
             && _link.SendChange(_core.Leader, pending.ToRequest(MsOf(pending.DeadlineTick - Now))))
         {
-            // From here on only the leader and the log can say what became of it.
+            // From now on, only the leader's response or the log can determine the outcome.
             _proposals.Forwarded(pending.Proposal, _core.Term);
             _waiting.Remove(pending);
         }
     }
 
-    // Changes are passed on in order, since the leader drops what comes out of order. One that finds no room on the
-    // link holds up those behind it.
+    // Changes are forwarded in order, because the leader drops those that arrive out of order. If the link is full, the
+    // first one blocks the rest.
     private bool IsFirstToPassOn(PendingChange pending) => _waiting.Find(other => other.Asker == Self) == pending;
 
     private ClusterConfig? Lead(PendingChange pending)
@@ -346,8 +339,8 @@ internal sealed class ChangeQueue
         return plan.Target;
     }
 
-    // A node that is to be added, or has moved, must answer before anything is proposed. So a wrong address does no
-    // harm. A forced update is etcd's way to move a member: first the record, then the restart.
+    // A new or moved node must respond before anything is proposed, so that a wrong address does no harm. A forced
+    // update skips this, to allow etcd's procedure: update the member's URLs first, then restart it.
     private bool IsReached(PendingChange pending)
     {
         if (pending is { Force: true, Change: MemberChange.Update })
@@ -376,8 +369,8 @@ internal sealed class ChangeQueue
         return false;
     }
 
-    // A deposed leader does not know yet what others have changed since. So what it has is the truth only if a quorum
-    // followed it after the question had come: as for a read.
+    // A deposed leader may have a stale configuration. So, as for a linearizable read, a quorum must confirm its
+    // leadership after the request arrived.
     private bool IsLeadConfirmed(PendingChange pending)
     {
         if (!pending.IsLeadConfirmed && Now >= pending.ConfirmAgainAt)
@@ -439,7 +432,7 @@ internal sealed class ChangeQueue
     private uint MsOf(long ticks) =>
         (uint)Math.Clamp(ticks * _context.Options.TickInterval.TotalMilliseconds, 1, uint.MaxValue);
 
-    // Told on any thread.
+    // May be completed on any thread.
     private sealed class LeadWaiter(Inbox inbox, ProposalId change) : IReadWaiter
     {
         public void Completed(in ReadOutcome outcome)
@@ -451,7 +444,7 @@ internal sealed class ChangeQueue
         }
     }
 
-    // A member id that nobody has or had.
+    // Picks a random member id that no current or removed member has.
     private NodeId DrawId()
     {
         var roster = Roster.Of(_core.Config.Config);

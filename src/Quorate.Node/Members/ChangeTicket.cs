@@ -3,26 +3,23 @@ using Quorate.Raft;
 namespace Quorate.Node;
 
 /// <summary>
-/// Waits in the table of proposals for the entry of a change, and tells the caller its outcome as that of a change. A
-/// change that was refused, or needs no entry, is told by the <see cref="ChangeQueue"/>.
+/// Waits in the proposal table for a membership change's entry, and converts the outcome for the caller. Rejected and
+/// no-op changes are completed by the <see cref="ChangeQueue"/> instead.
 /// </summary>
 internal sealed class ChangeTicket(MemberChange change, IChangeWaiter waiter) : IProposalWaiter
 {
     private volatile bool _isTold;
 
-    /// <summary>What was asked for.</summary>
     public MemberChange Change { get; } = change;
 
-    /// <summary>Who asked.</summary>
     public IChangeWaiter Waiter { get; } = waiter;
 
-    /// <summary>Its proposal.</summary>
     public ProposalId Proposal { get; set; }
 
-    /// <summary>Whom the change is about, once the leader has said so, or our log.</summary>
+    /// <summary>The affected member, once it is known from the leader's response or our log.</summary>
     public NodeId Member { get; set; }
 
-    /// <summary>The log has decided, and the waiter has been told.</summary>
+    /// <summary>Whether the proposal has an outcome and the waiter has been completed.</summary>
     public bool IsTold => _isTold;
 
     /// <inheritdoc/>

@@ -1,12 +1,12 @@
 namespace Quorate.Node;
 
 /// <summary>
-/// This node is to go on under another identity, provided that it holds no data. Until that is known nothing new enters
-/// its log, and what is on its way is waited for. Owned by the node loop.
+/// Allows an identity change only if the node has no data. To find out, it blocks new log entries and waits for those
+/// in flight. Owned by the node loop.
 /// </summary>
 internal sealed class IdentityChangeGuard(GroupContext context, CoreView core)
 {
-    // After so many election timeouts the node stays what it is. A cluster that invites it dials again.
+    // After this many election timeouts the change is abandoned. An inviting cluster will retry.
     private const int TimeoutsMax = 3;
     private Action<bool>? _told;
     private long _ends;
@@ -15,24 +15,27 @@ internal sealed class IdentityChangeGuard(GroupContext context, CoreView core)
     /// <summary>Whether nothing may enter the log: the node is about to leave, or has left.</summary>
     public bool IsUnderWay => _hasLeft || IsUndecided;
 
-    /// <summary>Whether somebody is still to be told.</summary>
+    /// <summary>Whether a check is in progress.</summary>
     public bool IsUndecided => _told is not null;
 
-    /// <summary>Begins; told true when the node holds nothing and takes nothing in, false when it stays.</summary>
+    /// <summary>
+    /// Starts the check. The callback gets true if the node is empty and now rejects writes, or false if it keeps its
+    /// identity.
+    /// </summary>
     public void Begin(Action<bool> told)
     {
         _told = told;
         _ends = context.Clock.Now + (TimeoutsMax * context.Options.ElectionTicks);
     }
 
-    /// <summary>The node has taken part in nothing: there is nothing to wait for.</summary>
+    /// <summary>Allows the change immediately, for a node that has never participated in Raft.</summary>
     public void LeaveAtOnce(Action<bool> told)
     {
         _hasLeft = true;
         told(true);
     }
 
-    /// <summary>Ends when all that was on its way has come to its end.</summary>
+    /// <summary>Finishes the check once no entries are in flight, or on timeout.</summary>
     public void Step(bool isEmpty)
     {
         if (core.IsIdle)
@@ -45,7 +48,7 @@ internal sealed class IdentityChangeGuard(GroupContext context, CoreView core)
         }
     }
 
-    /// <summary>The node stops, as what it is.</summary>
+    /// <summary>Abandons the change, because the node is stopping.</summary>
     public void Stop() => End(hasLeft: false);
 
     /// <inheritdoc/>

@@ -3,13 +3,15 @@ using Quorate.Raft;
 namespace Quorate.Node;
 
 /// <summary>
-/// Those who wait until this member has handed leadership over, or has given that up. Owned by the node loop.
+/// Tracks the callers that wait for a leadership transfer to succeed or fail. Owned by the node loop.
 /// </summary>
 internal sealed class LeaderTransfers(GroupContext context, CoreView core)
 {
     private readonly List<Action<TransferRefusal?>> _waiting = [];
 
-    /// <summary>Somebody has asked, and this is what the core says: null when it has begun.</summary>
+    /// <summary>
+    /// Registers a caller. <paramref name="refused"/> is the core's rejection, or null if the transfer started.
+    /// </summary>
     public void Asked(Action<TransferRefusal?> told, TransferRefusal? refused)
     {
         if (refused is null)
@@ -22,7 +24,10 @@ internal sealed class LeaderTransfers(GroupContext context, CoreView core)
         }
     }
 
-    /// <summary>Tells them once it has ended: null when it leads no more, else that the target did not come.</summary>
+    /// <summary>
+    /// Completes the callers once the transfer is over: with null if this member is no longer the leader, otherwise
+    /// with a timeout.
+    /// </summary>
     public void Step()
     {
         if (_waiting.Count == 0)
@@ -37,7 +42,7 @@ internal sealed class LeaderTransfers(GroupContext context, CoreView core)
         }
     }
 
-    /// <summary>The node stops.</summary>
+    /// <summary>Fails all pending transfers.</summary>
     public void Stop() => TellAll(TransferRefusal.NotLeader);
 
     /// <inheritdoc/>

@@ -2,24 +2,22 @@ using Quorate.Raft;
 
 namespace Quorate.Node;
 
-/// <summary>From a change that is asked for to the configuration that it ends in. Pure.</summary>
-/// <param name="cluster">Our cluster.</param>
-/// <param name="config">The configuration in force.</param>
+/// <summary>Computes the configuration that results from a requested change. It has no side effects.</summary>
+/// <param name="cluster">This cluster's id.</param>
+/// <param name="config">The current configuration.</param>
 internal sealed class MemberChanger(UInt128 cluster, ClusterConfig config)
 {
-    /// <summary>Most members of a cluster, learners and announced ones among them.</summary>
+    /// <summary>The maximum cluster size, including learners and announced members.</summary>
     public const int MembersMax = 31;
 
     private const string HowToEmpty = "clear its data with `quorate reset --data-dir DIR`, then add it";
     private const string HowToKeep = $"{TypedCommand.SetDataAside}; then add it";
     private readonly Roster _roster = Roster.Of(config);
 
-    /// <summary>The feature level in force: a new member must know it.</summary>
+    /// <summary>The cluster's feature level, which a new member must support.</summary>
     public uint LevelInForce { get; init; } = 1;
 
-    /// <summary>
-    /// The URLs at which somebody must be met before the change is judged; none when it needs nobody.
-    /// </summary>
+    /// <summary>The URLs to probe before the change is planned; empty if it needs no probe.</summary>
     public static IReadOnlyList<string> UrlsToReach(MemberChange change, Roster roster) => change switch
     {
         MemberChange.Add add => add.PeerUrls,
@@ -28,7 +26,7 @@ internal sealed class MemberChanger(UInt128 cluster, ClusterConfig config)
         _ => [],
     };
 
-    /// <summary>The member that a change names; null where it makes one, or finds out which.</summary>
+    /// <summary>The member that a change targets; null if the change adds a member.</summary>
     public static NodeId? Subject(MemberChange change) => change switch
     {
         MemberChange.Update update => update.Member,
@@ -37,7 +35,9 @@ internal sealed class MemberChanger(UInt128 cluster, ClusterConfig config)
         _ => null,
     };
 
-    /// <summary>Judges a change. <paramref name="found"/> is who answered where somebody had to be reached.</summary>
+    /// <summary>
+    /// Validates and plans a change. <paramref name="found"/> is the node that responded to the probe, if any.
+    /// </summary>
     public ChangePlan Plan(MemberChange change, PeerHello? found, NodeId newId) => change switch
     {
         MemberChange.Add add when add.Directory != UInt128.Zero && add.Directory != found!.DirectoryId => Refuse(
@@ -54,10 +54,10 @@ internal sealed class MemberChanger(UInt128 cluster, ClusterConfig config)
         _ => throw new InvariantViolationException($"every change is judged, {change} too"),
     };
 
-    /// <summary>An announced member has answered for the first time.</summary>
-    /// <param name="announced">As it was announced, or as it is wanted now.</param>
-    /// <param name="found">Who answered.</param>
-    /// <param name="name">The name that it is to have; empty for the one it has.</param>
+    /// <summary>Plans the change for an announced member that has responded for the first time.</summary>
+    /// <param name="announced">The announced member, with any newly requested settings.</param>
+    /// <param name="found">The node that responded.</param>
+    /// <param name="name">The name to give it; empty to keep its current name.</param>
     public ChangePlan PlanContact(MemberInfo announced, PeerHello found, string name = "")
     {
         if (JudgeNewcomer(found) is { } refusal)
@@ -77,7 +77,7 @@ internal sealed class MemberChanger(UInt128 cluster, ClusterConfig config)
     }
 
     /// <summary>
-    /// Notes the data directories of members that are known with none; null when there is nothing to note.
+    /// Plans to record the directory ids that the configuration lacks. Returns null if there is nothing to record.
     /// </summary>
     public ClusterConfig? PlanDirectories(Func<NodeId, UInt128?> known)
     {
@@ -86,7 +86,7 @@ internal sealed class MemberChanger(UInt128 cluster, ClusterConfig config)
         {
             if (member is { IsAnnounced: false } && member.Directory == UInt128.Zero)
             {
-                // Noted only when all are known: so one entry is enough.
+                // Wait until all ids are known, so that one entry is enough.
                 if (known(member.Id) is not { } directory)
                 {
                     return null;
@@ -108,7 +108,7 @@ internal sealed class MemberChanger(UInt128 cluster, ClusterConfig config)
     private ChangePlan PlanAdd(
         string name, IReadOnlyList<string> urls, bool staysLearner, NodeId replaces, PeerHello found, NodeId newId)
     {
-        // Who still waits at its first start under a member's id is to come back in that member's place.
+        // A node that is bootstrapping again under an existing member's id may replace that member.
         if (FindKnown(found) is { } known && !(known.Id == replaces && found.State == NodeState.FirstStart))
         {
             return replaces == NodeId.None || known.Replaces == replaces
@@ -169,7 +169,7 @@ internal sealed class MemberChanger(UInt128 cluster, ClusterConfig config)
         return Take(_roster.With(added), newId, config.Voters, [.. config.Learners, newId]);
     }
 
-    // A member that lost its disk may come back under its old name and address, in its own place.
+    // A member that lost its disk may replace itself, under its old name and address.
     private MemberInfo? FindNamesake(string name, NodeId replaced) => name.Length == 0
         ? null
         : _roster.Members.FirstOrDefault(member => member.Name == name && member.Id != replaced);
@@ -189,8 +189,8 @@ internal sealed class MemberChanger(UInt128 cluster, ClusterConfig config)
         return PlanMove(known, urls, hasAnswered: true);
     }
 
-    // A member that answers at an address proves that no other member is reached there, whatever the configuration
-    // says. So members may change places: the other one is noted where this one was, until it says itself where it is.
+    // If a member responds at an address, no other member is there, whatever the configuration says. So members may
+    // swap addresses: the other one is recorded at this one's old address until it reports its own.
     private ChangePlan PlanMove(MemberInfo member, IReadOnlyList<string> urls, bool hasAnswered)
     {
         if (IsSame(member.PeerUrls, urls))
@@ -204,7 +204,7 @@ internal sealed class MemberChanger(UInt128 cluster, ClusterConfig config)
             return Take(moved, member.Id);
         }
 
-        // Of several addresses only one was asked.
+        // If there are several addresses, only one of them was probed.
         var left = other.PeerUrls.Except(urls, StringComparer.Ordinal).ToArray();
         var rest = left.Length > 0 ? left : [.. member.PeerUrls.Except(urls, StringComparer.Ordinal)];
         return hasAnswered && urls.Count == 1 && !other.IsAnnounced && rest.Length > 0
@@ -304,7 +304,7 @@ internal sealed class MemberChanger(UInt128 cluster, ClusterConfig config)
     private static ChangePlan UrlTaken(MemberInfo other) =>
         Refuse(ChangeRefusal.UrlTaken, $"the peer URL is already used by {other}");
 
-    // An announced member has none yet.
+    // An announced member has no name yet.
     private static string NameOf(MemberInfo member) => member.Name.Length > 0 ? member.Name : $"{member.Id}";
 
     private static bool SharesUrl(MemberInfo member, IReadOnlyList<string> urls) =>
@@ -341,13 +341,13 @@ internal sealed class MemberChanger(UInt128 cluster, ClusterConfig config)
     private static ChangePlan Refuse(ChangeRefusal why, string words) => new(null, NodeId.None, why, words);
 }
 
-/// <summary>What a change comes to.</summary>
-/// <param name="Target">The configuration to propose; null when there is nothing to do, or it was refused.</param>
-/// <param name="Member">The member that it is about.</param>
-/// <param name="Refused">Why it was refused, or null.</param>
-/// <param name="Words">What is wrong, and what to do.</param>
+/// <summary>The result of planning a membership change.</summary>
+/// <param name="Target">The configuration to propose; null for a no-op or a rejection.</param>
+/// <param name="Member">The affected member.</param>
+/// <param name="Refused">The reason for a rejection, or null.</param>
+/// <param name="Words">The error message, including what to do next.</param>
 internal readonly record struct ChangePlan(ClusterConfig? Target, NodeId Member, ChangeRefusal? Refused, string Words)
 {
-    /// <summary>Everything is so already.</summary>
+    /// <summary>The membership is already as requested.</summary>
     public static ChangePlan NothingToDo(NodeId member) => new(null, member, null, "");
 }

@@ -3,16 +3,16 @@ using Quorate.Raft;
 namespace Quorate.Node;
 
 /// <summary>
-/// What a cluster does by itself about its members: a leader promotes learners that have caught up, takes in announced
-/// members when they answer and notes data directories; every member has its own address kept right. Owned by the node
-/// loop; each beat it begins at most one change.
+/// Makes automatic membership changes. The leader promotes learners that have caught up, adds announced members when
+/// they respond, and records directory ids. Every member keeps its own address up to date. It starts at most one change
+/// per heartbeat. Owned by the node loop.
 /// </summary>
 internal sealed class MemberReconciler
 {
     // A moved member whose new address cannot be verified asks again after this many election timeouts.
     private const int MoveRetryTimeouts = 5;
 
-    // Announced members are asked this often at least: a long election timeout is no reason to keep them waiting.
+    // Announced members are probed at least this often, so that a long election timeout does not delay them.
     private const int ContactBeats = 10;
     private readonly GroupContext _context;
     private readonly CoreView _core;
@@ -32,13 +32,13 @@ internal sealed class MemberReconciler
     private int _contactRound;
     private long _nextMove;
 
-    /// <param name="context">What the owners of the group share.</param>
-    /// <param name="core">The core as it can be seen.</param>
-    /// <param name="queue">Where a change of our own address is asked for.</param>
-    /// <param name="hub">Asks who is at an address.</param>
-    /// <param name="notes">The data directories that members have shown.</param>
-    /// <param name="standing">The members of the configuration in force.</param>
-    /// <param name="cameBack">The process has started as a member, not been taken in.</param>
+    /// <param name="context">The group's shared context.</param>
+    /// <param name="core">A read-only view of the Raft core.</param>
+    /// <param name="queue">Receives requests to update this member's address.</param>
+    /// <param name="hub">Probes addresses.</param>
+    /// <param name="notes">The known directory ids of the peers.</param>
+    /// <param name="standing">Provides the current members.</param>
+    /// <param name="cameBack">Whether the node was already a member at startup, rather than newly added.</param>
     public MemberReconciler(
         GroupContext context, CoreView core, ChangeQueue queue, PeerHub hub, PeerNotes notes, MembershipState standing,
         bool cameBack)
@@ -62,8 +62,8 @@ internal sealed class MemberReconciler
     };
 
     /// <summary>
-    /// The next configuration that it wants. It is asked again in the same beat only if the core did not take the one
-    /// before.
+    /// Returns the next configuration to propose. It returns a second one in the same heartbeat only if the core
+    /// rejected the first.
     /// </summary>
     public ConfigProposal? NextProposal()
     {
@@ -94,7 +94,7 @@ internal sealed class MemberReconciler
         return null;
     }
 
-    /// <summary>What the core says of the proposal that was handed out last.</summary>
+    /// <summary>Handles the core's result for the last proposal from <see cref="NextProposal"/>.</summary>
     public void Proposed(in ConfigOutcome outcome)
     {
         if (outcome.Refused is null)
@@ -104,7 +104,7 @@ internal sealed class MemberReconciler
         }
     }
 
-    /// <summary>An inquiry at an address has ended.</summary>
+    /// <summary>Handles the result of an address probe.</summary>
     public void InquiryEnded(ulong token, in InquiryResult result)
     {
         var at = _contacts.FindIndex(contact => contact.Token == token);
@@ -187,7 +187,7 @@ internal sealed class MemberReconciler
         if (!Leads || Roster.Of(_core.Config.Config).Find(id) is not { IsAnnounced: true } announced
             || !announced.PeerUrls.Contains(url))
         {
-            // The member was taken in meanwhile, or its address has changed.
+            // The member was added meanwhile, or its address has changed.
             return null;
         }
 
@@ -215,7 +215,7 @@ internal sealed class MemberReconciler
         var later = Now + (MoveRetryTimeouts * _context.Options.ElectionTicks);
         if (self.PeerUrls.Order(StringComparer.Ordinal).SequenceEqual(urls.Order(StringComparer.Ordinal)))
         {
-            // Whoever records another address for a running member has that long to stop it.
+            // An operator who records a new address for a running member has this long to stop it.
             _nextMove = later;
         }
         else if (MemberRules.DropsTls(self.PeerUrls, urls))

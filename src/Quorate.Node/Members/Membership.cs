@@ -3,9 +3,8 @@ using Quorate.Raft;
 namespace Quorate.Node;
 
 /// <summary>
-/// Who belongs to the cluster, and what this node is to it: follows the configuration, moves changes, tells those who
-/// hand leadership over, and lets this node be taken into another cluster while it holds nothing. Owned by the node
-/// loop.
+/// Tracks the cluster's members and this node's membership state. It follows the configuration, drives membership
+/// changes and leadership transfers, and lets an empty node join another cluster. Owned by the node loop.
 /// </summary>
 internal sealed class Membership
 {
@@ -32,14 +31,6 @@ internal sealed class Membership
     private bool _wentBack;
     private bool _isCorrupt;
 
-    /// <param name="context">What the owners of the group share.</param>
-    /// <param name="core">The core as it can be seen.</param>
-    /// <param name="standing">Where it publishes what this node is.</param>
-    /// <param name="status">Where it publishes what the core is.</param>
-    /// <param name="bootstrap">The first start of a list.</param>
-    /// <param name="link">The way to those whom the configuration names.</param>
-    /// <param name="queue">The changes that were asked for.</param>
-    /// <param name="reconciler">The changes that the cluster wants by itself.</param>
     public Membership(
         GroupContext context, CoreView core, MembershipState standing, StatusPublisher status,
         BootstrapBarrier bootstrap, GroupLink link, ChangeQueue queue, MemberReconciler reconciler)
@@ -57,21 +48,23 @@ internal sealed class Membership
         Begin();
     }
 
-    /// <summary>Called once, when this node is to go on as a member of another cluster: its host restarts it.</summary>
+    /// <summary>Called once when this node must join another cluster. Its host then restarts it.</summary>
     public Action<Invitation>? TakenOver { get; set; }
 
-    /// <summary>Whether this node takes part in its cluster: the first start of a list waits for the others.</summary>
-    /// <remarks>A node that has forgotten what it had acknowledged, or is corrupt, takes part in nothing.</remarks>
+    /// <summary>
+    /// Whether this node participates in Raft. During bootstrap it first waits for the other members.
+    /// </summary>
+    /// <remarks>A node that is corrupt or has lost acknowledged entries does not participate.</remarks>
     public bool TakesPart => _bootstrap.IsOver && !_wentBack && !_isCorrupt;
 
-    /// <summary>Why no proposal may enter the log here, or null.</summary>
+    /// <summary>The reason to reject proposals, or null if they are accepted.</summary>
     public RefusalReason? WhyNoProposals =>
         !TakesPart ? RefusalReason.NoLeader
         : _identityChange.IsUnderWay ? RefusalReason.Joining
         : _isSilent ? RefusalReason.Removed
         : null;
 
-    /// <summary>Why no read may be asked here, or null.</summary>
+    /// <summary>The reason to reject reads, or null if they are accepted.</summary>
     public RefusalReason? WhyNoReads =>
         _isSilent ? RefusalReason.Removed
         : !TakesPart ? RefusalReason.NoLeader
@@ -80,7 +73,7 @@ internal sealed class Membership
     /// <summary>Whether this node was removed, and has applied all that it will ever know to be committed.</summary>
     public bool HasLeft => _isSilent && _core.AppliedIndex >= _core.Commit;
 
-    // A cluster of one that holds nothing but its own start-up entries, applied and on their way.
+    // Whether this single-node cluster has only its startup entries, counting both applied and in-flight ones.
     private bool IsEmpty => _core.Config.Index <= LogIndex.Zero.Next && !_queue.IsInviting && !_standing.HoldsData;
 
     /// <summary>
@@ -90,10 +83,10 @@ internal sealed class Membership
     public RefusalReason Explain(RefusalReason reason) =>
         reason == RefusalReason.NoLeader && ComputeState() == NodeState.Removed ? RefusalReason.Removed : reason;
 
-    /// <summary>A member's directory is durably noted.</summary>
+    /// <summary>Called when a peer's directory id has been persisted.</summary>
     public void Met(NodeId peer) => _bootstrap.Met(peer);
 
-    /// <summary>A change is asked for here.</summary>
+    /// <summary>Handles a change from a local caller.</summary>
     public void Asked(NodeInput.ChangeAsked asked)
     {
         if (_identityChange.IsUnderWay)
@@ -111,19 +104,21 @@ internal sealed class Membership
         }
     }
 
-    /// <summary>A member passes on a change, for the first time.</summary>
+    /// <summary>Queues a change that a peer forwarded. Duplicates are already filtered out.</summary>
     public void Requested(NodeInput.ChangeRequested requested) => _queue.Requested(requested.From, requested.Request);
 
-    /// <summary>The leader answers a change that was passed on.</summary>
+    /// <summary>Handles the leader's response to a forwarded change.</summary>
     public void Answered(ChangeAnswer answer) => _queue.Answered(answer);
 
-    /// <summary>A quorum has confirmed that this member led after a change was asked for.</summary>
+    /// <summary>
+    /// Called when a quorum confirms that this member was still the leader after a change was requested.
+    /// </summary>
     public void LeadConfirmed(ProposalId change) => _queue.Confirmed(change);
 
-    /// <summary>An entry of ours stands in our log.</summary>
+    /// <summary>Called when an entry that this member proposed appears in its log.</summary>
     public void Placed(in EntryHeader entry) => _queue.Placed(entry);
 
-    /// <summary>An inquiry at an address has ended.</summary>
+    /// <summary>Handles the result of an address probe.</summary>
     public void InquiryEnded(NodeInput.InquiryEnded ended)
     {
         if (!_queue.InquiryEnded(ended.Token, ended.Result))
@@ -132,7 +127,7 @@ internal sealed class Membership
         }
     }
 
-    /// <summary>Another cluster's committed configuration names this node.</summary>
+    /// <summary>Joins the inviting cluster if this node is empty.</summary>
     public void Invited(Invitation invitation) => Leave(hasLeft =>
     {
         if (hasLeft)
@@ -145,11 +140,13 @@ internal sealed class Membership
     /// <summary>The host wants to give this node another identity.</summary>
     public void LeaveAsked(Action<bool> told) => Leave(hasLeft => _context.Completions.Add(told, hasLeft));
 
-    /// <summary>Leadership was to be handed over; refused is what the core says of it.</summary>
+    /// <summary>
+    /// Tracks a requested leadership transfer. <paramref name="refused"/> is the core's rejection, if any.
+    /// </summary>
     public void TransferAsked(Action<TransferRefusal?> told, TransferRefusal? refused) =>
         _transfers.Asked(told, refused);
 
-    /// <summary>A member says that this one was removed.</summary>
+    /// <summary>Handles a peer's report that this member was removed.</summary>
     public void ToldRemoved()
     {
         if (!_isToldRemoved)
@@ -160,8 +157,8 @@ internal sealed class Membership
     }
 
     /// <summary>
-    /// A member says that this one has come back with less than it had acknowledged. Whatever it did now could cost
-    /// what others rely on: a vote given twice, an entry that too few hold.
+    /// Handles a peer's report that this member has lost acknowledged state. It must stop participating, or it could
+    /// vote twice in a term or cause the loss of a committed entry.
     /// </summary>
     public void ToldWentBack()
     {
@@ -177,7 +174,7 @@ internal sealed class Membership
         _link.MeetAgain();
     }
 
-    /// <summary>This member's state is corrupt. To the others it is down from now on.</summary>
+    /// <summary>Withdraws this member because its state is corrupt. To its peers it then appears to be down.</summary>
     public void FoundCorrupt()
     {
         _isCorrupt = true;
@@ -186,13 +183,13 @@ internal sealed class Membership
     }
 
     /// <summary>
-    /// The next configuration that is to be proposed, or null when there is none in this turn. What the core says of
-    /// it is told before the next one is asked for.
+    /// Returns the next configuration to propose in this turn, or null. Report the core's result to
+    /// <see cref="Proposed"/> before the next call.
     /// </summary>
     public ConfigProposal? NextProposal() =>
         _wentBack || _isCorrupt ? null : _reconciler.NextProposal() ?? _queue.NextProposal();
 
-    /// <summary>What the core says of a proposal.</summary>
+    /// <summary>Passes the core's result to the component that planned the proposal.</summary>
     public void Proposed(in ConfigProposal proposal, in ConfigOutcome outcome)
     {
         if (proposal.Proposal == ProposalId.None)
@@ -205,7 +202,7 @@ internal sealed class Membership
         }
     }
 
-    /// <summary>Ends a turn: follows what it has changed.</summary>
+    /// <summary>Reacts to the configuration and leadership changes of this turn.</summary>
     public void EndTurn()
     {
         FollowConfig();
@@ -217,19 +214,19 @@ internal sealed class Membership
         }
     }
 
-    /// <summary>Publishes what this node and its core are now.</summary>
+    /// <summary>Publishes the current membership state and Raft status.</summary>
     public void PublishStatus()
     {
         NoteApplied();
         _standing.State = ComputeState();
 
-        // The core of a corrupt member stands still, and must not draw clients by what it was last.
+        // A corrupt member's core is frozen, and its last role must not attract clients.
         var status = _core.Status();
         _status.Publish(
             _isCorrupt ? status with { Role = RaftRole.Follower, Leader = NodeId.None, Followers = [] } : status);
     }
 
-    /// <summary>The node stops before it has taken this: whoever waits for it is told.</summary>
+    /// <summary>Rejects a request that was still queued when the node stopped.</summary>
     public void Refuse(NodeInput input)
     {
         switch (input)
@@ -250,7 +247,7 @@ internal sealed class Membership
         }
     }
 
-    /// <summary>The node stops: tells all who wait here.</summary>
+    /// <summary>Completes all pending requests, because the node is stopping.</summary>
     public void Stop()
     {
         _queue.RefuseAll(ChangeRefusal.ShuttingDown, StoppingWords);
@@ -277,8 +274,7 @@ internal sealed class Membership
     private void Reach(Roster roster) =>
         _link.SetPeers([.. roster.Members.Where(static member => !member.IsAnnounced)]);
 
-    // From here on nothing enters the log. What is on its way is waited for; then it is known whether the node holds
-    // data.
+    // Blocks new log entries, waits for those in flight, and then reports whether the node is empty.
     private void Leave(Action<bool> told)
     {
         NoteApplied();
@@ -292,7 +288,7 @@ internal sealed class Membership
 
         if (state == NodeState.FirstStart)
         {
-            // Whoever it waits for may still come: as this member it must not begin then.
+            // The missing members may still connect, and that must not complete the bootstrap under the old identity.
             _bootstrap.GiveUp();
             _queue.RefuseAll(ChangeRefusal.Busy, LeavingWords);
             _identityChange.LeaveAtOnce(told);
@@ -303,7 +299,7 @@ internal sealed class Membership
         _queue.RefuseAll(ChangeRefusal.Busy, LeavingWords);
     }
 
-    // The configuration in force says whom to dial. Only a committed one says who may be told to join, and who was
+    // The latest configuration determines the peers to dial. Only a committed one determines which are invited or
     // removed.
     private void FollowConfig()
     {
@@ -335,7 +331,7 @@ internal sealed class Membership
         PublishStatus();
     }
 
-    // A leader that was removed hands over before it falls silent. Ids are never used again, so it stays silent.
+    // A removed leader transfers leadership before it disconnects. Ids are never reused, so this is permanent.
     private void FallSilentWhenRemoved()
     {
         if (!_isSilent && _isRemoved && _core.Leader != _context.Self)

@@ -3,15 +3,15 @@ using Quorate.Raft;
 namespace Quorate.Node;
 
 /// <summary>
-/// What the node loop has last published about the members and this node's place among them. Any thread. Until the
-/// group has read its log, no member is known, and the node is starting.
+/// The member list and this node's membership state, as last published by the node loop. Thread-safe. Until the group
+/// has read its log, the list is empty and the state is "starting".
 /// </summary>
 internal sealed class MembershipState(PeerNotes notes, StateInUse store)
 {
     private volatile Roster _roster = Roster.Empty;
     private volatile NodeState _state = NodeState.Starting;
 
-    /// <summary>The members of the configuration in force.</summary>
+    /// <summary>The members of the current configuration.</summary>
     public Roster Roster
     {
         get => _roster;
@@ -19,8 +19,8 @@ internal sealed class MembershipState(PeerNotes notes, StateInUse store)
     }
 
     /// <summary>
-    /// What this node is to a cluster. It may be published a turn late. But that the node holds data is read from the
-    /// state itself, so that a client that has been answered never sees a node that claims to be empty.
+    /// This node's membership state, which may lag by one turn. Whether the node has data is read directly from the
+    /// store, so a client whose write succeeded never sees the node reported as empty.
     /// </summary>
     public NodeState State
     {
@@ -34,12 +34,10 @@ internal sealed class MembershipState(PeerNotes notes, StateInUse store)
     /// <summary>Whether a write of a user, or a compaction, has been applied.</summary>
     public bool HoldsData => store.HoldsData;
 
-    /// <summary>The feature level in force, as applied here.</summary>
+    /// <summary>The cluster's feature level, as applied on this member.</summary>
     public uint FeatureLevel => store.FeatureLevel;
 
-    /// <summary>
-    /// The data directory that a member is known with: by the configuration, else as it was first met.
-    /// </summary>
+    /// <summary>A member's directory id from the configuration, or else from the first contact with it.</summary>
     public UInt128? DirectoryOf(NodeId id) =>
         _roster.Find(id) is { } member && member.Directory != UInt128.Zero ? member.Directory : notes.Find(id);
 

@@ -2,7 +2,7 @@ using Quorate.Raft;
 
 namespace Quorate.Node;
 
-/// <summary>A change that waits at a <see cref="ChangeQueue"/>, and how far it has come.</summary>
+/// <summary>A change in a <see cref="ChangeQueue"/>, and its progress.</summary>
 internal sealed class PendingChange(
     ProposalId proposal, NodeId asker, MemberChange change, bool force, long deadlineTick)
 {
@@ -16,37 +16,37 @@ internal sealed class PendingChange(
 
     public long DeadlineTick { get; } = deadlineTick;
 
-    /// <summary>Our own caller; null for another member's.</summary>
+    /// <summary>The local caller; null for a forwarded change.</summary>
     public ChangeTicket? Ticket { get; init; }
 
-    /// <summary>Where somebody must answer first.</summary>
+    /// <summary>The URLs to probe before the change is proposed.</summary>
     public IReadOnlyList<string> Urls { get; set; } = [];
 
-    /// <summary>Which of them is asked.</summary>
+    /// <summary>The index of the URL being probed.</summary>
     public int UrlAt { get; set; }
 
-    /// <summary>The inquiry that is out; 0 for none.</summary>
+    /// <summary>The id of the probe in flight; 0 for none.</summary>
     public ulong Token { get; set; }
 
-    /// <summary>When that inquiry was sent.</summary>
+    /// <summary>The tick at which the probe started.</summary>
     public long AskedAt { get; set; }
 
-    /// <summary>Who answered.</summary>
+    /// <summary>The node that responded to the probe.</summary>
     public PeerHello? Found { get; set; }
 
-    /// <summary>The id of the member that it would make.</summary>
+    /// <summary>The id to assign if the change adds a member.</summary>
     public NodeId NewId { get; set; }
 
-    /// <summary>The member that it is about, as it was planned last.</summary>
+    /// <summary>The affected member, according to the latest plan.</summary>
     public NodeId Member { get; set; }
 
-    /// <summary>A quorum has confirmed, since it was asked for, that this member leads.</summary>
+    /// <summary>Whether a quorum has confirmed this member's leadership since the change was requested.</summary>
     public bool IsLeadConfirmed { get; set; }
 
-    /// <summary>When the quorum is asked again.</summary>
+    /// <summary>The tick at which to retry that confirmation.</summary>
     public long ConfirmAgainAt { get; set; }
 
-    /// <summary>Why it still waits, in code and in words; said when its time is over.</summary>
+    /// <summary>Why the change is still waiting. This becomes the error if it times out.</summary>
     public (ChangeRefusal Why, string Words) Waits { get; set; } =
         (ChangeRefusal.NoLeader, "timed out waiting for a leader to accept the change");
 

@@ -13,14 +13,14 @@ public sealed class Durations
 
     private readonly (long Count, long Ticks)[] _buckets = new (long, long)[BoundCount + 1];
 
-    /// <summary>The longest time of each bucket but the last, which has no end.</summary>
+    /// <summary>The upper bound of each bucket except the last, which is unbounded.</summary>
     public static IEnumerable<TimeSpan> Bounds =>
         Enumerable.Range(0, BoundCount).Select(static at => TimeSpan.FromTicks(FirstBoundTicks << at));
 
-    /// <summary>How many times were added.</summary>
+    /// <summary>The number of samples.</summary>
     public long Count => _buckets.Sum(static bucket => bucket.Count);
 
-    /// <summary>Counts a time. Any thread.</summary>
+    /// <summary>Records a duration. Thread-safe.</summary>
     public void Add(TimeSpan time)
     {
         var multiple = (ulong)(Math.Max(0, time.Ticks - 1) / FirstBoundTicks);
@@ -38,7 +38,7 @@ public sealed class Durations
         }
     }
 
-    /// <summary>For each bucket that is not empty: how many times it holds, and their mean.</summary>
+    /// <summary>Returns the sample count and mean of each non-empty bucket.</summary>
     public IEnumerable<(long Count, double MeanSeconds)> Read()
     {
         for (var at = 0; at <= BoundCount; at++)

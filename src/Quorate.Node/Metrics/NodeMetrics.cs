@@ -3,8 +3,8 @@ using System.Diagnostics.Metrics;
 namespace Quorate.Node;
 
 /// <summary>
-/// What the node's loops count, once for each batch. Methods are named after what happened, not after the instrument.
-/// Any thread may read.
+/// The metrics of the node's loops, updated once per batch. Methods are named after events, not instruments. Any thread
+/// may read.
 /// </summary>
 public sealed class NodeMetrics
 {
@@ -22,8 +22,8 @@ public sealed class NodeMetrics
     private readonly Tally _damagedFiles;
 
     /// <summary>Makes the instruments.</summary>
-    /// <param name="meterFactory">Who makes the meter; null for one of the process.</param>
-    /// <param name="time">Measures syncs and applies; without it they take no time.</param>
+    /// <param name="meterFactory">Creates the meter; null to use a process-wide meter.</param>
+    /// <param name="time">The clock for timing fsyncs and applies. If null, all durations are zero.</param>
     public NodeMetrics(IMeterFactory? meterFactory, TimeProvider? time = null)
     {
         var meter = meterFactory?.Create(MeterName) ?? new Meter(MeterName);
@@ -43,13 +43,13 @@ public sealed class NodeMetrics
         Tally New(string name, string unit, string words) => new(meter.CreateCounter<long>(name, unit, words));
     }
 
-    /// <summary>What write and sync of a frame took.</summary>
+    /// <summary>The time to write and fsync a WAL frame.</summary>
     public Durations Syncs { get; } = new();
 
-    /// <summary>What the apply of a batch took.</summary>
+    /// <summary>The time to apply a batch.</summary>
     public Durations Applies { get; } = new();
 
-    /// <summary>The latest of both.</summary>
+    /// <summary>The most recent fsyncs and applies.</summary>
     public Timeline Timeline { get; } = new();
 
     /// <summary>Entries made durable.</summary>
@@ -61,7 +61,7 @@ public sealed class NodeMetrics
     /// <summary>Batches whose apply took too long.</summary>
     public long SlowApplies => _slowApplies.Value;
 
-    /// <summary>Messages from peers that the node loop could not take.</summary>
+    /// <summary>Peer messages dropped because the node loop was overloaded.</summary>
     public long FramesDropped => _framesDropped.Value;
 
     /// <summary>Times another member, or this one, became leader.</summary>
@@ -73,7 +73,7 @@ public sealed class NodeMetrics
     /// <inheritdoc cref="ValueRepairer.MissingValues"/>
     internal int MissingValues { get; set; }
 
-    /// <summary>A timestamp to measure by. Nothing is decided by it.</summary>
+    /// <summary>A timestamp for measurements only. It never affects behavior.</summary>
     internal long Now => _time?.GetTimestamp() ?? 0;
 
     internal TimeSpan Between(long began, long ended) => _time?.GetElapsedTime(began, ended) ?? TimeSpan.Zero;
@@ -103,7 +103,7 @@ public sealed class NodeMetrics
 
     internal void DamageFound() => _damagedFiles.Add(1);
 
-    // An instrument only tells its listeners; a scrape wants the sum.
+    // A counter only notifies its listeners, but a scrape needs the total.
     private sealed class Tally(Counter<long> instrument)
     {
         private long _value;

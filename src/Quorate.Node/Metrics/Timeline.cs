@@ -3,15 +3,15 @@ using Quorate.Raft;
 namespace Quorate.Node;
 
 /// <summary>When a batch of entries went through apply, in timestamps of the member's clock.</summary>
-/// <param name="Entries">Which.</param>
+/// <param name="Entries">The entries of the batch.</param>
 /// <param name="Committed">When they were committed and durable here, and so were queued.</param>
-/// <param name="Began">When their turn came.</param>
+/// <param name="Began">When apply started.</param>
 /// <param name="Ended">When readers could see them.</param>
 public readonly record struct ApplyTimes(EntryRange Entries, long Committed, long Began, long Ended);
 
 /// <summary>
-/// The latest syncs and applies. A request that was slow, or is traced, finds here afterwards what it has waited for,
-/// so that no request has to carry timestamps through the loops. Any thread.
+/// The most recent fsyncs and applies. A slow or traced request looks up here what it waited for, so that requests need
+/// not carry timestamps through the loops. Thread-safe.
 /// </summary>
 public sealed class Timeline
 {
@@ -23,7 +23,9 @@ public sealed class Timeline
     private uint _applyCount;
     private uint _syncCount;
 
-    /// <summary>The batch that held an entry; null when that is too long ago, or a snapshot brought it.</summary>
+    /// <summary>
+    /// Finds the batch that applied an entry. Returns null if it is too old or arrived in a snapshot.
+    /// </summary>
     public ApplyTimes? FindApply(LogIndex index)
     {
         lock (_gate)
@@ -33,7 +35,9 @@ public sealed class Timeline
         }
     }
 
-    /// <summary>The sync of the log that took the most of a span of time, cut to that span; null for none.</summary>
+    /// <summary>
+    /// Finds the WAL fsync that overlaps an interval the most, clipped to that interval; null if none does.
+    /// </summary>
     public (long Began, long Ended)? FindLongestSync(long from, long to)
     {
         lock (_gate)

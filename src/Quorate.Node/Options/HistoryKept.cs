@@ -1,13 +1,13 @@
 namespace Quorate.Node;
 
-/// <summary>How much of the store's history stays before a leader compacts it by itself.</summary>
-/// <param name="Period">What was readable so long ago is so still; null where revisions are counted.</param>
-/// <param name="Revisions">So many revisions stay, where no period is given; 0 for all.</param>
+/// <summary>How much history is retained before the leader compacts it automatically.</summary>
+/// <param name="Period">The retention period; null to retain a number of revisions instead.</param>
+/// <param name="Revisions">The number of revisions to retain if there is no period; 0 retains all.</param>
 public sealed record HistoryKept(TimeSpan? Period, long Revisions = 0)
 {
-    /// <summary>Nothing is ever compacted but by request.</summary>
+    /// <summary>Disables automatic compaction.</summary>
     public static readonly HistoryKept All = new(Period: null);
 
-    /// <summary>Whether nothing is compacted but by request.</summary>
+    /// <summary>Whether automatic compaction is disabled.</summary>
     public bool IsAll => Period is null && Revisions == 0;
 }

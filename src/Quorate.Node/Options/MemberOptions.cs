@@ -4,7 +4,7 @@ using Quorate.Storage;
 
 namespace Quorate.Node;
 
-/// <summary>The settings of one member. Every bound in the node is here, with its default.</summary>
+/// <summary>The settings of one member, including all of the node's limits and their defaults.</summary>
 public sealed class MemberOptions
 {
     /// <summary>The default of <see cref="DiskReserveBytes"/>.</summary>
@@ -15,47 +15,50 @@ public sealed class MemberOptions
     private readonly bool _hasHistory;
     private bool _derivesClientUrls;
 
-    /// <summary>This member's name; with a start list, the line of the list that is this member.</summary>
+    /// <summary>This member's name. It selects this member's entry in <see cref="InitialCluster"/>.</summary>
     public required string Name { get; init; }
 
-    /// <summary>Nobody has said the name: a data directory that has another one keeps it, and is not refused.</summary>
+    /// <summary>
+    /// Whether the name is only a default. If so, a data directory with another name is accepted and keeps it.
+    /// </summary>
     public bool NameIsAssumed { get; init; }
 
     /// <summary>Where log, snapshots and identity are kept.</summary>
     public required string DataDirectory { get; init; }
 
     /// <summary>
-    /// Who the cluster starts with. Once there is a data directory, that says who the members are; the addresses here
-    /// are then only tried beside those that it knows, so that members which have all moved find each other.
+    /// The initial members. Once the data directory is initialized it defines the membership, and these addresses are
+    /// only tried in addition to the stored ones, so that members can find each other even if all have moved.
     /// </summary>
     public required IReadOnlyList<StartMember> InitialCluster { get; init; }
 
     /// <summary>
-    /// A new data directory belongs to no cluster: the node waits, with an empty log, until a member of one reaches it.
+    /// Whether a new data directory belongs to no cluster. The node then waits, with an empty log, to be added to one.
     /// </summary>
     public bool StartsUnconfigured { get; init; }
 
     /// <summary>
-    /// Nothing is written to a disk: all is lost when the process ends. The files in memory are given by the program
-    /// that starts the member; this setting only makes it keep less in them.
+    /// Whether the data is only in memory, and lost when the process exits. The program that starts the member supplies
+    /// the in-memory file system; this setting only makes the member retain less in it.
     /// </summary>
     public bool InMemory { get; init; }
 
-    /// <summary>Keeps clusters with equal start lists apart.</summary>
+    /// <summary>Distinguishes clusters that have the same initial members.</summary>
     public string InitialClusterToken { get; init; } = "etcd-cluster";
 
-    /// <summary>Where others reach our Raft listener; told to them in the handshake.</summary>
+    /// <summary>The URLs at which peers reach this member, sent in the handshake.</summary>
     public IReadOnlyList<string> AdvertisePeerUrls { get; init; } = [];
 
     /// <summary>
-    /// Nobody has said those URLs: a member whose cluster knows it under others does not ask to be moved to these.
+    /// Whether the peer URLs are only defaults. If so, the member does not ask its cluster to replace the recorded URLs
+    /// with them.
     /// </summary>
     public bool AdvertisedIsAssumed { get; init; }
 
     /// <summary>Where clients reach us; published through the log, used for redirects.</summary>
     public IReadOnlyList<string> AdvertiseClientUrls { get => _clientUrls; init => _clientUrls = value; }
 
-    /// <summary>The first start goes on when a majority of the list has been met, not all of it.</summary>
+    /// <summary>Whether bootstrap waits for only a majority of the initial members instead of all.</summary>
     public bool BootstrapQuorum { get; init; }
 
     /// <summary>How long one tick is.</summary>
@@ -67,30 +70,35 @@ public sealed class MemberOptions
     /// <summary>Shortest election timeout.</summary>
     public TimeSpan ElectionTimeout { get; init; } = TimeSpan.FromMilliseconds(1000);
 
-    /// <summary>Longest election timeout; each is drawn between the two. Null: twice the shortest.</summary>
+    /// <summary>
+    /// The longest election timeout. Each timeout is random, between the shortest and this. Null means twice the
+    /// shortest.
+    /// </summary>
     public TimeSpan? ElectionTimeoutMax { get; init; }
 
     /// <summary>
-    /// Whether the first election after a start waits for a few heartbeats only, and a lone voter for nothing. As
-    /// etcd's <c>--initial-election-tick-advance</c>.
+    /// Whether the first election after startup waits only a few heartbeats, or not at all on a sole voter. Like etcd's
+    /// <c>--initial-election-tick-advance</c>.
     /// </summary>
     public bool HastensFirstElection { get; init; } = true;
 
-    /// <summary>Whether followers divide the span of election timeouts among them; else each draws from all.</summary>
+    /// <summary>
+    /// Whether each follower picks its election timeout from its own part of the range instead of all of it.
+    /// </summary>
     public bool StaggersElections { get; init; } = true;
 
-    /// <summary>Applied entries from one snapshot to the next.</summary>
+    /// <summary>The number of applied entries that triggers a snapshot.</summary>
     public long SnapshotCount { get; init; } = 100_000;
 
     /// <summary>
-    /// Applied bytes from one snapshot to the next, if that comes before <see cref="SnapshotCount"/>; as much as a
-    /// snapshot takes, if that is more.
+    /// The applied bytes that trigger a snapshot before <see cref="SnapshotCount"/> is reached. If a snapshot is larger
+    /// than this, its size is used instead.
     /// </summary>
     public long SnapshotLogBytes { get; init; } = 64 * 1024 * 1024;
 
     /// <summary>
-    /// Applied entries that stay in the log behind a snapshot, for slow followers; no more of them than
-    /// <see cref="SnapshotLogBytes"/>.
+    /// How many entries are kept for slow followers when the log is trimmed after a snapshot. Their total size is
+    /// limited to <see cref="SnapshotLogBytes"/>.
     /// </summary>
     public long KeepEntries { get; init; } = 5_000;
 
@@ -103,10 +111,10 @@ public sealed class MemberOptions
     /// <summary>Bytes of recent entries kept in memory for slow followers.</summary>
     public long EntryCacheBytes { get; init; } = 16 * 1024 * 1024;
 
-    /// <summary>Proposals and reads that may wait for the node loop, each.</summary>
+    /// <summary>The maximum number of proposals, and separately of reads, queued for the node loop.</summary>
     public int RequestsMax { get; init; } = 16_384;
 
-    /// <summary>Linearizable reads that may wait for their index.</summary>
+    /// <summary>The maximum number of linearizable reads that wait for a read index.</summary>
     public int PendingReadsMax { get; init; } = 100_000;
 
     /// <summary>Bytes of proposals that may wait for the node loop.</summary>
@@ -115,16 +123,16 @@ public sealed class MemberOptions
     /// <summary>Bytes of messages from one peer that may wait for the node loop.</summary>
     public long PeerBytesMax { get; init; } = 32 * 1024 * 1024;
 
-    /// <summary>Bytes of entries handed to the disk and not acknowledged.</summary>
+    /// <summary>The maximum bytes of entries that are submitted to the WAL but not yet durable.</summary>
     public long UnpersistedBytesMax { get; init; } = 16 * 1024 * 1024;
 
-    /// <summary>Bytes of entries proposed and not applied.</summary>
+    /// <summary>The maximum bytes of entries that are proposed but not yet applied.</summary>
     public long UnappliedBytesMax { get; init; } = 64 * 1024 * 1024;
 
     /// <summary>Bytes of a snapshot written, read or loaded in one step.</summary>
     public int SnapshotStepBytes { get; init; } = 256 * 1024;
 
-    /// <summary>Bytes a second at which a snapshot of our own is written, beside the writes of clients.</summary>
+    /// <summary>The rate limit for writing a local snapshot, which shares the disk with client writes.</summary>
     public long SnapshotBytesPerSecond { get; init; } = 32 * 1024 * 1024;
 
     /// <summary>The limit in bytes per second for sending snapshots, to all peers together.</summary>
@@ -142,10 +150,10 @@ public sealed class MemberOptions
     /// </summary>
     internal long UnloadBeforeInstallBytes { get; init; } = 32 * 1024 * 1024;
 
-    /// <summary>Bytes of one snapshot chunk on its way to a peer; too few for an array to be a large object.</summary>
+    /// <summary>The size of a snapshot chunk sent to a peer. The default stays off the large object heap.</summary>
     public int SnapshotChunkBytes { get; init; } = 64 * 1024;
 
-    /// <summary>Snapshot chunks sent and not acknowledged.</summary>
+    /// <summary>The maximum number of unacknowledged snapshot chunks.</summary>
     public int SnapshotWindow { get; init; } = 8;
 
     /// <summary>Bytes of the store that one step of compaction may rewrite.</summary>
@@ -171,23 +179,25 @@ public sealed class MemberOptions
     public TimeSpan SlowApply { get; init; } = UsualSlowApply;
 
     /// <summary>
-    /// What is to stay free on the disk, but no more than 5 % of it. Puts stop while no quorum has so much.
+    /// The disk space to keep free, capped at 5% of the disk. Puts are rejected unless a quorum has this much.
     /// </summary>
     public long DiskReserveBytes { get; init; } = UsualDiskReserveBytes;
 
     /// <summary>
-    /// How long a proposal that was forwarded to a leader waits for that one's refusal, once the log of the next leader
-    /// has come without it. Then its outcome is unknown. Null: one heartbeat.
+    /// How long a forwarded proposal waits for the old leader's rejection after the new leader's log has arrived
+    /// without it. Its outcome is then unknown. Null means one heartbeat interval.
     /// </summary>
     public TimeSpan? ForwardGrace { get; init; }
 
-    /// <summary>The rest between two checks of all records; that between two checks of the files is longer.</summary>
+    /// <summary>The pause between two scrubs of all records. The pause between scrubs of the files is longer.</summary>
     public TimeSpan ScrubRest { get; init; } = TimeSpan.FromSeconds(10);
 
     /// <summary>How many bytes of records the scrubber verifies per heartbeat.</summary>
     internal int ScrubStepBytes { get; init; } = 1024 * 1024;
 
-    /// <summary>How often one process repairs a corrupt state. Each time costs the cluster an election.</summary>
+    /// <summary>
+    /// How many times one process may repair a corrupt state. Each repair costs the cluster an election.
+    /// </summary>
     public int RepairsMax { get; init; } = 3;
 
     /// <summary>
@@ -199,11 +209,13 @@ public sealed class MemberOptions
     /// <summary>Whether the operator has left <see cref="History"/> unset, so that it may be shortened.</summary>
     internal bool HasDefaultHistory { get => field || !_hasHistory; init; }
 
-    /// <summary>Snapshots that stay. In memory one is enough: the older ones are there for damage of a disk.</summary>
+    /// <summary>
+    /// The number of snapshots to keep. In memory one is enough, because older ones only guard against disk damage.
+    /// </summary>
     internal int SnapshotsRetained => InMemory ? 1 : SnapshotsKept;
 
     /// <summary>
-    /// Settings of the log. In memory a trimmed segment is given back, not kept for the next use, and nothing is torn.
+    /// The WAL settings. In memory, trimmed segments are freed instead of reused, and writes cannot tear.
     /// </summary>
     internal WalOptions Log => InMemory
         ? new WalOptions
@@ -235,7 +247,7 @@ public sealed class MemberOptions
     public int Ticks(TimeSpan span) =>
         (int)Math.Clamp(Math.Ceiling(span.TotalMilliseconds / TickInterval.TotalMilliseconds), 1, int.MaxValue);
 
-    /// <summary>Lists every setting that cannot be; empty when all are good.</summary>
+    /// <summary>Returns an error message for each invalid setting.</summary>
     public IReadOnlyList<string> Validate()
     {
         var faults = new List<string>();

@@ -2,11 +2,13 @@ using Quorate.Raft;
 
 namespace Quorate.Node;
 
-/// <summary>What became of a change of the members.</summary>
-/// <param name="Kind">Done: it is committed, and applied here. A joint step may still be left by itself.</param>
-/// <param name="Refused">Why not, when it was not done.</param>
-/// <param name="Words">What is wrong and what to do, when it was refused.</param>
-/// <param name="Member">The member it was about; for an addition the new member's id.</param>
+/// <summary>The outcome of a membership change.</summary>
+/// <param name="Kind">
+/// Done means committed and applied locally. The automatic exit from a joint configuration may still follow.
+/// </param>
+/// <param name="Refused">The reason for a rejection.</param>
+/// <param name="Words">The error message of a rejection, including what to do next.</param>
+/// <param name="Member">The affected member; for an addition, the new member's id.</param>
 public readonly record struct ChangeOutcome(OutcomeKind Kind, ChangeRefusal? Refused, string Words, NodeId Member)
 {
     /// <summary>Whether it is committed and applied.</summary>
@@ -15,17 +17,19 @@ public readonly record struct ChangeOutcome(OutcomeKind Kind, ChangeRefusal? Ref
     /// <summary>It is committed and applied, or there was nothing to change.</summary>
     public static ChangeOutcome Done(NodeId member) => new(OutcomeKind.Done, null, "", member);
 
-    /// <summary>It was refused.</summary>
+    /// <summary>The change was rejected.</summary>
     public static ChangeOutcome NotDone(ChangeRefusal why, string words) =>
         new(OutcomeKind.NotDone, why, words, NodeId.None);
 
-    /// <summary>It may have been done, or not.</summary>
+    /// <summary>The change may or may not take effect.</summary>
     public static ChangeOutcome Unknown(NodeId member) => new(OutcomeKind.Unknown, null, "", member);
 }
 
-/// <summary>Waits for a change. Called exactly once, from a pump or from the call that was refused.</summary>
+/// <summary>
+/// Receives the outcome of a membership change exactly once: from a pump, or synchronously on rejection.
+/// </summary>
 public interface IChangeWaiter
 {
-    /// <summary>It is decided.</summary>
+    /// <summary>Called with the outcome.</summary>
     void Completed(in ChangeOutcome outcome);
 }

@@ -1,6 +1,6 @@
 namespace Quorate.Node;
 
-/// <summary>Waits for a change where a caller awaits.</summary>
+/// <summary>Exposes the outcome of a membership change as a task.</summary>
 internal sealed class ChangeTask : IChangeWaiter
 {
     private readonly TaskCompletionSource<ChangeOutcome> _told =

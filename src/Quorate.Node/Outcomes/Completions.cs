@@ -1,8 +1,8 @@
 namespace Quorate.Node;
 
 /// <summary>
-/// Waiters that are decided and not yet told. Gathered during a turn, or under a table's lock, and told outside of it,
-/// so that no waiter runs inside a turn's critical part.
+/// Collects waiters and their outcomes during a turn or under a lock, and completes them afterwards, so that no waiter
+/// runs inside a critical section.
 /// </summary>
 internal sealed class Completions(ICompletionDispatcher dispatcher)
 {

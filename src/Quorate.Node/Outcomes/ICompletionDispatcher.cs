@@ -3,17 +3,17 @@ using Quorate.Storage;
 
 namespace Quorate.Node;
 
-/// <summary>Somebody who waits, and what is to be told.</summary>
+/// <summary>A waiter together with its outcome.</summary>
 public interface ICompletion
 {
     /// <inheritdoc cref="IWaiter.IsBrief"/>
     bool IsBrief { get; }
 
-    /// <summary>Tells it.</summary>
+    /// <summary>Delivers the outcome to the waiter.</summary>
     void Tell();
 }
 
-/// <summary>A proposal's waiter and what it is to be told.</summary>
+/// <summary>A proposal's waiter and its outcome.</summary>
 public readonly record struct ProposalCompletion(IProposalWaiter Waiter, ProposeOutcome Outcome) : ICompletion
 {
     /// <inheritdoc/>
@@ -31,7 +31,7 @@ public readonly record struct ProposalCompletion(IProposalWaiter Waiter, Propose
         Waiter.Completed(Complete(pending));
     }
 
-    // The write is done. But no outcome says so without a result, and "unknown" is never wrong.
+    // If the result cannot be read, the write is still done. But "done" needs a result, and "unknown" is always safe.
     private ProposeOutcome Complete(PendingResult pending)
     {
         using (pending)
@@ -48,7 +48,7 @@ public readonly record struct ProposalCompletion(IProposalWaiter Waiter, Propose
     }
 }
 
-/// <summary>A read's waiter and what it is to be told.</summary>
+/// <summary>A read's waiter and its outcome.</summary>
 public readonly record struct ReadCompletion(IReadWaiter Waiter, ReadOutcome Outcome) : ICompletion
 {
     /// <inheritdoc/>
@@ -59,8 +59,8 @@ public readonly record struct ReadCompletion(IReadWaiter Waiter, ReadOutcome Out
 }
 
 /// <summary>
-/// What is rarely asked for: a change of the members, a transfer, an election, a leave. Each has its own words for what
-/// became of it.
+/// Completes an infrequent request that has its own outcome type: a membership change, leadership transfer, election or
+/// identity change.
 /// </summary>
 public readonly record struct AnswerCompletion(Action Answer) : ICompletion
 {
@@ -71,18 +71,22 @@ public readonly record struct AnswerCompletion(Action Answer) : ICompletion
     public void Tell() => Answer();
 }
 
-/// <summary>Where waiters are told: at once in the simulator, in a few pool items in production.</summary>
+/// <summary>
+/// Decides where waiters run: inline in the simulator, in a few thread pool work items in production.
+/// </summary>
 public interface ICompletionDispatcher
 {
-    /// <summary>Tells all of them and returns an empty list to gather into; the one given may be kept.</summary>
+    /// <summary>
+    /// Completes the waiters, and returns an empty list for the next batch. It may keep the given list.
+    /// </summary>
     List<T> Tell<T>(List<T> completions)
         where T : struct, ICompletion;
 
-    /// <summary>Does something where waiters are told, behind all that is to be done there already.</summary>
+    /// <summary>Runs an action where waiters run, after the work that is already queued there.</summary>
     void Defer(Action work) => work();
 }
 
-/// <summary>Tells waiters on the calling thread, in order.</summary>
+/// <summary>Completes waiters on the calling thread, in order.</summary>
 public sealed class InlineCompletions : ICompletionDispatcher
 {
     /// <inheritdoc/>

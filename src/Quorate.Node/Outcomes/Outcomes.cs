@@ -3,7 +3,7 @@ using Quorate.Raft;
 
 namespace Quorate.Node;
 
-/// <summary>The three things that can be said of a proposal. They are never mixed up.</summary>
+/// <summary>The three possible outcomes of a proposal.</summary>
 public enum OutcomeKind : byte
 {
     /// <summary>Committed and applied.</summary>
@@ -12,11 +12,11 @@ public enum OutcomeKind : byte
     /// <summary>Not applied, and never will be.</summary>
     NotDone = 2,
 
-    /// <summary>It may be applied, now or later, or never. Repeat only what is harmless twice.</summary>
+    /// <summary>It may be applied now, later or never. Retry only if the operation is idempotent.</summary>
     Unknown = 3,
 }
 
-/// <summary>What became of a proposal.</summary>
+/// <summary>The outcome of a proposal.</summary>
 public readonly struct ProposeOutcome
 {
     private ProposeOutcome(OutcomeKind kind, ApplyResult result, RefusalReason? refused, EntryId at)
@@ -30,13 +30,13 @@ public readonly struct ProposeOutcome
     /// <summary>Done, not done or unknown.</summary>
     public OutcomeKind Kind { get; }
 
-    /// <summary>What applying gave; meaningful when done.</summary>
+    /// <summary>The result of applying the command; valid only when done.</summary>
     public ApplyResult Result { get; }
 
-    /// <summary>Why it was not taken; null when it was done, unknown, or replaced by another leader's entry.</summary>
+    /// <summary>Why it was rejected; null when it was done, unknown, or replaced by another leader's entry.</summary>
     public RefusalReason? Refused { get; }
 
-    /// <summary>Where in the log it stands; meaningful when done.</summary>
+    /// <summary>The proposal's position in the log; valid only when done.</summary>
     public EntryId At { get; }
 
     /// <summary>Whether it was committed and applied.</summary>
@@ -52,7 +52,7 @@ public readonly struct ProposeOutcome
     /// <summary>It may be applied, or not.</summary>
     public static ProposeOutcome Unknown() => new(OutcomeKind.Unknown, default, null, default);
 
-    /// <summary>As in <c>done 7@2</c>, <c>not done: NoLeader</c>, <c>unknown</c>.</summary>
+    /// <summary>For example, <c>done 7@2</c>, <c>not done: NoLeader</c>, <c>unknown</c>.</summary>
     public override string ToString() => Kind switch
     {
         OutcomeKind.Done => $"done {At}",
@@ -61,32 +61,34 @@ public readonly struct ProposeOutcome
     };
 }
 
-/// <summary>What became of a linearizable read's question for an index.</summary>
-/// <param name="Confirmed">A view opened now shows at least everything acknowledged before the question.</param>
-/// <param name="Refused">Why not; null when it was confirmed or no answer came in time.</param>
-/// <param name="Index">The index that a majority has vouched for, also if it was not applied in time; or zero.</param>
+/// <summary>The outcome of a linearizable read's request for a read index.</summary>
+/// <param name="Confirmed">Whether a view opened now includes every write acknowledged before the request.</param>
+/// <param name="Refused">The reason for a rejection; null on success or timeout.</param>
+/// <param name="Index">The index that a quorum confirmed, even if it was not applied in time; otherwise zero.</param>
 public readonly record struct ReadOutcome(bool Confirmed, RefusalReason? Refused, LogIndex Index);
 
 /// <summary>Waits for a proposal or a read.</summary>
 public interface IWaiter
 {
-    /// <summary>Whether all that follows from telling it takes microseconds, so that any thread may do it.</summary>
+    /// <summary>Whether the continuation takes only microseconds, so that any thread may run it inline.</summary>
     bool IsBrief => false;
 }
 
-/// <summary>Waits for a proposal. Called exactly once, from a pump or from the call that was refused.</summary>
+/// <summary>Receives the outcome of a proposal exactly once: from a pump, or synchronously on rejection.</summary>
 public interface IProposalWaiter : IWaiter
 {
     /// <summary>Whether it completes and disposes <see cref="ApplyResult.Pending"/> itself.</summary>
     internal bool OwnsPendingResult => false;
 
-    /// <summary>It is decided.</summary>
+    /// <summary>Called with the outcome.</summary>
     void Completed(in ProposeOutcome outcome);
 }
 
-/// <summary>Waits for a confirmed index. Called exactly once, from a pump or from the call that was refused.</summary>
+/// <summary>
+/// Receives the outcome of a read index request exactly once: from a pump, or synchronously on rejection.
+/// </summary>
 public interface IReadWaiter : IWaiter
 {
-    /// <summary>It is decided.</summary>
+    /// <summary>Called with the outcome.</summary>
     void Completed(in ReadOutcome outcome);
 }

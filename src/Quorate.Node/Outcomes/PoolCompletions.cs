@@ -4,15 +4,15 @@ using System.Runtime.InteropServices;
 namespace Quorate.Node;
 
 /// <summary>
-/// Tells waiters on the thread pool, a batch in at most as many items as there are cores, so that apply goes on and
-/// the answers of one batch do not cost a wake-up each. A few brief ones are told at the end of the
-/// <see cref="Burst"/> that has decided them.
+/// Completes waiters on the thread pool, with at most one work item per core for each batch, so that apply can continue
+/// and each response does not cost a thread wake-up. A few waiters with short continuations run inline instead, at the
+/// end of the current <see cref="Burst"/>.
 /// </summary>
 public sealed class PoolCompletions(int itemsMax) : ICompletionDispatcher
 {
     private const int ItemSizeMin = 8;
 
-    // Some tenths of a millisecond.
+    // This many take a few tenths of a millisecond.
     private const int BriefItemSize = 128;
 
     /// <inheritdoc/>

@@ -2,7 +2,7 @@ using System.Threading.Tasks.Sources;
 
 namespace Quorate.Node;
 
-/// <summary>Waiters that callers await, used again and again: a request allocates nothing to wait.</summary>
+/// <summary>A pool of awaitable waiters, so that waiting for a request does not allocate.</summary>
 internal sealed class WaiterPool<T>
     where T : struct
 {
@@ -16,7 +16,7 @@ internal sealed class WaiterPool<T>
         {
             var waiter = _free.TryPop(out var free) ? free : new Waiter(this);
 
-            // Nothing else is begun in a burst.
+            // Only requests with short continuations are started in a burst.
             waiter.IsBrief = Burst.IsOpen;
             return waiter;
         }
@@ -33,7 +33,7 @@ internal sealed class WaiterPool<T>
         }
     }
 
-    /// <summary>One wait. Goes back to the pool when its result is taken, so it is awaited exactly once.</summary>
+    /// <summary>One wait. It returns to the pool when its result is read, so await it exactly once.</summary>
     public sealed class Waiter(WaiterPool<T> pool) : IValueTaskSource<T>, IProposalWaiter, IReadWaiter
     {
         private ManualResetValueTaskSourceCore<T> _core;

@@ -3,12 +3,12 @@ using Quorate.Raft;
 namespace Quorate.Node;
 
 /// <summary>
-/// Told to the other members, by one that is linked with it: a member says that it is at other addresses than the
-/// configuration names. Whoever has joined after it last read the log is not dialed by it, and needs this to find it.
+/// Tells the other members that a connected peer advertises different addresses than the configuration has. The moved
+/// peer does not dial members that joined after its log ends, so they need this to find it.
 /// <code>| member u64 | url count u8 | url string ... |</code>
 /// </summary>
-/// <param name="Member">Who has moved.</param>
-/// <param name="Urls">Where it says that it is reached.</param>
+/// <param name="Member">The member that has moved.</param>
+/// <param name="Urls">Its advertised peer URLs.</param>
 internal readonly record struct AddressHint(NodeId Member, IReadOnlyList<string> Urls)
 {
     public void Write(PeerBuffer target)

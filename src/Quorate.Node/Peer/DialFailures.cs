@@ -1,9 +1,8 @@
 namespace Quorate.Node;
 
 /// <summary>
-/// What is wrong with dialing one peer, and what of it was logged. Each thing is logged once, until a link with the
-/// peer is up. That a peer does not answer is logged only after a while: it may just be starting. Guarded by the hub's
-/// lock.
+/// Tracks failed dials to one peer, so that each kind of failure is logged once until the link is up. An unreachable
+/// peer is logged only after a delay, because it may still be starting. Guarded by the hub's lock.
 /// </summary>
 internal sealed class DialFailures(int patienceTicks)
 {
@@ -14,7 +13,7 @@ internal sealed class DialFailures(int patienceTicks)
     /// <summary>A tick has passed without a link.</summary>
     public void Tick() => _ticks = Math.Min(_ticks + 1, patienceTicks);
 
-    /// <summary>A link is up: what goes wrong from here on is news.</summary>
+    /// <summary>Called when the link comes up, so that later failures are logged again.</summary>
     public void Clear()
     {
         _refusals.Clear();
@@ -22,7 +21,7 @@ internal sealed class DialFailures(int patienceTicks)
         _isSilenceTold = false;
     }
 
-    /// <summary>The peer was reached, and the handshake refused. Whether that is news.</summary>
+    /// <summary>Records a rejected handshake. Returns true the first time for each reason.</summary>
     public bool IsNewRefusal(RefusedBecause because)
     {
         if (_refusals.Contains(because))
@@ -34,7 +33,7 @@ internal sealed class DialFailures(int patienceTicks)
         return true;
     }
 
-    /// <summary>The peer was not reached. Whether it is time to say so.</summary>
+    /// <summary>Returns true once, when the peer has been unreachable long enough to log it.</summary>
     public bool MayTellSilence()
     {
         if (_isSilenceTold || _ticks < patienceTicks)

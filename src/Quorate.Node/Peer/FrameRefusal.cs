@@ -3,15 +3,15 @@ using Quorate.Storage;
 namespace Quorate.Node;
 
 /// <summary>
-/// A frame that was understood as far as its head, and could not be taken: of a kind or for a group that its receiver
-/// does not know. It is answered, and the link stays; a refusal is never answered. See docs/format/peer.md.
+/// The response to a frame whose kind or group the receiver does not know. The link stays up, and this response never
+/// gets a response itself. See docs/format/peer.md.
 /// </summary>
 /// <param name="Kind">The kind of the frame.</param>
 /// <param name="Group">The group it was for.</param>
-/// <param name="Why">Which of the two is not known.</param>
+/// <param name="Why">Whether the kind or the group is unknown.</param>
 public readonly record struct FrameRefusal(byte Kind, GroupId Group, FrameRefused Why)
 {
-    /// <summary>As in <c>a frame of kind 99, UnknownKind</c>.</summary>
+    /// <summary>For example, <c>a frame of kind 99, UnknownKind</c>.</summary>
     public override string ToString() => Why == FrameRefused.UnknownGroup
         ? $"a frame for group {Group.Value}, {Why}"
         : $"a frame of kind {Kind}, {Why}";
@@ -35,7 +35,7 @@ public readonly record struct FrameRefusal(byte Kind, GroupId Group, FrameRefuse
     }
 }
 
-/// <summary>Why a frame was not taken. The numbers are part of the format; see docs/format/peer.md.</summary>
+/// <summary>Why a frame was rejected. The numbers are part of the format; see docs/format/peer.md.</summary>
 public enum FrameRefused : byte
 {
     /// <summary>The receiver knows no frame of that kind: it is of an older version.</summary>

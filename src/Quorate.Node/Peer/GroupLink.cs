@@ -4,9 +4,9 @@ using Quorate.Storage;
 namespace Quorate.Node;
 
 /// <summary>
-/// How one group talks to its peers over the links of the process. What belongs to a turn is gathered, and leaves with
-/// <see cref="FlushTurn"/>; what is named Now, and the snapshot's, may be sent by any thread. False always means: no
-/// link, or no room; dropped and counted.
+/// Sends one group's messages over the process's peer links. A turn's messages are buffered until
+/// <see cref="FlushTurn"/>. The <c>…Now</c> and snapshot methods may be called on any thread. A send returns false if
+/// the link is down or full; the message is then dropped and counted.
 /// </summary>
 public sealed class GroupLink
 {
@@ -24,18 +24,14 @@ public sealed class GroupLink
     /// <summary>Sees the Raft messages that are sent; null except under <c>quorate dev</c>.</summary>
     internal IRaftObserver? Observer { get; set; }
 
-    /// <summary>
-    /// Says whom the group talks with; this member itself is passed over. A member that no group names is not dialed.
-    /// </summary>
+    /// <summary>Sets the group's peers, ignoring this member. Only the peers of some group are dialed.</summary>
     public void SetPeers(IReadOnlyList<MemberInfo> peers) => _hub.Follow(_group, group => group.Peers = peers);
 
-    /// <summary>Says what committed configurations say: who may be told to join, and who was removed.</summary>
+    /// <summary>Sets the invited and removed members, according to the committed configuration.</summary>
     public void SetStanding(IReadOnlyList<NodeId> invited, IReadOnlyList<NodeId> removed) =>
         _hub.Follow(_group, group => (group.Invited, group.Removed) = (invited, removed));
 
-    /// <summary>
-    /// Ends every link, so that the peers read in the next handshake what this node has become.
-    /// </summary>
+    /// <summary>Closes every link, so that peers learn this node's new state from the next handshake.</summary>
     public void MeetAgain() => _hub.MeetAgain();
 
     /// <summary>A tick of the group has passed.</summary>
@@ -51,25 +47,25 @@ public sealed class GroupLink
     internal bool NeedsSmallFrames(ClusterConfig config) =>
         Array.Exists([.. config.Voters, .. config.OutgoingVoters, .. config.Learners], _hub.NeedsSmallFrames);
 
-    /// <summary>Adds a message to what this turn sends to its receiver.</summary>
+    /// <summary>Buffers a message until the end of the turn.</summary>
     public bool Send(Message message)
     {
         _hub.Promise(_group, message);
         return Observe(message, _hub.OutputOf(message.To) is { } output && output.Add(_group, message));
     }
 
-    /// <summary>Adds an append, with its entry records as they stand in the log.</summary>
+    /// <summary>Buffers an append, with its entry records in log format.</summary>
     public bool SendAppend(in AppendToSend append, IReadOnlyList<ReadOnlyMemory<byte>> records) =>
         Observe(append, _hub.OutputOf(append.To) is { } output && output.AddAppend(_group, _self, append, records));
 
     /// <summary>
-    /// Sends forwarded proposals, behind what the turn has gathered for the same peer, at once. False means that they
-    /// were never sent, and are certainly not done.
+    /// Sends forwarded proposals immediately, after the messages buffered for the same peer. False means that they were
+    /// never sent, so they are certainly not done.
     /// </summary>
     public bool SendForward(Message.ForwardedProposals forward, IReadOnlyList<ReadOnlyMemory<byte>> payloads) =>
         Observe(forward, _hub.OutputOf(forward.To) is { } output && output.SendForward(_group, forward, payloads));
 
-    /// <summary>Ends a turn: what was gathered leaves in one send per peer, in the order of member ids.</summary>
+    /// <summary>Sends the turn's buffered messages, with one write per peer, in member id order.</summary>
     public void FlushTurn() => _hub.Flush();
 
     /// <summary>Sends a message at once.</summary>
@@ -87,22 +83,22 @@ public sealed class GroupLink
     public bool SendSnapshotChunk(NodeId to, in SnapshotChunk chunk) =>
         _hub.OutputOf(to) is { } output && output.SendChunk(_group, _self, to, chunk);
 
-    /// <summary>Says at once how far a snapshot has arrived.</summary>
+    /// <summary>Immediately acknowledges the received part of a snapshot.</summary>
     public bool SendSnapshotAck(NodeId to, in SnapshotAck ack) =>
         _hub.OutputOf(to) is { } output && output.SendAck(_group, _self, to, ack);
 
     /// <summary>
-    /// Passes a change on to the leader, behind what the turn has gathered for it, at once. False means that it was
-    /// never sent.
+    /// Forwards a membership change to the leader immediately, after the messages buffered for it. False means that it
+    /// was never sent.
     /// </summary>
     public bool SendChange(NodeId to, ChangeRequest request) =>
         _hub.OutputOf(to) is { } output && output.SendChange(_group, _self, to, request);
 
-    /// <summary>Answers a change that a member passed on.</summary>
+    /// <summary>Responds to a forwarded membership change.</summary>
     public bool SendChangeAnswer(NodeId to, ChangeAnswer answer) =>
         _hub.OutputOf(to) is { } output && output.SendChangeAnswer(_group, _self, to, answer);
 
-    /// <summary>Adds our vitals to what this turn sends.</summary>
+    /// <summary>Buffers this member's health report until the end of the turn.</summary>
     internal bool SendVitals(NodeId to, Vitals vitals) =>
         _hub.OutputOf(to) is { } output && output.AddVitals(_group, to, vitals);
 

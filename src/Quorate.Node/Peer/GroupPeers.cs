@@ -3,19 +3,19 @@ using Quorate.Storage;
 
 namespace Quorate.Node;
 
-/// <summary>One group as the hub knows it: who takes its frames, and what it says of its members.</summary>
+/// <summary>The hub's record of one group: the receiver of its frames, and its members.</summary>
 internal sealed class GroupPeers(GroupId group, IGroupSink sink)
 {
     public GroupId Group { get; } = group;
 
     public IGroupSink Sink { get; } = sink;
 
-    /// <summary>Whom it talks with; this member may be among them.</summary>
+    /// <summary>The group's members, possibly including this one.</summary>
     public IReadOnlyList<MemberInfo> Peers { get; set; } = [];
 
-    /// <summary>Who may be told to join, by a committed configuration.</summary>
+    /// <summary>The members that may be invited to join, according to the committed configuration.</summary>
     public IReadOnlyList<NodeId> Invited { get; set; } = [];
 
-    /// <summary>Who was removed, by a committed configuration.</summary>
+    /// <summary>The removed members, according to the committed configuration.</summary>
     public IReadOnlyList<NodeId> Removed { get; set; } = [];
 }

@@ -2,22 +2,22 @@ using Quorate.Raft;
 
 namespace Quorate.Node;
 
-/// <summary>A refused handshake: the reason, and words that name both sides.</summary>
+/// <summary>A rejected handshake: the reason, and a message that names both sides.</summary>
 internal readonly record struct HandshakeRejection(RefusedBecause Because, string Words)
 {
     public const int WordsBytesMax = 1024;
 
-    /// <summary>Whoever answers is not whom the dialer looks for: the address is out of date.</summary>
+    /// <summary>Whether the dialer reached the wrong node, which means that the address is out of date.</summary>
     public bool IsOfAnother => Because is RefusedBecause.Misdirected or RefusedBecause.SelfSent;
 
     /// <summary>
-    /// Usually it passes by itself, as when a node is just being taken in. So it is as if nobody had answered: told by
-    /// the dialer, and only when it lasts.
+    /// Whether the rejection is usually temporary, as while a node is joining. It is then treated like an unreachable
+    /// peer: the dialer logs it only if it persists.
     /// </summary>
     public bool MayPass => IsOfAnother
         || Because is RefusedBecause.Joining or RefusedBecause.Unconfigured or RefusedBecause.EarlierProcess;
 
-    /// <summary>It is about the member as such, whichever connection it comes up on.</summary>
+    /// <summary>Whether the rejection concerns the member itself rather than one connection.</summary>
     public bool IsOfMember => Because is RefusedBecause.WentBack or RefusedBecause.Twin;
 
     public void Write(PeerBuffer target)

@@ -2,12 +2,14 @@ using Quorate.Raft;
 
 namespace Quorate.Node;
 
-/// <summary>Checks the other side's Hello against our own. Pure: the same for dialer and dialed.</summary>
+/// <summary>
+/// Validates the peer's Hello against our own. It has no side effects, and both ends use the same checks.
+/// </summary>
 internal static class HandshakeValidator
 {
-    /// <summary>Returns null when the other side may talk to us, else why not.</summary>
-    /// <param name="own">What we say of ourselves on this connection; Expected is whom we dialed.</param>
-    /// <param name="other">What they say.</param>
+    /// <summary>Returns the reason to reject the peer, or null to accept it.</summary>
+    /// <param name="own">Our Hello on this connection. Its <c>Expected</c> is the member that we dialed.</param>
+    /// <param name="other">The peer's Hello.</param>
     /// <param name="knownDirectory">The directory id known for their member id, if any.</param>
     /// <param name="isRemoved">Whether a committed configuration says that their member id was removed.</param>
     public static HandshakeRejection? Check(
@@ -26,7 +28,7 @@ internal static class HandshakeValidator
             ?? CheckLevel(own, other);
     }
 
-    /// <summary>Returns null when both speak a version in common.</summary>
+    /// <summary>Returns null if both sides support a common protocol version.</summary>
     public static HandshakeRejection? CheckProtocol(PeerHello own, PeerHello other)
     {
         if (other.ProtocolMin > own.ProtocolMax)
@@ -43,7 +45,9 @@ internal static class HandshakeValidator
             : null;
     }
 
-    /// <summary>A process comes while a link with another one of the same member seems to be up.</summary>
+    /// <summary>
+    /// Checks a connecting process while a link to another process of the same member still appears to be up.
+    /// </summary>
     public static HandshakeRejection? CheckSuccession(
         PeerHello own, PeerHello other, PeerLink.Succession succession) => succession switch
         {
@@ -57,7 +61,7 @@ internal static class HandshakeValidator
             _ => null,
         };
 
-    /// <summary>A member shows less than it had acknowledged.</summary>
+    /// <summary>Creates the rejection for a member that has lost acknowledged state.</summary>
     public static HandshakeRejection RefuseWentBack(PeerHello other) => Refuse(
         RefusedBecause.WentBack,
         $"\"{other.Name}\" has lost writes that it had acknowledged; its data directory may be an old copy. It can "
@@ -76,7 +80,7 @@ internal static class HandshakeValidator
 
         if (isForUs && CheckLevel(own, other) is { } older)
         {
-            // It would give up its identity for a cluster whose log it cannot read.
+            // Otherwise the node would give up its identity for a cluster whose log it cannot read.
             return older;
         }
 
@@ -107,8 +111,8 @@ internal static class HandshakeValidator
         };
     }
 
-    // Who lost its directory and is started by its old line says that it is who it was. Its cluster may put it in its
-    // own place as a new member, while it has taken part in nothing.
+    // A node that lost its directory and restarts with its old flags claims its old member id. As long as it has not
+    // participated in Raft, its cluster may add it as a new member that replaces the old one.
     private static bool IsWantedAsAnother(PeerHello own, PeerHello other) =>
         own.State == NodeState.FirstStart && other.Expected != own.Member;
 
@@ -163,7 +167,7 @@ internal static class HandshakeValidator
             + (lost.State == NodeState.Member ? $"{TypedCommand.SetDataAside}; then " : "")
             + $"run `{TypedCommand.Replace(lost.Name, lost.PeerUrls)}` against a current member";
 
-    // A member that does not know the feature level in force cannot read the log.
+    // A member that does not support the cluster's feature level cannot read the log.
     private static HandshakeRejection? CheckLevel(PeerHello who, PeerHello member) =>
         who.FeatureLevel < member.LevelInForce
             ? Refuse(

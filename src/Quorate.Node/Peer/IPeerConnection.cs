@@ -1,24 +1,24 @@
 namespace Quorate.Node;
 
-/// <summary>One connection to some peer. Every member may be called from any thread.</summary>
+/// <summary>A connection to a peer. Thread-safe.</summary>
 public interface IPeerConnection
 {
     /// <summary>The other end, for logs.</summary>
     string Remote { get; }
 
-    /// <summary>What a round trip takes on the line itself, at least; null when the system does not say.</summary>
+    /// <summary>The minimum network round-trip time; null if the operating system does not report it.</summary>
     TimeSpan? RoundTrip { get; }
 
     /// <summary>Copies all of <paramref name="bytes"/> into the bounded output, in order, and never blocks.</summary>
-    /// <returns>False when the bound is reached or the connection is closed; nothing was taken then.</returns>
+    /// <returns>False, with nothing sent, if the buffer is full or the connection is closed.</returns>
     bool TrySend(ReadOnlySpan<byte> bytes);
 
     /// <summary>
-    /// The same for what may wait: it takes at most half of the output, so that there is always room for votes and
-    /// acknowledgements.
+    /// Like <see cref="TrySend"/>, for low-priority data. It uses at most half of the buffer, so that votes and
+    /// acknowledgements always fit.
     /// </summary>
     bool TrySendRequest(ReadOnlySpan<byte> bytes);
 
-    /// <summary>Closes now: what the socket has not taken yet is dropped. May be called again.</summary>
+    /// <summary>Closes the connection immediately and drops unsent data. Idempotent.</summary>
     void Close();
 }

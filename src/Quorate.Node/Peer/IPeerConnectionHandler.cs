@@ -1,17 +1,19 @@
 namespace Quorate.Node;
 
-/// <summary>Who listens to one connection.</summary>
+/// <summary>Receives the events of one connection.</summary>
 public interface IPeerConnectionHandler
 {
-    /// <summary>A dialed connection stands. Not called for accepted ones.</summary>
+    /// <summary>Called when an outgoing connection is established. Not called for accepted connections.</summary>
     void Connected(IPeerConnection connection);
 
-    /// <summary>Bytes came. Returns how many were used; the rest is offered again with more behind it.</summary>
+    /// <summary>
+    /// Handles received bytes, and returns how many it consumed. The rest is passed again when more arrives.
+    /// </summary>
     int Received(ReadOnlySpan<byte> bytes);
 
-    /// <summary>The connection is gone, or never came to be.</summary>
-    /// <param name="refused">A dial was refused: the host answers, and nobody listens there.</param>
-    /// <param name="why">For the log.</param>
+    /// <summary>Called when the connection has closed or could not be established.</summary>
+    /// <param name="refused">Whether the connection was refused: the host is up, but nothing is listening.</param>
+    /// <param name="why">The reason, for the log.</param>
     void Closed(bool refused, string why);
 
     /// <summary>Replaces <see cref="Closed"/> when a dial failed in TLS. The transport has logged the cause.</summary>

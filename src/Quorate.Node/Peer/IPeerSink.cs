@@ -3,31 +3,31 @@ using Quorate.Raft;
 namespace Quorate.Node;
 
 /// <summary>
-/// Where the hub tells what concerns the whole process: who is linked, who asks for it, who answered an inquiry. Called
-/// on transport threads; link news of one hub never overlap.
+/// Receives the hub's process-wide events: link changes, invitations and probe results. Called on transport threads.
+/// The link notifications of one hub never overlap.
 /// </summary>
 public interface IPeerSink
 {
-    /// <summary>The first link with this peer is up. Its directory id is to be noted durably.</summary>
+    /// <summary>The first link to this peer is up. The receiver must persist the peer's directory id.</summary>
     void LinkUp(NodeId peer, PeerHello hello);
 
-    /// <summary>The last link is down; told once more when a redial is refused.</summary>
+    /// <summary>The last link to this peer is down. Called once more if reconnecting is refused.</summary>
     /// <param name="peer">The peer.</param>
-    /// <param name="refused">The host answers and nobody listens: that process is gone.</param>
+    /// <param name="refused">Whether the connection was refused, which means that the peer's process is gone.</param>
     void LinkDown(NodeId peer, bool refused);
 
-    /// <summary>What an inquiry found, or why it found nobody.</summary>
+    /// <summary>Delivers the result of an address probe.</summary>
     void InquiryEnded(ulong token, in InquiryResult result);
 
     /// <summary>Another cluster's committed configuration names this node.</summary>
     void Invited(Invitation invitation);
 
-    /// <summary>A member says that this one was removed.</summary>
+    /// <summary>A peer reports that this member was removed.</summary>
     void ToldRemoved();
 
-    /// <summary>A peer has come back with less than it had acknowledged; it is refused.</summary>
+    /// <summary>A peer was rejected because it has lost acknowledged state.</summary>
     void WentBack(NodeId peer);
 
-    /// <summary>A member says that this one has come back with less than it had acknowledged.</summary>
+    /// <summary>A peer reports that this member has lost acknowledged state.</summary>
     void ToldWentBack();
 }

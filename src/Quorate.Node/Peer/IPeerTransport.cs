@@ -1,22 +1,24 @@
 namespace Quorate.Node;
 
-/// <summary>Moves bytes between members. Who may talk, when to dial and what bytes mean is not its business.</summary>
+/// <summary>Moves bytes between members. Admission, reconnection and the protocol are left to the hub.</summary>
 /// <remarks>
-/// No call of a transport or of a connection calls a handler back from inside itself, and the calls to one handler
-/// never overlap: <see cref="IPeerConnectionHandler.Connected"/> (dialed ones only) comes first,
+/// A transport or connection never calls a handler synchronously from one of its own methods, and the calls to one
+/// handler never overlap: <see cref="IPeerConnectionHandler.Connected"/> (dialed ones only) comes first,
 /// <see cref="IPeerConnectionHandler.Closed"/> exactly once and last.
 /// </remarks>
 public interface IPeerTransport
 {
     /// <summary>
-    /// Starts to take connections. Called again, as when a member starts anew under another identity, later connections
-    /// go to the new taker.
+    /// Starts accepting connections. If it is called again, as when a member restarts with a new identity, later
+    /// connections go to the new callback.
     /// </summary>
-    /// <param name="accept">Gives each its handler, or null to close it.</param>
+    /// <param name="accept">Returns the handler for a connection, or null to close it.</param>
     void Listen(Func<IPeerConnection, IPeerConnectionHandler?> accept);
 
-    /// <summary>Dials once and never blocks: the handler hears Connected, or Closed.</summary>
+    /// <summary>
+    /// Makes one connection attempt without blocking. The handler gets <c>Connected</c> or <c>Closed</c>.
+    /// </summary>
     /// <param name="peerUrl">The other member's address, as in <c>http://host:2380</c>.</param>
-    /// <param name="handler">Who hears of it.</param>
+    /// <param name="handler">Receives the connection's events.</param>
     void Dial(string peerUrl, IPeerConnectionHandler handler);
 }

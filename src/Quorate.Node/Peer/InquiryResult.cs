@@ -1,7 +1,7 @@
 namespace Quorate.Node;
 
-/// <summary>Who was found at an address.</summary>
-/// <param name="Found">What it says of itself; null when nobody answered, or not in our language.</param>
-/// <param name="IsOtherProtocol">Somebody answered, who speaks no protocol version of ours.</param>
-/// <param name="Why">Why nobody was found.</param>
+/// <summary>The result of probing an address.</summary>
+/// <param name="Found">The node's Hello; null if there was no valid response.</param>
+/// <param name="IsOtherProtocol">Whether a node responded that supports none of our protocol versions.</param>
+/// <param name="Why">Why the probe failed.</param>
 public readonly record struct InquiryResult(PeerHello? Found, bool IsOtherProtocol, string Why);

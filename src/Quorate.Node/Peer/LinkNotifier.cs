@@ -2,7 +2,7 @@ using Quorate.Raft;
 
 namespace Quorate.Node;
 
-/// <summary>Tells the sink of links in the order in which they changed, one at a time, and under no lock.</summary>
+/// <summary>Notifies the sink of link changes in order, one at a time, without holding a lock.</summary>
 /// <remarks>The sink may pump the node on this very thread, and the node may send: so no lock is held.</remarks>
 internal sealed class LinkNotifier
 {
@@ -14,7 +14,7 @@ internal sealed class LinkNotifier
 
     public void AddDown(NodeId peer, bool refused) => Add(new Item(peer, null, refused));
 
-    /// <summary>Tells everything added; returns at once when another thread is telling.</summary>
+    /// <summary>Delivers all queued notifications. Returns immediately if another thread is delivering them.</summary>
     public void Tell(IPeerSink sink)
     {
         lock (_gate)

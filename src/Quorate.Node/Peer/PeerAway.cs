@@ -2,10 +2,10 @@ using Quorate.Raft;
 
 namespace Quorate.Node;
 
-/// <summary>A member that this one dials, and has no link with.</summary>
+/// <summary>A peer that this member is failing to connect to.</summary>
 /// <param name="Id">The member.</param>
-/// <param name="Refused">Why the handshake was refused; null when nobody answers there.</param>
-/// <param name="IsByPeer">It was the other side that refused.</param>
+/// <param name="Refused">Why the handshake was rejected; null if the peer is unreachable.</param>
+/// <param name="IsByPeer">Whether the peer rejected the handshake, rather than this member.</param>
 public readonly record struct PeerAway(NodeId Id, RefusedBecause? Refused, bool IsByPeer)
 {
     /// <summary>The explanation that came with the rejection; null if there was none.</summary>

@@ -5,7 +5,7 @@ using Quorate.Storage;
 
 namespace Quorate.Node;
 
-/// <summary>Bytes being written: grows as needed, is used again, gives large memory back when cleared.</summary>
+/// <summary>A reusable, growable write buffer. Clearing it releases a large array.</summary>
 internal sealed class PeerBuffer
 {
     private const int KeptBytesMax = 1024 * 1024;
@@ -13,7 +13,7 @@ internal sealed class PeerBuffer
 
     public int Length { get; private set; }
 
-    /// <summary>The group of the frames that are begun in it.</summary>
+    /// <summary>The group id to write in new frame headers.</summary>
     public GroupId Group { get; set; }
 
     public ReadOnlySpan<byte> Written => _bytes.AsSpan(0, Length);
@@ -27,7 +27,7 @@ internal sealed class PeerBuffer
         }
     }
 
-    /// <summary>Takes back everything behind <paramref name="length"/>.</summary>
+    /// <summary>Truncates the buffer to <paramref name="length"/> bytes.</summary>
     public void CutTo(int length)
     {
         Invariant.Holds(length <= Length, "a buffer is cut within what was written");
@@ -48,7 +48,7 @@ internal sealed class PeerBuffer
         return span;
     }
 
-    /// <summary>Bytes written before, to be corrected.</summary>
+    /// <summary>Returns previously written bytes, for patching.</summary>
     public Span<byte> At(int start, int count) => _bytes.AsSpan(0, Length).Slice(start, count);
 
     public void U8(byte value) => Take(1)[0] = value;

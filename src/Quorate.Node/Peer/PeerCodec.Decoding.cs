@@ -7,7 +7,9 @@ public static partial class PeerCodec
 {
     private static readonly ReadOnlyMemory<byte>[] NoSlices = [];
 
-    /// <summary>Reads a message body whose checksum was good. False: it is not what this version writes.</summary>
+    /// <summary>
+    /// Decodes a message body whose checksum is verified. Returns false if it is malformed for this version.
+    /// </summary>
     public static bool TryDecode(ReadOnlyMemory<byte> body, out PeerMessage message)
     {
         message = default;
@@ -34,7 +36,7 @@ public static partial class PeerCodec
         return true;
     }
 
-    /// <summary>From whom a body says it comes, and for whom it is; None when it is too short to say.</summary>
+    /// <summary>Reads a message's sender and receiver. Both are <c>None</c> if the body is too short.</summary>
     internal static (NodeId From, NodeId To) PeekEnds(ReadOnlySpan<byte> body)
     {
         var reader = new PeerReader(body);
@@ -43,7 +45,7 @@ public static partial class PeerCodec
     }
 
     /// <summary>
-    /// What a body says to be durable at its sender, as <see cref="Promises.Of"/>; null when it says nothing of that.
+    /// Like <see cref="Promises.Of"/>, for an encoded message: the term and index that it reports as durable, or null.
     /// </summary>
     internal static EntryId? PeekPromise(ReadOnlySpan<byte> body)
     {
@@ -60,8 +62,8 @@ public static partial class PeerCodec
     }
 
     /// <summary>
-    /// Copies a body of forwarded proposals without their payloads: enough to refuse them. False when it cannot be
-    /// read.
+    /// Copies forwarded proposals without their payloads, which is enough to reject them. Returns false if the body is
+    /// malformed.
     /// </summary>
     internal static bool TryStripForward(ReadOnlySpan<byte> body, PeerBuffer target)
     {

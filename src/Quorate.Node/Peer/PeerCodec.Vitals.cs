@@ -38,7 +38,7 @@ public static partial class PeerCodec
         return PeerFrame.End(target, start);
     }
 
-    // Bytes behind what is known are ignored: a later version may say more.
+    // Trailing bytes are ignored, so that a later version can add fields.
     internal static bool TryReadVitals(ReadOnlySpan<byte> body, out Vitals vitals)
     {
         var reader = new PeerReader(body);

@@ -3,16 +3,16 @@ using Quorate.Raft;
 namespace Quorate.Node;
 
 /// <summary>
-/// The core's messages and the snapshot frames as bytes; see docs/format/peer.md.
+/// Encodes and decodes Raft messages and snapshot frames; see docs/format/peer.md.
 /// <code>| version u8 | kind u8 | 0 u16 | group u32 | from u64 | to u64 | term u64 | rest ... |</code>
-/// Entry records travel as they stand in the log. Reading is total: whatever the bytes are, nothing throws.
+/// Entry records are sent in log format. Decoding never throws, whatever the input.
 /// </summary>
 public static partial class PeerCodec
 {
     private const int ProposalIdBytes = 3 * sizeof(ulong);
     private const int ForwardHeadBytes = ProposalIdBytes + sizeof(byte) + sizeof(uint);
 
-    /// <summary>Writes a message that no bytes travel beside. False, and nothing written, if it is too long.</summary>
+    /// <summary>Writes a message that has no payload. Returns false, and writes nothing, if it is too long.</summary>
     internal static bool TryWrite(PeerBuffer target, Message message)
     {
         var start = PeerFrame.Begin(target, KindOf(message));

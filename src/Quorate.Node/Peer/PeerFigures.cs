@@ -2,17 +2,17 @@ using Quorate.Raft;
 
 namespace Quorate.Node;
 
-/// <summary>What is counted of the talk with one peer; what is sent is counted for all peers too. Any thread.</summary>
+/// <summary>Traffic statistics for one peer. Sends also count toward the totals for all peers. Thread-safe.</summary>
 public sealed class PeerFigures(NodeId peer, PeerMetrics all)
 {
     private long _bytesIn;
     private long _bytesOut;
     private long _dropsOut;
 
-    /// <summary>Who it is.</summary>
+    /// <summary>The peer's member id.</summary>
     public NodeId Peer => peer;
 
-    /// <summary>Whether the link was up when figures were last asked for.</summary>
+    /// <summary>Whether the link was up when the statistics were last collected.</summary>
     public bool IsUp { get; private set; }
 
     /// <summary>The round-trip times of probes that the peer has echoed.</summary>
@@ -24,7 +24,7 @@ public sealed class PeerFigures(NodeId peer, PeerMetrics all)
     /// <summary>Bytes handed to the transport.</summary>
     public long BytesOut => Volatile.Read(ref _bytesOut);
 
-    /// <summary>Frames not handed to the transport: no link, or its bound is reached.</summary>
+    /// <summary>Outgoing frames dropped because the link was down or full.</summary>
     public long DropsOut => Volatile.Read(ref _dropsOut);
 
     internal void Received(int bytes) => Interlocked.Add(ref _bytesIn, bytes);

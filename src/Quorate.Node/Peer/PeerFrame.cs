@@ -19,25 +19,27 @@ internal static class PeerFrame
 
     private const int GroupOffset = 4;
 
-    /// <summary>The version of handshake frames, for ever.</summary>
+    /// <summary>The version of handshake frames, which must never change.</summary>
     public const byte HandshakeVersion = 0;
 
     /// <summary>The version of all other frames that this build writes and reads.</summary>
     public const byte ProtocolVersion = 1;
 
-    /// <summary>Longest body before the handshake is through.</summary>
+    /// <summary>The maximum body length until the handshake is complete.</summary>
     public const int HandshakeBytesMax = 8 * 1024;
 
-    /// <summary>Longest body at all: an append of many entries, or a largest command with its headers.</summary>
+    /// <summary>The maximum body length: an append of many entries, or the largest command with its headers.</summary>
     public const int BodyBytesMax = CommandBytesMax + (1024 * 1024);
 
     /// <summary>The largest command that fits in a frame.</summary>
     public const int CommandBytesMax = 64 * 1024 * 1024;
 
-    /// <summary>The largest that fits in the 8 MiB frames of a member that does not announce large ones.</summary>
+    /// <summary>
+    /// The largest command that fits in the 8 MiB frames of a member that does not announce large ones.
+    /// </summary>
     public const int SmallFrameCommandBytesMax = 7 * 1024 * 1024;
 
-    // The first four bytes of every method, and of HTTP/2.
+    // The first four bytes of each HTTP method and of the HTTP/2 preface.
     private static readonly byte[][] HttpBeginnings =
     [
         "GET "u8.ToArray(), "HEAD"u8.ToArray(), "POST"u8.ToArray(), "PUT "u8.ToArray(), "DELE"u8.ToArray(),
@@ -73,11 +75,11 @@ internal static class PeerFrame
     }
 
     /// <summary>Looks for one whole frame at the start of <paramref name="source"/>.</summary>
-    /// <param name="source">What has come so far.</param>
+    /// <param name="source">The bytes received so far.</param>
     /// <param name="bodyBytesMax">Longest body allowed now.</param>
     /// <param name="body">The body of a whole frame, else empty.</param>
-    /// <param name="used">Bytes of <paramref name="source"/> that the frame takes; 0 when more must come.</param>
-    /// <returns>Null, or what is wrong: the connection cannot be trusted any further.</returns>
+    /// <param name="used">The length of the frame in <paramref name="source"/>; 0 if it is incomplete.</param>
+    /// <returns>Null, or an error after which the connection must be closed.</returns>
     public static string? Read(ReadOnlySpan<byte> source, int bodyBytesMax, out ReadOnlySpan<byte> body, out int used)
     {
         body = default;
@@ -118,7 +120,8 @@ internal static class PeerFrame
     public static bool IsTlsHandshake(ReadOnlySpan<byte> source) => source is [0x16, 0x03, >= 0x01 and <= 0x04, ..];
 
     /// <summary>
-    /// Whether somebody who takes this for a client port sends a request. No frame begins so: it would be too long.
+    /// Whether the bytes start an HTTP request. No valid frame starts like one, because its length would exceed the
+    /// limit.
     /// </summary>
     public static bool IsHttpRequest(ReadOnlySpan<byte> source)
     {
@@ -138,7 +141,7 @@ internal static class PeerFrame
     public static GroupId GroupOf(ReadOnlySpan<byte> body) =>
         new(BinaryPrimitives.ReadUInt32LittleEndian(body[GroupOffset..]));
 
-    // Whether kind and group are known is judged where they are used: a newer member may have more of both.
+    // The kind and group are checked where they are used, because a newer member may have more of both.
     private static string? JudgeHead(ReadOnlySpan<byte> body)
     {
         var version = KindOf(body) is >= PeerFrameKind.Hello and <= PeerFrameKind.Refuse

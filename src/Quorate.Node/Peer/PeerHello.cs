@@ -3,31 +3,30 @@ using Quorate.Raft;
 
 namespace Quorate.Node;
 
-/// <summary>Who a member says it is, as the first thing on a connection; see docs/format/peer.md.</summary>
-/// <param name="ProtocolMin">Lowest protocol version it speaks.</param>
-/// <param name="ProtocolMax">Highest.</param>
-/// <param name="FeatureLevel">The highest feature level that it knows.</param>
+/// <summary>The first message on a connection, which identifies the sender; see docs/format/peer.md.</summary>
+/// <param name="ProtocolMin">The lowest protocol version that the sender supports.</param>
+/// <param name="ProtocolMax">The highest protocol version that it supports.</param>
+/// <param name="FeatureLevel">The highest feature level that it supports.</param>
 /// <param name="ClusterId">Its cluster.</param>
 /// <param name="Member">Its member id.</param>
-/// <param name="DirectoryId">Its data directory. A member with another one has lost what it had stored and
-/// promised.</param>
-/// <param name="Expected">Whom it wants to talk to; None for anybody.</param>
+/// <param name="DirectoryId">Its directory id. A member whose id has changed has lost its log and its votes.</param>
+/// <param name="Expected">The member that it expects to reach; <c>None</c> for any.</param>
 /// <param name="Damaged">Its log lost acknowledged entries to damage. Reserved.</param>
 /// <param name="HeartbeatMs">Its heartbeat interval.</param>
 /// <param name="ElectionMs">Its shortest election timeout.</param>
 /// <param name="Name">Its name.</param>
-/// <param name="PeerUrls">Where it says that it is reached.</param>
+/// <param name="PeerUrls">Its advertised peer URLs.</param>
 public sealed record PeerHello(
     ushort ProtocolMin, ushort ProtocolMax, uint FeatureLevel, UInt128 ClusterId, NodeId Member, UInt128 DirectoryId,
     NodeId Expected, bool Damaged, uint HeartbeatMs, uint ElectionMs, string Name, IReadOnlyList<string> PeerUrls)
 {
-    /// <summary>Most bytes of a name.</summary>
+    /// <summary>The maximum length of a name, in bytes.</summary>
     public const int NameBytesMax = MemberRules.NameBytesMax;
 
-    /// <summary>Most bytes of one url.</summary>
+    /// <summary>The maximum length of a URL, in bytes.</summary>
     public const int UrlBytesMax = MemberRules.UrlBytesMax;
 
-    /// <summary>Most urls.</summary>
+    /// <summary>The maximum number of URLs.</summary>
     public const int UrlsMax = MemberRules.UrlsMax;
 
     private const byte DamagedFlag = 1;
@@ -36,37 +35,37 @@ public sealed record PeerHello(
     private const byte LargeFramesFlag = 8;
     private static readonly byte[] Magic = "QUORATE\n"u8.ToArray();
 
-    /// <summary>It asks who is here, and closes.</summary>
+    /// <summary>Whether this is a probe: the sender only wants the receiver's identity, and then disconnects.</summary>
     public bool IsInquiry { get; init; }
 
     /// <summary>
-    /// A committed configuration of its cluster names the member that it expects: a node whose directory is
-    /// <see cref="ExpectedDirectory"/> is to be taken in.
+    /// Whether the sender's committed configuration includes the expected member. The node with
+    /// <see cref="ExpectedDirectory"/> should then join the sender's cluster.
     /// </summary>
     public bool IsInvitation { get; init; }
 
-    /// <summary>It accepts frames above 8 MiB, and snapshot rows above 16 MiB.</summary>
+    /// <summary>Whether the sender accepts frames above 8 MiB, and snapshot rows above 16 MiB.</summary>
     internal bool AcceptsLargeFrames { get; init; }
 
-    /// <summary>What it is to its cluster.</summary>
+    /// <summary>The sender's membership state.</summary>
     public NodeState State { get; init; }
 
-    /// <summary>The directory that the expected member is known with; 0 when that is not known.</summary>
+    /// <summary>The directory id recorded for the expected member; 0 if unknown.</summary>
     public UInt128 ExpectedDirectory { get; init; }
 
     /// <summary>The name of the expected member in the sender's cluster; empty when it is not known.</summary>
     public string ExpectedName { get; init; } = "";
 
-    /// <summary>The feature level in force in its cluster, as far as it knows.</summary>
+    /// <summary>The feature level of the sender's cluster, as far as the sender knows.</summary>
     public uint LevelInForce { get; init; }
 
-    /// <summary>Drawn at the start of its process; 0 when it does not say.</summary>
+    /// <summary>A random number chosen at the sender's startup; 0 if not provided.</summary>
     public ulong BootNonce { get; init; }
 
-    /// <summary>How many ticks its process has run.</summary>
+    /// <summary>The sender's uptime in ticks.</summary>
     public ulong TicksRun { get; init; }
 
-    /// <summary>As in <c>"n1" (n8e9e of cluster 3f…, directory 77…)</c>.</summary>
+    /// <summary>For example, <c>"n1" (n8e9e of cluster 3f…, directory 77…)</c>.</summary>
     public override string ToString() => ClusterId == UInt128.Zero
         ? $"\"{Name}\" (no cluster, directory {DirectoryId:x32})"
         : $"\"{Name}\" (member {Member}, cluster {ClusterId:x32}, directory {DirectoryId:x32})";
@@ -96,7 +95,7 @@ public sealed record PeerHello(
         Invariant.Holds(PeerFrame.End(target, start), "a hello fits its frame");
     }
 
-    /// <summary>Reads the body of a Hello. Bytes behind what this version knows are a later version's.</summary>
+    /// <summary>Reads the body of a Hello. Trailing bytes are ignored, so that later versions can add fields.</summary>
     internal static bool TryRead(ReadOnlySpan<byte> body, [NotNullWhen(true)] out PeerHello? hello)
     {
         var reader = new PeerReader(body);

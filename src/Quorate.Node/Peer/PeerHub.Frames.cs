@@ -7,7 +7,7 @@ namespace Quorate.Node;
 public sealed partial class PeerHub
 {
     /// <summary>
-    /// Who takes a frame. Null when its kind or its group is not known: then it is counted and answered.
+    /// Finds a frame's receiver. If its kind or group is unknown, counts and rejects it, and returns null.
     /// </summary>
     internal IGroupSink? FindTaker(PeerSession session, PeerFrameKind kind, ReadOnlySpan<byte> body)
     {
@@ -80,7 +80,7 @@ public sealed partial class PeerHub
         }
     }
 
-    /// <summary>A peer did not take a frame of ours. False when that cannot be read.</summary>
+    /// <summary>Handles a peer's rejection of one of our frames. Returns false if the rejection is malformed.</summary>
     internal bool TryTakeRefusal(PeerSession session, ReadOnlySpan<byte> body)
     {
         if (!FrameRefusal.TryRead(body, out var refusal))

@@ -6,7 +6,7 @@ namespace Quorate.Node;
 /// <content>What sessions tell the hub. Each call changes the tables under the lock, then speaks without it.</content>
 public sealed partial class PeerHub
 {
-    /// <summary>Whether the other side of a session may talk to us.</summary>
+    /// <summary>Validates a peer's Hello. Returns the rejection, or null.</summary>
     internal HandshakeRejection? CheckHello(PeerSession session, PeerHello hello)
     {
         var own = _options.HelloTo(session.Dialed);
@@ -53,10 +53,10 @@ public sealed partial class PeerHub
         return refusal;
     }
 
-    /// <summary>What this process has said to be durable, or found so when it started.</summary>
+    /// <summary>The terms and indexes that this process has reported as durable, or found on disk at startup.</summary>
     internal Promise[] OwnPromises => _own.ToArray();
 
-    /// <summary>What a peer has said to be durable so far.</summary>
+    /// <summary>The terms and indexes that a peer has reported as durable.</summary>
     internal Promise[] PromisesOf(NodeId peer)
     {
         lock (_gate)
@@ -65,13 +65,15 @@ public sealed partial class PeerHub
         }
     }
 
-    /// <summary>Whether a peer still holds what it had said to be durable before this session's hello left.</summary>
+    /// <summary>
+    /// Checks that a peer still has everything that it reported as durable before our Hello was sent.
+    /// </summary>
     internal HandshakeRejection? CheckPromises(PeerSession session, Promise[] known, Promise[] told) =>
         session.Hello is { Damaged: false } hello && Promises.FindBroken(known, told) is not null
             ? HandshakeValidator.RefuseWentBack(hello)
             : null;
 
-    /// <summary>What we say of ourselves on a session, and of whom we expect on its other side.</summary>
+    /// <summary>Builds our Hello for a session, including the identity that we expect from the peer.</summary>
     internal PeerHello HelloFor(PeerSession session)
     {
         if (session.IsInquiry || session.Hello is { IsInquiry: true })
@@ -94,7 +96,7 @@ public sealed partial class PeerHub
         }
     }
 
-    /// <summary>An inquiry has found somebody.</summary>
+    /// <summary>Called when a node responds to a probe.</summary>
     internal void OnFound(PeerSession session, PeerHello hello)
     {
         var refusal = HandshakeValidator.CheckProtocol(_options.HelloTo(NodeId.None), hello);
@@ -102,7 +104,7 @@ public sealed partial class PeerHub
             refusal is null ? hello : null, IsOtherProtocol: refusal is not null, refusal?.Words ?? ""));
     }
 
-    /// <summary>Both sides of a session have accepted.</summary>
+    /// <summary>Called when both sides have accepted the handshake.</summary>
     internal void OnUp(PeerSession session)
     {
         var hello = session.Hello!;
@@ -113,7 +115,7 @@ public sealed partial class PeerHub
         {
             if (!_sessions.Contains(session))
             {
-                // It ended on another thread meanwhile.
+                // Another thread has closed the session meanwhile.
                 return;
             }
 
@@ -139,7 +141,7 @@ public sealed partial class PeerHub
         _news.Tell(Sink);
     }
 
-    /// <summary>A session is over.</summary>
+    /// <summary>Called when a session has closed.</summary>
     internal void OnEnded(PeerSession session, bool wasUp, bool refused, string why)
     {
         PeerLink? link;
@@ -167,7 +169,7 @@ public sealed partial class PeerHub
 
         if (isNews)
         {
-            // That this member stops is said already.
+            // The shutdown has already been logged.
             var level = isStopping ? LogLevel.Debug : LogLevel.Warning;
             _logger.LinkDown(level, link!.Info?.Name ?? session.Hello?.Name ?? link.Id.ToString(), why);
         }
@@ -179,7 +181,7 @@ public sealed partial class PeerHub
         _news.Tell(Sink);
     }
 
-    /// <summary>A handshake was refused by us, or by the other side.</summary>
+    /// <summary>A handshake was rejected by us, or by the other side.</summary>
     internal void OnRefused(PeerSession session, HandshakeRejection refusal, bool byPeer)
     {
         Metrics.HandshakeRefused(refusal.Because);
@@ -207,7 +209,7 @@ public sealed partial class PeerHub
             case RefusedBecause.WentBack when byPeer:
                 Sink.ToldWentBack();
 
-                // The node says itself what that means, and what to do.
+                // The node loop logs this itself, with recovery instructions.
                 return;
             case RefusedBecause.WentBack:
                 EndLinks(session, "the peer has lost writes that it had acknowledged");
@@ -244,7 +246,9 @@ public sealed partial class PeerHub
         }
     }
 
-    /// <summary>A client takes this for the port where clients are served, and is told where that is.</summary>
+    /// <summary>
+    /// Called when a client sends HTTP to the peer port. It gets a response that names the client port.
+    /// </summary>
     internal void OnHttp(PeerSession session)
     {
         Metrics.GarbageReceived();
@@ -260,7 +264,7 @@ public sealed partial class PeerHub
         }
     }
 
-    /// <summary>Bytes came on a session that cannot be a frame: it ends.</summary>
+    /// <summary>Called when a session is closed because it received invalid data.</summary>
     internal void OnGarbage(PeerSession session, string what)
     {
         Metrics.GarbageReceived();
@@ -276,7 +280,7 @@ public sealed partial class PeerHub
         }
     }
 
-    // What is wrong with a member, and not with an address, is said once, on whatever connection it comes up.
+    // A problem with a member, as opposed to an address, is logged once across all connections.
     private bool IsNews(PeerSession session, PeerLink? dialed, in HandshakeRejection refusal, bool byPeer)
     {
         if (refusal.IsOfMember && byPeer)
@@ -289,7 +293,7 @@ public sealed partial class PeerHub
             : _refusals.IsNews(session.Hello!.Member, session.Hello.DirectoryId, refusal.Because);
     }
 
-    // The member itself hears of its twin, on the link that it has.
+    // Warns the connected process of this member that a duplicate is running.
     private void SayTwin(PeerSession refused)
     {
         var buffer = new PeerBuffer();
@@ -339,8 +343,8 @@ public sealed partial class PeerHub
         }
         else if (refused && !link.IsUp && link.IsLossOpen && link.Info?.PeerUrls.Contains(session.Url) is true)
         {
-            // The host answers, and the process that we talked with is gone. Told once for each lost link, and only of
-            // an address that is the member's.
+            // The host is up but the peer's process is gone. This is reported once per lost link, and only for one of
+            // the member's configured addresses.
             link.IsLossOpen = false;
             _news.AddDown(link.Id, refused: true);
         }
@@ -379,7 +383,7 @@ public sealed partial class PeerHub
         }
     }
 
-    // A peer that starts a little later is no trouble, nor one that starts anew.
+    // Logs only after a delay, because the peer may just be starting or restarting.
     private void LogUnreachable(PeerLink? link, string why)
     {
         MemberInfo? info;

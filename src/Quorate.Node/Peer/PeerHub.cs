@@ -5,12 +5,12 @@ using Quorate.Storage;
 namespace Quorate.Node;
 
 /// <summary>
-/// All talk with other members: dials each, judges who calls, keeps one link per peer to send on, and hands what
-/// comes in to the sink. Policy only: bytes are moved by the transport, so the simulator runs it whole.
+/// Handles all peer communication: it dials peers, validates handshakes, keeps one link per peer for sending, and
+/// passes incoming messages to the sink. The transport does the I/O, so the simulator can run this class unchanged.
 /// </summary>
 /// <remarks>
-/// Has no clock: <see cref="Tick"/> is its time. Driven by one thread it is deterministic. Its lock is never held
-/// while the sink or the transport is called, but for sending, which never calls back.
+/// It measures time only by <see cref="Tick"/>, and is deterministic on a single thread. It never holds its lock while
+/// calling the sink or the transport, except to send, which never calls back.
 /// </remarks>
 public sealed partial class PeerHub
 {
@@ -22,7 +22,7 @@ public sealed partial class PeerHub
     private readonly LinkNotifier _news = new();
     private readonly RejectionHistory _refusals = new();
 
-    // What this process has said to be durable, to anybody, and what it found durable when it started.
+    // The terms and indexes that this process has reported as durable to any peer, or found on disk at startup.
     private readonly Promises _own = new();
     private readonly List<PeerSession> _sessions = [];
     private readonly List<PeerSession> _ticking = [];
@@ -51,25 +51,25 @@ public sealed partial class PeerHub
         Metrics = metrics;
     }
 
-    /// <summary>What is counted.</summary>
+    /// <summary>The peer traffic metrics.</summary>
     public PeerMetrics Metrics { get; }
 
     private IPeerSink Sink => _sink ?? throw new InvariantViolationException("a hub that is linked listens");
 
-    /// <summary>Delivers what comes for a group from now on; before <see cref="Listen"/>.</summary>
+    /// <summary>Registers a group. Call it before <see cref="Listen"/>.</summary>
     /// <param name="group">The group.</param>
-    /// <param name="sink">Where it goes.</param>
-    /// <param name="durable">The group's term, and the last entry of its log, as the disk had them.</param>
+    /// <param name="sink">Receives the group's messages.</param>
+    /// <param name="durable">The group's term and last log index, as recovered from disk.</param>
     public void Open(GroupId group, IGroupSink sink, EntryId durable = default)
     {
         _groups = [.. _groups, new GroupPeers(group, sink)];
         _own.Note(new Promise(group, durable));
     }
 
-    /// <summary>How a group sends.</summary>
+    /// <summary>Creates the link through which a group sends messages.</summary>
     public GroupLink LinkOf(GroupId group) => new(this, group, _options.Self);
 
-    /// <summary>Starts to take calls, and tells what concerns the whole process.</summary>
+    /// <summary>Starts accepting connections, and reports process-wide events to the sink.</summary>
     public void Listen(IPeerSink sink)
     {
         _sink = sink;
@@ -77,8 +77,8 @@ public sealed partial class PeerHub
     }
 
     /// <summary>
-    /// A member is said to be reached at other addresses than the configuration names. If there is no link with it, it
-    /// is dialed there too from now on. Whoever answers there must prove by its handshake that it is the member.
+    /// Adds addresses to dial for a disconnected member, besides those in the configuration. The handshake still
+    /// verifies that the node at such an address is that member.
     /// </summary>
     public void Hint(NodeId member, IReadOnlyList<string> urls)
     {
@@ -92,9 +92,9 @@ public sealed partial class PeerHub
         }
     }
 
-    /// <summary>Asks who is at an address; the sink is told what was found, once.</summary>
+    /// <summary>Probes an address for the identity of its node. The sink receives the result once.</summary>
     /// <param name="url">The address.</param>
-    /// <param name="token">Names the question; not 0.</param>
+    /// <param name="token">A nonzero id for the probe.</param>
     public void Inquire(string url, ulong token)
     {
         var session = PeerSession.ForInquiry(this, _options, url, token);
@@ -121,8 +121,8 @@ public sealed partial class PeerHub
     }
 
     /// <summary>
-    /// Whether the line to this peer is long: a round trip takes longer than a disk of its own would, as between data
-    /// centers. A line that is not measured counts as long: that costs work, and no time.
+    /// Whether a round trip to this peer takes longer than a local disk write would, as between data centers. An
+    /// unmeasured peer counts as far, which costs extra work but no latency.
     /// </summary>
     public bool IsFar(NodeId peer)
     {
@@ -175,8 +175,8 @@ public sealed partial class PeerHub
     }
 
     /// <summary>
-    /// The feature level that this peer knows, by what it says on links that are up; 0 without one. After a restart of
-    /// the peer the link to its old process may still seem to be up beside the new one, so the lowest level counts.
+    /// The feature level that a peer supports; 0 if it is not connected. After the peer restarts, the link to its old
+    /// process may still appear to be up, so the lowest level of all its links is used.
     /// </summary>
     public uint FeatureLevelOf(NodeId peer)
     {
@@ -195,7 +195,7 @@ public sealed partial class PeerHub
         }
     }
 
-    /// <summary>One tick: dials who is due, ends what is silent, keeps alive what is quiet.</summary>
+    /// <summary>Advances time by one tick: redials peers, closes timed-out links and sends keep-alives.</summary>
     public void Tick()
     {
         long untold;
@@ -225,7 +225,7 @@ public sealed partial class PeerHub
         }
     }
 
-    /// <summary>Closes every connection, dials no more and takes no more calls.</summary>
+    /// <summary>Closes every connection, and stops dialing and accepting.</summary>
     public void Close()
     {
         PeerSession[] sessions;
@@ -241,7 +241,7 @@ public sealed partial class PeerHub
         }
     }
 
-    // When too many connections are in their handshake, the oldest one goes: stalled ones cannot keep a member out.
+    // If too many handshakes are pending, the oldest is evicted, so that stalled connections cannot lock a member out.
     private PeerSession? Accept(IPeerConnection connection)
     {
         var session = PeerSession.ForAccepted(this, _options, connection);
@@ -267,9 +267,7 @@ public sealed partial class PeerHub
         return session;
     }
 
-    /// <summary>
-    /// Ends every link, so that the peers read in the next handshake what this node has become.
-    /// </summary>
+    /// <summary>Closes every link, so that peers learn this node's new state from the next handshake.</summary>
     internal void MeetAgain()
     {
         PeerSession[] sessions;
@@ -284,7 +282,7 @@ public sealed partial class PeerHub
         }
     }
 
-    // A member that was removed keeps its links until its leader has told it, or had time enough.
+    // A removed member keeps its links long enough to learn of its removal from the leader.
     private void EndFarewells()
     {
         foreach (var link in Volatile.Read(ref _links))
@@ -305,7 +303,7 @@ public sealed partial class PeerHub
         }
     }
 
-    // Again and again, until the configuration has the move: frames are lost, and links come up later.
+    // Repeated until the configuration has the new address, because frames can be lost and links can come up later.
     private void SendAddressHints()
     {
         (PeerSession Session, AddressHint AddressHint)[] due;
@@ -363,7 +361,7 @@ public sealed partial class PeerHub
         }
     }
 
-    /// <summary>Takes what a group says of its members.</summary>
+    /// <summary>Updates a group's member lists.</summary>
     internal void Follow(GroupId group, Action<GroupPeers> change)
     {
         lock (_gate)
@@ -374,7 +372,7 @@ public sealed partial class PeerHub
         }
     }
 
-    /// <summary>A group has ticked. The links have one time, that of the group that was opened first.</summary>
+    /// <summary>Handles a group's tick. Only the first registered group drives the links' time.</summary>
     internal void TickWith(GroupId group)
     {
         if (_groups[0].Group == group)
@@ -383,7 +381,7 @@ public sealed partial class PeerHub
         }
     }
 
-    /// <summary>A message is about to leave. What it says to be durable is kept first.</summary>
+    /// <summary>Records the term and index that a message reports as durable. Call it before sending.</summary>
     internal void Promise(GroupId group, Message message)
     {
         if (Promises.Of(message) is { } durable)
@@ -403,7 +401,7 @@ public sealed partial class PeerHub
         return output;
     }
 
-    /// <summary>Sends what was gathered, in one send per peer, in the order of member ids.</summary>
+    /// <summary>Sends the buffered messages, with one write per peer, in member id order.</summary>
     internal void Flush()
     {
         foreach (var link in Volatile.Read(ref _links))
@@ -412,7 +410,7 @@ public sealed partial class PeerHub
         }
     }
 
-    // A member is dialed while any group names it, and counts as removed when one has removed it and none names it.
+    // A member is dialed while any group lists it. It counts as removed if a group has removed it and none lists it.
     private void FollowGroups()
     {
         foreach (var link in _links)

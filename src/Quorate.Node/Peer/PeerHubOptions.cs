@@ -4,43 +4,43 @@ using Quorate.Raft;
 
 namespace Quorate.Node;
 
-/// <summary>Who this member is to its peers, and the bounds of talking to them. Times are ticks.</summary>
+/// <summary>This member's identity for handshakes, and the limits and timeouts (in ticks) of peer links.</summary>
 public sealed class PeerHubOptions
 {
     /// <summary>This member.</summary>
     public required NodeId Self { get; init; }
 
-    /// <summary>Its name.</summary>
+    /// <summary>This member's name.</summary>
     public required string Name { get; init; }
 
-    /// <summary>Its cluster.</summary>
+    /// <summary>This member's cluster id.</summary>
     public required UInt128 ClusterId { get; init; }
 
-    /// <summary>Its data directory.</summary>
+    /// <summary>This member's directory id.</summary>
     public required UInt128 DirectoryId { get; init; }
 
-    /// <summary>Drawn at the start of this process; 0 to say none.</summary>
+    /// <summary>A random number chosen at startup; 0 for none.</summary>
     public ulong BootNonce { get; init; }
 
-    /// <summary>Where it says that it is reached.</summary>
+    /// <summary>The URLs at which peers reach this member.</summary>
     public IReadOnlyList<string> AdvertisedPeerUrls { get; init; } = [];
 
-    /// <summary>Where its clients are served, for those who take the Raft listener for that.</summary>
+    /// <summary>This member's client URLs, for clients that connect to the peer port by mistake.</summary>
     public IReadOnlyList<string> AdvertisedClientUrls { get; init; } = [];
 
-    /// <summary>What is sent to whoever speaks HTTP to the Raft listener; empty: it is closed without a word.</summary>
+    /// <summary>The response to an HTTP request on the peer port. If empty, the connection is just closed.</summary>
     public ReadOnlyMemory<byte> AnswerToHttp { get; init; }
 
     /// <summary>
-    /// Where members may be reached, by their names, beside the addresses that the configuration names. Only an aid to
-    /// find them: whoever answers there must prove by its handshake that it is the member.
+    /// Addresses to try for members, by name, besides those in the configuration. They are only hints: the handshake
+    /// still verifies the member's identity.
     /// </summary>
     public IReadOnlyList<StartMember> SaidAddresses { get; init; } = [];
 
-    /// <summary>The directory id that is durably noted for a member id, or null. Called from any thread.</summary>
+    /// <summary>The directory id that is persisted for a member id, or null. Called from any thread.</summary>
     public Func<NodeId, UInt128?> KnownDirectory { get; init; } = static _ => null;
 
-    /// <summary>What this node is to a cluster now. Called from any thread.</summary>
+    /// <summary>Returns this node's current membership state. Called from any thread.</summary>
     public Func<NodeState> State { get; init; } = static () => NodeState.Member;
 
     /// <summary>Lowest protocol version spoken.</summary>
@@ -52,46 +52,52 @@ public sealed class PeerHubOptions
     /// <summary>The highest feature level that this build knows.</summary>
     public uint FeatureLevel { get; init; } = FeatureLevels.Latest;
 
-    /// <summary>The feature level in force here. Called from any thread.</summary>
+    /// <summary>Returns the cluster's feature level, as applied on this member. Called from any thread.</summary>
     public Func<uint> LevelInForce { get; init; } = static () => 1;
 
-    /// <summary>The longest round trip worth waiting for, so that more is sent together. Default 0.5 ms.</summary>
+    /// <summary>
+    /// The longest round trip that is worth waiting for in order to send larger batches. Default 0.5 ms.
+    /// </summary>
     public TimeSpan NearLine { get; init; } = TimeSpan.FromMicroseconds(500);
 
-    /// <summary>Told to peers, so that different timing is noticed. Default 100 ms.</summary>
+    /// <summary>Sent in the handshake to detect mismatched settings. Default 100 ms.</summary>
     public TimeSpan HeartbeatInterval { get; init; } = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>Told to peers. Default 1000 ms.</summary>
+    /// <summary>Sent in the handshake to detect mismatched settings. Default 1000 ms.</summary>
     public TimeSpan ElectionTimeout { get; init; } = TimeSpan.FromMilliseconds(1000);
 
     /// <summary>Longest pause between two dials; they start at one tick and double, with jitter. Default 100.</summary>
     public int RedialTicksMax { get; init; } = 100;
 
-    /// <summary>A peer that was away for so long is logged as such: before, it may be starting. Default 1000.</summary>
+    /// <summary>
+    /// How long a peer may be unreachable before that is logged, since it may be starting. Default 1000.
+    /// </summary>
     public int PatienceTicks { get; init; } = 1000;
 
-    /// <summary>A connection not through its handshake by then is closed, dialing included. Default 300.</summary>
+    /// <summary>The timeout for connecting and completing the handshake. Default 300.</summary>
     public int HandshakeTicksMax { get; init; } = 300;
 
-    /// <summary>A link on which nothing was sent for so long carries a keep-alive. Default 50.</summary>
+    /// <summary>A keep-alive is sent after this long without other outgoing data. Default 50.</summary>
     public int KeepAliveTicks { get; init; } = 50;
 
-    /// <summary>A link on which nothing came for so long is closed. Default 200.</summary>
+    /// <summary>A link is closed after this long without incoming data. Default 200.</summary>
     public int SilenceTicksMax { get; init; } = 200;
 
-    /// <summary>A link with a member that was removed is closed after so long. Default 1000.</summary>
+    /// <summary>How long the link to a removed member stays open. Default 1000.</summary>
     public int FarewellTicks { get; init; } = 1000;
 
-    /// <summary>Bytes that one turn may gather for one peer; more are dropped. Default 16 MiB.</summary>
+    /// <summary>The maximum bytes buffered per peer in one turn. Further frames are dropped. Default 16 MiB.</summary>
     public int TurnBytesMax { get; init; } = 16 * 1024 * 1024;
 
-    /// <summary>Peers known at a time, strangers of the same cluster included. Default 64.</summary>
+    /// <summary>
+    /// The maximum number of peers, including cluster members that are not in our configuration. Default 64.
+    /// </summary>
     public int PeersMax { get; init; } = 64;
 
-    /// <summary>Accepted connections in their handshake; one more closes the oldest. Default 64.</summary>
+    /// <summary>The maximum number of pending incoming handshakes. One more evicts the oldest. Default 64.</summary>
     public int StrangersMax { get; init; } = 64;
 
-    /// <summary>Lists every setting that cannot be; empty when all are good.</summary>
+    /// <summary>Returns an error message for each invalid setting.</summary>
     public IReadOnlyList<string> Validate()
     {
         var faults = new List<string>();
@@ -133,7 +139,7 @@ public sealed class PeerHubOptions
     internal Func<IReadOnlyList<MemberInfo>> Members { get; init; } = static () => [];
 
     /// <summary>
-    /// A link that is quiet for so long is as good as closed when another process of the same member comes.
+    /// If another process of the same member connects, a link that has been silent this long is considered dead.
     /// </summary>
     internal int SuccessionTicks => KeepAliveTicks * 3 / 2;
 

@@ -2,10 +2,10 @@ using Quorate.Raft;
 
 namespace Quorate.Node;
 
-/// <summary>What the hub knows of one peer. Guarded by the hub's lock, but for <see cref="Output"/>.</summary>
+/// <summary>The hub's state for one peer. Guarded by the hub's lock, except for <see cref="Output"/>.</summary>
 /// <remarks>
-/// A pair of members has up to two connections, one dialed by each. Both are read; we send on one, the first that came
-/// up, until it ends: so frames keep their order on it and die with it.
+/// Two members have up to two connections, one dialed by each. Both are read, but we send only on the first that came
+/// up, until it closes. So frames stay in order, and unsent ones are dropped with their connection.
 /// </remarks>
 internal sealed class PeerLink(NodeId id, PeerOutput output, RedialTimer redial, DialFailures trouble)
 {
@@ -18,7 +18,7 @@ internal sealed class PeerLink(NodeId id, PeerOutput output, RedialTimer redial,
     private PeerSession? _current;
     private ulong _metProcess;
 
-    // A second process that says it is this member, and when it was first heard of.
+    // A second process that claims to be this peer, and the tick at which it first connected.
     private (ulong BootNonce, long Tick) _second;
 
     public NodeId Id { get; } = id;
@@ -27,7 +27,7 @@ internal sealed class PeerLink(NodeId id, PeerOutput output, RedialTimer redial,
 
     public RedialTimer Redial { get; } = redial;
 
-    /// <summary>Its entry in the list of those to dial; null when it is not in our list.</summary>
+    /// <summary>The peer's entry in the configuration; null if it has none.</summary>
     public MemberInfo? Info { get; set; }
 
     /// <summary>The connection that we dialed or are dialing.</summary>
@@ -36,22 +36,22 @@ internal sealed class PeerLink(NodeId id, PeerOutput output, RedialTimer redial,
     /// <summary>The newest connection that it made to us.</summary>
     public PeerSession? Accepted { get; private set; }
 
-    /// <summary>The data directory that it showed when it was first met.</summary>
+    /// <summary>The directory id that the peer presented on first contact.</summary>
     public UInt128? MetDirectory { get; private set; }
 
-    /// <summary>What it has said to be durable, as far as this process heard it.</summary>
+    /// <summary>The terms and indexes that the peer has reported to this process as durable.</summary>
     public Promises Promises { get; } = new();
 
-    /// <summary>What is wrong with dialing it.</summary>
+    /// <summary>Tracks which dial failures have been logged.</summary>
     public DialFailures Trouble { get; } = trouble;
 
-    /// <summary>What came of the last dial that brought no link; null while the first one lasts.</summary>
+    /// <summary>The result of the last failed dial; null if none has failed yet.</summary>
     public PeerAway? FailedDial { get; set; }
 
-    /// <summary>Why it is dialed in vain; null while there is a link, or nothing is known.</summary>
+    /// <summary>Why dialing fails; null if the link is up or the reason is unknown.</summary>
     public PeerAway? Away => Info is null || IsUp ? null : FailedDial;
 
-    /// <summary>Where it says that it is, if that is not where the configuration has it.</summary>
+    /// <summary>The peer's advertised URLs, if they differ from those in the configuration.</summary>
     public AddressHint? AddressHint =>
         Info is { } info && _current?.Hello is { } hello && !hello.PeerUrls.All(info.PeerUrls.Contains)
             ? new AddressHint(Id, hello.PeerUrls)
@@ -59,7 +59,7 @@ internal sealed class PeerLink(NodeId id, PeerOutput output, RedialTimer redial,
 
     public bool TimingWasCompared { get; set; }
 
-    /// <summary>Whether a frame that it did not take is the first of its sort.</summary>
+    /// <summary>Returns true the first time that the peer rejects a frame of this kind or group.</summary>
     public bool IsNewRefusal(in FrameRefusal refusal)
     {
         var isNews = _refusedFrames.Count < RefusedFramesMax && !_refusedFrames.Contains(refusal);
@@ -71,13 +71,15 @@ internal sealed class PeerLink(NodeId id, PeerOutput output, RedialTimer redial,
         return isNews;
     }
 
-    /// <summary>A committed configuration names it: it may be told to join.</summary>
+    /// <summary>Whether the peer is in a committed configuration, and so may be invited to join.</summary>
     public bool IsInvited { get; set; }
 
     /// <summary>Ticks since it was removed; its links stay up for a while, so that it learns of it.</summary>
     public int RemovedTicks { get; set; }
 
-    /// <summary>It was up, and the sink was not told since that its process is gone.</summary>
+    /// <summary>
+    /// Whether the link has been up since the sink was last notified that the peer's process is gone.
+    /// </summary>
     public bool IsLossOpen { get; set; }
 
     public bool IsUp => _current is not null;
@@ -85,7 +87,7 @@ internal sealed class PeerLink(NodeId id, PeerOutput output, RedialTimer redial,
     /// <summary>The connection that we send on; null without a link.</summary>
     public PeerSession? Current => _current;
 
-    /// <summary>The lowest feature level that it shows on a link that is up; 0 without one.</summary>
+    /// <summary>The lowest feature level that the peer reports on its open connections; 0 if it has none.</summary>
     public uint FeatureLevel => (LevelOf(Dialed), LevelOf(Accepted)) switch
     {
         ({ } one, { } two) => Math.Min(one, two),
@@ -95,14 +97,14 @@ internal sealed class PeerLink(NodeId id, PeerOutput output, RedialTimer redial,
     /// <summary>Whether it ran a release that cannot receive large frames when it was last connected.</summary>
     public bool NeedsSmallFrames { get; private set; }
 
-    /// <summary>Nothing holds it: not in our list, and not connected.</summary>
+    /// <summary>Whether this record can be dropped: the peer is neither configured nor connected.</summary>
     public bool IsForgettable => Info is null && Dialed is null && Accepted is null;
 
     /// <summary>
-    /// Where to dial it: first at the addresses that the configuration names, then where it is said to be besides.
-    /// A hint or an outdated bootstrap list never leads to a plaintext connection with a member that has a TLS URL.
+    /// The addresses to dial: first those in the configuration, then hints and the initial member list. A hint or an
+    /// outdated bootstrap list never leads to a plaintext connection with a member that has a TLS URL.
     /// </summary>
-    /// <param name="start">What the start of this process says about members, by their names.</param>
+    /// <param name="start">The initial member list from this process's settings.</param>
     public IReadOnlyList<string> AddressesToTry(IReadOnlyList<StartMember> start)
     {
         var said = start.Where(member => member.Name == Info!.Name).SelectMany(static member => member.PeerUrls);
@@ -110,7 +112,7 @@ internal sealed class PeerLink(NodeId id, PeerOutput output, RedialTimer redial,
         return [.. Info!.PeerUrls.Concat(others).Distinct(StringComparer.Ordinal)];
     }
 
-    /// <summary>It is said to be reached at these addresses; the newest word is tried first.</summary>
+    /// <summary>Adds address hints. The newest are tried first.</summary>
     public void AddHints(IReadOnlyList<string> urls)
     {
         if (!urls.All(_hints.Contains))
@@ -121,19 +123,19 @@ internal sealed class PeerLink(NodeId id, PeerOutput output, RedialTimer redial,
 
     public void Dial(PeerSession session) => Dialed = session;
 
-    /// <summary>Its links that are up with another process than the one that says hello.</summary>
+    /// <summary>The peer's open sessions that belong to a different process than the sender of this Hello.</summary>
     public IEnumerable<PeerSession> WithOtherProcess(PeerHello hello) =>
         new[] { Dialed, Accepted }.OfType<PeerSession>().Where(session =>
             session is { IsUp: true, Hello.BootNonce: not 0 } && hello.BootNonce != 0
             && session.Hello.BootNonce != hello.BootNonce);
 
     /// <summary>
-    /// Judges a process that says it is this member while a link with another one seems to be up. Usually that one has
-    /// ended, and its connection does not know it yet. If it is heard again, both are running.
+    /// Checks a process that claims to be this peer while a link to another process appears to be up. Usually the old
+    /// process has exited and its connection has not timed out yet. If it sends more data, both are running.
     /// </summary>
-    /// <param name="hello">The newcomer.</param>
-    /// <param name="now">Now, in ticks.</param>
-    /// <param name="successionTicks">A process that was silent for so long is gone.</param>
+    /// <param name="hello">The new process's Hello.</param>
+    /// <param name="now">The current tick.</param>
+    /// <param name="successionTicks">How long a process must be silent to be considered gone.</param>
     public Succession CheckSuccession(PeerHello hello, long now, int successionTicks)
     {
         var others = WithOtherProcess(hello).ToArray();
@@ -153,7 +155,7 @@ internal sealed class PeerLink(NodeId id, PeerOutput output, RedialTimer redial,
             _second = (hello.BootNonce, now);
         }
 
-        // What was on its way when the newcomer said hello proves nothing.
+        // Data that was already in flight when the new process connected proves nothing.
         var isHeardSince = now - silentTicks > _second.Tick + (successionTicks / 4);
         return !isHeardSince ? Succession.Open
             : hello.TicksRun > others.Max(static session => session.Hello!.TicksRun + (ulong)session.UpTicks)
@@ -161,7 +163,9 @@ internal sealed class PeerLink(NodeId id, PeerOutput output, RedialTimer redial,
                 : Succession.IsYounger;
     }
 
-    /// <summary>A session of ours came up. Returns the older one of the same side that it takes the place of.</summary>
+    /// <summary>
+    /// Registers an established session. Returns the older session in the same direction that it replaces.
+    /// </summary>
     public PeerSession? Enter(PeerSession session, PeerHello hello)
     {
         NeedsSmallFrames = !hello.AcceptsLargeFrames;
@@ -192,7 +196,7 @@ internal sealed class PeerLink(NodeId id, PeerOutput output, RedialTimer redial,
         return older == session ? null : older;
     }
 
-    /// <summary>A session is over: the other one, if it is up, carries on.</summary>
+    /// <summary>Removes a closed session. If the other session is up, sending switches to it.</summary>
     public void Leave(PeerSession session)
     {
         Dialed = Dialed == session ? null : Dialed;
@@ -203,19 +207,19 @@ internal sealed class PeerLink(NodeId id, PeerOutput output, RedialTimer redial,
         }
     }
 
-    /// <summary>What becomes of a process that says it is this member.</summary>
+    /// <summary>The result of checking a connecting process for duplicates.</summary>
     internal enum Succession
     {
-        /// <summary>No other runs. Links that seem to be up with another one are dead.</summary>
+        /// <summary>No other process is running. Any links to another one are dead.</summary>
         Clear,
 
-        /// <summary>It is not known yet whether another one still runs.</summary>
+        /// <summary>It is not yet known whether another process is running.</summary>
         Open,
 
-        /// <summary>Another one runs, and this one has run longer: it stays.</summary>
+        /// <summary>Another process is running, but the connecting one is older and is accepted.</summary>
         IsOlder,
 
-        /// <summary>Another one runs, and has run longer.</summary>
+        /// <summary>An older process is running, so the connecting one is rejected.</summary>
         IsYounger,
     }
 

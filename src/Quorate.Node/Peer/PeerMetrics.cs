@@ -2,7 +2,7 @@ using System.Diagnostics.Metrics;
 
 namespace Quorate.Node;
 
-/// <summary>What is counted of the talk with peers. Any thread may call.</summary>
+/// <summary>Traffic metrics for all peers. Thread-safe.</summary>
 public sealed class PeerMetrics
 {
     private const string MeterName = "Quorate.Node";
@@ -19,7 +19,7 @@ public sealed class PeerMetrics
     private long _dropsOut;
     private long _garbage;
 
-    /// <summary>Counters that are shown by a meter of the factory, or by none when there is no factory.</summary>
+    /// <summary>Creates the counters, and publishes them through a meter if a factory is given.</summary>
     public PeerMetrics(IMeterFactory? meterFactory)
     {
         if (meterFactory is null)
@@ -59,22 +59,22 @@ public sealed class PeerMetrics
     /// <summary>Bytes handed to the transport.</summary>
     public long BytesOut => Interlocked.Read(ref _bytesOut);
 
-    /// <summary>Frames read and not taken by the inbox.</summary>
+    /// <summary>Incoming frames dropped because the inbox was full.</summary>
     public long DropsIn => Interlocked.Read(ref _dropsIn);
 
-    /// <summary>Frames not handed to the transport: no link, or its bound is reached.</summary>
+    /// <summary>Outgoing frames dropped because the link was down or full.</summary>
     public long DropsOut => Interlocked.Read(ref _dropsOut);
 
-    /// <summary>Connections closed because of what came on them.</summary>
+    /// <summary>Connections closed because they sent invalid data.</summary>
     public long Garbage => Interlocked.Read(ref _garbage);
 
-    /// <summary>Frames that are not known here, for this reason.</summary>
+    /// <summary>The number of frames that this member rejected for a reason.</summary>
     public long FramesRefused(FrameRefused why) => Interlocked.Read(ref _framesRefused[Slot(why)]);
 
-    /// <summary>Frames of ours that a peer did not know, for this reason.</summary>
+    /// <summary>The number of this member's frames that peers rejected for a reason.</summary>
     public long FramesRefusedByPeers(FrameRefused why) => Interlocked.Read(ref _framesRefusedByPeers[Slot(why)]);
 
-    /// <summary>Handshakes refused for this reason, by us or by the other side.</summary>
+    /// <summary>Handshakes rejected for this reason, by us or by the other side.</summary>
     public long Refusals(RefusedBecause because) => Interlocked.Read(ref _refusals[Slot(because)]);
 
     internal void FrameReceived(int bytes)

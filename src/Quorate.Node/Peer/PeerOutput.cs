@@ -4,9 +4,8 @@ using Quorate.Storage;
 namespace Quorate.Node;
 
 /// <summary>
-/// What goes to one peer: the frames gathered in a turn leave in one send; those that do not belong to a turn leave at
-/// once. Thread-safe and bounded: a frame without a link or without room is dropped and counted, and Raft sends it
-/// again.
+/// The output to one peer. A turn's frames are buffered and sent in one write; other frames are sent immediately.
+/// Thread-safe and bounded: if the link is down or full, a frame is dropped and counted, and Raft resends it.
 /// </summary>
 internal sealed class PeerOutput(int turnBytesMax, PeerFigures metrics)
 {
@@ -16,10 +15,11 @@ internal sealed class PeerOutput(int turnBytesMax, PeerFigures metrics)
     private PeerSession? _session;
     private int _turnFrames;
 
-    /// <summary>What is counted of this peer.</summary>
     public PeerFigures Figures => metrics;
 
-    /// <summary>Sends on this session from now on, or nowhere. What was gathered for another dies with it.</summary>
+    /// <summary>
+    /// Switches to another session, or to none. Frames buffered for the previous session are dropped.
+    /// </summary>
     public void Attach(PeerSession? session)
     {
         lock (_gate)
@@ -47,8 +47,8 @@ internal sealed class PeerOutput(int turnBytesMax, PeerFigures metrics)
     }
 
     /// <summary>
-    /// Sends what was gathered, and behind it a forward, at once: false means that no byte of the forward was given to
-    /// a socket, so that its proposals are certainly not done.
+    /// Flushes the buffer, then sends forwarded proposals. False means that none of their bytes reached the socket, so
+    /// they are certainly not done.
     /// </summary>
     public bool SendForward(
         GroupId group, Message.ForwardedProposals forward, IReadOnlyList<ReadOnlyMemory<byte>> payloads)
@@ -60,7 +60,9 @@ internal sealed class PeerOutput(int turnBytesMax, PeerFigures metrics)
         }
     }
 
-    /// <summary>Sends a change, and what was gathered before it, at once: false means that it was never sent.</summary>
+    /// <summary>
+    /// Sends the buffered frames and a membership change immediately. False means that it was never sent.
+    /// </summary>
     public bool SendChange(GroupId group, NodeId from, NodeId to, ChangeRequest request)
     {
         lock (_gate)

@@ -6,8 +6,8 @@ using Quorate.Raft;
 namespace Quorate.Node;
 
 /// <summary>
-/// Reads what a peer wrote. Total: whatever is wrong is remembered in <see cref="Failed"/>, from then on every value
-/// is zero, and nothing throws. A caller looks once, at the end.
+/// Reads the fields of a peer message without throwing. An error sets <see cref="Failed"/> and makes all further reads
+/// return zero, so the caller checks only once, at the end.
 /// </summary>
 internal ref struct PeerReader(ReadOnlySpan<byte> source)
 {
@@ -20,7 +20,7 @@ internal ref struct PeerReader(ReadOnlySpan<byte> source)
 
     public readonly int Left => _source.Length - Position;
 
-    /// <summary>Everything was good, and nothing stands behind it.</summary>
+    /// <summary>Whether all reads succeeded and no bytes remain.</summary>
     public readonly bool IsWhole => !Failed && Left == 0;
 
     public void Fail()
@@ -42,7 +42,7 @@ internal ref struct PeerReader(ReadOnlySpan<byte> source)
         return span;
     }
 
-    /// <summary>All that is left.</summary>
+    /// <summary>Reads the remaining bytes.</summary>
     public ReadOnlySpan<byte> Rest() => Bytes(Left);
 
     public byte U8() => Bytes(1) is [var value] ? value : (byte)0;
@@ -66,7 +66,7 @@ internal ref struct PeerReader(ReadOnlySpan<byte> source)
         return value == 1;
     }
 
-    /// <summary>A length that bytes must follow, at most <paramref name="max"/>.</summary>
+    /// <summary>Reads a length prefix of at most <paramref name="max"/>.</summary>
     public int Length(int max)
     {
         var value = U32();
@@ -79,7 +79,9 @@ internal ref struct PeerReader(ReadOnlySpan<byte> source)
         return (int)value;
     }
 
-    /// <summary>A count of things of at least so many bytes: never more than the bytes left can hold.</summary>
+    /// <summary>
+    /// Reads an item count. Fails if that many items of the given minimum size exceed the remaining bytes.
+    /// </summary>
     public int Count(int bytesEach)
     {
         var value = U32();

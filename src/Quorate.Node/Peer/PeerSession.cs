@@ -3,12 +3,12 @@ using Quorate.Raft;
 namespace Quorate.Node;
 
 /// <summary>
-/// One connection with some peer: bytes in, handshake, frames out to the hub. It is up when both sides have accepted;
-/// see docs/format/peer.md. It holds no bytes of its own, so its memory is bounded by the transport's.
+/// One connection to a peer: it performs the handshake, parses frames and passes them to the hub. It is up once both
+/// sides have accepted; see docs/format/peer.md. It buffers nothing, so the transport bounds its memory.
 /// </summary>
 /// <remarks>
-/// Its handler calls never overlap; Tick and TrySend come from other threads. It ends once: by the transport, by
-/// what came on it, or by the hub; whoever is first says why.
+/// Handler calls never overlap, but <c>Tick</c> and <c>TrySend</c> are called from other threads. The transport, the
+/// received data or the hub may close the session; the first to do so determines the reason.
 /// </remarks>
 internal sealed class PeerSession : IPeerConnectionHandler
 {
@@ -23,7 +23,8 @@ internal sealed class PeerSession : IPeerConnectionHandler
     private int _silentTicks;
     private int _quietTicks;
 
-    // What the other side had said to be durable before our hello left. Its accept answers that, so it is newer.
+    // What the peer had reported as durable before our Hello was sent. Its Accept responds to that Hello, so it must
+    // not report less.
     private Promise[] _known = [];
 
     private PeerSession(PeerHub hub, PeerHubOptions options, NodeId dialed, string url)
@@ -41,29 +42,29 @@ internal sealed class PeerSession : IPeerConnectionHandler
         AwaitingVerdict,
         Up,
 
-        // It speaks HTTP and was told where it belongs: it is to read that and close.
+        // An HTTP client has been pointed to the client port, and is expected to read that and disconnect.
         Redirected,
         Ended,
     }
 
-    /// <summary>Whom we dialed; None when we were dialed.</summary>
+    /// <summary>The member that we dialed; <c>None</c> for an incoming connection.</summary>
     public NodeId Dialed { get; }
 
-    /// <summary>What we dialed; empty when we were dialed.</summary>
+    /// <summary>The URL that we dialed; empty for an incoming connection.</summary>
     public string Url { get; }
 
-    /// <summary>The inquiry that dialed; 0 for none.</summary>
+    /// <summary>The id of the probe that opened this session; 0 for none.</summary>
     public ulong Inquiry { get; private init; }
 
     public bool IsDialed => Dialed != NodeId.None || IsInquiry;
 
-    /// <summary>It only asks who is there.</summary>
+    /// <summary>Whether this session only probes the identity of a node.</summary>
     public bool IsInquiry => Inquiry != 0;
 
-    /// <summary>Who the other side says it is, once it said so.</summary>
+    /// <summary>The peer's Hello, once it is received.</summary>
     public PeerHello? Hello { get; private set; }
 
-    /// <summary>The handshake was refused, by us or by the other side, and not just for a moment.</summary>
+    /// <summary>Whether either side rejected the handshake for a reason that is not temporary.</summary>
     public bool WasRefused { get; private set; }
 
     /// <summary>Why the dial failed in TLS; null if it did not.</summary>
@@ -74,13 +75,13 @@ internal sealed class PeerSession : IPeerConnectionHandler
 
     public bool IsUp => _phase == Phase.Up;
 
-    /// <summary>Ticks since anything was heard.</summary>
+    /// <summary>Ticks since data was last received.</summary>
     public int SilentTicks => _heard ? 0 : _silentTicks;
 
-    /// <summary>Where what the peer says to be durable is kept, once the link is up.</summary>
+    /// <summary>Records what the peer reports as durable. Set once the link is up.</summary>
     public Promises? Heard { get; set; }
 
-    /// <summary>Where what the peer sends is counted, once the link is up.</summary>
+    /// <summary>The peer's traffic statistics. Set once the link is up.</summary>
     public PeerFigures? Figures { get; set; }
 
     public string Remote => _connection?.Remote ?? Url;
@@ -92,11 +93,11 @@ internal sealed class PeerSession : IPeerConnectionHandler
     public static PeerSession ForDial(PeerHub hub, PeerHubOptions options, NodeId peer, string url) =>
         new(hub, options, peer, url);
 
-    /// <summary>A connection that we are about to dial to ask who is there.</summary>
+    /// <summary>Creates a session that probes an address.</summary>
     public static PeerSession ForInquiry(PeerHub hub, PeerHubOptions options, string url, ulong token) =>
         new(hub, options, NodeId.None, url) { Inquiry = token };
 
-    /// <summary>A connection that somebody made to us: nothing is said before it says hello.</summary>
+    /// <summary>Creates a session for an incoming connection. It sends nothing until it receives a Hello.</summary>
     public static PeerSession ForAccepted(PeerHub hub, PeerHubOptions options, IPeerConnection connection) =>
         new(hub, options, NodeId.None, "") { _connection = connection, _phase = Phase.AwaitingHello };
 
@@ -165,14 +166,14 @@ internal sealed class PeerSession : IPeerConnectionHandler
         return _connection is { } connection && connection.TrySend(frames);
     }
 
-    /// <summary>The same for what may wait; see <see cref="IPeerConnection.TrySendRequest"/>.</summary>
+    /// <summary>Sends low-priority frames; see <see cref="IPeerConnection.TrySendRequest"/>.</summary>
     public bool TrySendRequest(ReadOnlySpan<byte> frames)
     {
         _spoke = true;
         return _connection is { } connection && connection.TrySendRequest(frames);
     }
 
-    /// <summary>One tick: the other side's silence ends the session, our own is broken by a keep-alive.</summary>
+    /// <summary>Closes the session if the peer has timed out, and sends a keep-alive if one is due.</summary>
     public void Tick()
     {
         if (IsUp)
@@ -185,7 +186,7 @@ internal sealed class PeerSession : IPeerConnectionHandler
         }
     }
 
-    /// <summary>Ends the session for a reason of the hub's.</summary>
+    /// <summary>Closes the session at the hub's request.</summary>
     public void End(string why) => End(refused: false, why);
 
     private void TickUp()
@@ -202,7 +203,7 @@ internal sealed class PeerSession : IPeerConnectionHandler
         }
         else if (Hello!.FeatureLevel < _options.LevelInForce())
         {
-            // It learns the reason from the refusal of its next handshake.
+            // The peer learns the reason when its next handshake is rejected.
             End(
                 refused: false,
                 $"the peer supports feature level {Hello.FeatureLevel}, but the cluster uses a higher one");
@@ -229,7 +230,7 @@ internal sealed class PeerSession : IPeerConnectionHandler
                 OnAccept(body);
                 break;
 
-            // Also when the link is up here: the other side judges our accept after we have judged its own.
+            // A rejection can arrive when the link is already up here, because the peer may check our Accept last.
             case Phase.AwaitingHello when kind == PeerFrameKind.Refuse && IsDialed:
             case Phase.AwaitingVerdict or Phase.Up when kind == PeerFrameKind.Refuse:
                 OnRefuse(body);
@@ -358,7 +359,7 @@ internal sealed class PeerSession : IPeerConnectionHandler
 
     private void OnFrameOfGroup(PeerFrameKind kind, ReadOnlySpan<byte> body)
     {
-        // Looked up first: of an unknown frame only the head can be read.
+        // Check this first, because only the header of an unknown frame can be parsed.
         if (_hub.FindTaker(this, kind, body) is not { } group)
         {
             return;
@@ -443,7 +444,7 @@ internal sealed class PeerSession : IPeerConnectionHandler
         TrySend(buffer.Written);
     }
 
-    // Closed at once, the answer might be lost with what the caller still sends.
+    // An HTTP client is not disconnected immediately: closing while it is still sending could discard the response.
     private void EndUnlessRedirected(ReadOnlySpan<byte> bytes, string fault)
     {
         if (_phase == Phase.AwaitingHello && !IsDialed && !_options.AnswerToHttp.IsEmpty

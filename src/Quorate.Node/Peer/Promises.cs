@@ -3,21 +3,24 @@ using Quorate.Storage;
 
 namespace Quorate.Node;
 
-/// <summary>What a member has said to be durable in one group; see <see cref="Promises"/>.</summary>
+/// <summary>
+/// The term and index that a member has reported as durable in one group; see <see cref="Promises"/>.
+/// </summary>
 /// <param name="Group">The group.</param>
 /// <param name="Durable">Its term, and the last entry that it acknowledged in that term.</param>
 internal readonly record struct Promise(GroupId Group, EntryId Durable);
 
 /// <summary>
-/// What a member has said to be durable, in each group. No later state of its disk is below that: its term never falls,
-/// and within a term no acknowledged entry leaves a log. So a member that tells less has lost some of it. Any thread.
+/// The highest term and index that a member has reported as durable, per group. Its disk never falls below them: terms
+/// never decrease, and acknowledged entries are not removed within a term. So a member that later reports less has lost
+/// data. Thread-safe.
 /// </summary>
 internal sealed class Promises
 {
     private readonly Lock _gate = new();
     private Promise[] _promises = [];
 
-    /// <summary>Something was said; what is below an earlier word changes nothing.</summary>
+    /// <summary>Records a report, unless an earlier one was higher.</summary>
     public void Note(in Promise said)
     {
         lock (_gate)
@@ -35,7 +38,7 @@ internal sealed class Promises
         }
     }
 
-    /// <summary>All of it, as it is now.</summary>
+    /// <summary>Returns a copy of the current values.</summary>
     public Promise[] ToArray()
     {
         lock (_gate)
@@ -44,9 +47,9 @@ internal sealed class Promises
         }
     }
 
-    /// <summary>The first promise that what is told now does not keep; null when all are kept.</summary>
-    /// <param name="known">What was said before.</param>
-    /// <param name="told">What is said now. Of a group that it does not name nothing is known.</param>
+    /// <summary>Returns the first earlier report that is higher than the current one, or null.</summary>
+    /// <param name="known">The earlier reports.</param>
+    /// <param name="told">The current reports. Groups that are missing here are not checked.</param>
     public static Promise? FindBroken(Promise[] known, Promise[] told)
     {
         foreach (var before in known)
@@ -62,7 +65,7 @@ internal sealed class Promises
 
     /// <summary>
     /// Writes an Accept: <c>| count u8 | for each: group u32, term u64, index u64 |</c>, which the other side compares
-    /// with what it was told before.
+    /// with this member's earlier reports.
     /// </summary>
     public static void WriteAccept(PeerBuffer target, Promise[] promises)
     {
@@ -77,7 +80,7 @@ internal sealed class Promises
         Invariant.Holds(PeerFrame.End(target, start), "an accept fits its frame");
     }
 
-    /// <summary>Reads an Accept. Bytes behind what this version knows are a later version's.</summary>
+    /// <summary>Reads an Accept. Trailing bytes are ignored, so that later versions can add fields.</summary>
     public static bool TryReadAccept(ReadOnlySpan<byte> body, out Promise[] promises)
     {
         var reader = new PeerReader(body);
@@ -92,8 +95,8 @@ internal sealed class Promises
     }
 
     /// <summary>
-    /// What a message says to be durable at its sender; null when it says nothing of that. Those that tell more than
-    /// this are not held until it is durable.
+    /// The term and index that a message proves to be durable on its sender, or null. Other message types prove
+    /// nothing, because they do not wait for an fsync.
     /// </summary>
     public static EntryId? Of(Message message) => message switch
     {

@@ -2,10 +2,10 @@ using Quorate.Raft;
 
 namespace Quorate.Node;
 
-/// <summary>When to dial again: at the next tick at first, then after twice as long each time, up to a bound.</summary>
+/// <summary>Schedules redials with capped exponential backoff, starting at one tick.</summary>
 /// <remarks>
-/// Jittered to between half and the whole, so that members that start together do not dial in step. Chance is drawn
-/// on the ticking thread only: the source belongs to the node loop.
+/// Delays are jittered to 50-100%, so that members that start together do not dial in step. Only the ticking thread
+/// uses the random source, because it belongs to the node loop.
 /// </remarks>
 internal sealed class RedialTimer(int ticksMax, IRandomSource random)
 {
@@ -16,7 +16,7 @@ internal sealed class RedialTimer(int ticksMax, IRandomSource random)
     /// <summary>How many dials failed in a row.</summary>
     public int Failures { get; private set; }
 
-    /// <summary>Counts one tick; true when it is time.</summary>
+    /// <summary>Counts one tick. Returns true when it is time to dial.</summary>
     public bool TickIsDue()
     {
         if (_mustDraw)
@@ -27,14 +27,14 @@ internal sealed class RedialTimer(int ticksMax, IRandomSource random)
         return _ticksLeft <= 1 || --_ticksLeft == 0;
     }
 
-    /// <summary>A dial failed, or what it gave did not last.</summary>
+    /// <summary>Records a failed dial or a short-lived link.</summary>
     public void Failed()
     {
         Failures++;
         _mustDraw = true;
     }
 
-    /// <summary>A link lasted, or is with a new process: if it is lost, dial at once.</summary>
+    /// <summary>Resets the backoff, after a stable link or when the peer has restarted.</summary>
     public void Reset()
     {
         Failures = 0;

@@ -1,18 +1,18 @@
 namespace Quorate.Node;
 
-/// <summary>Why a handshake was refused. The numbers are part of the format; see docs/format/peer.md.</summary>
+/// <summary>Why a handshake was rejected. The numbers are part of the format; see docs/format/peer.md.</summary>
 public enum RefusedBecause : byte
 {
     /// <summary>The cluster ids differ.</summary>
     ForeignCluster = 1,
 
-    /// <summary>I dialed myself.</summary>
+    /// <summary>The member dialed itself.</summary>
     SelfSent = 2,
 
     /// <summary>The dialer wanted another member than the one it reached.</summary>
     Misdirected = 3,
 
-    /// <summary>This member id is known with another data directory.</summary>
+    /// <summary>This member id is recorded with a different directory id.</summary>
     OtherDirectory = 4,
 
     /// <summary>Its lowest protocol version is above our highest.</summary>
@@ -21,13 +21,13 @@ public enum RefusedBecause : byte
     /// <summary>Its highest protocol version is below our lowest.</summary>
     OlderProtocol = 6,
 
-    /// <summary>Its protocol range is no range.</summary>
+    /// <summary>The peer's protocol version range is invalid.</summary>
     BadProtocolRange = 7,
 
-    /// <summary>No room for one more peer.</summary>
+    /// <summary>The maximum number of peers is reached.</summary>
     TooMany = 8,
 
-    /// <summary>The dialed node is just being taken into the dialer's cluster: dial again.</summary>
+    /// <summary>The dialed node is still joining the dialer's cluster; retry.</summary>
     Joining = 9,
 
     /// <summary>The dialed node belongs to no cluster, and was not invited.</summary>
@@ -42,10 +42,10 @@ public enum RefusedBecause : byte
     /// <summary>The cluster uses a feature level that one of the two does not know.</summary>
     OlderFeatures = 13,
 
-    /// <summary>Clients are served at the dialed port; the Raft listener is another one.</summary>
+    /// <summary>The dialed port is a client port, not a peer port.</summary>
     ClientPort = 14,
 
-    /// <summary>It has come back with less than it had acknowledged, or says so itself.</summary>
+    /// <summary>The member has lost acknowledged state, as detected by a peer or reported by itself.</summary>
     WentBack = 15,
 
     /// <summary>Another process runs as this member, on a copy of its data directory, and has run longer.</summary>

@@ -3,8 +3,9 @@ using Quorate.Raft;
 namespace Quorate.Node;
 
 /// <summary>
-/// Which refused strangers were logged, so that one who calls every second gives one line. Bounded: the oldest is
-/// forgotten first. Also bounds the lines about garbage and about clients. Guarded by the hub's lock.
+/// Remembers which rejected handshakes were logged, so that a peer that keeps retrying is logged once. It is bounded,
+/// and forgets the oldest first. It also rate-limits the log messages about invalid data and HTTP clients. Guarded by
+/// the hub's lock.
 /// </summary>
 internal sealed class RejectionHistory
 {
@@ -12,7 +13,7 @@ internal sealed class RejectionHistory
     private const int GarbageLinesMax = 10;
     private const int GarbageTicks = 1000;
 
-    // A minute of usual ticks: probes that are set up wrongly come again and again.
+    // One minute at the default tick interval, because misconfigured health probes repeat constantly.
     private const int HttpTicks = 6000;
     private readonly List<(NodeId Member, UInt128 Directory, RefusedBecause Because)> _known = [];
     private int _garbageLines;
@@ -20,7 +21,7 @@ internal sealed class RejectionHistory
     private long _garbageUntold;
     private int _httpTicksLeft;
 
-    /// <summary>Whether this refusal is news.</summary>
+    /// <summary>Records a rejection. Returns true if it has not been logged yet.</summary>
     public bool IsNews(NodeId member, UInt128 directory, RefusedBecause because)
     {
         var item = (member, directory, because);
@@ -38,10 +39,10 @@ internal sealed class RejectionHistory
         return true;
     }
 
-    /// <summary>This member is in: should it be refused again, that is news.</summary>
+    /// <summary>Called when a member is accepted, so that a later rejection is logged again.</summary>
     public void Forget(NodeId member) => _known.RemoveAll(item => item.Member == member);
 
-    /// <summary>Whether one more line about garbage may be written now.</summary>
+    /// <summary>Whether the rate limit allows another log message about invalid data.</summary>
     public bool MayLogGarbage()
     {
         if (_garbageLines < GarbageLinesMax)
@@ -54,7 +55,7 @@ internal sealed class RejectionHistory
         return false;
     }
 
-    /// <summary>Whether a client at this port may be told of now.</summary>
+    /// <summary>Whether the rate limit allows another log message about an HTTP client on the peer port.</summary>
     public bool MayLogHttp()
     {
         var may = _httpTicksLeft == 0;
@@ -62,7 +63,7 @@ internal sealed class RejectionHistory
         return may;
     }
 
-    /// <summary>Counts a tick; at the end of a period returns how many lines were kept back in it.</summary>
+    /// <summary>Counts a tick. At the end of a period, returns how many log messages were suppressed in it.</summary>
     public long TickGarbage()
     {
         _httpTicksLeft = Math.Max(0, _httpTicksLeft - 1);

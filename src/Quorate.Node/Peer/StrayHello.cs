@@ -3,21 +3,20 @@ using Quorate.Raft;
 namespace Quorate.Node;
 
 /// <summary>
-/// A member that dials a port where clients are served: its Hello comes to whoever listens there, who can tell it so in
-/// its own language.
+/// Lets a client listener recognize a member that dialed it by mistake, and reject it in the peer protocol.
 /// </summary>
 public static class StrayHello
 {
-    /// <summary>Looks at the first bytes of a connection.</summary>
-    /// <returns>The name of the member that says hello; null when nobody does.</returns>
+    /// <summary>Checks whether a connection starts with a peer Hello.</summary>
+    /// <returns>The sender's member name, or null if the bytes are not a Hello.</returns>
     public static string? NameOf(ReadOnlySpan<byte> bytes) =>
         PeerFrame.Read(bytes, PeerFrame.HandshakeBytesMax, out var body, out _) is null && !body.IsEmpty
         && PeerFrame.KindOf(body) == PeerFrameKind.Hello && PeerHello.TryRead(body, out var hello)
             ? hello.Name
             : null;
 
-    /// <summary>What to answer before the connection is closed.</summary>
-    /// <param name="words">Where the Raft listener is.</param>
+    /// <summary>Builds the rejection to send before closing the connection.</summary>
+    /// <param name="words">A message that names the peer port.</param>
     public static byte[] Refuse(string words)
     {
         ArgumentNullException.ThrowIfNull(words);

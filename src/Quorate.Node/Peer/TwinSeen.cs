@@ -3,11 +3,11 @@ using Quorate.Raft;
 namespace Quorate.Node;
 
 /// <summary>
-/// Told to a member on its link: another process runs as this member, on a copy of its data directory, and is refused.
+/// Warns a member that a second process, running on a copy of its data directory, was rejected.
 /// <code>| boot nonce u64 | remote string |</code>
 /// </summary>
-/// <param name="BootNonce">The other process.</param>
-/// <param name="Remote">Where it calls from.</param>
+/// <param name="BootNonce">The second process's boot nonce.</param>
+/// <param name="Remote">The second process's address.</param>
 internal readonly record struct TwinSeen(ulong BootNonce, string Remote)
 {
     private const int RemoteBytesMax = 1024;

@@ -17,13 +17,13 @@ internal sealed record ValueMessage(ValueId[] Ids, ValueCopy[]? Copies = null)
     public const int BytesMax = 128 * 1024;
 }
 
-/// <summary>What a member has of one value. The bytes are empty unless it is intact.</summary>
+/// <summary>A member's copy of one value. The bytes are empty unless it is intact.</summary>
 internal readonly record struct ValueCopy(CopyStatus Status, byte[] Bytes);
 
 /// <summary>Whether a member has a value. The numbers are part of the peer protocol.</summary>
 internal enum CopyStatus : byte
 {
-    /// <summary>It has not applied that revision, or cannot look now.</summary>
+    /// <summary>The member has not applied that revision, or its store is temporarily unavailable.</summary>
     Unknown = 0,
     Intact = 1,
     Damaged = 2,

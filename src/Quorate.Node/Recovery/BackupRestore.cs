@@ -5,17 +5,19 @@ using Quorate.Storage;
 namespace Quorate.Node;
 
 /// <summary>
-/// Makes the data directory of one member of a new cluster that begins with the state of a backup. Members that are
-/// restored from the same state with the same list belong together, without having talked.
+/// Creates a member's data directory for a new cluster from a backup. Members restored from the same state with the
+/// same member list form one cluster, without having to communicate.
 /// </summary>
 public static class BackupRestore
 {
-    /// <summary>Makes the directory. It is a data directory only once all of it is durable.</summary>
-    /// <param name="state">What the cluster begins with.</param>
-    /// <param name="member">Name, data directory, start list and token; valid.</param>
+    /// <summary>Creates the directory. It becomes a valid data directory only once all of it is durable.</summary>
+    /// <param name="state">The cluster's initial state.</param>
+    /// <param name="member">Validated settings with the name, data directory, initial members and token.</param>
     /// <param name="files">The file system.</param>
     /// <param name="random">Where new ids come from.</param>
-    /// <exception cref="StateFormatException">The state breaks a rule of the store; nothing was written.</exception>
+    /// <exception cref="StateFormatException">
+    /// The state violates an invariant of the store. Nothing was written.
+    /// </exception>
     /// <exception cref="StorageException">The directory is not empty, or cannot be written.</exception>
     public static RecoveredCluster Run(StateImport state, MemberOptions member, IFileSystem files, IRandomSource random)
     {

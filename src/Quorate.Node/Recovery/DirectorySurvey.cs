@@ -4,7 +4,7 @@ using Quorate.Storage;
 
 namespace Quorate.Node;
 
-/// <summary>What one data directory holds, as a start would find it. Immutable.</summary>
+/// <summary>An immutable summary of a data directory, as startup would find it.</summary>
 public sealed class DirectorySurvey
 {
     private const int StepBytes = 1024 * 1024;
@@ -27,16 +27,16 @@ public sealed class DirectorySurvey
         Config = ConfigOf(isLogVoid ? [] : log.Configs, newest);
     }
 
-    /// <summary>Where it is.</summary>
+    /// <summary>The directory's path.</summary>
     public string Path { get; }
 
-    /// <summary>Whose it is.</summary>
+    /// <summary>The cluster and member that the directory belongs to.</summary>
     public DirectoryIdentity Identity { get; }
 
-    /// <summary>The directories that other members have shown to this one.</summary>
+    /// <summary>The directory ids that this member has recorded for its peers.</summary>
     public IReadOnlyList<PeerNote> Peers { get; }
 
-    /// <summary>The newest term that it knows, and its vote there.</summary>
+    /// <summary>The member's latest term, and its vote in that term.</summary>
     public HardState HardState { get; }
 
     /// <summary>The entry before the first one in its log.</summary>
@@ -48,19 +48,19 @@ public sealed class DirectorySurvey
     /// <summary>How many entries are in the log.</summary>
     public int Entries => _entries.Count;
 
-    /// <summary>The last of its entries that it knows to be committed; all before are.</summary>
+    /// <summary>The last entry that the member knows to be committed.</summary>
     public EntryId Committed { get; }
 
-    /// <summary>Its snapshots, newest first. The first was verified as at startup, so not its values.</summary>
+    /// <summary>The snapshots, newest first. The newest is verified as at startup, which excludes its values.</summary>
     public IReadOnlyList<SnapshotMetadata> Snapshots { get; }
 
-    /// <summary>The configuration in force at <see cref="Last"/>, and where it stands.</summary>
+    /// <summary>The configuration in effect at <see cref="Last"/>, and its log index.</summary>
     public ConfigEntry Config { get; }
 
-    /// <summary>The members that it names.</summary>
+    /// <summary>The members of that configuration.</summary>
     public Roster Roster => Roster.Of(Config.Config);
 
-    /// <summary>What was passed over while it was read, a sentence each.</summary>
+    /// <summary>One sentence for each damaged or incomplete item that was skipped while reading.</summary>
     public IReadOnlyList<string> Warnings { get; private init; } = [];
 
     /// <summary>The last entry that it may have acknowledged before it lost its log; zero if it never did.</summary>
@@ -69,14 +69,16 @@ public sealed class DirectorySurvey
     /// <summary>The segment files of its newest snapshot.</summary>
     internal IReadOnlyList<SegmentInfo> Segments { get; private init; } = [];
 
-    /// <summary>Whether its log ends in a write that is incomplete or damaged, and so is cut.</summary>
+    /// <summary>Whether its log ends in a write that is incomplete or damaged, and so is ignored.</summary>
     internal bool HasTornTail { get; private init; }
 
     /// <summary>Reads a directory that nothing else uses. No file is changed.</summary>
     /// <exception cref="StorageException">Log or snapshots cannot be read, or are damaged.</exception>
     public static DirectorySurvey Read(DataDirectory directory) => Read(directory, verifiesSegments: true);
 
-    /// <summary>The same. Comparing logs does not need the segments, so it can ignore their damage.</summary>
+    /// <summary>
+    /// Reads a directory, optionally without verifying its segments, which comparing logs does not need.
+    /// </summary>
     internal static DirectorySurvey Read(DataDirectory directory, bool verifiesSegments)
     {
         ArgumentNullException.ThrowIfNull(directory);
@@ -89,8 +91,8 @@ public sealed class DirectorySurvey
             RequireNoGap(log, newest?.Metadata, snapshots, directory);
         }
 
-        // If the log does not hold a snapshot's last entry, the snapshot was received and the process ended before its
-        // marker was written. As at a start, it takes the place of the log.
+        // If the log does not hold a snapshot's last entry, the snapshot was received and the process exited before its
+        // marker was written. As at startup, it replaces the log.
         var list = snapshots.List();
         var isLogVoid = list.Count > 0 && !Holds(log.Before, log.Entries, list[0].Last);
         var warnings = facts.Concat(snapshots.TakeFacts())
@@ -104,13 +106,15 @@ public sealed class DirectorySurvey
     }
 
     /// <summary>
-    /// Whether it holds this entry, known to be committed: in the log, or in a snapshot, which holds all that was
-    /// committed up to its end.
+    /// Whether the directory has a committed entry: in the log, or in a snapshot, which covers all committed entries up
+    /// to its last index.
     /// </summary>
     public bool HoldsCommitted(EntryId id) =>
         (Snapshots.Count > 0 && id.Index <= Snapshots[0].Last.Index) || Holds(Before, _entries, id);
 
-    /// <summary>As in <c>"n1" (n8e9e) of cluster 2a: log ends at 42@3, known to be committed up to 40@3</c>.</summary>
+    /// <summary>
+    /// For example, <c>"n1" (n8e9e) of cluster 2a: log ends at 42@3, known to be committed up to 40@3</c>.
+    /// </summary>
     public override string ToString() => $"{Identity}: log ends at {Last}, known to be committed up to {Committed}";
 
     // The damage that made the newer snapshots unusable is the cause of the gap.

@@ -5,7 +5,7 @@ using Quorate.Storage;
 
 namespace Quorate.Node;
 
-/// <summary>Applies entries of a log that nobody writes to, for whoever has no apply loop.</summary>
+/// <summary>Applies the log of a stopped node, for offline tools that have no apply loop.</summary>
 internal sealed class LogReplay(StateMachine machine) : IApplySink
 {
     private const int StepBytes = 1024 * 1024;
@@ -39,8 +39,10 @@ internal sealed class LogReplay(StateMachine machine) : IApplySink
         }
     }
 
-    /// <summary>Applies all that the log holds behind the state, up to and including an entry.</summary>
-    /// <exception cref="UnknownCommandException">An entry is of a newer program.</exception>
+    /// <summary>
+    /// Applies the entries after the state's applied index, up to and including <paramref name="last"/>.
+    /// </summary>
+    /// <exception cref="UnknownCommandException">An entry was written by a newer version.</exception>
     public void ApplyTo(LogStore log, LogIndex last)
     {
         for (var next = machine.Applied.Index + 1; next <= last.Value; next = machine.Applied.Index + 1)
@@ -53,7 +55,7 @@ internal sealed class LogReplay(StateMachine machine) : IApplySink
         }
     }
 
-    /// <summary>Applies one entry that no log holds.</summary>
+    /// <summary>Applies one entry that is not in the log.</summary>
     public void Apply(EntryId id, EntryKind kind, ReadOnlyMemory<byte> payload) =>
         machine.ApplyBatch([CommittedEntries.Of(id, kind, payload, wantsResult: false)], this);
 

@@ -5,21 +5,24 @@ using Quorate.Storage;
 namespace Quorate.Node;
 
 /// <summary>
-/// Makes a cluster of one from what a member has left when the quorum of its cluster is lost for good: all its entries,
-/// a new cluster id, and a configuration of this member alone. One durable step; what was there is kept beside it.
+/// Turns a surviving member into a single-node cluster after a permanent loss of quorum. It keeps all of its entries,
+/// and gets a new cluster id and a configuration with only itself. The change is atomic, and the old files are
+/// retained.
 /// </summary>
 public static class QuorumRecovery
 {
-    /// <summary>Does what the plan says.</summary>
-    /// <param name="directory">The plan's own directory, locked since it was surveyed.</param>
-    /// <param name="plan">What was judged, and confirmed.</param>
+    /// <summary>Executes a recovery plan.</summary>
+    /// <param name="directory">The directory to recover. It must have been locked since it was inspected.</param>
+    /// <param name="plan">The validated and confirmed plan.</param>
     /// <param name="random">Where the new ids come from.</param>
-    /// <param name="at">When it is, for the note.</param>
-    /// <param name="program">The version of this program, for the note.</param>
+    /// <param name="at">The current time, for the recovery note.</param>
+    /// <param name="program">The version of this program, for the recovery note.</param>
     /// <param name="log">The settings of the new log.</param>
-    /// <returns>What the new cluster begins with.</returns>
+    /// <returns>A summary of the new cluster.</returns>
     /// <exception cref="RecoveryRefusedException">The log was written by a newer program.</exception>
-    /// <exception cref="StorageException">A file cannot be read or written; the directory is the old one.</exception>
+    /// <exception cref="StorageException">
+    /// A file cannot be read or written; the directory keeps its old state.
+    /// </exception>
     public static RecoveredCluster Run(
         DataDirectory directory, RecoveryPlan plan, IRandomSource random, DateTimeOffset at, string program,
         WalOptions log)
@@ -30,7 +33,7 @@ public static class QuorumRecovery
         return Run(directory, plan, machine, random, at, program, log);
     }
 
-    /// <summary>The same with a state that has been loaded up to the directory's last entry.</summary>
+    /// <summary>Executes a recovery plan with a state that has been loaded up to the directory's last entry.</summary>
     internal static RecoveredCluster Run(
         DataDirectory directory, RecoveryPlan plan, StateMachine machine, IRandomSource random, DateTimeOffset at,
         string program, WalOptions log)
@@ -57,7 +60,7 @@ public static class QuorumRecovery
         return new RecoveredCluster(identity, machine.CurrentRevision, machine.Stats.Keys);
     }
 
-    // The new configuration is the entry behind the last one, in a term that nobody has used.
+    // The new configuration follows the last entry, in a term that this member has not seen.
     private static EntryId EntryBehind(DirectorySurvey own) =>
         new((own.HardState.Term > own.Last.Term ? own.HardState.Term : own.Last.Term).Next, own.Last.Index.Next);
 
@@ -74,5 +77,5 @@ public static class QuorumRecovery
 /// <summary>The cluster that a recovery or a restore has made.</summary>
 /// <param name="Identity">The member whose directory was made.</param>
 /// <param name="Revision">The revision of its store.</param>
-/// <param name="Keys">Keys in it.</param>
+/// <param name="Keys">The number of keys in its store.</param>
 public sealed record RecoveredCluster(DirectoryIdentity Identity, Revision Revision, long Keys);

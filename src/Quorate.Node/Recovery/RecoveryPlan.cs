@@ -3,13 +3,11 @@ using Quorate.Storage;
 
 namespace Quorate.Node;
 
-/// <summary>
-/// What a recovery from a lost quorum would go on from, judged over all directories that were looked at.
-/// </summary>
+/// <summary>A plan for recovering from a lost quorum, based on all inspected directories.</summary>
 /// <remarks>
-/// Laws: the own directory holds every entry that any of them knows to be committed. Among the directories that do, its
-/// log is the most up to date, by term and then index. Being up to date alone is not enough: a leader of a later term
-/// may have written uncommitted entries where another log holds committed ones (thesis 3.6.2).
+/// Invariants: the directory to recover has every entry that any inspected directory knows to be committed. Among the
+/// directories that do, its log is the most up to date, by term and then index. Being up to date alone is not enough: a
+/// leader of a later term may have written uncommitted entries where another log holds committed ones (thesis 3.6.2).
 /// </remarks>
 public sealed class RecoveryPlan
 {
@@ -28,19 +26,19 @@ public sealed class RecoveryPlan
         Doubts = [.. ComputeDoubts()];
     }
 
-    /// <summary>The directory that goes on.</summary>
+    /// <summary>The directory to recover.</summary>
     public DirectorySurvey Own { get; }
 
-    /// <summary>The others that were looked at.</summary>
+    /// <summary>The other inspected directories.</summary>
     public IReadOnlyList<DirectorySurvey> Others { get; }
 
-    /// <summary>The name of the member that goes on.</summary>
+    /// <summary>The name of the recovered member.</summary>
     public string Name { get; }
 
-    /// <summary>The last entry that any of them knows to be committed; the own directory holds it.</summary>
+    /// <summary>The last entry that any inspected directory knows to be committed. <see cref="Own"/> has it.</summary>
     public EntryId KnownCommitted { get; }
 
-    /// <summary>Members of the last configuration whose directories were not looked at.</summary>
+    /// <summary>Members of the last configuration whose directories were not inspected.</summary>
     public IReadOnlyList<MemberInfo> NotSurveyed { get; }
 
     /// <summary>
@@ -49,11 +47,11 @@ public sealed class RecoveryPlan
     /// </summary>
     public bool HasMajority { get; }
 
-    /// <summary>What may be lost, and what could not be known, a sentence each.</summary>
+    /// <summary>One sentence for each possible loss or uncertainty.</summary>
     public IReadOnlyList<string> Doubts { get; private set; }
 
-    /// <summary>Judges whether the own directory is the one to go on from.</summary>
-    /// <exception cref="RecoveryRefusedException">It is not.</exception>
+    /// <summary>Checks that <paramref name="own"/> is the right directory to recover, and returns the plan.</summary>
+    /// <exception cref="RecoveryRefusedException">The directory must not be recovered.</exception>
     public static RecoveryPlan Judge(DirectorySurvey own, IReadOnlyList<DirectorySurvey> others)
     {
         ArgumentNullException.ThrowIfNull(own);
@@ -66,7 +64,7 @@ public sealed class RecoveryPlan
 
         RequireFurthest(own, [own, .. others]);
 
-        // A member that is catching up after losing its log may only have reached the entries of when it was alone.
+        // A member that is catching up after losing its log may only have reached an old single-voter configuration.
         var config = own.Config.Config;
         Require(
             config.IsJoint || config.Voters is not [var only] || only != own.Identity.Member || own.LastHeld > own.Last,
@@ -77,7 +75,9 @@ public sealed class RecoveryPlan
     /// <summary>Adds what verifying the values has found.</summary>
     internal void AddDoubts(IEnumerable<string> doubts) => Doubts = [.. Doubts, .. doubts];
 
-    /// <summary>Whether the own log is at least as up to date as everything this directory acknowledged.</summary>
+    /// <summary>
+    /// Whether the log of <see cref="Own"/> is at least as up to date as everything this directory acknowledged.
+    /// </summary>
     internal bool IsTrusted(DirectorySurvey survey) => FindDistrust(survey) is null;
 
     private static void RequireMember(DirectorySurvey own)
@@ -148,7 +148,7 @@ public sealed class RecoveryPlan
     }
 
     // A majority proves that nothing is lost for the same reason as in an election: each of its members would vote for
-    // the own log. Returns why this directory's vote cannot be counted, or null.
+    // the log being recovered. Returns why this directory's vote cannot be counted, or null.
     private string? FindDistrust(DirectorySurvey survey)
     {
         var (path, name) = (survey.Path, survey.Identity.Name);
@@ -157,7 +157,7 @@ public sealed class RecoveryPlan
             return $"{path} is not the data directory that the cluster recorded for \"{name}\" and may have been wiped";
         }
 
-        // A last write that rotted after it was acknowledged looks torn. Its term is at most the directory's.
+        // A last write that was damaged after it was acknowledged looks torn. Its term is at most the directory's.
         var reason = survey switch
         {
             _ when survey.LastHeld > Own.Last =>

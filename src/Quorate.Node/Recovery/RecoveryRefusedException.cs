@@ -1,5 +1,4 @@
 namespace Quorate.Node;
 
-/// <summary>These directories are not to be recovered from so; the message says why, and what to do.</summary>
-/// <param name="message">The sentence.</param>
+/// <summary>Recovery from these directories was rejected. The message says why, and what to do.</summary>
 public sealed class RecoveryRefusedException(string message) : Exception(message);

@@ -5,7 +5,9 @@ using Quorate.Storage;
 
 namespace Quorate.Node;
 
-/// <summary>How a new cluster begins with an old state: as a snapshot whose last entry names the new members.</summary>
+/// <summary>
+/// Starts a new cluster from an existing state, as a snapshot whose last entry lists the new members.
+/// </summary>
 internal static class SnapshotStart
 {
     private const int StepBytes = 1024 * 1024;

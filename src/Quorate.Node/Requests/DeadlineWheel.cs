@@ -2,7 +2,9 @@ using Quorate.Raft;
 
 namespace Quorate.Node;
 
-/// <summary>Something that stands in a <see cref="DeadlineWheel{T}"/>: linked in place, no allocation.</summary>
+/// <summary>
+/// An item of a <see cref="DeadlineWheel{T}"/>. It holds its own links, so adding it does not allocate.
+/// </summary>
 internal abstract class Timed<T>
     where T : Timed<T>
 {
@@ -17,8 +19,8 @@ internal abstract class Timed<T>
 }
 
 /// <summary>
-/// Deadlines by tick: adding and removing cost the same however many wait. Walked in slot order, within a slot in
-/// the order of adding, so that equal runs do equal things.
+/// A timing wheel with constant-time add and remove. Items are visited by slot and then in insertion order, so runs are
+/// deterministic.
 /// </summary>
 internal sealed class DeadlineWheel<T>
     where T : Timed<T>
@@ -98,7 +100,7 @@ internal sealed class DeadlineWheel<T>
         }
     }
 
-    /// <summary>Removes everything that <paramref name="chosen"/> names into <paramref name="removed"/>.</summary>
+    /// <summary>Moves all items that match <paramref name="chosen"/> to <paramref name="removed"/>.</summary>
     public void RemoveWhere(Func<T, bool> chosen, List<T> removed)
     {
         for (var slot = 0; slot < Slots && Count > 0; slot++)

@@ -1,8 +1,7 @@
 namespace Quorate.Node;
 
 /// <summary>
-/// Who waits in one group. The node loop puts them in, apply tells most of them; both tables have a lock of their own.
+/// The pending requests of one group. The node loop adds them, and the apply loop completes most of them. Each table
+/// has its own lock.
 /// </summary>
-/// <param name="Proposals">Those who proposed.</param>
-/// <param name="Reads">Those who read.</param>
 internal sealed record GroupWaiters(ProposalTable Proposals, PendingReads Reads);

@@ -3,11 +3,11 @@ using Quorate.Raft;
 namespace Quorate.Node;
 
 /// <summary>
-/// Linearizable reads between their question and the moment their index is applied. The reads of one turn share one
-/// question to the core. The node loop begins, confirms and refuses; the apply loop tells what has been applied.
+/// Tracks linearizable reads until their read index is applied. The reads of one turn share one read index request. The
+/// node loop starts, confirms and rejects them; the apply loop reports its progress.
 /// </summary>
-/// <param name="applied">What was applied before the start: nothing may follow that tells it again.</param>
-/// <param name="readsMax">How many may wait.</param>
+/// <param name="applied">The applied index at startup, which the apply loop may never report again.</param>
+/// <param name="readsMax">The maximum number of pending reads.</param>
 internal sealed class PendingReads(LogIndex applied, int readsMax)
 {
     private readonly Lock _gate = new();
@@ -17,7 +17,7 @@ internal sealed class PendingReads(LogIndex applied, int readsMax)
     private ulong _lastId;
     private int _count;
 
-    /// <summary>How many reads have not been told.</summary>
+    /// <summary>The number of pending reads.</summary>
     public int Count
     {
         get
@@ -29,7 +29,9 @@ internal sealed class PendingReads(LogIndex applied, int readsMax)
         }
     }
 
-    /// <summary>Takes the reads of one turn and names their question; takes none, and is false, without room.</summary>
+    /// <summary>
+    /// Adds one turn's reads under a new request id. Returns false, and adds none, if they exceed the limit.
+    /// </summary>
     public bool TryBegin(Queue<ReadRequest> reads, out ReadId question)
     {
         lock (_gate)
@@ -56,7 +58,7 @@ internal sealed class PendingReads(LogIndex applied, int readsMax)
         }
     }
 
-    /// <summary>The index is known: told at once, or when it is applied.</summary>
+    /// <summary>Sets a request's read index. Its reads complete as soon as that index is applied.</summary>
     public void Confirmed(ReadId id, LogIndex index, Completions completions)
     {
         lock (_gate)
@@ -74,7 +76,7 @@ internal sealed class PendingReads(LogIndex applied, int readsMax)
         }
     }
 
-    /// <summary>There is no index.</summary>
+    /// <summary>Fails the reads of a rejected read index request.</summary>
     public void Refused(ReadId id, RefusalReason reason, Completions completions)
     {
         lock (_gate)
@@ -86,7 +88,7 @@ internal sealed class PendingReads(LogIndex applied, int readsMax)
         }
     }
 
-    /// <summary>Everything up to this index is applied and can be seen.</summary>
+    /// <summary>Completes the reads whose index is now applied and visible.</summary>
     public void Applied(LogIndex upTo, Completions completions)
     {
         lock (_gate)
@@ -102,7 +104,9 @@ internal sealed class PendingReads(LogIndex applied, int readsMax)
         }
     }
 
-    /// <summary>Nothing more is applied for now: refuses reads that have an index and wait for it to be seen.</summary>
+    /// <summary>
+    /// Rejects the reads that are waiting for their index to be applied, because apply cannot make progress.
+    /// </summary>
     public void RefuseUnapplied(RefusalReason reason, Completions completions)
     {
         lock (_gate)
@@ -117,7 +121,7 @@ internal sealed class PendingReads(LogIndex applied, int readsMax)
         }
     }
 
-    /// <summary>Tells what is due that no answer came in time.</summary>
+    /// <summary>Times out the reads whose deadline has passed.</summary>
     public void Advance(long tick, Completions completions)
     {
         lock (_gate)
@@ -133,7 +137,7 @@ internal sealed class PendingReads(LogIndex applied, int readsMax)
         }
     }
 
-    /// <summary>The node stops.</summary>
+    /// <summary>Rejects all pending reads, because the node is stopping.</summary>
     public void Stopped(Completions completions)
     {
         lock (_gate)

@@ -4,13 +4,13 @@ using Quorate.Raft;
 namespace Quorate.Node;
 
 /// <summary>
-/// Who waits for which proposal of this process, and what may be told. The node loop adds, places and refuses;
-/// the apply loop completes; a lock taken once per batch keeps them apart.
+/// Tracks this process's pending proposals and determines their outcomes. The node loop adds, locates and rejects them,
+/// and the apply loop completes them. Both take one lock, once per batch.
 /// </summary>
 /// <remarks>
-/// Rules: a waiter is told exactly once, by this table or by who has taken it out of it. The table tells "done" only of
-/// what was applied; "not done" only of what was refused or never sent, or when an entry of another term was applied
-/// at its place; "unknown" of whatever else ends.
+/// Invariants: each waiter is completed exactly once, by this table or by the caller of <see cref="TryTake"/>. The
+/// outcome is "done" only if the entry was applied; "not done" only if it was rejected or never sent, or an entry of
+/// another term was applied at its index; and "unknown" in every other case.
 /// </remarks>
 internal sealed class ProposalTable(NodeId self, ulong bootNonce)
 {
@@ -23,7 +23,7 @@ internal sealed class ProposalTable(NodeId self, ulong bootNonce)
     private readonly List<Pending> _scratch = [];
     private ulong _lastSequence;
 
-    /// <summary>How many waiters have not been told.</summary>
+    /// <summary>The number of pending proposals.</summary>
     public int Count
     {
         get
@@ -35,10 +35,10 @@ internal sealed class ProposalTable(NodeId self, ulong bootNonce)
         }
     }
 
-    /// <summary>Whether this process holds the waiter, if there is one.</summary>
+    /// <summary>Whether this process created the proposal.</summary>
     public bool IsOurs(in ProposalId id) => id.Member == self && id.BootNonce == bootNonce;
 
-    /// <summary>Keeps a waiter and gives its proposal a name.</summary>
+    /// <summary>Registers a waiter and returns a new proposal id.</summary>
     public ProposalId Add(IProposalWaiter waiter, long deadlineTick)
     {
         lock (_gate)
@@ -53,7 +53,7 @@ internal sealed class ProposalTable(NodeId self, ulong bootNonce)
         }
     }
 
-    /// <summary>Our entry stands here in our log: apply decides.</summary>
+    /// <summary>Records a proposal's position in the local log. Applying that index determines its outcome.</summary>
     public void Placed(in ProposalId id, EntryId at)
     {
         lock (_gate)
@@ -68,7 +68,7 @@ internal sealed class ProposalTable(NodeId self, ulong bootNonce)
         }
     }
 
-    /// <summary>Sent to a leader of this term, and not in our log yet.</summary>
+    /// <summary>Records that a proposal was forwarded to the leader of a term.</summary>
     public void Forwarded(in ProposalId id, Term term)
     {
         lock (_gate)
@@ -80,7 +80,7 @@ internal sealed class ProposalTable(NodeId self, ulong bootNonce)
         }
     }
 
-    /// <summary>It was refused, or never sent: not done.</summary>
+    /// <summary>Completes a proposal as "not done", because it was rejected or never sent.</summary>
     public void Refuse(in ProposalId id, RefusalReason reason, Completions completions)
     {
         lock (_gate)
@@ -93,8 +93,7 @@ internal sealed class ProposalTable(NodeId self, ulong bootNonce)
     }
 
     /// <summary>
-    /// Takes a waiter out without telling it; the caller of this method tells it instead. False when it was told
-    /// already.
+    /// Removes a waiter, which the caller must then complete. Returns false if it is already completed.
     /// </summary>
     public bool TryTake(in ProposalId id)
     {
@@ -110,7 +109,7 @@ internal sealed class ProposalTable(NodeId self, ulong bootNonce)
         }
     }
 
-    /// <summary>Whatever is due is unknown.</summary>
+    /// <summary>Completes the proposals whose deadline has passed as "unknown".</summary>
     public void Advance(long tick, Completions completions)
     {
         lock (_gate)
@@ -120,7 +119,9 @@ internal sealed class ProposalTable(NodeId self, ulong bootNonce)
         }
     }
 
-    /// <summary>Forwarded before this term and still not in our log: that leader is gone, so unknown.</summary>
+    /// <summary>
+    /// Completes as "unknown" the proposals that were forwarded in an earlier term and are not in our log.
+    /// </summary>
     public void ForwardsLost(Term current, Completions completions)
     {
         lock (_gate)
@@ -134,7 +135,9 @@ internal sealed class ProposalTable(NodeId self, ulong bootNonce)
         }
     }
 
-    /// <summary>A snapshot passed over these places: whether our entries are in it cannot be told.</summary>
+    /// <summary>
+    /// Completes as "unknown" the proposals at indexes that a snapshot replaced, since it may or may not include them.
+    /// </summary>
     public void SnapshotPassed(LogIndex upTo, Completions completions)
     {
         lock (_gate)
@@ -145,7 +148,7 @@ internal sealed class ProposalTable(NodeId self, ulong bootNonce)
         }
     }
 
-    /// <summary>The node stops, or cannot apply any more: whatever is still waiting is unknown.</summary>
+    /// <summary>Completes all proposals as "unknown", because the node is stopping or cannot apply entries.</summary>
     public void GiveUp(Completions completions)
     {
         lock (_gate)
@@ -155,7 +158,10 @@ internal sealed class ProposalTable(NodeId self, ulong bootNonce)
         }
     }
 
-    /// <summary>A batch was applied: ours are done, and those whose place another term took are not done.</summary>
+    /// <summary>
+    /// Completes the proposals in an applied batch as "done", and those whose index was taken by an entry of another
+    /// term as "not done".
+    /// </summary>
     public void CompleteBatch(
         ReadOnlySpan<EntryHeader> headers, ReadOnlySpan<ApplyResult> results, StateInUse state,
         Completions completions)
@@ -261,7 +267,7 @@ internal sealed class ProposalTable(NodeId self, ulong bootNonce)
 
         public EntryId At { get; set; }
 
-        /// <summary>Another waiter of ours whose entry stood at this index in another term.</summary>
+        /// <summary>The next pending proposal that had the same index in a different term.</summary>
         public Pending? SamePlace { get; set; }
 
         public Term ForwardTerm { get; set; }

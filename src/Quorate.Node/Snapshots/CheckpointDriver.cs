@@ -19,8 +19,8 @@ internal sealed class CheckpointDriver(
     SnapshotCoordinator snapshots,
     Action? trimMemory)
 {
-    // With this many segments' worth of values in memory, apply waits for the checkpoint that is under way.
-    // When memory is low, one is enough, because the checkpoint keeps compacted records from being freed.
+    // With this many segments' worth of values in memory, apply waits for the checkpoint that is in progress. When
+    // memory is low, one is enough, because the checkpoint keeps compacted records from being freed.
     private const int ThrottleSegments = 4;
 
     // An idle member saves this share of a segment, so that a restart has little to replay.
@@ -37,19 +37,19 @@ internal sealed class CheckpointDriver(
     public ConfigEntry Config { get; set; } =
         new(loaded?.ConfigIndex ?? LogIndex.Zero, loaded?.Config ?? ClusterConfig.Empty);
 
-    /// <summary>Whether <see cref="Step"/> would do something. Any thread.</summary>
+    /// <summary>Whether <see cref="Step"/> would do something. Thread-safe.</summary>
     public bool HasWork => _isWanted || _isCheckDue || snapshots.HasFinished;
 
     /// <summary>Whether apply must wait. Any thread. If checkpoints fail, the size of the log is the limit.</summary>
     public bool IsThrottling => _isOverLimit && (snapshots.IsFlushing || snapshots.HasFinished);
 
-    /// <summary>Whether disk space is still being reclaimed after a compaction. Any thread.</summary>
+    /// <summary>Whether disk space is still being reclaimed after a compaction. Thread-safe.</summary>
     public bool IsReclaiming => !snapshots.IsFailing && (IsReclaimDue(state.Machine) || snapshots.MayHaveGarbage);
 
-    /// <summary>Asks for a checkpoint before the next batch, if one may begin. Any thread.</summary>
+    /// <summary>Asks for a checkpoint before the next batch, if one may begin. Thread-safe.</summary>
     public void Want() => _isWanted = true;
 
-    /// <summary>Asks for the periodic check of an idle member. Any thread.</summary>
+    /// <summary>Asks for the periodic check of an idle member. Thread-safe.</summary>
     public void Check() => _isCheckDue = true;
 
     /// <inheritdoc cref="SnapshotSchedule.Applied"/>

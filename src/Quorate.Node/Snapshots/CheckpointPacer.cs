@@ -1,14 +1,14 @@
 namespace Quorate.Node;
 
 /// <summary>
-/// Decides how fast a checkpoint is written. Its syncs compete with those of the log, so beside a light load it goes
+/// Decides how fast a checkpoint is written. Its syncs compete with those of the log, so under a light load it goes
 /// slowly and in small pieces. It speeds up as far as it must to stay ahead of the writes.
 /// </summary>
 /// <param name="options">The usual rate and step size.</param>
 /// <param name="segmentBytes">The size of a segment.</param>
 internal sealed class CheckpointPacer(MemberOptions options, int segmentBytes)
 {
-    // The factor between gentle and usual steps, and between usual and unpaced ones.
+    // The size ratio between normal and slow steps, and between unpaced and normal steps.
     private const int Gear = 4;
 
     // With this many segments' worth of values in memory it is not paced at all.
@@ -42,7 +42,7 @@ internal sealed class CheckpointPacer(MemberOptions options, int segmentBytes)
     private bool IsGentle => _written >= GentleFromBytes && _ticksSinceArrival < options.HeartbeatTicks
         && _arrived * WrittenPerArrived <= _written;
 
-    /// <summary>A checkpoint begins, with so many bytes of values waiting in memory.</summary>
+    /// <summary>Starts pacing a checkpoint, given the size of the values that are still in memory.</summary>
     public void Begin(long unflushedBytes) => (_unflushed, _arrived, _written) = (unflushedBytes, 0, 0);
 
     /// <summary>Notes how many bytes of values are waiting in memory.</summary>
@@ -53,14 +53,14 @@ internal sealed class CheckpointPacer(MemberOptions options, int segmentBytes)
         _unflushed = unflushedBytes;
     }
 
-    /// <summary>A tick has passed. What was not used in it is not saved up, since it would come as a burst.</summary>
+    /// <summary>Renews the byte budget. Unused budget does not accumulate, because that would cause a burst.</summary>
     public void Tick()
     {
         _ticksSinceArrival = Math.Min(_ticksSinceArrival + 1, options.HeartbeatTicks);
         _allowance = Math.Min(_allowance, 0) + Math.Max(1, options.SnapshotBytesPerTick / (IsGentle ? Gear : 1));
     }
 
-    /// <summary>A step has written so many bytes.</summary>
+    /// <summary>Charges a step's bytes to the budget.</summary>
     public void Wrote(long bytes)
     {
         _allowance -= IsUnpaced ? 0 : bytes;

@@ -5,8 +5,8 @@ using Quorate.Storage;
 namespace Quorate.Node;
 
 /// <summary>
-/// Snapshots of this member: taken beside the writes, streamed to laggards, received from a leader, loaded. Asked
-/// from any loop; everything happens in <see cref="Step"/>, on the background loop.
+/// Coordinates taking, sending, receiving and loading this member's snapshots. Any loop may request work, which then
+/// runs in <see cref="Step"/> on the background loop.
 /// </summary>
 internal sealed class SnapshotCoordinator : IDisposable
 {
@@ -22,7 +22,7 @@ internal sealed class SnapshotCoordinator : IDisposable
     private readonly SnapshotReceiver _receiver;
     private readonly Queue<Action> _control = new();
 
-    // So that a long snapshot of our own does not hold up one that a peer waits for.
+    // Round robin, so that a long local snapshot does not delay one that a peer is waiting for.
     private readonly RoundRobin _kinds;
     private int _ticks;
     private (StateCheckpoint State, SnapshotMetadata Metadata)? _asked;
@@ -34,13 +34,13 @@ internal sealed class SnapshotCoordinator : IDisposable
     private volatile bool _hasFailed;
     private volatile bool _isHalted;
 
-    /// <param name="context">What the owners of the group share.</param>
+    /// <param name="context">The group's shared context.</param>
     /// <param name="store">Where snapshots are kept.</param>
     /// <param name="state">The state in use.</param>
     /// <param name="space">The free disk space.</param>
-    /// <param name="link">How pieces leave.</param>
-    /// <param name="facts">Where log lines are made of what happens to files.</param>
-    /// <param name="wake">Called when there is something to step.</param>
+    /// <param name="link">Sends snapshot chunks.</param>
+    /// <param name="facts">Logs storage events.</param>
+    /// <param name="wake">Called when there is work to do.</param>
     /// <param name="freeSpace">Called with the size of a snapshot before it is received.</param>
     public SnapshotCoordinator(
         GroupContext context, CheckpointStore store, StateInUse state, DiskSpace space, ISnapshotLink link,
@@ -65,7 +65,7 @@ internal sealed class SnapshotCoordinator : IDisposable
     /// <summary>Called when a checkpoint has been written or has failed.</summary>
     public Action? CheckpointEnded { get; set; }
 
-    /// <summary>Whether <see cref="Step"/> would find anything to do.</summary>
+    /// <summary>Whether <see cref="Step"/> has work to do.</summary>
     public bool HasWork
     {
         get
@@ -78,7 +78,7 @@ internal sealed class SnapshotCoordinator : IDisposable
     }
 
     /// <summary>
-    /// Whether a snapshot may be begun: none is being written, and the last one that failed is long enough ago.
+    /// Whether a snapshot may start: none is being written, and the backoff after a failure has passed.
     /// </summary>
     public bool MayTake => _mayTake;
 
@@ -128,13 +128,13 @@ internal sealed class SnapshotCoordinator : IDisposable
         }
     }
 
-    /// <summary>The log has lost entries: a snapshot of the state as it is takes their place.</summary>
+    /// <summary>Requests a snapshot, to replace log entries that were lost.</summary>
     public void Want() => Do(_taker.Want);
 
     /// <summary>Streams the newest snapshot to a peer that wants it.</summary>
     public void Send(SnapshotToSend request) => Do(() => _sender.Begin(request));
 
-    /// <summary>A piece of a snapshot has arrived; one too many is dropped, and its sender goes back.</summary>
+    /// <summary>Queues a received chunk. If the queue is full it is dropped, and the sender resends it.</summary>
     public void ChunkArrived(NodeId from, in SnapshotChunk chunk)
     {
         lock (_gate)
@@ -150,13 +150,15 @@ internal sealed class SnapshotCoordinator : IDisposable
         Do(() => _receiver.Arrived(copy));
     }
 
-    /// <summary>A receiver says how far a transfer has come.</summary>
+    /// <summary>Queues a receiver's acknowledgement.</summary>
     public void AckArrived(NodeId from, SnapshotAck ack) => Do(() => _sender.Arrived(from, ack));
 
-    /// <summary>The state is corrupt: nothing more of it is written over good snapshots, or sent to a peer.</summary>
+    /// <summary>
+    /// Stops all snapshot work, so that a corrupt state never replaces a good snapshot or reaches a peer.
+    /// </summary>
     public void Halt() => _isHalted = true;
 
-    /// <summary>A tick has passed.</summary>
+    /// <summary>Advances time by one tick.</summary>
     public void Tick()
     {
         lock (_gate)
@@ -204,13 +206,14 @@ internal sealed class SnapshotCoordinator : IDisposable
         var stored = _store.Open(snapshot.Last);
         Invariant.Holds(stored is not null, "a snapshot whose marker is durable is on the disk");
 
-        // The log does not reach back to older ones any more.
+        // Older snapshots are useless, because the log no longer reaches back to them.
         _store.Retain(count: 1, snapshot.Last.Index);
         return new SnapshotInstaller(stored, _store.StateOptions, _options.SnapshotStepBytes);
     }
 
     /// <summary>
-    /// Ends what is under way: files are closed, and what is unfinished is removed. Not stepped any more.
+    /// Aborts all work in progress, closes files and deletes unfinished ones. Do not call <see cref="Step"/>
+    /// afterwards.
     /// </summary>
     public void Dispose()
     {
@@ -302,10 +305,10 @@ internal sealed class SnapshotCoordinator : IDisposable
     }
 }
 
-/// <summary>How snapshot pieces leave; thread-safe.</summary>
+/// <summary>Sends snapshot chunks and acknowledgements. Thread-safe.</summary>
 internal interface ISnapshotLink
 {
-    /// <summary>Sends a piece; false when there is no link or it is full, and nothing was sent.</summary>
+    /// <summary>Sends a chunk. Returns false, with nothing sent, if the link is down or full.</summary>
     bool TrySend(NodeId to, in SnapshotChunk chunk);
 
     /// <summary>Sends an acknowledgement; it may be lost.</summary>

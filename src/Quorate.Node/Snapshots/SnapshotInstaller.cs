@@ -41,7 +41,7 @@ internal sealed class SnapshotInstaller : IDisposable
     /// <exception cref="StateFormatException">It is intact, but from a later version.</exception>
     public bool Step() => !(_checkpoint?.Step() ?? _pieces!.MoveNext());
 
-    /// <summary>Hands the state machine over; ends the loading.</summary>
+    /// <summary>Finishes loading and returns the state machine, which the caller then owns.</summary>
     public StateMachine Complete()
     {
         var machine = _checkpoint?.Complete() ?? _whole!.Complete();

@@ -9,10 +9,10 @@ internal sealed record ReceivedChunk(
     NodeId From, TransferId Transfer, long Offset, long Total, SnapshotMetadata? Metadata, byte[] Data);
 
 /// <summary>
-/// Writes a leader's snapshot to a checkpoint as it arrives. Pieces come in order or again; a gap is answered
-/// with what is there, and the sender goes on from that. One transfer at a time; a newer one replaces it.
+/// Writes a leader's snapshot to a checkpoint as it arrives. Chunks arrive in order or as duplicates. After a gap it
+/// acknowledges what it has, and the sender resumes there. A newer transfer replaces the current one.
 /// </summary>
-/// <remarks>Rule: the log gives way to a snapshot only when all of that was read back.</remarks>
+/// <remarks>Invariant: a snapshot replaces the log only after all of it has been read back from disk.</remarks>
 internal sealed class SnapshotReceiver(
     CheckpointStore store,
     MemberOptions options,
@@ -32,7 +32,7 @@ internal sealed class SnapshotReceiver(
     private int _quietTicks;
     private bool _giveUp;
 
-    /// <summary>Whether a step would do something.</summary>
+    /// <summary>Whether there is work to do.</summary>
     public bool HasWork => _waiting.Count > 0 || _giveUp;
 
     /// <summary>Whether a snapshot is being received.</summary>
@@ -78,19 +78,20 @@ internal sealed class SnapshotReceiver(
         }
         catch (StateFormatException unknown)
         {
-            // Found before the log is told of the snapshot: one that cannot be loaded must not replace the state.
+            // This is detected before the snapshot is recorded in the log: one that cannot be loaded must not replace
+            // the state.
             facts.SnapshotRefused(_metadata!, unknown);
             Reject(chunk);
         }
         catch (DamageException damage)
         {
-            // The disk has not kept what it was given. The leader sends it again.
+            // The data read back differs from what was written. The leader sends the snapshot again.
             store.Snapshots.Report(new StorageFact.SnapshotNotStored(damage));
             Reject(chunk);
         }
     }
 
-    /// <summary>Gives up what is being received.</summary>
+    /// <summary>Aborts the transfer in progress.</summary>
     public void Dispose() => Drop();
 
     private void Take(ReceivedChunk chunk)
@@ -124,7 +125,7 @@ internal sealed class SnapshotReceiver(
         link.Send(chunk.From, new SnapshotAck(chunk.Transfer, received, SnapshotAckStatus.Continue));
     }
 
-    // A leader of an older term never takes the place of a newer one's transfer.
+    // A transfer from an older term never replaces one from a newer term.
     private bool TryBegin(ReceivedChunk chunk)
     {
         if (chunk.Metadata is not { } metadata || chunk.Offset != 0

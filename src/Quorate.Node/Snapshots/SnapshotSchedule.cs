@@ -2,11 +2,12 @@ using Quorate.Raft;
 
 namespace Quorate.Node;
 
-/// <summary>When the next snapshot of our own is due. Owned by the apply loop.</summary>
+/// <summary>Decides when the next local snapshot is due. Owned by the apply loop.</summary>
 /// <remarks>
-/// This bounds the log. Every checkpoint writes the small tables in full, so if those are large it waits for more log:
-/// it is due after so many bytes of entries, or as many as its root takes; and after so many entries, but a root never
-/// writes more than eight bytes for one of the log. See <see cref="CheckpointDriver"/> for the other reasons.
+/// This bounds the log. Every checkpoint rewrites the small tables in its root, so a large root makes checkpoints less
+/// frequent. One is due when the applied bytes exceed both the configured size and the root's size. It is also due
+/// after the configured number of entries, unless a large root would write more than eight bytes per byte of log. See
+/// <see cref="CheckpointDriver"/> for the other triggers.
 /// </remarks>
 internal sealed class SnapshotSchedule(MemberOptions options, LogIndex last)
 {
@@ -14,10 +15,10 @@ internal sealed class SnapshotSchedule(MemberOptions options, LogIndex last)
     private LogIndex _last = last;
     private long _logBytes;
 
-    /// <summary>An entry of so many bytes was applied.</summary>
+    /// <summary>Counts the bytes of an applied entry.</summary>
     public void Applied(long bytes) => _logBytes += bytes;
 
-    /// <summary>Whether one is due.</summary>
+    /// <summary>Whether a snapshot is due.</summary>
     /// <param name="applied">The last entry applied.</param>
     /// <param name="snapshotBytes">The size of the newest root.</param>
     public bool IsDue(LogIndex applied, long snapshotBytes)
@@ -27,6 +28,6 @@ internal sealed class SnapshotSchedule(MemberOptions options, LogIndex last)
             || (applied - _last >= options.SnapshotCount && isWorthIt);
     }
 
-    /// <summary>One that ends here was begun, or received.</summary>
+    /// <summary>Records that a snapshot ending at this index was started or received.</summary>
     public void Begun(LogIndex end) => (_last, _logBytes) = (end, 0);
 }

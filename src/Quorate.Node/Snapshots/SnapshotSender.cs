@@ -5,9 +5,8 @@ using Quorate.Storage;
 namespace Quorate.Node;
 
 /// <summary>
-/// Streams snapshots to peers: a window of pieces ahead of the acknowledgements, again from the last one
-/// acknowledged where a link broke, and no faster than the configured rate.
-/// It gives up when nothing moves for too long.
+/// Streams snapshots to peers with a sliding window and a rate limit. After a broken link it resumes from the last
+/// acknowledged chunk. It aborts a transfer that makes no progress for too long.
 /// </summary>
 internal sealed class SnapshotSender(
     CheckpointStore store, MemberOptions options, ISnapshotLink link, Inbox inbox, Action damaged)
@@ -18,7 +17,7 @@ internal sealed class SnapshotSender(
     private readonly byte[] _chunk = new byte[Math.Min(options.SnapshotChunkBytes, SnapshotChunk.DataBytesMax)];
     private long _allowance = options.BytesPerTick(options.SnapshotSendBytesPerSecond);
 
-    /// <summary>Whether a step would do something.</summary>
+    /// <summary>Whether there is work to do.</summary>
     public bool HasWork => _allowance > 0 && NextToServe() is not null;
 
     public void Begin(SnapshotToSend request)
@@ -62,7 +61,7 @@ internal sealed class SnapshotSender(
             }
             else if (transfer.QuietTicks % options.ElectionTicks == 0)
             {
-                // Pieces or their acknowledgements were lost: go on from the last piece that was acknowledged.
+                // Chunks or acknowledgements were lost, so resume from the last acknowledged offset.
                 transfer.Sent = transfer.Acknowledged;
             }
         }
@@ -97,7 +96,7 @@ internal sealed class SnapshotSender(
         }
     }
 
-    /// <summary>Closes what is being sent.</summary>
+    /// <summary>Closes the snapshots being sent.</summary>
     public void Dispose() => _transfers.ForEach(static transfer => transfer.Source?.Dispose());
 
     private void SendNext(Transfer transfer)
@@ -120,7 +119,7 @@ internal sealed class SnapshotSender(
         var read = source.Read(transfer.Sent, transfer.Acknowledged, _chunk);
         if (read == 0)
         {
-            // The wait is ours, and not the peer's.
+            // This member is causing the delay, so it does not count toward the peer's timeout.
             transfer.QuietTicks = transfer.Sent == transfer.Acknowledged ? 0 : transfer.QuietTicks;
             return;
         }

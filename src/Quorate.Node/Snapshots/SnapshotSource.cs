@@ -18,7 +18,7 @@ internal sealed class SnapshotSource(StoredState stored, int stepBytes) : IBuffe
     private int _count;
     private long _acknowledged;
 
-    /// <summary>What it stands for.</summary>
+    /// <summary>The snapshot's last entry and configuration.</summary>
     public SnapshotMetadata Metadata => stored.Metadata;
 
     /// <summary>Its length in bytes.</summary>

@@ -12,7 +12,7 @@ internal sealed class SnapshotTaker(
     CheckpointStore store, StateInUse state, DiskSpace space, MemberOptions options, Inbox inbox, GroupLogger facts)
     : IDisposable
 {
-    // Rewriting needs more free space than the rest, so after a failure it is tried again later than the rest.
+    // Rewriting segments needs more free space than a plain checkpoint, so it backs off longer after a failure.
     private const int RewriteBackOffElections = 10;
 
     private readonly BackOff _backOff = new(options.ElectionTicks);
@@ -23,24 +23,24 @@ internal sealed class SnapshotTaker(
     private bool _isWanted;
     private (long AvailableBytes, long Compact) _lastAttempt;
 
-    /// <summary>Whether a step would do something.</summary>
+    /// <summary>Whether there is work to do.</summary>
     public bool HasWork => IsUnderWay && _pacer.MayStep;
 
-    /// <summary>Whether a new one may begin.</summary>
+    /// <summary>Whether a new checkpoint may start.</summary>
     public bool MayBegin => !IsUnderWay && _backOff.IsOver;
 
-    /// <summary>Whether the next one may rewrite sparse segments.</summary>
+    /// <summary>Whether the next checkpoint may rewrite sparse segments.</summary>
     public bool MayRewrite => _rewriteBackOff.IsOver;
 
-    /// <summary>Whether the last one has failed.</summary>
+    /// <summary>Whether the last checkpoint failed.</summary>
     public bool HasFailed => _backOff.Failures > 0;
 
-    /// <summary>Whether one is being written.</summary>
+    /// <summary>Whether a checkpoint is being written.</summary>
     public bool IsUnderWay => _checkpoint is not null;
 
     private long UnflushedBytes => state.Root.Stats.UnflushedBytes;
 
-    /// <summary>Asks for one, however few entries came since the last, because something on disk is damaged.</summary>
+    /// <summary>Requests a checkpoint regardless of the schedule, because something on disk is damaged.</summary>
     public void Want() => _isWanted = true;
 
     public void Begin(StateCheckpoint checkpoint, SnapshotMetadata metadata)
@@ -67,7 +67,7 @@ internal sealed class SnapshotTaker(
 
         if (_isWanted && MayBegin)
         {
-            // Said with each tick until one begins: only the apply loop can begin one.
+            // Only the apply loop can start a checkpoint, so repeat the request every tick until it does.
             inbox.Post(new NodeInput.SnapshotWanted());
         }
 
@@ -112,7 +112,7 @@ internal sealed class SnapshotTaker(
         return null;
     }
 
-    /// <summary>Gives up what is under way.</summary>
+    /// <summary>Aborts the checkpoint in progress.</summary>
     public void Dispose()
     {
         _checkpoint?.Dispose();

@@ -1,6 +1,6 @@
 namespace Quorate.Node;
 
-/// <summary>How long a snapshot transfer waits for a broken connection. The more it would lose, the longer.</summary>
+/// <summary>The timeout of a stalled snapshot transfer. It grows with the progress that aborting would lose.</summary>
 internal static class TransferPatience
 {
     private const long BytesPerElection = 4 * 1024 * 1024;

@@ -6,16 +6,16 @@ using Quorate.Storage;
 
 namespace Quorate.Node;
 
-/// <summary>Everything outside that a member stands on. The simulator gives its own.</summary>
+/// <summary>A member's external dependencies, which the simulator replaces.</summary>
 public sealed class MemberSeams
 {
     /// <summary>Files and directories.</summary>
     public required IFileSystem Files { get; init; }
 
-    /// <summary>Makes the disk of the log for who hears of its writes. Disposed with the member.</summary>
+    /// <summary>Creates the WAL's disk, given the listener for its writes. It is disposed with the member.</summary>
     public required Func<ILogDiskListener, ILogDisk> LogDisk { get; init; }
 
-    /// <summary>Asks how full the disk of the data directory is; null where there is none.</summary>
+    /// <summary>Measures the data directory's disk; null if there is no disk.</summary>
     public Func<DiskRoom?>? MeasureDisk { get; init; }
 
     /// <summary>The memory that the process may use; null if it is unknown.</summary>
@@ -24,25 +24,24 @@ public sealed class MemberSeams
     /// <summary>Connections to other members.</summary>
     public required IPeerTransport Transport { get; init; }
 
-    /// <summary>What whoever speaks HTTP to the Raft listener is answered; empty for nothing.</summary>
+    /// <summary>The response to an HTTP request on the peer port; empty for none.</summary>
     public ReadOnlyMemory<byte> AnswerToHttp { get; init; }
 
-    /// <summary>Chance.</summary>
+    /// <summary>The source of randomness.</summary>
     public required IRandomSource Random { get; init; }
 
     /// <summary>Loggers.</summary>
     public required ILoggerFactory Loggers { get; init; }
 
-    /// <summary>Where waiters are told.</summary>
+    /// <summary>Decides on which threads waiters are completed.</summary>
     public ICompletionDispatcher Completions { get; init; } = new InlineCompletions();
 
     /// <summary>
-    /// Does two pieces of a start that share nothing, as <see cref="SideBySide.Run"/> does. By default one after the
-    /// other.
+    /// Runs two independent startup tasks; see <see cref="SideBySide.Run"/>. By default they run sequentially.
     /// </summary>
     public Action<Action, Action> RunBoth { get; init; } = static (first, second) => (first + second)();
 
-    /// <summary>Meters; null counts for nobody.</summary>
+    /// <summary>Creates the meters; null if no metrics are collected through a factory.</summary>
     public IMeterFactory? Meters { get; init; }
 
     /// <summary>Measures syncs and applies, for metrics and the log; null measures nothing.</summary>

@@ -6,8 +6,8 @@ using Quorate.Storage;
 namespace Quorate.Node;
 
 /// <summary>
-/// From a data directory to what a core and a state machine start with. Synchronous; has no apply of its own: what
-/// is committed behind the snapshot goes through the ordinary apply loop.
+/// Loads a data directory into the initial state of a Raft core and a state machine. It is synchronous and applies
+/// nothing: committed entries after the snapshot go through the normal apply loop.
 /// </summary>
 internal static class NodeStarter
 {
@@ -88,7 +88,7 @@ internal static class NodeStarter
         return DataDirectory.Create(seams.Files, options.DataDirectory, identity, start);
     }
 
-    // A list of two or more gives the ids; a cluster of one draws them.
+    // With two or more initial members, the ids are derived from the list. A single node picks random ones.
     internal static (DirectoryIdentity Identity, IReadOnlyList<MemberInfo> Members) NewCluster(
         MemberOptions options, IRandomSource random)
     {
@@ -157,8 +157,8 @@ internal static class NodeStarter
         }
     }
 
-    // The list is looked at while the directory is new: members and addresses may have changed since. Name and token
-    // say whose directory it is, so they are not overruled by a flag.
+    // The initial member list matters only at bootstrap, because members and addresses change later. The name and token
+    // identify the directory, so a flag cannot override them.
     private static void Expect(MemberOptions options, DataDirectory directory)
     {
         var identity = directory.Identity;
@@ -205,8 +205,9 @@ internal static class NodeStarter
         }
     }
 
-    // A member of several whose log is lost begins again, and its leader brings everything back; docs/raft/lost-log.md.
-    // For a lone one there is nobody who could. A read that fails may go well the next time, on all members at once.
+    // If the log is lost, a member with peers starts empty and its leader restores it; see docs/raft/lost-log.md. A
+    // sole member cannot do that. A read error is not treated as loss: it may be transient, and affect all members at
+    // once.
     private static Recovered Recover(MemberOptions options, MemberSeams seams, DataDirectory directory)
     {
         try
@@ -242,7 +243,7 @@ internal static class NodeStarter
         }
         catch (StorageException)
         {
-            // What the start has met says more.
+            // The original startup error is more informative.
             return null;
         }
     }
@@ -306,7 +307,7 @@ internal static class NodeStarter
         return batch;
     }
 
-    /// <summary>The newest snapshot that is whole; the log must reach back to it.</summary>
+    /// <summary>Loads the newest intact snapshot, and checks that the log continues from it.</summary>
     /// <exception cref="DamageException">Entries between snapshot and log are lost.</exception>
     internal static (StateMachine Machine, SnapshotMetadata? Metadata) LoadState(
         DataDirectory directory, GroupLog log, SnapshotDirectory snapshots, StateMachineOptions stateOptions,
@@ -335,7 +336,7 @@ internal static class NodeStarter
         }
         catch (DamageException) when (snapshots.Unreadable is { } unreadable)
         {
-            // One that could not be read may be there the next time.
+            // Report the read error instead, because the snapshot may be readable next time.
             throw unreadable;
         }
     }
@@ -354,6 +355,6 @@ internal static class NodeStarter
         }
     }
 
-    /// <summary>What was found: what the process has once, and its first group.</summary>
+    /// <summary>The recovered data directory, WAL and first group.</summary>
     public sealed record Recovered(DataDirectory Directory, Wal Wal, RecoveredGroup First);
 }

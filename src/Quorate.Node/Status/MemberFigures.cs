@@ -2,13 +2,13 @@ using Quorate.Mvcc;
 
 namespace Quorate.Node;
 
-/// <summary>What monitoring wants of a member beside its status. Gathered when it is asked for.</summary>
-/// <param name="Peers">The talk with each other member.</param>
+/// <summary>A member's monitoring statistics that are not part of its status. Collected on demand.</summary>
+/// <param name="Peers">The traffic statistics of each peer.</param>
 /// <param name="Store">Sizes of the store.</param>
-/// <param name="Work">What apply has done to it.</param>
-/// <param name="Leases">How many there are.</param>
+/// <param name="Work">Counts of the operations applied to the store.</param>
+/// <param name="Leases">The number of leases.</param>
 /// <param name="Waiting">Proposals and linearizable reads of this member that are not answered yet.</param>
-/// <param name="Watchers">All of them, and those that were not offered everything yet.</param>
+/// <param name="Watchers">The total number of watchers, and how many are catching up.</param>
 public sealed record MemberFigures(
     IReadOnlyList<PeerFigures> Peers, StateMachineStats Store, AppliedWork Work, int Leases,
     (int Proposals, int Reads) Waiting, (int All, int Behind) Watchers)

@@ -4,25 +4,25 @@ using Quorate.Storage;
 
 namespace Quorate.Node;
 
-/// <summary>An immutable picture of a member, for status pages and commands.</summary>
+/// <summary>An immutable view of a member's status, for status pages and commands.</summary>
 public sealed record MemberStatus
 {
-    /// <summary>The core.</summary>
+    /// <summary>The status of the Raft core.</summary>
     public required RaftStatus Raft { get; init; }
 
     /// <summary>This member's name.</summary>
     public required string Name { get; init; }
 
-    /// <summary>Its cluster.</summary>
+    /// <summary>This member's cluster id.</summary>
     public required UInt128 ClusterId { get; init; }
 
-    /// <summary>Its data directory.</summary>
+    /// <summary>This member's directory id.</summary>
     public required UInt128 DirectoryId { get; init; }
 
-    /// <summary>What this node is to a cluster.</summary>
+    /// <summary>This node's membership state.</summary>
     public required NodeState NodeState { get; init; }
 
-    /// <summary>The members of the configuration in force, announced ones among them, by id.</summary>
+    /// <summary>The members of the current configuration, including announced ones, sorted by id.</summary>
     public required IReadOnlyList<MemberInfo> Members { get; init; }
 
     /// <summary>What members have published about themselves.</summary>
@@ -34,19 +34,21 @@ public sealed record MemberStatus
     /// <summary>The least revision that can still be read; -1 before the first compaction.</summary>
     public Revision CompactRevision { get; init; } = Revision.NeverCompacted;
 
-    /// <summary>Whether the room of history that was given up is still being taken back.</summary>
+    /// <summary>Whether the space of compacted history is still being reclaimed.</summary>
     public bool IsReclaiming { get; init; }
 
-    /// <summary>Bytes of all that can still be read: equal on all members that have applied the same.</summary>
+    /// <summary>
+    /// The size of all readable data, including history. It is equal on all members at the same applied index.
+    /// </summary>
     public long StateBytes { get; init; }
 
-    /// <summary>The size of the state from which on this member refuses puts; null for any size.</summary>
+    /// <summary>The state size at which this member rejects puts; null for no quota.</summary>
     public long? QuotaBytes { get; init; }
 
     /// <summary>Whether a downgrade was enabled through etcd's API.</summary>
     public bool IsDowngradeEnabled { get; init; }
 
-    /// <summary>How much history stays before it is compacted by itself.</summary>
+    /// <summary>How much history is retained before it is compacted automatically.</summary>
     public HistoryKept History { get; init; } = HistoryKept.All;
 
     /// <summary>The pins and reservations of open transactions.</summary>
@@ -55,16 +57,16 @@ public sealed record MemberStatus
     /// <summary>The alarms that are raised. A corrupt member, which applies nothing, adds its own.</summary>
     public IReadOnlyList<Alarm> Alarms { get; init; } = [];
 
-    /// <summary>How this member's state was found corrupt, in words; null while it was not.</summary>
+    /// <summary>Why this member's state is considered corrupt, or null if it is not.</summary>
     public string? Corruption { get; init; }
 
     /// <summary>
-    /// Whether this member's state is corrupt, or an alarm says that any member's may be. Not so while another one is
-    /// being repaired.
+    /// Whether this member's state is corrupt, or an alarm says that any member's may be. It is false if only another
+    /// member is being repaired.
     /// </summary>
     public bool IsCorrupt { get; init; }
 
-    /// <summary>Whether the disk has less room than is to stay free.</summary>
+    /// <summary>Whether free disk space is below the reserve.</summary>
     public bool IsShortOfRoom { get; init; }
 
     /// <summary>The store's memory; null until it has been measured, or if the limit is unknown.</summary>
@@ -85,28 +87,30 @@ public sealed record MemberStatus
     /// <summary>Bytes of committed entries that wait to be applied.</summary>
     public required long UnappliedBytes { get; init; }
 
-    /// <summary>Milliseconds since a leader was heard; 0 on the leader; null for never.</summary>
+    /// <summary>
+    /// Milliseconds since the last contact with a leader: 0 on the leader, and null if there was none.
+    /// </summary>
     public required long? MsSinceLeader { get; init; }
 
-    /// <summary>At the first start of a list: the names of those not met yet.</summary>
+    /// <summary>During bootstrap, the names of the members that have not been contacted yet.</summary>
     public required IReadOnlyList<string> WaitingFor { get; init; }
 
-    /// <summary>The members that this one dials in vain.</summary>
+    /// <summary>The peers that this member cannot connect to.</summary>
     public IReadOnlyList<PeerAway> Away { get; init; } = [];
 
     /// <summary>Damaged files that it has found; null when there were none.</summary>
     public DamageReport? Damage { get; init; }
 
-    /// <summary>Whether the disk has no room for more log.</summary>
+    /// <summary>Whether the disk is too full to write the WAL.</summary>
     public required bool NoSpace { get; init; }
 
-    /// <summary>Whether all is lost when the process ends.</summary>
+    /// <summary>Whether the data is only in memory, and lost when the process exits.</summary>
     public bool InMemory { get; init; }
 
     /// <summary>The recovery from a lost quorum that made this cluster from this directory, or null.</summary>
     public RecoveryNote? Recovered { get; init; }
 
-    /// <summary>The member that leads, as far as known.</summary>
+    /// <summary>The current leader, or null if it is unknown.</summary>
     public MemberInfo? Leader => Find(Raft.Leader);
 
     /// <summary>
@@ -149,7 +153,8 @@ public sealed record MemberStatus
     }
 
     /// <summary>
-    /// A member by its name, or null. Until an heir of the same name has taken its place, it is the old one's.
+    /// Finds a member by name, or returns null. While a member is being replaced under the same name, this returns the
+    /// old one.
     /// </summary>
     public MemberInfo? FindName(string name)
     {
@@ -165,6 +170,6 @@ public sealed record MemberStatus
         return found;
     }
 
-    /// <summary>Where clients reach a member; empty when it has not said.</summary>
+    /// <summary>A member's client URLs; empty if it has not published any.</summary>
     public IReadOnlyList<string> ClientUrlsOf(NodeId id) => Published.Find(id.Value)?.ClientUrls ?? [];
 }

@@ -47,7 +47,7 @@ internal sealed class CheckpointStore
     /// <summary>The settings for a state machine that keeps its values here.</summary>
     public StateMachineOptions StateOptions { get; }
 
-    /// <summary>Whether <see cref="DeleteGarbage"/> may have something to do. Any thread.</summary>
+    /// <summary>Whether <see cref="DeleteGarbage"/> may have something to do. Thread-safe.</summary>
     public bool MayHaveGarbage => Interlocked.Read(ref _cleanedAt) != Changes;
 
     private long Changes => Interlocked.Read(ref _changes) + Segments.Closed;
@@ -86,7 +86,7 @@ internal sealed class CheckpointStore
         Interlocked.Increment(ref _changes);
     }
 
-    /// <summary>A tick has passed.</summary>
+    /// <summary>Advances time by one tick.</summary>
     public void Tick() => _hasFreedInThisTick = false;
 
     /// <summary>Deletes a segment that is no longer needed. Returns false if there was nothing to do.</summary>

@@ -13,7 +13,7 @@ internal sealed class DamagedValue(ValueId id, string name)
     private volatile RepairState _state;
     private volatile byte[]? _copy;
 
-    /// <summary>Identifies it to the peers.</summary>
+    /// <summary>Identifies the value to peers.</summary>
     public ValueId Id => id;
 
     /// <summary>Its key and revision, for log messages.</summary>

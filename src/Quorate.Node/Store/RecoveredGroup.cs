@@ -4,10 +4,12 @@ using Quorate.Storage;
 
 namespace Quorate.Node;
 
-/// <summary>What one Raft group starts with, as its part of a data directory was found.</summary>
+/// <summary>The state that one Raft group starts with, as recovered from the data directory.</summary>
 /// <param name="Log">Its log.</param>
 /// <param name="Checkpoints">Its snapshots and their segments.</param>
-/// <param name="Machine">Its state, as of the newest snapshot; what is committed behind it goes through apply.</param>
+/// <param name="Machine">
+/// Its state as of the newest snapshot. The apply loop applies the committed entries after that.
+/// </param>
 /// <param name="Snapshot">That snapshot, or null.</param>
 internal sealed record RecoveredGroup(
     GroupLog Log, CheckpointStore Checkpoints, StateMachine Machine, SnapshotMetadata? Snapshot)
@@ -18,7 +20,9 @@ internal sealed record RecoveredGroup(
     /// <summary>The last change of users or roles that is not known to be committed, or zero.</summary>
     public EntryId LastAuthChange { get; init; }
 
-    /// <summary>Whether nothing but the first configuration was ever written: the first start of a list.</summary>
+    /// <summary>
+    /// Whether only the initial configuration was ever written, so the member is still bootstrapping.
+    /// </summary>
     public bool IsFirstStart =>
         Snapshot is null && Log.Recovered.Entries.Count == 1 && Log.Recovered.HardState.Term.Value <= 1;
 

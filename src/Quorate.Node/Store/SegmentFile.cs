@@ -30,7 +30,7 @@ internal sealed partial class SegmentFile(SegmentStore store, ulong id, IFile fi
         }
     }
 
-    /// <summary>How often it is open. Guarded by the store's lock.</summary>
+    /// <summary>The reference count. Guarded by the store's lock.</summary>
     public int Users { get; set; } = 1;
 
     /// <inheritdoc/>

@@ -7,7 +7,7 @@ namespace Quorate.Node;
 /// <summary>
 /// An open snapshot. It is a checkpoint, or one file with the whole state, as before directory format 4.
 /// </summary>
-/// <param name="Metadata">What it stands for.</param>
+/// <param name="Metadata">The snapshot's last entry and configuration.</param>
 /// <param name="Checkpoint">The checkpoint; null for a whole state.</param>
 /// <param name="Whole">The file with the whole state; null for a checkpoint.</param>
 internal sealed record StoredState(SnapshotMetadata Metadata, Checkpoint? Checkpoint, SnapshotReader? Whole)

@@ -5,8 +5,8 @@ using Quorate.Raft;
 namespace Quorate.Node;
 
 /// <summary>
-/// Puts the short words of the core into those of people: <c>000000008e9e05c5 is in t5</c> becomes
-/// <c>"n1" is in term 5</c>. An id of nobody that is known stays what it is.
+/// Expands the ids and terms in the core's messages for people: <c>000000008e9e05c5 is in t5</c> becomes <c>"n1" is in
+/// term 5</c>. Unknown ids are left unchanged.
 /// </summary>
 internal static partial class CoreText
 {
@@ -15,7 +15,7 @@ internal static partial class CoreText
         : NodeId.TryParse(match.Value, out var id) && nameOf(id) is { } name ? $"\"{name}\""
         : match.Value);
 
-    /// <summary>As in <c>entry 7</c> and <c>entries 7 to 9</c>.</summary>
+    /// <summary>For example, <c>entry 7</c> and <c>entries 7 to 9</c>.</summary>
     public static string OfEntries(LogIndex first, LogIndex last) => first == last
         ? string.Create(CultureInfo.InvariantCulture, $"entry {first}")
         : string.Create(CultureInfo.InvariantCulture, $"entries {first} to {last}");

@@ -1,6 +1,6 @@
 namespace Quorate.Node;
 
-/// <summary>Commands as they are typed, for words that say what to do: they work when they are copied.</summary>
+/// <summary>Builds the command lines that messages suggest. They can be copied and run as they are.</summary>
 public static class TypedCommand
 {
     private const string NoUrl = "URL";
@@ -12,11 +12,11 @@ public static class TypedCommand
 
     private static readonly string Harmless = OperatingSystem.IsWindows() ? "-_./:=,@%+\\~" : "-_./:=,@%+";
 
-    /// <summary>Takes a node that runs into a cluster; typed at a member of it.</summary>
+    /// <summary>The command that adds a running node. It is run against a current member.</summary>
     public static string Add(string name, IReadOnlyList<string> peerUrls) =>
         $"quorate member add {Word(name)} --peer-urls {Urls(peerUrls)}";
 
-    /// <summary>Puts a node that runs in the place of a member; typed at another member.</summary>
+    /// <summary>The command that replaces a member with a running node. It is run against another member.</summary>
     /// <param name="old">The member.</param>
     /// <param name="peerUrls">Where the node is reached.</param>
     /// <param name="name">The node's name, where it is not the member's.</param>
@@ -24,33 +24,33 @@ public static class TypedCommand
         $"quorate member replace {Word(old)} --peer-urls {Urls(peerUrls)}"
         + (name.Length > 0 && name != old ? $" --name {Word(name)}" : "");
 
-    /// <summary>Makes a learner a voter.</summary>
+    /// <summary>The command that promotes a learner.</summary>
     public static string Promote(string name) => $"quorate member promote {Word(name)}";
 
-    /// <summary>Makes the directory of a node that does not run that of a new one.</summary>
+    /// <summary>The command that clears a stopped node's data directory.</summary>
     public static string Reset(string dataDirectory) => $"quorate reset --data-dir {Word(dataDirectory)}";
 
-    /// <summary>How a node that was removed comes back, as in <c>stop it, type ...</c>.</summary>
+    /// <summary>The steps for a removed node to rejoin.</summary>
     public static string StepsToComeBack(string name, MemberOptions options)
     {
         ArgumentNullException.ThrowIfNull(options);
         return StepsToBeTaken(Add(name, options.AdvertisePeerUrls), options);
     }
 
-    /// <summary>How a member that has lost what it knew comes back in its own place.</summary>
+    /// <summary>The steps for a member that has lost data to rejoin as its own replacement.</summary>
     public static string StepsToBeReplaced(string name, MemberOptions options)
     {
         ArgumentNullException.ThrowIfNull(options);
         return StepsToBeTaken(Replace(name, options.AdvertisePeerUrls), options);
     }
 
-    /// <summary>Goes on with one member when the quorum is lost for good.</summary>
+    /// <summary>The command that recovers one member after a permanent loss of quorum.</summary>
     public static string Recover(string dataDirectory) => $"quorate recover --data-dir {Word(dataDirectory)}";
 
-    /// <summary>Begins a new cluster at the node that is asked.</summary>
+    /// <summary>The command that starts a new cluster on the node that receives it.</summary>
     public static string Begin(string name, string address) => $"quorate raft-add {Word(name)} {Word(address)}";
 
-    /// <summary>One word, in quotes where a shell would take it apart.</summary>
+    /// <summary>Quotes an argument if a shell would otherwise split or interpret it.</summary>
     public static string Word(string word)
     {
         ArgumentNullException.ThrowIfNull(word);

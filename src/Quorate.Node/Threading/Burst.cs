@@ -3,12 +3,12 @@ using System.Diagnostics;
 namespace Quorate.Node;
 
 /// <summary>
-/// What one thread does because something has arrived: bytes from a socket, or the end of a sync. Work that is deferred
-/// within it is done at its end, by the same thread and with no lock held. So all requests of one read share a turn of
-/// the node loop, all answers to one client share a write, and nobody is woken for either.
+/// The work that one thread does for one event: a socket read or a finished fsync. Work deferred during a burst runs at
+/// its end, on the same thread and with no lock held. So all requests of one read share a turn of the node loop, and
+/// all responses to one client share a write, without waking another thread.
 /// </summary>
 /// <remarks>
-/// Rule: only brief work is begun in a burst, since its thread may serve all sockets. A burst never spans an await.
+/// Only short work may start in a burst, because its thread may serve all sockets. A burst never spans an await.
 /// </remarks>
 public readonly ref struct Burst : IDisposable
 {
@@ -20,16 +20,20 @@ public readonly ref struct Burst : IDisposable
 
     private Burst(Deferred own) => (_own, own.IsOpen) = (own, true);
 
-    /// <summary>Whether this thread is within one.</summary>
+    /// <summary>Whether this thread is in a burst.</summary>
     public static bool IsOpen => _ofThread is { IsOpen: true };
 
-    /// <summary>Whether work that began at a timestamp has had its millisecond: the rest belongs in the pool.</summary>
+    /// <summary>
+    /// Whether work that started at a timestamp has used up its millisecond and must move to the thread pool.
+    /// </summary>
     public static bool IsSliceOver(long since) => Stopwatch.GetTimestamp() - since > Stopwatch.Frequency / 1000;
 
-    /// <summary>Begins one, unless this thread is within one.</summary>
+    /// <summary>Starts a burst, unless this thread is already in one.</summary>
     public static Burst Begin() => IsOpen ? default : new Burst(_ofThread ??= new Deferred());
 
-    /// <summary>Has brief work done at the end of this thread's burst; without one, by the thread pool.</summary>
+    /// <summary>
+    /// Runs short work at the end of this thread's burst, or on the thread pool if there is no burst.
+    /// </summary>
     public static void Defer(IThreadPoolWorkItem work)
     {
         if (_ofThread is { IsOpen: true } deferred)
@@ -62,7 +66,7 @@ public readonly ref struct Burst : IDisposable
         return turn;
     }
 
-    /// <summary>Does what was deferred, in order, and what that defers.</summary>
+    /// <summary>Runs the deferred work in order, including any work that it defers in turn.</summary>
     public void Dispose()
     {
         try

@@ -1,12 +1,13 @@
 namespace Quorate.Node;
 
 /// <summary>
-/// Who is called when work has come to an idle pump. The node's is told whether it may be pumped on the calling thread.
+/// The callbacks that wake idle pumps. The argument of <c>Node</c> says whether the node loop may run on the calling
+/// thread.
 /// </summary>
 internal sealed record HostSignals(
     Action<bool> Node, Action Apply, Action Background, Action Host, Action Watches)
 {
-    /// <summary>Nobody.</summary>
+    /// <summary>Callbacks that do nothing.</summary>
     public static HostSignals None { get; } =
         new(static _ => { }, static () => { }, static () => { }, static () => { }, static () => { });
 
@@ -16,7 +17,7 @@ internal sealed record HostSignals(
     /// <summary>Called when watch events need values from disk. If null, the watch pump reads them itself.</summary>
     public Action? WatchReads { get; init; }
 
-    /// <summary>There may be work everywhere.</summary>
+    /// <summary>Wakes the node, apply and background loops.</summary>
     public void All()
     {
         Node(false);

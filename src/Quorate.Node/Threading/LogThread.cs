@@ -2,7 +2,7 @@ using Quorate.Storage;
 
 namespace Quorate.Node;
 
-/// <summary>The one thread of a process that blocks in write and sync. At most one write is outstanding.</summary>
+/// <summary>The thread that performs a process's WAL writes and fsyncs, one write at a time.</summary>
 public sealed class LogThread : ILogDisk, IDisposable
 {
     private readonly AutoResetEvent _signal = new(initialState: false);
@@ -11,7 +11,7 @@ public sealed class LogThread : ILogDisk, IDisposable
     private DiskWrite? _next;
     private volatile bool _stopping;
 
-    /// <param name="listener">Hears of completed writes, on this thread.</param>
+    /// <param name="listener">Notified of completed writes, on the log thread.</param>
     public LogThread(ILogDiskListener listener)
     {
         _listener = listener;
@@ -26,7 +26,7 @@ public sealed class LogThread : ILogDisk, IDisposable
         _signal.Set();
     }
 
-    /// <summary>Ends after the write under way.</summary>
+    /// <summary>Stops the thread after the write in progress.</summary>
     public void Dispose()
     {
         _stopping = true;

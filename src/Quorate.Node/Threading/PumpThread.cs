@@ -21,7 +21,7 @@ internal sealed class PumpThread
 
     public void Start() => _thread.Start();
 
-    /// <summary>There may be something to do. Any thread; costs a system call only when the thread may sleep.</summary>
+    /// <summary>Wakes the thread. Thread-safe; it makes a system call only if the thread may be asleep.</summary>
     public void Signal()
     {
         if (!Interlocked.Exchange(ref _signalled, true))
@@ -30,7 +30,7 @@ internal sealed class PumpThread
         }
     }
 
-    /// <summary>Ends after the pump under way and waits for that.</summary>
+    /// <summary>Stops the thread after the current pump call, and waits for it.</summary>
     public void Stop()
     {
         _stopping = true;
@@ -47,7 +47,7 @@ internal sealed class PumpThread
         {
             while (!_stopping)
             {
-                // Taken back before the pump looks: what is posted from here on signals again.
+                // Clear the flag before pumping, so that work posted from now on signals again.
                 Interlocked.Exchange(ref _signalled, false);
                 if (_pump(UnitsPerCall) == 0)
                 {
@@ -57,7 +57,7 @@ internal sealed class PumpThread
         }
         catch (Exception fault)
         {
-            // The top of a thread: whatever came here ends the node, with a message.
+            // Any exception that reaches this point stops the node with an error message.
             _failed(fault);
         }
     }

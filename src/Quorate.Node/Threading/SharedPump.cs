@@ -1,9 +1,9 @@
 namespace Quorate.Node;
 
 /// <summary>
-/// A pump that whoever has work for it may run: the thread that signals an idle one does the work itself, which saves
-/// two changes of thread a request. What comes while somebody is inside is taken along. A thread of its own does what
-/// takes longer, and what comes from threads that must not run it.
+/// A pump that can run inline: a thread that signals an idle pump does the work itself, which saves two thread switches
+/// per request. It also handles work that arrives meanwhile. A dedicated thread takes over longer work, and work from
+/// threads that must not run the pump.
 /// </summary>
 internal sealed class SharedPump : IThreadPoolWorkItem
 {
@@ -18,9 +18,9 @@ internal sealed class SharedPump : IThreadPoolWorkItem
     private volatile bool _stopping;
     private int _state;
 
-    /// <param name="name">Of its thread.</param>
-    /// <param name="pump">Does up to so many units, and says how many it did.</param>
-    /// <param name="failed">Hears of an exception of the pump, which is not pumped any more then.</param>
+    /// <param name="name">The name of the dedicated thread.</param>
+    /// <param name="pump">Does up to the given number of work units, and returns how many it did.</param>
+    /// <param name="failed">Receives an exception from the pump, which then no longer runs.</param>
     public SharedPump(string name, Func<int, int> pump, Action<Exception> failed)
     {
         _pump = pump;
@@ -30,8 +30,10 @@ internal sealed class SharedPump : IThreadPoolWorkItem
 
     public void Start() => _thread.Start();
 
-    /// <summary>There may be something to do. Any thread.</summary>
-    /// <param name="mayPumpHere">The calling thread holds no lock that the pump takes, and may do some of it.</param>
+    /// <summary>Signals that there may be work. Thread-safe.</summary>
+    /// <param name="mayPumpHere">
+    /// Whether the calling thread may run the pump inline. It must hold no lock that the pump takes.
+    /// </param>
     public void Signal(bool mayPumpHere)
     {
         if (TryTellWhoIsInside())
@@ -53,7 +55,7 @@ internal sealed class SharedPump : IThreadPoolWorkItem
         }
     }
 
-    /// <summary>Does some of the work on this thread, and leaves the rest to the pump's own.</summary>
+    /// <summary>Does some work on this thread, and leaves the rest to the dedicated thread.</summary>
     public void Execute()
     {
         if (TryPumpHere() > 0)
@@ -62,7 +64,7 @@ internal sealed class SharedPump : IThreadPoolWorkItem
         }
     }
 
-    /// <summary>Waits for whoever is inside. Nobody pumps any more.</summary>
+    /// <summary>Waits for the thread that is running the pump, and prevents further runs.</summary>
     public void Stop()
     {
         _thread.Stop();
@@ -81,13 +83,13 @@ internal sealed class SharedPump : IThreadPoolWorkItem
         }
         catch (Exception fault)
         {
-            // As at the top of the thread: whatever came here ends the node, with a message.
+            // As on the dedicated thread, any exception stops the node with an error message.
             _failed(fault);
             return 0;
         }
     }
 
-    // How much was done; 0 when nothing is left, or when another thread is inside, which then looks again.
+    // Returns the units done, or 0 if no work is left or another thread is pumping. That thread then checks again.
     private int TryPump(int max)
     {
         if (!TryEnter())
@@ -137,7 +139,7 @@ internal sealed class SharedPump : IThreadPoolWorkItem
 
     private bool TryTellWhoIsInside() => Interlocked.CompareExchange(ref _state, BusyAndSignalled, Busy) != Idle;
 
-    // False when somebody has signalled since the last look: the caller looks again.
+    // Returns false if a signal has arrived since the last check, so that the caller pumps again.
     private bool TryLeave()
     {
         if (Interlocked.CompareExchange(ref _state, Idle, Busy) == Busy)

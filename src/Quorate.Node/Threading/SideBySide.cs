@@ -5,7 +5,7 @@ namespace Quorate.Node;
 /// <summary>Does two long pieces of work on two threads.</summary>
 public static class SideBySide
 {
-    /// <summary>Returns, or throws, when both have ended. If both fail, what the first has thrown is thrown.</summary>
+    /// <summary>Runs both actions and waits for both. If both fail, it throws the first one's exception.</summary>
     /// <remarks>
     /// The second runs on the calling thread. Pass the work that allocates more native memory there: for any thread but
     /// the main one, glibc grows the heap with one system call per page.

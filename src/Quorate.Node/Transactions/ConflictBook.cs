@@ -3,8 +3,8 @@ using Quorate.Mvcc;
 namespace Quorate.Node;
 
 /// <summary>
-/// Counts conflicts and keeps the last ones, for operators. Every member applies every commit, so each book tells of
-/// the whole cluster; but it is no replicated state, and decides nothing. Bounded; any thread.
+/// Counts transaction conflicts and keeps the most recent ones, for operators. Every member applies every commit, so
+/// this covers the whole cluster, but it is not replicated and affects no decision. Bounded and thread-safe.
 /// </summary>
 public sealed class ConflictBook
 {
@@ -21,7 +21,7 @@ public sealed class ConflictBook
     private long _commits;
     private long _conflicts;
 
-    /// <summary>Says between whom a conflict is.</summary>
+    /// <summary>Adds the labels of the losing and the winning transaction to a conflict.</summary>
     public LabelledConflict Label(Conflict conflict, string label)
     {
         ArgumentNullException.ThrowIfNull(conflict);
@@ -32,7 +32,7 @@ public sealed class ConflictBook
         }
     }
 
-    /// <summary>A transaction has lost.</summary>
+    /// <summary>Records that a transaction failed with a conflict.</summary>
     public void Count(Conflict conflict, string label)
     {
         ArgumentNullException.ThrowIfNull(conflict);
@@ -52,7 +52,7 @@ public sealed class ConflictBook
         }
     }
 
-    /// <summary>All that it knows now.</summary>
+    /// <summary>Returns the current statistics.</summary>
     public ConflictReport Report()
     {
         lock (_gate)

@@ -3,15 +3,15 @@ using Quorate.Mvcc;
 namespace Quorate.Node;
 
 /// <summary>
-/// Ends the claims, and forgets the request ids, whose time is over: the leader proposes it. Every member keeps the
-/// time, so a new leader does not begin it anew. Owned by the node loop.
+/// On the leader, proposes the expiry of claims and request ids. Every member tracks their ages, so a leader change
+/// does not restart the timers. Owned by the node loop.
 /// </summary>
 /// <param name="time">The clock.</param>
 internal sealed class TransactionExpirer(MemberTime time) : IProposalWaiter
 {
     private const int IntervalMs = 50;
 
-    // Request ids go in batches, so that a steady load adds few entries, and none that holds up apply.
+    // Request ids expire in bounded batches, so that a steady load adds few entries and none of them stalls apply.
     private const int ForgetSlackMs = 10_000;
     private const int ForgottenMax = 4096;
 

@@ -5,16 +5,16 @@ using Quorate.Storage;
 namespace Quorate.Node;
 
 /// <summary>
-/// The bytes of the entries that the core keeps headers of: made where an entry is proposed, kept where one is
-/// received, cut back with the log, and found again for peers, disk and apply. Owned by the node loop.
+/// Stores the bytes of log entries, for which the core keeps only headers. Records are created for proposals, copied
+/// from the leader, truncated with the log, and looked up for peers, the WAL and apply. Owned by the node loop.
 /// </summary>
 /// <remarks>
-/// Rule: when a <see cref="Ready"/> is executed, the records end where the core's log ends. Entries that the core makes
-/// by itself (the first of a term, the next configuration) get their records here, in their turn.
+/// Invariant: when a <see cref="Ready"/> is executed, the records end at the core's last index. Entries that the core
+/// creates itself (a term's first entry, configurations) get their records here, in index order.
 /// </remarks>
 internal sealed class EntryRecords
 {
-    // Copied within a turn, which heartbeats wait for.
+    // Limited because the copy happens within a turn, and so delays heartbeats.
     private const int TailBytesMax = 4 << 20;
 
     private static readonly TimeSpan IdleAfter = TimeSpan.FromSeconds(1);
@@ -35,10 +35,10 @@ internal sealed class EntryRecords
         _last = core.Last.Index;
     }
 
-    /// <summary>Every write up to this one is durable.</summary>
+    /// <summary>Reports that every write up to this one is durable.</summary>
     public void Persisted(WriteId upTo) => _arena.Persisted(upTo);
 
-    /// <summary>Every hand-over to apply up to this one is applied.</summary>
+    /// <summary>Called when all batches up to this number are applied.</summary>
     public void AppliedBatch(ulong number) => _arena.AppliedBatch(number);
 
     /// <summary>Frees the cached records once the log has stopped growing. Slow peers then use the WAL.</summary>
@@ -53,7 +53,7 @@ internal sealed class EntryRecords
         }
     }
 
-    /// <summary>Makes the records of proposals that the core has taken.</summary>
+    /// <summary>Creates the records of proposals that the core has appended.</summary>
     public void Make(
         IReadOnlyList<ProposalHeader> proposals, IReadOnlyList<ReadOnlyMemory<byte>> payloads, in StepOutcome taken)
     {
@@ -67,7 +67,7 @@ internal sealed class EntryRecords
         }
     }
 
-    /// <summary>Keeps the leader's records, byte for byte; only their place in memory is ours.</summary>
+    /// <summary>Stores exact copies of the records received from the leader.</summary>
     public void Keep(
         IReadOnlyList<EntryHeader> entries, IReadOnlyList<ReadOnlyMemory<byte>> records, in StepOutcome taken)
     {
@@ -79,7 +79,9 @@ internal sealed class EntryRecords
         }
     }
 
-    /// <summary>A received snapshot may have taken the place of the log, or of its head.</summary>
+    /// <summary>
+    /// Realigns the records with the core's log after a received snapshot has replaced all or part of it.
+    /// </summary>
     public void Align()
     {
         if (_core.First > _last.Next)
@@ -94,10 +96,12 @@ internal sealed class EntryRecords
         }
     }
 
-    /// <summary>Makes the records of what the core has appended by itself, up to the end of its log.</summary>
+    /// <summary>Creates the records of the entries that the core has appended itself.</summary>
     public void MakeCoreEntries() => MakeCoreEntries(_core.Last.Index);
 
-    /// <summary>Finds the records of a range; false, and none of them, when one is no longer in memory.</summary>
+    /// <summary>
+    /// Looks up the records of a range. Returns false, and no records, if any is no longer in memory.
+    /// </summary>
     public bool TryResolve(EntryRange range, List<ReadOnlyMemory<byte>> records)
     {
         records.Clear();
@@ -115,7 +119,9 @@ internal sealed class EntryRecords
         return true;
     }
 
-    /// <summary>Copies entries as far as the log goes; null when they are too many, or not all in memory.</summary>
+    /// <summary>
+    /// Copies entries, stopping at the end of the log. Returns null if they are too large or not all in memory.
+    /// </summary>
     public CommittedEntry[]? CopyTail(LogIndex after, LogIndex upTo)
     {
         var (tail, bytes) = (new List<CommittedEntry>(), 0L);
@@ -140,7 +146,7 @@ internal sealed class EntryRecords
         return [.. tail];
     }
 
-    /// <summary>Finds what a write consists of; it stays where it is until that write is durable.</summary>
+    /// <summary>Returns the headers and records of a write, and pins the records until it is durable.</summary>
     public (EntryHeader[] Headers, ReadOnlyMemory<byte>[] Records) HandToDisk(LogWrite write)
     {
         var count = write.Entries.Count;
@@ -162,13 +168,13 @@ internal sealed class EntryRecords
         return (headers, records);
     }
 
-    /// <summary>Apply has the records of this range; they stay where they are until it has applied them.</summary>
+    /// <summary>Pins the records of a range until their batch is applied.</summary>
     public void HandedToApply(ulong batch, EntryRange range) => _arena.HandedToApply(batch, range);
 
     /// <inheritdoc/>
     public override string ToString() => $"records up to {_last}, core up to {_core.Last}";
 
-    // The next record goes to this index: what stands there or behind it is replaced.
+    // Prepares to append at this index, discarding any records at or after it.
     private void StartAt(LogIndex first)
     {
         if (first <= _last)

@@ -4,12 +4,12 @@ using Quorate.Storage;
 namespace Quorate.Node;
 
 /// <summary>
-/// One group's way to the log: queues the writes of its core, and holds the responses that may only leave after a
-/// write. It lets them go from the completion, before the loop even hears of it.
+/// One group's access to the WAL. It queues the core's writes, and holds the responses that must wait for an fsync. It
+/// sends them directly from the write's completion, before the node loop is notified.
 /// </summary>
 /// <remarks>
-/// Rule: a held message leaves only when every write it waits for is durable; nothing else can send it, because only
-/// this list has it. Guarded by the gate of the <see cref="LogWriter"/>.
+/// Invariant: a held message is sent only after all writes that it depends on are durable. No other component has the
+/// message, so none can send it early. Guarded by the lock of the <see cref="LogWriter"/>.
 /// </remarks>
 internal sealed class GroupWriter(LogWriter writer, GroupLog log, IHeldSender sender, Inbox inbox, int sealTicks)
 {
@@ -21,13 +21,12 @@ internal sealed class GroupWriter(LogWriter writer, GroupLog log, IHeldSender se
     private WriteId _persisted;
     private int _idleTicks;
 
-    /// <summary>The group.</summary>
     public GroupId Group => log.Id;
 
     /// <summary>The group's log: what was recovered, and reads of what is durable.</summary>
     public GroupLog Log => log;
 
-    /// <summary>Where its completions go.</summary>
+    /// <summary>The inbox that is notified of durable writes.</summary>
     public Inbox Inbox => inbox;
 
     /// <inheritdoc cref="LogWriter.Syncs"/>
@@ -39,10 +38,10 @@ internal sealed class GroupWriter(LogWriter writer, GroupLog log, IHeldSender se
     /// <summary>Whether the group has written nothing for a while.</summary>
     internal bool IsIdle => _idleTicks >= sealTicks;
 
-    /// <summary>Whether a write is queued or in progress. Under the gate.</summary>
+    /// <summary>Whether a write is queued or in progress. The caller holds the lock.</summary>
     internal bool HasWrites => _waiting.Count > 0 || !_batch.IsEmpty;
 
-    /// <summary>Takes one write. Its records stay untouched until it is persisted.</summary>
+    /// <summary>Queues a write. Its records must not change until it is durable.</summary>
     public void Enqueue(LogWrite write, EntryHeader[] headers, ReadOnlyMemory<byte>[] records, LogIndex commit)
     {
         lock (writer.Gate)
@@ -66,7 +65,7 @@ internal sealed class GroupWriter(LogWriter writer, GroupLog log, IHeldSender se
         }
     }
 
-    /// <summary>A tick has passed: seals an idle log, with what is committed by now.</summary>
+    /// <summary>Updates the commit hint, and seals the log if it is idle.</summary>
     public void Tick(LogIndex commit)
     {
         lock (writer.Gate)
@@ -77,7 +76,7 @@ internal sealed class GroupWriter(LogWriter writer, GroupLog log, IHeldSender se
         }
     }
 
-    /// <summary>Entries up to here are in a durable snapshot and may go from the log.</summary>
+    /// <summary>Allows the log to drop the entries up to this index, which are in a durable snapshot.</summary>
     public void TrimPrefix(LogIndex upTo)
     {
         lock (writer.Gate)
@@ -86,10 +85,10 @@ internal sealed class GroupWriter(LogWriter writer, GroupLog log, IHeldSender se
         }
     }
 
-    /// <summary>What the group has for the next frame. Under the gate.</summary>
+    /// <summary>Collects the group's writes for the next frame. The caller holds the lock.</summary>
     internal WalBatch FillBatch()
     {
-        // After a frame that found no room the batch stays as it is, and what came since joins it.
+        // If the last frame did not fit on disk, the batch still has its writes, and newer ones are added to it.
         while (_batch.Bytes < BatchBytesMax && _waiting.TryDequeue(out var pending))
         {
             Merge(pending);
@@ -98,7 +97,9 @@ internal sealed class GroupWriter(LogWriter writer, GroupLog log, IHeldSender se
         return _batch;
     }
 
-    /// <summary>The frame with the batch is durable: what waited for it leaves. Under the gate.</summary>
+    /// <summary>
+    /// Sends the messages that waited for the batch, which is now durable. The caller holds the lock.
+    /// </summary>
     internal void Persisted(WriteId upTo)
     {
         _batch.Clear();
@@ -138,9 +139,9 @@ internal sealed class GroupWriter(LogWriter writer, GroupLog log, IHeldSender se
         LogWrite Write, EntryHeader[] Headers, ReadOnlyMemory<byte>[] Records, LogIndex Commit);
 }
 
-/// <summary>Sends what a durable write has released.</summary>
+/// <summary>Sends the messages that were waiting for an fsync.</summary>
 internal interface IHeldSender
 {
-    /// <summary>Sends all of them, in order, at once.</summary>
+    /// <summary>Sends the messages immediately, in order.</summary>
     void SendHeld(IReadOnlyList<Message> messages);
 }

@@ -3,14 +3,14 @@ using Quorate.Raft;
 namespace Quorate.Node;
 
 /// <summary>
-/// Answers that wait for a write, in order. The same answer waits once: while a disk hangs, peers ask again and again,
-/// and one of them is all they need.
+/// A queue of responses that wait for an fsync. Duplicates are dropped, because peers keep retrying while a disk is
+/// stalled and need only one response.
 /// </summary>
 internal sealed class HeldMessages
 {
     private readonly Queue<(Message Message, WriteId Until)> _held = new();
 
-    /// <summary>How many wait.</summary>
+    /// <summary>The number of held messages.</summary>
     public int Count => _held.Count;
 
     /// <summary>Keeps a message until every write up to <paramref name="until"/> is durable.</summary>
@@ -27,7 +27,7 @@ internal sealed class HeldMessages
         _held.Enqueue((message, until));
     }
 
-    /// <summary>Moves those whose write is durable to <paramref name="released"/>.</summary>
+    /// <summary>Moves the messages whose write is durable to <paramref name="released"/>.</summary>
     public void Release(WriteId persisted, List<Message> released)
     {
         while (_held.TryPeek(out var first) && first.Until <= persisted)

@@ -3,12 +3,12 @@ using Quorate.Storage;
 namespace Quorate.Node;
 
 /// <summary>
-/// Takes the writes of all groups of the process to the log they share, one frame and one sync at a time: what queues
-/// while a sync runs goes into the next frame together.
+/// Writes to the WAL that all groups share, one frame and one fsync at a time. Writes that arrive during an fsync are
+/// batched into the next frame (group commit).
 /// </summary>
 /// <remarks>
-/// Rule: frame n+1 is submitted only after the sync of n has returned. Called by the node loops, through their
-/// <see cref="GroupWriter"/>, and by the disk's completion; one lock keeps them apart.
+/// Invariant: frame n+1 is submitted only after the fsync of frame n has returned. One lock serializes the calls from
+/// the node loops (through <see cref="GroupWriter"/>) and from the disk's completion.
 /// </remarks>
 internal sealed class LogWriter : ILogDiskListener, IDisposable
 {
@@ -27,9 +27,6 @@ internal sealed class LogWriter : ILogDiskListener, IDisposable
     private long _syncs;
     private long _submittedAt;
 
-    /// <param name="wal">The log.</param>
-    /// <param name="newDisk">Makes the disk of the log for who hears of its writes.</param>
-    /// <param name="metrics">What is counted.</param>
     public LogWriter(Wal wal, Func<ILogDiskListener, ILogDisk> newDisk, NodeMetrics metrics)
     {
         _wal = wal;
@@ -37,7 +34,9 @@ internal sealed class LogWriter : ILogDiskListener, IDisposable
         _disk = newDisk(this);
     }
 
-    /// <summary>Called, under the gate, when the log wants a segment made: one was taken, or none has room.</summary>
+    /// <summary>
+    /// Called under the lock when the WAL needs another preallocated segment: it has used one, or none has space.
+    /// </summary>
     public Action? SegmentWanted { get; set; }
 
     /// <summary>Writes synced since the start of the process.</summary>
@@ -49,11 +48,11 @@ internal sealed class LogWriter : ILogDiskListener, IDisposable
     /// <summary>Guards the log and the queues of all groups.</summary>
     internal Lock Gate { get; } = new();
 
-    /// <summary>Opens the log of a group and the way to it, before the group's first write.</summary>
+    /// <summary>Opens a group's log and creates its writer. Call it before the group's first write.</summary>
     /// <param name="group">The group.</param>
-    /// <param name="sender">Where released messages go; called from the disk's completion.</param>
-    /// <param name="inbox">Where the group's completions go.</param>
-    /// <param name="sealTicks">A log whose groups were all idle for so many of their ticks is sealed.</param>
+    /// <param name="sender">Sends held messages; called when a write completes.</param>
+    /// <param name="inbox">The inbox to notify of durable writes.</param>
+    /// <param name="sealTicks">The log is sealed once all groups have been idle for this many ticks.</param>
     public GroupWriter Open(GroupId group, IHeldSender sender, Inbox inbox, int sealTicks)
     {
         lock (Gate)
@@ -83,7 +82,7 @@ internal sealed class LogWriter : ILogDiskListener, IDisposable
             isWriting = _writing;
         }
 
-        // The disk's thread runs no loop while a write waits for it.
+        // The log thread must not run the node loop inline while another write is waiting for it.
         foreach (var (group, upTo) in write.HandOvers)
         {
             WriterOf(group).Inbox.PostPersisted(upTo, mayRunLoop: !isWriting);
@@ -108,7 +107,7 @@ internal sealed class LogWriter : ILogDiskListener, IDisposable
         }
     }
 
-    /// <summary>The background has gone on with a segment: what found no room is tried again.</summary>
+    /// <summary>Retries writes that had no space, after the background loop has worked on a segment.</summary>
     public void SegmentsChanged()
     {
         lock (Gate)
@@ -120,10 +119,12 @@ internal sealed class LogWriter : ILogDiskListener, IDisposable
         }
     }
 
-    /// <summary>Ends the disk after the write under way.</summary>
+    /// <summary>Stops the log disk after the write in progress.</summary>
     public void Dispose() => (_disk as IDisposable)?.Dispose();
 
-    /// <summary>Submits the next frame, if there is something to write and nothing under way. Under the gate.</summary>
+    /// <summary>
+    /// Submits the next frame, if there is data and no write is in progress. The caller holds the lock.
+    /// </summary>
     internal void TryStart()
     {
         if (_writing)
@@ -152,17 +153,20 @@ internal sealed class LogWriter : ILogDiskListener, IDisposable
         }
         else if (!_wal.NoRoom)
         {
-            // On a full disk every tick tries to make one; the writes that come in meanwhile need not.
+            // On a full disk every tick already tries to allocate a segment, so new writes need not request one.
             SegmentWanted?.Invoke();
         }
     }
 
-    /// <summary>Retries a frame that found the disk full, or seals a log that is idle. Under the gate.</summary>
+    /// <summary>
+    /// Retries a frame that found the disk full, or seals a log that is idle. The caller holds the lock.
+    /// </summary>
     internal void Tick()
     {
         if (_stalled is { } stalled)
         {
-            // A stalled seal alone rejects nothing: a leader hands over only when a write of its own is overdue.
+            // A stalled seal alone must not reject proposals: a leader transfers leadership only when a real write is
+            // overdue.
             _noRoom = _groups.Exists(static group => group.HasWrites);
             if (++_stalledTicks == RetryTicks)
             {

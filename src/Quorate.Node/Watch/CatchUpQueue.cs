@@ -69,7 +69,7 @@ internal sealed class OwnerState
     /// <summary>How many watchers it has. Guarded by the hub's lock.</summary>
     public int Watchers { get; set; }
 
-    /// <summary>The step of the pump that takes in its newest watcher. Guarded by the hub's lock.</summary>
+    /// <summary>The pump step that will register its newest watcher. Guarded by the hub's lock.</summary>
     public long NewestJoinsIn { get; set; }
 
     /// <summary>How many of its watchers are behind.</summary>

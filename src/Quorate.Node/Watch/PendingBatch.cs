@@ -17,10 +17,10 @@ internal sealed class PendingBatch(Watcher watcher, List<WatchEvent> events, lon
     /// <summary>Its events.</summary>
     public List<WatchEvent> Events => events;
 
-    /// <summary>The first revision that they do not cover.</summary>
+    /// <summary>The first revision that the events do not cover.</summary>
     public long Next => next;
 
-    /// <summary>Roughly how much memory they take once they are loaded.</summary>
+    /// <summary>Roughly how much memory the events take once they are loaded.</summary>
     public long Bytes { get; } = events.Sum(change => change.SizeFor(watcher));
 
     /// <summary>Whether its owner's other watchers wait for it before they continue to catch up.</summary>
@@ -35,7 +35,9 @@ internal sealed class PendingBatch(Watcher watcher, List<WatchEvent> events, lon
     /// <summary>The first change that could not be read, if any.</summary>
     public (Revision At, Exception Cause)? Failure { get; private set; }
 
-    /// <summary>Reads the values of up to so many events, and returns whether there are more to read.</summary>
+    /// <summary>
+    /// Reads the values of up to <paramref name="eventsMax"/> events, and returns whether there are more to read.
+    /// </summary>
     public bool Load(int eventsMax)
     {
         try

@@ -28,7 +28,7 @@ internal sealed class WatchDispatcher(int batchBytesMax, Action<Watcher> remove,
     // Beyond this many retained views, only the synced group may hold on to the oldest.
     private const int RetainedViewsMax = 64;
 
-    // Each may keep a view open.
+    // Limited because each pending batch may keep a view open.
     private const int PendingBatchesMax = 64;
 
     private readonly EventCollector _collector = new(batchBytesMax);
@@ -47,7 +47,7 @@ internal sealed class WatchDispatcher(int batchBytesMax, Action<Watcher> remove,
     /// <summary>How many watchers are not synced.</summary>
     public int BehindCount => _behind.Count;
 
-    /// <summary>Takes in a watcher that was added when the store was at a revision.</summary>
+    /// <summary>Registers a watcher that was added at revision <paramref name="addedAt"/>.</summary>
     public void Add(Watcher watcher, long addedAt)
     {
         _synced.Next = _synced.Watchers.Count == 0 ? Math.Max(_synced.Next, addedAt + 1) : _synced.Next;

@@ -205,7 +205,7 @@ public sealed class WatchHub
                 return false;
             }
 
-            // Opened under the lock, so that the pump takes the watcher in before it reads any later revision.
+            // Opened under the lock, so that the pump registers the watcher before it reads any later revision.
             using var view = _openView();
             var addedAt = view.Revision;
             var owner = _owners.TryGetValue(watcher.Owner, out var known) ? known : _owners[watcher.Owner] = new();
@@ -229,7 +229,7 @@ public sealed class WatchHub
         }
     }
 
-    /// <summary>A tick has passed.</summary>
+    /// <summary>Advances time by one tick.</summary>
     internal void Tick()
     {
         if (Interlocked.Increment(ref _ticks) % TrimTicks == 0 && _retainedCount > 0)

@@ -13,7 +13,9 @@ public sealed class WatchRoom(long max)
     // The limit that was reached, while it is full.
     private long? _fullAt;
 
-    /// <summary>Whether events must be rejected. If so, a later <see cref="Return"/> reports the end.</summary>
+    /// <summary>
+    /// Whether events must be rejected. If so, a later <see cref="Return"/> reports when there is space again.
+    /// </summary>
     /// <param name="isScarce">Whether memory is scarce, which lowers the limit to a sixteenth.</param>
     public bool IsFull(bool isScarce = false)
     {

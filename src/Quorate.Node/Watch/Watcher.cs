@@ -4,7 +4,7 @@ namespace Quorate.Node;
 
 /// <summary>The changes that a watcher wants.</summary>
 /// <param name="Key">The key, or the first key of the range.</param>
-/// <param name="RangeEnd">By the rules of <see cref="KeyRange"/>.</param>
+/// <param name="RangeEnd">The end of the range; see <see cref="KeyRange"/>.</param>
 public sealed record WatchQuery(ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte> RangeEnd)
 {
     /// <summary>The first revision to report; 0 for the changes from now on.</summary>
@@ -25,13 +25,13 @@ public sealed record WatchQuery(ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte> R
 
 /// <summary>A subscription to changes. The <see cref="WatchHub"/> tracks its position.</summary>
 /// <param name="query">The changes that it wants.</param>
-/// <param name="owner">Receives them.</param>
+/// <param name="owner">Receives the changes.</param>
 public sealed class Watcher(WatchQuery query, IWatchOwner owner)
 {
     /// <summary>The changes that it wants.</summary>
     public WatchQuery Query { get; } = query;
 
-    /// <summary>Receives them.</summary>
+    /// <summary>Receives the watcher's events.</summary>
     public IWatchOwner Owner { get; } = owner;
 
     /// <summary>Held during a delivery, so that none follows the watcher's removal.</summary>
@@ -76,10 +76,13 @@ public sealed class Watcher(WatchQuery query, IWatchOwner owner)
     /// <summary>Roughly how much memory <see cref="Found"/> takes.</summary>
     internal long FoundBytes { get; private set; }
 
-    /// <summary>Where collecting events for it stops, even in the middle of a revision.</summary>
+    /// <summary>The size at which collecting events stops, even in the middle of a revision.</summary>
     internal long FoundBytesMax { get; init; } = long.MaxValue;
 
-    /// <summary>Whether that has happened. What it is offered is then incomplete: its owner must cancel it.</summary>
+    /// <summary>
+    /// Whether <see cref="FoundBytesMax"/> was exceeded. The events are then incomplete, so the owner must cancel the
+    /// watcher.
+    /// </summary>
     internal bool HasOverflowed { get; private set; }
 
     /// <summary>Why a change that it wants could not be read, and its revision. Nothing more is offered then.</summary>
