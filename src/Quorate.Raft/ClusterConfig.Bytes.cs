@@ -42,7 +42,7 @@ public sealed partial class ClusterConfig
         return at + Attachment.Length;
     }
 
-    /// <summary>The configuration as bytes of its own.</summary>
+    /// <summary>Encodes the configuration into a new array.</summary>
     public byte[] ToBytes()
     {
         var bytes = new byte[EncodedLength];

@@ -3,10 +3,10 @@ namespace Quorate.Raft;
 /// <summary>The members of a configuration as one sorted list.</summary>
 public sealed partial class ClusterConfig
 {
-    /// <summary>Every voter of either list once, sorted.</summary>
+    /// <summary>The sorted union of the current and outgoing voters.</summary>
     internal NodeId[] AllVoters() => Merged(_voters, _outgoingVoters);
 
-    /// <summary>Every voter and learner once, sorted.</summary>
+    /// <summary>The sorted union of all voters and learners.</summary>
     internal NodeId[] AllMembers() => Merged(AllVoters(), _learners);
 
     private static NodeId[] Merged(NodeId[] left, NodeId[] right)

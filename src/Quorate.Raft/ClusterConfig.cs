@@ -1,12 +1,12 @@
 namespace Quorate.Raft;
 
 /// <summary>
-/// Who belongs to the cluster, and who counts. In force from the place of its entry in the log (thesis 4.1).
+/// The voters and learners of a cluster. A configuration takes effect as soon as its entry is in the log (thesis 4.1).
 /// </summary>
 /// <remarks>
-/// Laws: each list is sorted by id without doubles; a learner is in no voter list; <see cref="OutgoingVoters"/> is
-/// empty unless the configuration is joint. What else is known of a member (name, addresses) lies in
-/// <see cref="Attachment"/>, which the core carries and does not read.
+/// Invariants: each list is sorted by id and has no duplicates; a learner is in no voter list;
+/// <see cref="OutgoingVoters"/> is empty unless the configuration is joint. Names and addresses are in
+/// <see cref="Attachment"/>, which is opaque to the core.
 /// </remarks>
 public sealed partial class ClusterConfig : IEquatable<ClusterConfig>
 {
@@ -15,7 +15,7 @@ public sealed partial class ClusterConfig : IEquatable<ClusterConfig>
     private readonly NodeId[] _learners;
 
     /// <summary>Makes a configuration; the lists need not be sorted.</summary>
-    /// <exception cref="ArgumentException">An id is 0, stands twice, or is learner and voter at once.</exception>
+    /// <exception cref="ArgumentException">An id is 0, is duplicated, or is both a learner and a voter.</exception>
     public ClusterConfig(
         IEnumerable<NodeId> voters,
         IEnumerable<NodeId>? outgoingVoters = null,
@@ -39,7 +39,7 @@ public sealed partial class ClusterConfig : IEquatable<ClusterConfig>
     /// <summary>No members: what a node knows before its first configuration entry.</summary>
     public static ClusterConfig Empty { get; } = new([]);
 
-    /// <summary>Members whose majority decides.</summary>
+    /// <summary>The voting members.</summary>
     public ReadOnlySpan<NodeId> Voters => _voters;
 
     /// <summary>In a joint configuration: the old voters, whose majority is needed too (thesis 4.3).</summary>
@@ -48,7 +48,7 @@ public sealed partial class ClusterConfig : IEquatable<ClusterConfig>
     /// <summary>Members that receive entries and count in no quorum (thesis 4.2.1).</summary>
     public ReadOnlySpan<NodeId> Learners => _learners;
 
-    /// <summary>Bytes that belong to the configuration and mean nothing to the core: the list of members.</summary>
+    /// <summary>The encoded member list, which is opaque to the core.</summary>
     public ReadOnlyMemory<byte> Attachment { get; }
 
     /// <summary>Whether two majorities are needed.</summary>
@@ -58,7 +58,7 @@ public sealed partial class ClusterConfig : IEquatable<ClusterConfig>
     public bool IsVoter(NodeId id) =>
         Array.BinarySearch(_voters, id) >= 0 || Array.BinarySearch(_outgoingVoters, id) >= 0;
 
-    /// <summary>Whether the member receives entries without counting.</summary>
+    /// <summary>Whether the member receives entries but does not vote.</summary>
     public bool IsLearner(NodeId id) => Array.BinarySearch(_learners, id) >= 0;
 
     /// <summary>Whether the member belongs to the configuration at all.</summary>
@@ -78,7 +78,9 @@ public sealed partial class ClusterConfig : IEquatable<ClusterConfig>
     /// <inheritdoc/>
     public override int GetHashCode() => _voters.Length * 31 + _learners.Length;
 
-    /// <summary>As in <c>voters={n1,n2,n3} outgoing={n1,n2} learners={n4}</c>; empty lists are left out.</summary>
+    /// <summary>
+    /// For example, <c>voters={n1,n2,n3} outgoing={n1,n2} learners={n4}</c>; empty lists are left out.
+    /// </summary>
     public override string ToString()
     {
         var text = $"voters={{{string.Join(',', _voters)}}}";

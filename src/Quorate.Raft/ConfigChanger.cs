@@ -1,13 +1,12 @@
 namespace Quorate.Raft;
 
 /// <summary>
-/// The steps from one configuration to the next (thesis 4.3). Pure: what a leader knows of its peers is judged apart.
+/// Computes the steps from one configuration to the next (thesis 4.3). It has no state; the leader checks the progress
+/// of its peers separately.
 /// </summary>
 internal static class ConfigChanger
 {
-    /// <summary>
-    /// Says why no step leads from one configuration to the other, whatever the state of the members.
-    /// </summary>
+    /// <summary>Returns why a change is invalid regardless of the members' progress, or null if it is valid.</summary>
     public static ConfigRefusal? Judge(ClusterConfig current, ClusterConfig target)
     {
         Invariant.Holds(!target.IsJoint, "a change names the configuration it ends in");

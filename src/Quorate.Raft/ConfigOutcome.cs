@@ -1,6 +1,8 @@
 namespace Quorate.Raft;
 
-/// <summary>What became of a proposed configuration.</summary>
-/// <param name="Refused">Why it was not taken; null if it was.</param>
-/// <param name="Entry">Its entry in the log, when it was taken: in force from here, committed later.</param>
+/// <summary>The result of proposing a configuration.</summary>
+/// <param name="Refused">The reason for a rejection; null if it was accepted.</param>
+/// <param name="Entry">
+/// The log entry of an accepted configuration. It takes effect immediately and is committed later.
+/// </param>
 public readonly record struct ConfigOutcome(ConfigRefusal? Refused, EntryId Entry);

@@ -1,17 +1,20 @@
 namespace Quorate.Raft;
 
 /// <summary>
-/// Why a change of the configuration was not taken. Each means: not done, and never will be. Part of the wire.
+/// Why a configuration change was rejected. A rejected change never takes effect. The values are part of the peer
+/// protocol.
 /// </summary>
 public enum ConfigRefusal : byte
 {
-    /// <summary>This member does not lead.</summary>
+    /// <summary>This member is not the leader.</summary>
     NotLeader = 1,
 
-    /// <summary>No entry of the leader's term is committed yet: an older change may still be on its way.</summary>
+    /// <summary>
+    /// The leader has not committed an entry in its term yet, so an older change may still be pending.
+    /// </summary>
     NotReady = 2,
 
-    /// <summary>Leadership is being handed over.</summary>
+    /// <summary>A leadership transfer is in progress.</summary>
     Transferring = 3,
 
     /// <summary>Another change is not finished; one at a time.</summary>
@@ -20,18 +23,20 @@ public enum ConfigRefusal : byte
     /// <summary>Too much is waiting for disk, quorum or apply.</summary>
     Overloaded = 5,
 
-    /// <summary>It would leave no voter.</summary>
+    /// <summary>The change would leave no voter.</summary>
     LastVoter = 6,
 
-    /// <summary>It names a voter that was no learner before.</summary>
+    /// <summary>The change adds a voter that is not a learner yet.</summary>
     NotALearner = 7,
 
-    /// <summary>It names a learner that is a voter now.</summary>
+    /// <summary>The change would demote a voter to a learner.</summary>
     StillAVoter = 8,
 
     /// <summary>The learner to be promoted has not caught up with the log.</summary>
     NotCaughtUp = 9,
 
-    /// <summary>Too few of the voters it names are connected to the leader: it would cost the quorum.</summary>
+    /// <summary>
+    /// Too few of the resulting voters are connected to the leader, so the cluster would lose quorum.
+    /// </summary>
     WouldLoseQuorum = 10,
 }

@@ -1,17 +1,17 @@
 namespace Quorate.Raft;
 
-/// <summary>Why a member asks to be elected.</summary>
+/// <summary>Why a member starts an election.</summary>
 public enum ElectionCause : byte
 {
     /// <summary>No leader was heard for an election timeout.</summary>
     Silence = 1,
 
-    /// <summary>The process of the leader is gone, so that nobody need wait for a timeout.</summary>
+    /// <summary>The leader's process is gone, so there is no need to wait for a timeout.</summary>
     LeaderGone = 2,
 
-    /// <summary>Somebody wants an election at this member.</summary>
+    /// <summary>An election was requested on this member.</summary>
     Asked = 3,
 
-    /// <summary>The process has just started and hears no leader, so that no whole timeout need pass.</summary>
+    /// <summary>The process has just started and has not heard from a leader, so it uses a shorter timeout.</summary>
     Start = 4,
 }

@@ -1,8 +1,6 @@
 namespace Quorate.Raft;
 
-/// <summary>
-/// Counts ticks down to an election. Each timeout is drawn anew, so that members seldom fire together.
-/// </summary>
+/// <summary>Counts down to an election. Each timeout is random, so that members rarely time out together.</summary>
 internal sealed class ElectionTimer(RaftOptions options, IRandomSource random)
 {
     // Members do not tick together, nor hear a heartbeat in the same tick.
@@ -18,15 +16,15 @@ internal sealed class ElectionTimer(RaftOptions options, IRandomSource random)
     /// <summary>Ticks until the timeout has passed.</summary>
     public int TicksLeft => _ticksLeft;
 
-    /// <summary>A whole timeout: from <c>ElectionTicks</c> to below <c>ElectionTicksMax</c>.</summary>
+    /// <summary>Starts a full timeout, at least <c>ElectionTicks</c> and less than <c>ElectionTicksMax</c>.</summary>
     public void Restart() => _ticksLeft = options.ElectionTicks + Draw(_spread);
 
     /// <summary>
-    /// A whole timeout, early in this follower's own part of that span. Not at its very start: there the others still
-    /// count the leader as heard, and would ignore the question.
+    /// Starts a full timeout that ends early in this follower's own slice of the range. It avoids the very start, when
+    /// the others still consider the leader alive and would ignore the pre-vote.
     /// </summary>
-    /// <param name="place">This member's place among the voters that follow.</param>
-    /// <param name="places">How many those are.</param>
+    /// <param name="place">This member's rank among the voting followers.</param>
+    /// <param name="places">The number of voting followers.</param>
     public void Stagger(int place, int places)
     {
         var part = _spread / places;
@@ -36,19 +34,18 @@ internal sealed class ElectionTimer(RaftOptions options, IRandomSource random)
     }
 
     /// <summary>
-    /// Nobody leads, as far as is known: one to three heartbeats. All that know it have begun to count at the same
-    /// moment, so each has a part of that time to itself, and draws from its first half: two that fired together would
-    /// split the votes.
+    /// Starts a short timeout of one to three heartbeats, for when there is believed to be no leader. All members start
+    /// counting at the same moment, so each picks from the first half of its own slice, to avoid split votes.
     /// </summary>
-    /// <param name="place">This member's place among those that may run.</param>
-    /// <param name="places">How many those are.</param>
+    /// <param name="place">This member's rank among the possible candidates.</param>
+    /// <param name="places">The number of possible candidates.</param>
     public void Hasten(int place, int places)
     {
         var part = 2 * options.HeartbeatTicks / places;
         _ticksLeft = options.HeartbeatTicks + (place * part) + Draw((part / 2) + 1);
     }
 
-    /// <summary>It waits for nobody: the next tick.</summary>
+    /// <summary>Makes the timer fire at the next tick.</summary>
     public void FireSoon() => _ticksLeft = 1;
 
     /// <summary>One tick. True from the moment the timeout has passed until it is restarted.</summary>

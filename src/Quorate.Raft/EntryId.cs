@@ -1,13 +1,13 @@
 namespace Quorate.Raft;
 
 /// <summary>
-/// The name of one log entry: no two different entries share it (Raft thesis 3.5, log matching).
-/// Ordered by term, then index, which is the order of "more up to date" (3.6.1).
+/// Identifies one log entry: no two different entries share it (Raft thesis 3.5, log matching). Ordered by term, then
+/// index, which is the order of "more up to date" (3.6.1).
 /// </summary>
-/// <remarks>It names an entry and not a write: see <see cref="WriteId"/>.</remarks>
+/// <remarks>It identifies an entry, not a write; see <see cref="WriteId"/>.</remarks>
 public readonly record struct EntryId(Term Term, LogIndex Index) : IComparable<EntryId>
 {
-    /// <summary>Before the log.</summary>
+    /// <summary>The position before the first entry.</summary>
     public static readonly EntryId Zero;
 
     /// <inheritdoc/>

@@ -12,6 +12,6 @@ public readonly record struct EntryRange(LogIndex First, LogIndex Last)
     /// <summary>How many entries it holds.</summary>
     public int Count => IsEmpty ? 0 : checked((int)(Last.Value - First.Value + 1));
 
-    /// <summary>As in <c>3..7</c>.</summary>
+    /// <summary>For example, <c>3..7</c>.</summary>
     public override string ToString() => IsEmpty ? "none" : $"{First}..{Last}";
 }

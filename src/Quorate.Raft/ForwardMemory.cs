@@ -1,12 +1,12 @@
 namespace Quorate.Raft;
 
 /// <summary>
-/// The highest forwarded sequence judged, per (member, boot nonce), for the life of this process: each forward is
-/// judged exactly once, whatever the network doubles.
+/// Remembers the highest forwarded sequence number per (member, boot nonce) for the life of this process, so that each
+/// forwarded proposal is processed exactly once even if the network duplicates it.
 /// </summary>
 /// <remarks>
-/// Bounded: beyond <see cref="BootsMax"/> boots the one unheard for longest is forgotten. Frames die with their
-/// connection, so a forward would have to outlive a thousand restarts of members to be judged again.
+/// Beyond <see cref="BootsMax"/> entries, the least recently used one is evicted. Frames do not outlive their
+/// connection, and a duplicate would have to survive a thousand member restarts to be processed again.
 /// </remarks>
 internal sealed class ForwardMemory
 {
@@ -16,7 +16,7 @@ internal sealed class ForwardMemory
     private ulong _uses;
 
     /// <summary>
-    /// How many at the head of a batch of growing sequences were judged before; notes the rest as judged now.
+    /// Returns how many proposals at the start of an ascending batch are duplicates, and marks the rest as seen.
     /// </summary>
     public int CountJudgedAndNote(IReadOnlyList<ProposalHeader> batch)
     {

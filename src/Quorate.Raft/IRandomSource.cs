@@ -1,7 +1,7 @@
 namespace Quorate.Raft;
 
 /// <summary>
-/// The one source of chance: election jitter, boot nonces, ids. Seeded in tests and in the simulator.
+/// The only source of randomness: election jitter, boot nonces, ids. Seeded in tests and in the simulator.
 /// </summary>
 public interface IRandomSource
 {

@@ -1,7 +1,7 @@
 namespace Quorate.Raft;
 
 /// <summary>Appends sent to one follower and not acknowledged: a ring of (last index, bytes), oldest first.</summary>
-/// <remarks>Laws: last indexes grow; at most <c>messagesMax</c> are out.</remarks>
+/// <remarks>Invariants: the last indexes increase, and at most <c>messagesMax</c> appends are in flight.</remarks>
 internal sealed class Inflights(int messagesMax)
 {
     private (LogIndex Last, long Bytes)[] _ring = new (LogIndex, long)[Math.Min(8, messagesMax)];
@@ -26,7 +26,7 @@ internal sealed class Inflights(int messagesMax)
         Bytes += bytes;
     }
 
-    /// <summary>Everything up to <paramref name="acknowledged"/> has arrived.</summary>
+    /// <summary>Removes the appends that end at or before <paramref name="acknowledged"/>.</summary>
     public void FreeTo(LogIndex acknowledged)
     {
         while (Count > 0 && _ring[_head].Last <= acknowledged)

@@ -2,13 +2,15 @@ using System.Diagnostics.CodeAnalysis;
 
 namespace Quorate.Raft;
 
-/// <summary>Assertions that stay on in release: stopping costs liveness, going on costs data.</summary>
+/// <summary>
+/// Assertions that are enabled in release builds too: stopping costs availability, but continuing could lose data.
+/// </summary>
 public static class Invariant
 {
     /// <summary>Throws when an invariant does not hold.</summary>
-    /// <param name="condition">The law.</param>
-    /// <param name="because">The law as a positive sentence.</param>
-    /// <exception cref="InvariantViolationException">It does not hold. Never caught.</exception>
+    /// <param name="condition">The condition that must be true.</param>
+    /// <param name="because">The invariant, stated as a positive sentence.</param>
+    /// <exception cref="InvariantViolationException">The condition is false. Never catch this.</exception>
     public static void Holds([DoesNotReturnIf(false)] bool condition, string because)
     {
         if (!condition)
@@ -18,5 +20,5 @@ public static class Invariant
     }
 }
 
-/// <summary>A fault of our own: the process stops rather than go on with a state that cannot be trusted.</summary>
+/// <summary>Indicates a bug. The process stops rather than continue with a state that cannot be trusted.</summary>
 public sealed class InvariantViolationException(string because) : Exception($"Invariant violated: {because}.");

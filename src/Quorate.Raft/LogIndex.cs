@@ -6,10 +6,10 @@ public readonly record struct LogIndex(ulong Value) : IComparable<LogIndex>
     /// <summary>Before the first entry.</summary>
     public static readonly LogIndex Zero;
 
-    /// <summary>The position behind this one.</summary>
+    /// <summary>The next index.</summary>
     public LogIndex Next => new(Value + 1);
 
-    /// <summary>The position before this one. Must not be asked of <see cref="Zero"/>.</summary>
+    /// <summary>The previous index. Not valid for <see cref="Zero"/>.</summary>
     public LogIndex Previous => new(checked(Value - 1));
 
     /// <inheritdoc/>
@@ -21,16 +21,16 @@ public readonly record struct LogIndex(ulong Value) : IComparable<LogIndex>
     /// <summary>The higher of two positions.</summary>
     public static LogIndex Max(LogIndex left, LogIndex right) => left > right ? left : right;
 
-    /// <summary>Whether <paramref name="left"/> stands before <paramref name="right"/>.</summary>
+    /// <summary>Whether <paramref name="left"/> is lower than <paramref name="right"/>.</summary>
     public static bool operator <(LogIndex left, LogIndex right) => left.Value < right.Value;
 
-    /// <summary>Whether <paramref name="left"/> stands behind <paramref name="right"/>.</summary>
+    /// <summary>Whether <paramref name="left"/> is higher than <paramref name="right"/>.</summary>
     public static bool operator >(LogIndex left, LogIndex right) => left.Value > right.Value;
 
-    /// <summary>Whether <paramref name="left"/> stands before <paramref name="right"/> or is the same.</summary>
+    /// <summary>Whether <paramref name="left"/> is at most <paramref name="right"/>.</summary>
     public static bool operator <=(LogIndex left, LogIndex right) => left.Value <= right.Value;
 
-    /// <summary>Whether <paramref name="left"/> stands behind <paramref name="right"/> or is the same.</summary>
+    /// <summary>Whether <paramref name="left"/> is at least <paramref name="right"/>.</summary>
     public static bool operator >=(LogIndex left, LogIndex right) => left.Value >= right.Value;
 
     /// <summary>The position <paramref name="count"/> entries further on.</summary>

@@ -1,15 +1,15 @@
 namespace Quorate.Raft;
 
-/// <summary>What a set of votes amounts to.</summary>
+/// <summary>The result of counting votes.</summary>
 internal enum VoteResult : byte
 {
     /// <summary>It can still go either way.</summary>
     Pending,
 
-    /// <summary>A quorum said yes.</summary>
+    /// <summary>A quorum granted the vote.</summary>
     Won,
 
-    /// <summary>A quorum of yes cannot be reached any more.</summary>
+    /// <summary>Too many voters rejected the vote for a quorum to grant it.</summary>
     Lost,
 }
 
@@ -34,7 +34,7 @@ internal static class MajorityQuorum
         return values[values.Length - Size(values.Length)];
     }
 
-    /// <summary>What <paramref name="yes"/> and <paramref name="no"/> of so many voters amount to.</summary>
+    /// <summary>Computes the result of a vote from the counts so far.</summary>
     public static VoteResult Judge(int yes, int no, int voters)
     {
         if (voters == 0 || yes >= Size(voters))

@@ -1,9 +1,9 @@
 namespace Quorate.Raft;
 
-/// <summary>Everything one member's core says to another's. All arrive through <see cref="RaftCore.Step"/>.</summary>
+/// <summary>The messages between Raft cores. All are delivered through <see cref="RaftCore.Step"/>.</summary>
 /// <remarks>
-/// A message may be lost, delayed, doubled and reordered. Snapshot chunks and the handshake are the shell's
-/// and do not appear here. Sealed: what can be said is this list.
+/// Messages may be lost, delayed, duplicated and reordered. The node handles snapshot chunks and the handshake, so they
+/// are not listed here. The nested records are the only cases.
 /// </remarks>
 public abstract record Message
 {
@@ -24,27 +24,30 @@ public abstract record Message
     public Term Term { get; }
 
     /// <summary>
-    /// Asks for a vote (thesis 3.4). <paramref name="Transfer"/>: the old leader told us to run (3.10).
+    /// Requests a vote (thesis 3.4). <paramref name="Transfer"/> is set for a leadership transfer (3.10).
     /// </summary>
     public sealed record VoteRequest(NodeId From, NodeId To, Term Term, EntryId Last, bool Transfer)
         : Message(From, To, Term);
 
-    /// <summary>A vote given or refused.</summary>
+    /// <summary>A vote given or rejected.</summary>
     public sealed record VoteResponse(NodeId From, NodeId To, Term Term, bool Granted) : Message(From, To, Term);
 
     /// <summary>Asks whether a vote would be given, without changing anything durable (thesis 9.6).</summary>
     public sealed record PreVoteRequest(NodeId From, NodeId To, Term Term, EntryId Last) : Message(From, To, Term);
 
-    /// <summary>Says whether it would. A grant carries the term asked for, a refusal the sender's own.</summary>
+    /// <summary>
+    /// Responds to a pre-vote. A grant carries the requested term, and a rejection carries the sender's own term.
+    /// </summary>
     public sealed record PreVoteResponse(NodeId From, NodeId To, Term Term, bool Granted) : Message(From, To, Term);
 
-    /// <summary>Entries behind <paramref name="Previous"/>, or none as a probe (thesis 3.5).</summary>
+    /// <summary>Carries the entries after <paramref name="Previous"/>, or none if it is a probe (thesis 3.5).</summary>
     /// <param name="From">The leader.</param>
     /// <param name="To">The receiver.</param>
     /// <param name="Term">The leader's term.</param>
     /// <param name="Previous">The entry before the first; the receiver must have it.</param>
-    /// <param name="Entries">Consecutive headers from <c>Previous.Index + 1</c>. The records travel beside
-    /// them.</param>
+    /// <param name="Entries">
+    /// Consecutive headers from <c>Previous.Index + 1</c>. The records are passed separately.
+    /// </param>
     /// <param name="Commit">min(commit index, last entry of this message).</param>
     /// <param name="Configs">The configurations carried by those entries that are configuration entries.</param>
     public sealed record AppendRequest(
@@ -55,37 +58,49 @@ public abstract record Message
     /// <param name="From">The receiver of the append.</param>
     /// <param name="To">The leader.</param>
     /// <param name="Term">The sender's term.</param>
-    /// <param name="Accepted">Whether <c>Previous</c> was there.</param>
-    /// <param name="Index">Accepted: highest index durable and known equal to this leader's log in this term.
-    /// Refused: the index of <c>Previous</c> that was missing or different.</param>
-    /// <param name="Conflict">Refused: the highest entry of the sender's log, at or below <paramref name="Index"/>,
-    /// whose term is at most that of <c>Previous</c>: where the logs may meet (back-off by term).</param>
+    /// <param name="Accepted">Whether the sender's log contained <c>Previous</c>.</param>
+    /// <param name="Index">
+    /// Accepted: highest index durable and known equal to this leader's log in this term. Rejected: the index of
+    /// <c>Previous</c> that was missing or different.
+    /// </param>
+    /// <param name="Conflict">
+    /// On rejection, the last entry at which the logs may match: the sender's highest entry at or below
+    /// <paramref name="Index"/> whose term is at most that of <c>Previous</c>.
+    /// </param>
     public sealed record AppendResponse(
         NodeId From, NodeId To, Term Term, bool Accepted, LogIndex Index, EntryId Conflict) : Message(From, To, Term);
 
-    /// <summary>I lead. Repeats commit news and the newest read round, so that a lost one costs one beat.</summary>
+    /// <summary>
+    /// Asserts leadership. It repeats the commit index and the latest read round, so that a lost message costs only one
+    /// heartbeat interval.
+    /// </summary>
     /// <param name="From">The leader.</param>
     /// <param name="To">The receiver.</param>
     /// <param name="Term">The leader's term.</param>
     /// <param name="Commit">min(commit index, what this receiver is known to hold).</param>
     /// <param name="ReadRound">The newest read round of this term; 0 when there was none.</param>
-    /// <param name="Sent">The last index sent to this receiver before the beat; it comes back in the echo.</param>
+    /// <param name="Sent">The last index sent to this receiver before the heartbeat. The response echoes it.</param>
     public sealed record HeartbeatRequest(
         NodeId From, NodeId To, Term Term, LogIndex Commit, ulong ReadRound, LogIndex Sent) : Message(From, To, Term);
 
-    /// <summary>I follow.</summary>
+    /// <summary>A follower's response to a heartbeat.</summary>
     /// <param name="From">The follower.</param>
     /// <param name="To">The leader.</param>
     /// <param name="Term">The sender's term.</param>
-    /// <param name="ReadRound">The echo: confirms all rounds up to it.</param>
-    /// <param name="Sent">What the beat said had been sent before it.</param>
-    /// <param name="Received">Last index received and matched in this term, durable or not. Never counted.</param>
-    /// <param name="Commit">What the sender knows to be committed. Never counted.</param>
+    /// <param name="ReadRound">The heartbeat's read round. Echoing it confirms all rounds up to it.</param>
+    /// <param name="Sent">The heartbeat's <c>Sent</c> value, echoed.</param>
+    /// <param name="Received">
+    /// The last index received and matched in this term, durable or not. It never counts toward a quorum.
+    /// </param>
+    /// <param name="Commit">The sender's commit index. It never counts toward a quorum.</param>
     public sealed record HeartbeatResponse(
         NodeId From, NodeId To, Term Term, ulong ReadRound, LogIndex Sent, LogIndex Received, LogIndex Commit)
         : Message(From, To, Term);
 
-    /// <summary>The commit index moved; min(commit, the receiver's match). One way, counts only in its term.</summary>
+    /// <summary>
+    /// Notifies a follower of a new commit index, capped at its match index. It has no response, and is valid only in
+    /// its term.
+    /// </summary>
     public sealed record CommitNews(NodeId From, NodeId To, Term Term, LogIndex Commit) : Message(From, To, Term);
 
     /// <summary>Offers a snapshot because the entries needed are gone from the leader's log (thesis 5).</summary>
@@ -97,15 +112,15 @@ public abstract record Message
         : Message(From, To, Term);
 
     /// <summary>
-    /// Run for leadership now (thesis 3.10). Obeyed only in the receiver's own term, from its leader.
+    /// Tells a voter to campaign now (thesis 3.10). It is obeyed only from the leader of the receiver's term.
     /// </summary>
     public sealed record TimeoutNow(NodeId From, NodeId To, Term Term) : Message(From, To, Term);
 
-    /// <summary>A voter was told to hold an election and asks its leader to hand over to it.</summary>
+    /// <summary>A voter on which an election was requested asks the leader to transfer leadership to it.</summary>
     public sealed record TransferRequest(NodeId From, NodeId To, Term Term) : Message(From, To, Term);
 
     /// <summary>
-    /// Proposals taken by another member, in growing sequence order. The payloads travel beside them.
+    /// Proposals forwarded to the leader, in ascending sequence order. The payloads are passed separately.
     /// </summary>
     public sealed record ForwardedProposals(
         NodeId From, NodeId To, Term Term, IReadOnlyList<ProposalHeader> Proposals) : Message(From, To, Term);
@@ -118,13 +133,17 @@ public abstract record Message
     /// <summary>A follower asks for a confirmed commit index. The number is never used twice.</summary>
     public sealed record ReadIndexRequest(NodeId From, NodeId To, Term Term, ulong Number) : Message(From, To, Term);
 
-    /// <summary>The answer, good only for the leader, term and number that were asked.</summary>
-    /// <param name="From">Who was asked.</param>
-    /// <param name="To">Who asked.</param>
+    /// <summary>
+    /// The response to a read index request. It is valid only for that request's leader, term and number.
+    /// </summary>
+    /// <param name="From">The responding member.</param>
+    /// <param name="To">The requesting member.</param>
     /// <param name="Term">The answering member's term.</param>
-    /// <param name="Number">The number of the question.</param>
+    /// <param name="Number">The number of the request.</param>
     /// <param name="Index">The confirmed commit index; meaningless unless <paramref name="Refused"/> is null.</param>
-    /// <param name="Refused">Why there is no index: not the leader, or too many wait.</param>
+    /// <param name="Refused">
+    /// The reason for a rejection: the sender is not the leader, or has too many pending reads.
+    /// </param>
     public sealed record ReadIndexResponse(
         NodeId From, NodeId To, Term Term, ulong Number, LogIndex Index, RefusalReason? Refused)
         : Message(From, To, Term);

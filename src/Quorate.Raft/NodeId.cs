@@ -3,20 +3,20 @@ using System.Globalization;
 namespace Quorate.Raft;
 
 /// <summary>
-/// A member id: 64 bits, never 0, never reused. Shown everywhere as sixteen hexadecimal digits, so that what one place
-/// prints is found in all others.
+/// A member id: 64 bits, never 0 and never reused. It is always printed as sixteen hexadecimal digits, so that it can
+/// be searched for in any output.
 /// </summary>
 public readonly record struct NodeId(ulong Value) : IComparable<NodeId>
 {
-    // Ids of members are drawn from all 64 bits. Numbers this small are those of drawings and scenarios.
+    // Real ids are random 64-bit numbers. Ids this small occur only in diagrams and test scenarios.
     private const ulong DrawnMax = 0xfff;
 
     /// <summary>No member.</summary>
     public static readonly NodeId None;
 
     /// <summary>
-    /// Reads an id in hexadecimal, as people write it: with or without zeros, or an <c>n</c>, before it. False for what
-    /// is no id, zero among it.
+    /// Parses a hexadecimal id, with optional leading zeros or an <c>n</c> prefix. Returns false if it is invalid or
+    /// zero.
     /// </summary>
     public static bool TryParse(ReadOnlySpan<char> text, out NodeId id)
     {
@@ -30,7 +30,9 @@ public readonly record struct NodeId(ulong Value) : IComparable<NodeId>
     /// <inheritdoc/>
     public int CompareTo(NodeId other) => Value.CompareTo(other.Value);
 
-    /// <summary>Sixteen digits; <c>-</c> for <see cref="None"/>, and <c>n1</c> in drawings and scenarios.</summary>
+    /// <summary>
+    /// Sixteen hexadecimal digits; <c>-</c> for <see cref="None"/>, and <c>n1</c> for the small ids of tests.
+    /// </summary>
     public override string ToString() => Value switch
     {
         0 => "-",

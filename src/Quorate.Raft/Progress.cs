@@ -2,9 +2,9 @@ namespace Quorate.Raft;
 
 /// <summary>What the leader knows about one follower; see docs/raft/probing.md.</summary>
 /// <remarks>
-/// Laws: <c>Match &lt; Next</c>; (Match, Next) may be in flight, in <see cref="ProgressState.Replicate"/> only;
-/// Match grows only by an acknowledgement of this term, and never falls. For a member whose disk went back there is a
-/// new <see cref="Progress"/>.
+/// Invariants: <c>Match &lt; Next</c>; (Match, Next) may be in flight, in <see cref="ProgressState.Replicate"/> only;
+/// Match grows only by an acknowledgement of this term, and never falls. For a member whose disk was rolled back, the
+/// leader creates a new <see cref="Progress"/>.
 /// </remarks>
 internal sealed class Progress(
     NodeId id, LogIndex last, LogIndex commit, ulong tick, int inflightMessagesMax)
@@ -14,27 +14,30 @@ internal sealed class Progress(
 
     public NodeId Id { get; } = id;
 
-    /// <summary>It counts in no quorum of the configuration in force.</summary>
+    /// <summary>Whether the peer is not a voter in the current configuration.</summary>
     public bool IsLearner { get; private set; }
 
     /// <summary>When it left the configuration; 0 while it is a member.</summary>
     public ulong RemovedAt { get; private set; }
 
-    /// <summary>The configuration without it.</summary>
+    /// <summary>The index of the configuration that removed the peer.</summary>
     public LogIndex RemovedBy { get; private set; }
 
     /// <summary>
-    /// Its disk went back behind what it had acknowledged: it counts nowhere, and what still comes from it is old.
+    /// Whether the peer has lost entries that it had acknowledged. It then counts toward no quorum, and its responses
+    /// are ignored as stale.
     /// </summary>
     public bool WentBack { get; set; }
 
-    /// <summary>What it knows to be committed, by its echoes. Never counted.</summary>
+    /// <summary>The peer's commit index, from its heartbeat responses. It never counts toward a quorum.</summary>
     public LogIndex KnownCommit { get; private set; }
 
-    /// <summary>When it last ended a round of catching up within an election timeout; 0 for never.</summary>
+    /// <summary>
+    /// The tick at which the peer last finished a catch-up round within an election timeout; 0 for never.
+    /// </summary>
     public ulong CaughtUpAt { get; private set; }
 
-    /// <summary>Durable there and equal to our log up to here.</summary>
+    /// <summary>The highest index that is durable on the peer and matches our log.</summary>
     public LogIndex Match { get; private set; }
 
     /// <summary>The next index to send.</summary>
@@ -44,34 +47,38 @@ internal sealed class Progress(
 
     public Inflights Inflights { get; } = new(inflightMessagesMax);
 
-    /// <summary>Probing: the probe is out, nothing more goes until it is answered or a beat has passed.</summary>
+    /// <summary>
+    /// Whether a probe is in flight. No other is sent until it gets a response or a heartbeat interval passes.
+    /// </summary>
     public bool IsProbeOut { get; private set; }
 
-    /// <summary>In Snapshot: what was offered.</summary>
+    /// <summary>In the snapshot state, the last entry of the offered snapshot.</summary>
     public EntryId PendingSnapshot { get; private set; }
 
-    /// <summary>In Snapshot: the offer was taken, the shell streams.</summary>
+    /// <summary>In the snapshot state, whether the offer was accepted and the node is streaming the snapshot.</summary>
     public bool IsStreaming { get; set; }
 
-    /// <summary>In Snapshot: the offer is to be made, or made again.</summary>
+    /// <summary>In the snapshot state, whether the offer must be sent or resent.</summary>
     public bool IsOfferDue { get; set; }
 
-    /// <summary>An empty append is to ask for an acknowledgement that seems to be lost.</summary>
+    /// <summary>Whether to send an empty append, to replace an acknowledgement that seems to be lost.</summary>
     public bool IsNudgeDue { get; set; }
 
-    /// <summary>Its answers take longer than what gathers meanwhile would save.</summary>
+    /// <summary>Whether the round trip is too long to wait for a response in order to batch appends.</summary>
     public bool IsFar { get; set; }
 
-    /// <summary>When anything of this term came from it; the moment of election counts, as grace.</summary>
+    /// <summary>
+    /// The tick of the peer's last message in this term. It starts at the election, as a grace period.
+    /// </summary>
     public ulong HeardAt { get; set; } = tick;
 
-    /// <summary>Whether anything of this term came from it at all.</summary>
+    /// <summary>Whether the peer has sent any message in this term.</summary>
     public bool WasHeard { get; set; }
 
     /// <summary>The newest read round it echoed.</summary>
     public ulong EchoedRound { get; set; }
 
-    /// <summary>The commit index it was last told.</summary>
+    /// <summary>The last commit index sent to the peer.</summary>
     public LogIndex CommitTold { get; set; }
 
     /// <summary>When the window last moved: something was acknowledged, or the first append went out.</summary>
@@ -92,7 +99,7 @@ internal sealed class Progress(
         return true;
     }
 
-    /// <summary>Its place in a configuration that is in force from <paramref name="index"/> on.</summary>
+    /// <summary>Updates the peer's role for the configuration at <paramref name="index"/>.</summary>
     public void Place(ClusterConfig config, LogIndex index, ulong tick)
     {
         IsLearner = !config.IsVoter(Id);
@@ -106,12 +113,12 @@ internal sealed class Progress(
         }
     }
 
-    /// <summary>An echo says what it knows to be committed.</summary>
+    /// <summary>Records the commit index from a heartbeat response.</summary>
     public void LearntCommit(LogIndex commit) => KnownCommit = LogIndex.Max(KnownCommit, commit);
 
     /// <summary>
-    /// Thesis 4.2.1: a round takes it to the commit index of the round's begin. One within an election timeout shows
-    /// that it keeps up.
+    /// Thesis 4.2.1: a catch-up round ends when the peer reaches the commit index from the round's start. A round
+    /// shorter than an election timeout shows that the peer keeps up.
     /// </summary>
     public void JudgeRound(LogIndex commit, ulong tick, ulong electionTicks)
     {
@@ -126,7 +133,7 @@ internal sealed class Progress(
     }
 
     /// <summary>
-    /// Looks for the meeting place from <paramref name="next"/> on, but never below what is known equal.
+    /// Starts probing for the last matching entry at <paramref name="next"/>, but never below the match index.
     /// </summary>
     public void BecomeProbe(LogIndex next)
     {
@@ -147,17 +154,17 @@ internal sealed class Progress(
         IsOfferDue = true;
     }
 
-    /// <summary>A probe left: one at a time.</summary>
+    /// <summary>Records that a probe was sent. Only one is in flight at a time.</summary>
     public void ProbeSent(ulong tick)
     {
         IsProbeOut = true;
         MovedAt = tick;
     }
 
-    /// <summary>The probe, or its answer, seems to be lost.</summary>
+    /// <summary>Allows another probe, because the last one or its response seems to be lost.</summary>
     public void AllowProbe() => IsProbeOut = false;
 
-    /// <summary>Entries up to <paramref name="last"/> left ahead of their acknowledgement.</summary>
+    /// <summary>Records that the entries up to <paramref name="last"/> are in flight.</summary>
     public void AppendSent(LogIndex last, long bytes, ulong tick)
     {
         MovedAt = Inflights.Count == 0 ? tick : MovedAt;

@@ -1,6 +1,6 @@
 namespace Quorate.Raft;
 
-/// <summary>What a quorum is asked about.</summary>
+/// <summary>The per-peer value over which a quorum is computed.</summary>
 internal enum Measure : byte
 {
     Match,
@@ -9,11 +9,9 @@ internal enum Measure : byte
 }
 
 /// <summary>
-/// The leader's view of all other members, sorted by id. Every question is "what has a quorum reached?".
+/// The leader's view of all other members, sorted by id. It computes the values that a quorum has reached.
 /// </summary>
-/// <remarks>
-/// A member that was removed stays for a while, counted nowhere, so that it learns of its removal.
-/// </remarks>
+/// <remarks>A removed member is tracked for a while, outside any quorum, so that it learns of its removal.</remarks>
 internal sealed class ProgressTracker
 {
     private readonly NodeId _self;
@@ -31,11 +29,11 @@ internal sealed class ProgressTracker
 
     public ReadOnlySpan<Progress> Peers => _peers;
 
-    /// <summary>Takes over the members of a configuration, and keeps what is known of those that stay.</summary>
+    /// <summary>Switches to a new configuration, keeping the progress of existing members.</summary>
     /// <param name="config">The configuration.</param>
-    /// <param name="last">The last index of our log: the place of a new configuration.</param>
+    /// <param name="last">The last index of our log, which is the index of a newly appended configuration.</param>
     /// <param name="commit">Our commit index.</param>
-    /// <param name="tick">Now.</param>
+    /// <param name="tick">The current tick.</param>
     public void Reconfigure(ClusterConfig config, LogIndex last, LogIndex commit, ulong tick)
     {
         _config = config;
@@ -59,8 +57,8 @@ internal sealed class ProgressTracker
     }
 
     /// <summary>
-    /// Forgets members that hold the configuration without them and know that it is committed, and those that have
-    /// not learnt it within so many ticks.
+    /// Stops tracking removed members once they know that their removal is committed, or after
+    /// <paramref name="ticksMax"/> ticks.
     /// </summary>
     public void ForgetRemoved(ulong tick, ulong ticksMax)
     {
@@ -79,9 +77,7 @@ internal sealed class ProgressTracker
             peer.RemovedAt != 0 && (peer.KnownCommit >= peer.RemovedBy || tick - peer.RemovedAt >= ticksMax);
     }
 
-    /// <summary>
-    /// The disk of a member went back behind what it had acknowledged: all that is known of it is void.
-    /// </summary>
+    /// <summary>Discards the progress of a member that has lost entries that it had acknowledged.</summary>
     public void ForgetAcknowledged(NodeId id, LogIndex last, LogIndex commit, ulong tick)
     {
         var at = Array.FindIndex(_peers, peer => peer.Id == id);
@@ -93,7 +89,7 @@ internal sealed class ProgressTracker
         }
     }
 
-    /// <summary>Whoever sent an answer; null when it is unknown here, or when the answer is void.</summary>
+    /// <summary>Finds the sender of a response. Returns null if it is unknown or was rolled back.</summary>
     public Progress? FindAnswering(NodeId id) => Find(id) is { WentBack: false } peer ? peer : null;
 
     public Progress? Find(NodeId id)
@@ -119,7 +115,7 @@ internal sealed class ProgressTracker
         return JointQuorum.Agreed(incoming, outgoing);
     }
 
-    /// <summary>Whether this member and one peer, whose word counts, are a quorum by themselves.</summary>
+    /// <summary>Whether this member and one peer form a quorum. A peer that was rolled back does not count.</summary>
     public bool IsQuorumWith(NodeId peer)
     {
         return FindAnswering(peer) is not null && AreMajorityOf(_config.Voters)
@@ -130,7 +126,7 @@ internal sealed class ProgressTracker
 
     /// <summary>
     /// The voter with the highest match, the lowest id among equals; null when there is no other voter. In a joint
-    /// configuration one that stays.
+    /// configuration, outgoing voters are excluded.
     /// </summary>
     public Progress? MostAdvancedVoter()
     {

@@ -4,8 +4,8 @@ namespace Quorate.Raft;
 public sealed partial class RaftCore
 {
     /// <summary>
-    /// The process of the leader of this term is gone: the host answers, the process does not. A hint to liveness
-    /// only, like every timeout; a late, false or doubled one costs at most an election.
+    /// Reports that the process of this term's leader is gone, although its host is up. Like a timeout, this affects
+    /// only liveness: a late, false or duplicate report costs at most an election.
     /// </summary>
     public void LeaderGone(Term term)
     {
@@ -21,8 +21,8 @@ public sealed partial class RaftCore
         Tell(new RaftFact.LeaderReportedGone(leader, term));
     }
 
-    // Nobody is known to lead when a process starts. A leader that is there ends the haste with its first heartbeat,
-    // and its peers refuse the pre-vote; the only voter waits for nobody.
+    // No leader is known at startup, so the first timeout may be short. If there is a leader, its first heartbeat
+    // restores the normal timeout and its followers reject the pre-vote. A sole voter does not wait at all.
     private void BeginWaiting()
     {
         _haste = _options.HastensFirstElection ? ElectionCause.Start : null;
@@ -33,9 +33,9 @@ public sealed partial class RaftCore
         }
     }
 
-    // While nobody is believed to lead, a whole timeout is lost time: peers that have not been told yet that the
-    // leader's process is gone ignore us, those that are starting do not hear us, and votes may have been split. Asking
-    // again changes nothing on them.
+    // While there seems to be no leader, retry sooner than a full timeout. The last attempt may have failed because
+    // peers had not yet noticed that the leader is gone, or were starting, or the vote was split. Another pre-vote does
+    // not change their state.
     private void RestartTimer()
     {
         if (_haste is null)
@@ -74,8 +74,8 @@ public sealed partial class RaftCore
     }
 
     /// <summary>
-    /// Members say that this one was removed, by a configuration that is committed; its own log may never say so. It
-    /// stands for no election from then on. Nobody lacks it: whoever the others elect holds that configuration.
+    /// Reports that peers have a committed configuration that removes this member, which its own log may never show. It
+    /// stops campaigning. It is not needed as a candidate, because any elected leader has that configuration.
     /// </summary>
     public void ToldRemoved()
     {
@@ -92,8 +92,8 @@ public sealed partial class RaftCore
         }
     }
 
-    // A learner, and a node that belongs to no cluster, waits to be told; who was removed is told no more; who has lost
-    // its log waits for a leader to bring it back.
+    // Learners, unconfigured nodes and removed members never campaign. A member that has lost its log waits until a
+    // leader has restored it.
     private bool MayRun => IsVoter && !_isToldRemoved && HasItsLog;
 
     private bool HasItsLog => _log.Last >= _lastHeld;
@@ -111,7 +111,7 @@ public sealed partial class RaftCore
             return;
         }
 
-        // Each campaign is one durable decision: none starts before the last one is on the disk.
+        // A campaign starts only after the term and vote of the previous one are durable.
         if (_writes.DurableHardState == _hard)
         {
             StartPreVote(_haste ?? ElectionCause.Silence);
@@ -160,8 +160,8 @@ public sealed partial class RaftCore
         }
     }
 
-    // The requests are held like votes: with the term not durable, a candidate could win on others' votes, append,
-    // crash, forget the term and win it again with other entries.
+    // Vote requests wait for the fsync, like votes. Otherwise a candidate could win on the others' votes, append
+    // entries, crash, forget the term, and win it again with different entries.
     private void Campaign(bool transfer)
     {
         EndReads(RefusalReason.NoLeader);
@@ -182,7 +182,9 @@ public sealed partial class RaftCore
         }
     }
 
-    /// <summary>Term and vote are durable: our own vote counts, the requests are out, the timer starts.</summary>
+    /// <summary>
+    /// Called when the term and vote are durable and the requests are sent. Counts our own vote and starts the timer.
+    /// </summary>
     private void Release(RoleState.Candidate candidate)
     {
         candidate.IsReleased = true;
@@ -252,7 +254,7 @@ public sealed partial class RaftCore
             }
         }
 
-        // What this member has acknowledged counts, also when its disk has lost it.
+        // Compare with what this member has acknowledged, even if its disk has since lost it.
         var own = HasItsLog ? _log.Last : _lastHeld;
         return last >= own
             ? (true, $"log {last} is up to date")
@@ -261,7 +263,7 @@ public sealed partial class RaftCore
 
     private void OnPreVoteResponse(Message.PreVoteResponse response)
     {
-        // Whoever answers is there again, and may be the one whose vote decides.
+        // A member that responds is running again, and its vote may be decisive.
         _gone = response.From == _gone ? NodeId.None : _gone;
         if (_role is RoleState.PreCandidate candidate
             && candidate.Votes.TryRecord(response.From, response.Granted))
@@ -279,7 +281,7 @@ public sealed partial class RaftCore
         }
     }
 
-    // Thesis 3.10. The gate has checked that it comes from our leader, in our term.
+    // Thesis 3.10. The term check has verified that this comes from our leader, in our term.
     private void OnTimeoutNow(Message.TimeoutNow order)
     {
         if (!IsVoter || !HasItsLog || _writes.DurableHardState != _hard)

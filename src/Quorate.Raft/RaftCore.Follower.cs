@@ -1,6 +1,6 @@
 namespace Quorate.Raft;
 
-/// <summary>What a follower does with its leader's appends, heartbeats and commit news.</summary>
+/// <summary>How a follower handles appends, heartbeats and commit notifications.</summary>
 public sealed partial class RaftCore
 {
     private StepOutcome OnAppendRequest(Message.AppendRequest request)
@@ -25,7 +25,7 @@ public sealed partial class RaftCore
             TakeEntries(request, held);
         }
 
-        // What is committed is in every later leader's log (thesis 3.6.3), so it is matched, however old the append.
+        // Committed entries are in every later leader's log (thesis 3.6.3), so they match even if this append is stale.
         var end = request.Previous.Index + request.Entries.Count;
         follower.Matched = LogIndex.Max(follower.Matched, LogIndex.Max(end, _commit));
         follower.IsAnswerDue = true;
@@ -81,7 +81,9 @@ public sealed partial class RaftCore
         return true;
     }
 
-    /// <summary>How many entries at the head are in our log already. Those are never written again.</summary>
+    /// <summary>
+    /// Counts the leading entries of an append that are already in our log. They are not written again.
+    /// </summary>
     private int CountHeld(Message.AppendRequest request)
     {
         var held = 0;
@@ -105,7 +107,7 @@ public sealed partial class RaftCore
 
     private void RequireCommittedEqual(EntryId id)
     {
-        // Every append passes here: the words are made only for the one that breaks the law.
+        // This runs for every append, so build the message only on a violation.
         if (_log.TryTermAt(id.Index, out var term) && term != id.Term)
         {
             Invariant.Holds(
@@ -169,14 +171,15 @@ public sealed partial class RaftCore
 
     private void RefuseAppend(Message.AppendRequest request)
     {
-        // Thesis 3.5, back-off by term: nothing above it can be equal, since terms never fall along a log.
+        // Thesis 3.5, backing off by term: no later entry can match, because terms never decrease along a log.
         _log.TryLastOfTermAtMost(request.Previous.Term, request.Previous.Index, out var conflict);
         Tell(new RaftFact.AppendRefused(request.From, request.Previous, conflict));
         SendHeld(new Message.AppendResponse(
             _self, request.From, _hard.Term, Accepted: false, request.Previous.Index, conflict));
     }
 
-    // The echo waits for no disk, although our term may not be durable yet; docs/raft/durability.md says why it may.
+    // The response does not wait for an fsync, even if our term is not durable yet. See docs/raft/durability.md for why
+    // this is safe.
     private void OnHeartbeatRequest(Message.HeartbeatRequest request)
     {
         TakeCommitNews(request, request.Commit);
@@ -193,7 +196,7 @@ public sealed partial class RaftCore
         }
     }
 
-    // The leader tells nobody a commit index above what it knows that member to hold.
+    // A correct leader never sends a commit index above the follower's match index.
     private void TakeCommitNews(Message message, LogIndex commit)
     {
         if (commit > _log.LastIndex)

@@ -1,6 +1,8 @@
 namespace Quorate.Raft;
 
-/// <summary>What a leader does with answers and time: progress, commit, check-quorum, giving way.</summary>
+/// <summary>
+/// How a leader handles responses and ticks: follower progress, commit, check-quorum, and yielding on a stalled disk.
+/// </summary>
 public sealed partial class RaftCore
 {
     private const int GiveWayBeats = 3;
@@ -25,8 +27,8 @@ public sealed partial class RaftCore
     }
 
     /// <summary>
-    /// Says whether the line to this peer is long: then appends to it do not wait for each other's answers. A new
-    /// leader takes every line to be short until it is told.
+    /// Reports whether the link to a peer has high latency. If so, appends to it are pipelined instead of batched. A
+    /// new leader assumes low latency until this is called.
     /// </summary>
     public void LineMeasured(NodeId peer, bool isLong)
     {
@@ -37,9 +39,8 @@ public sealed partial class RaftCore
     }
 
     /// <summary>
-    /// This peer has come back with less than it had acknowledged or promised. In one term an acknowledged entry never
-    /// leaves a log, so what is known of it counts no more, nor does what still comes from it, until the shell says
-    /// <see cref="PeerReturned"/>.
+    /// Reports that a peer has lost state that it had acknowledged, which Raft never allows within a term. Its progress
+    /// is discarded and its responses are ignored until the node calls <see cref="PeerReturned"/>.
     /// </summary>
     public void PeerWentBack(NodeId peer)
     {
@@ -50,7 +51,7 @@ public sealed partial class RaftCore
         }
     }
 
-    /// <summary>A link with this peer is up again, and it holds all that it ever acknowledged.</summary>
+    /// <summary>Reports that a peer has reconnected and still has everything that it acknowledged.</summary>
     public void PeerReturned(NodeId peer)
     {
         if (_role is RoleState.Leader leader && leader.Peers.Find(peer) is { } progress)
@@ -105,8 +106,9 @@ public sealed partial class RaftCore
         }
     }
 
-    // While our oldest write hangs and a quorum of others has made durable what it brings, we hold up the cluster.
-    // An echo proves nothing here: when all disks stall (three nodes on one disk) nobody would do better, and we stay.
+    // If our oldest write is stalled while a quorum of other voters has persisted its entries, we are holding up the
+    // cluster. Heartbeat responses are not enough: if all disks stall (three nodes on one disk), no other leader would
+    // do better.
     private void CheckOwnDisk(RoleState.Leader leader)
     {
         if (!_writes.TryOldestTick(out var since)
@@ -167,7 +169,7 @@ public sealed partial class RaftCore
             // The probe was accepted, even if it was empty: the logs are equal up to it.
             ProgressState.Probe => acknowledged >= peer.Match,
 
-            // The snapshot is in, or the follower got there by another way: the next entry is in our log again.
+            // The follower has installed the snapshot or otherwise caught up, so our log has its next entry.
             ProgressState.Snapshot => peer.Match >= _log.Before.Index,
             _ => false,
         };
@@ -181,7 +183,7 @@ public sealed partial class RaftCore
 
     private void OnRefused(Progress peer, Message.AppendResponse response)
     {
-        // An answer is old if it refuses what is known to be equal, or if it is not for the probe that is out.
+        // A rejection is stale if its index is already matched, or if it is not for the probe in flight.
         var isStale = peer.State switch
         {
             ProgressState.Probe => response.Index.Next != peer.Next || response.Index <= peer.Match,
@@ -195,7 +197,7 @@ public sealed partial class RaftCore
         }
     }
 
-    // The logs can meet at the follower's hint, or, where our own term there is higher, further down; see
+    // The logs may match at the follower's hint, or earlier if our term at that index is higher; see
     // docs/raft/probing.md.
     private LogIndex NextAfterRefusal(Message.AppendResponse response)
     {
@@ -240,8 +242,8 @@ public sealed partial class RaftCore
         ReviveIfStalled(peer, response.Sent, response.Received);
     }
 
-    // A window full of lost appends, or an acknowledgement that was lost, would otherwise stand for ever. An echo may
-    // answer any older beat: what was sent after that one is not missing.
+    // Without this, a window of lost appends or a lost acknowledgement would stall replication forever. The response
+    // may be to an old heartbeat, so entries sent after that heartbeat do not count as missing.
     private void ReviveIfStalled(Progress peer, LogIndex sent, LogIndex received)
     {
         if (_tick - peer.MovedAt < (ulong)_options.HeartbeatTicks)
@@ -273,7 +275,10 @@ public sealed partial class RaftCore
         peer.WasHeard = true;
     }
 
-    /// <summary>Follows the quorum, also without our own disk: what peers and read rounds are told.</summary>
+    /// <summary>
+    /// Advances the commit index to what a quorum has persisted, even if our own write is pending. Peers and read
+    /// rounds use this index.
+    /// </summary>
     private void RecomputeCommit(RoleState.Leader leader)
     {
         if (!leader.HasNewAcknowledgements)

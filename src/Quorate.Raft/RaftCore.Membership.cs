@@ -1,21 +1,23 @@
 namespace Quorate.Raft;
 
 /// <summary>
-/// Changes of the configuration by joint consensus (thesis 4.3); see docs/raft/joint.md. A configuration holds from
-/// the moment its entry is in the log; one change is under way at a time.
+/// Changes of the configuration by joint consensus (thesis 4.3); see docs/raft/joint.md. A configuration holds from the
+/// moment its entry is in the log; one change is in progress at a time.
 /// </summary>
 public sealed partial class RaftCore
 {
-    // How long a leader goes on sending to a member that was removed, so that it learns of it.
+    // How long a leader keeps sending to a removed member, so that it learns of its removal.
     private const int FarewellTimeouts = 10;
 
     /// <summary>
-    /// Proposes the configuration that a change is to end in. When the voters differ, the core enters a joint
-    /// configuration first and leaves it by itself, also under a later leader.
+    /// Proposes a change to a target configuration. If the voters differ, the core first enters a joint configuration
+    /// and later leaves it automatically, even if the leader changes.
     /// </summary>
-    /// <param name="proposal">Who asks; the entry carries it.</param>
-    /// <param name="target">Not joint. Its new voters are learners now, and have caught up.</param>
-    /// <param name="force">Takes the change although too few of its voters are connected.</param>
+    /// <param name="proposal">The proposal's id, which the entry carries.</param>
+    /// <param name="target">
+    /// The final configuration, not a joint one. Its new voters must be learners that have caught up.
+    /// </param>
+    /// <param name="force">Accepts the change even if too few of its voters are connected.</param>
     public ConfigOutcome ProposeConfig(ProposalId proposal, ClusterConfig target, bool force = false)
     {
         ArgumentNullException.ThrowIfNull(target);
@@ -35,8 +37,8 @@ public sealed partial class RaftCore
     }
 
     /// <summary>
-    /// Whether a change that another member forwarded is new here. Like a forwarded proposal it is judged once, when it
-    /// arrives; on false the shell drops it in silence. A member sends its changes in the order of their sequences.
+    /// Returns true the first time that a forwarded membership change arrives. On false, the node silently drops the
+    /// duplicate. Each member must send its changes in sequence order.
     /// </summary>
     public bool TryJudgeForward(ProposalId proposal) =>
         _forwardedChanges.CountJudgedAndNote([new ProposalHeader(proposal, EntryKind.ConfigChange, 0)]) == 0;
@@ -45,8 +47,8 @@ public sealed partial class RaftCore
     {
         RecomputeCommit(leader);
 
-        // The flaw of single-server changes, and its cure: before an entry of our own term is committed, another
-        // leader's change may be committed without our knowing.
+        // This guards against the known bug of single-server changes: until an entry of our term is committed, another
+        // leader's change could still be committed without our knowledge.
         if (_commit < leader.Noop)
         {
             return ConfigRefusal.NotReady;
@@ -85,7 +87,7 @@ public sealed partial class RaftCore
     private bool IsConnected(Progress peer) =>
         peer.WasHeard && _tick - peer.HeardAt < (ulong)_options.ElectionTicks;
 
-    // Thesis 4.2.1: its last round of catching up took less than an election timeout, and ended not longer ago.
+    // Thesis 4.2.1: the last catch-up round took less than an election timeout, and ended less than one timeout ago.
     private bool IsCaughtUp(Progress peer) =>
         peer.State == ProgressState.Replicate && IsConnected(peer)
         && peer.CaughtUpAt != 0 && _tick - peer.CaughtUpAt < (ulong)_options.ElectionTicks;
@@ -102,13 +104,13 @@ public sealed partial class RaftCore
             EndTransfer(leader, "this member is no longer a voter");
         }
 
-        // Another quorum may have agreed already.
+        // The new configuration's quorum may already be satisfied.
         leader.HasNewAcknowledgements = true;
         leader.HasNewEchoes = true;
         return id;
     }
 
-    /// <summary>Takes the next step of a change whose last one is committed.</summary>
+    /// <summary>Takes the next step of a membership change, once the previous step is committed.</summary>
     private void AdvanceConfig(RoleState.Leader leader)
     {
         if (_log.Configs[^1].Index > _commit || _commit < leader.Noop)
@@ -125,7 +127,7 @@ public sealed partial class RaftCore
         leader.IsRemoved = !_log.Config.Contains(_self) && _log.Configs[^1].Index <= _commit;
     }
 
-    // Thesis 4.2.2: a leader that the configuration does not name leads until that is committed.
+    // Thesis 4.2.2: a leader that is being removed keeps leading until its removal is committed.
     private void LeaveAsRemoved(RoleState.Leader leader)
     {
         if (leader.Peers.MostAdvancedVoter() is { } heir)

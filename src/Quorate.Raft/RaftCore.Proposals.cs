@@ -1,10 +1,11 @@
 namespace Quorate.Raft;
 
-/// <summary>Proposals, our own and forwarded ones: appended by a leader, each judged exactly once.</summary>
+/// <summary>Handles local and forwarded proposals. The leader appends or rejects each exactly once.</summary>
 public sealed partial class RaftCore
 {
     /// <summary>
-    /// Local proposals: appended by a leader, to be forwarded by a follower, or refused, all together.
+    /// Submits local proposals. The whole batch is appended (on a leader), marked for forwarding (on a follower), or
+    /// rejected.
     /// </summary>
     public StepOutcome Propose(IReadOnlyList<ProposalHeader> proposals)
     {
@@ -27,8 +28,8 @@ public sealed partial class RaftCore
     }
 
     /// <summary>
-    /// Forwarded proposals for which the shell had no room. They are judged like all others, once and in their order:
-    /// their sender is told that they are not done, so they must not be taken when the network doubles them.
+    /// Rejects forwarded proposals for which the node had no queue space. They are still deduplicated in order: their
+    /// sender is told that they are not done, so a duplicate must never be accepted later.
     /// </summary>
     public void RefuseForwards(Message.ForwardedProposals request)
     {

@@ -1,6 +1,6 @@
 namespace Quorate.Raft;
 
-/// <summary>What the shell may ask at any time.</summary>
+/// <summary>Read-only queries that the node may make at any time.</summary>
 public sealed partial class RaftCore
 {
     /// <summary>The term this member is in.</summary>
@@ -9,10 +9,10 @@ public sealed partial class RaftCore
     /// <summary>The leader it knows in this term, itself included, or none.</summary>
     public NodeId Leader => LeaderId;
 
-    /// <summary>Highest index known safe on a quorum.</summary>
+    /// <summary>The highest index known to be committed.</summary>
     public LogIndex Commit => _commit;
 
-    /// <summary>Highest index that was told to be applied.</summary>
+    /// <summary>The highest index that the node has reported as applied.</summary>
     public LogIndex AppliedIndex => _applied;
 
     /// <summary>First index of the log.</summary>
@@ -24,7 +24,7 @@ public sealed partial class RaftCore
     /// <summary>The header of an entry of the log, from <see cref="First"/> to <see cref="Last"/>.</summary>
     public EntryHeader HeaderAt(LogIndex index) => _log.HeaderAt(index);
 
-    /// <summary>The configuration in force, and where it stands.</summary>
+    /// <summary>The current configuration and its log index.</summary>
     public ConfigEntry Config => _log.Configs[^1];
 
     /// <summary>The newest configuration that is known to be committed.</summary>
@@ -33,12 +33,14 @@ public sealed partial class RaftCore
     /// <summary>Whether a change of the configuration is not finished.</summary>
     public bool IsChanging => _log.Config.IsJoint || _log.Configs[^1].Index > _commit;
 
-    /// <summary>On a leader: to whom leadership is being handed, or none.</summary>
+    /// <summary>The target of the leadership transfer in progress, or none.</summary>
     public NodeId TransferTarget => (_role as RoleState.Leader)?.Transfer?.Target ?? NodeId.None;
 
     /// <summary>Where the log ends.</summary>
     public LogIndex LastIndex => _log.LastIndex;
 
-    /// <summary>Whether everything in the log is durable, committed and applied, and nothing is on its way.</summary>
+    /// <summary>
+    /// Whether everything in the log is durable, committed and applied, and no write or held message is pending.
+    /// </summary>
     public bool IsIdle => _writes.IsIdle && _applied == _log.LastIndex && _held.Count == 0;
 }

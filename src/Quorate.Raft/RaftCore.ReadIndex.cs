@@ -63,13 +63,15 @@ public sealed partial class RaftCore
         }
     }
 
-    // A question in our term left after its reads were asked, so for them it says what an echo would.
+    // A request in our term was sent after its reads arrived, so for those reads it confirms our leadership just as a
+    // heartbeat response would.
     private bool IsItsOwnEcho(RoleState.Leader leader, Message.ReadIndexRequest request) =>
         request.Term == _hard.Term && leader.Noop <= _commit && leader.Peers.IsQuorumWith(request.From);
 
     private void OnReadIndexResponse(Message.ReadIndexResponse response)
     {
-        // Good only for the leader, term and number that were asked: the requests live as long as our following does.
+        // A response is valid only for its request's leader, term and number. Requests are dropped when the leader
+        // changes.
         if (_role is RoleState.Follower follower
             && follower.Following == response.From
             && response.Term == _hard.Term)
@@ -134,7 +136,7 @@ public sealed partial class RaftCore
         }
     }
 
-    /// <summary>Reads end with the role in which they were asked.</summary>
+    /// <summary>Rejects the pending reads, because the role is changing.</summary>
     private void EndReads(RefusalReason why)
     {
         switch (_role)

@@ -1,6 +1,6 @@
 namespace Quorate.Raft;
 
-/// <summary>Gathering and handing out what is to be done.</summary>
+/// <summary>Builds the core's output.</summary>
 public sealed partial class RaftCore
 {
     /// <summary>Whether <see cref="TakeReady"/> would return anything.</summary>
@@ -12,7 +12,7 @@ public sealed partial class RaftCore
         || (_held.Count > 0 && _writes.Handed >= _log.LastIndex)
         || HasRoleWork;
 
-    /// <summary>Takes everything that is to be done. The object is reused: it holds until the next call.</summary>
+    /// <summary>Returns all pending output. The object is reused, so it is valid only until the next call.</summary>
     public Ready TakeReady()
     {
         switch (_role)
@@ -56,8 +56,8 @@ public sealed partial class RaftCore
             : new EntryRange(first, _log.LastWithin(first, room, last));
     }
 
-    // What gathers for the next append needs no sync of its own: it cannot commit before a follower has it. So it is
-    // written when the first voter is sent it, and the disk works while the network does.
+    // Entries that are being batched for the next append need no fsync yet, because they cannot commit until a follower
+    // has them. They are written when first sent to a voter, so the disk and the network work in parallel.
     private LogIndex LastToWrite(RoleState.Leader leader)
     {
         var sent = LogIndex.Zero;
@@ -92,10 +92,12 @@ public sealed partial class RaftCore
         _install = null;
     }
 
-    /// <summary>Of what is matched, what the disk has been given: the answer may leave when that is durable.</summary>
+    /// <summary>
+    /// The highest matched index that was submitted to the disk. It may be acknowledged once it is durable.
+    /// </summary>
     private LogIndex AnswerableIndex(RoleState.Follower follower) => LogIndex.Min(follower.Matched, _writes.Handed);
 
-    // One answer for all appends of a turn, and again when the disk takes more of what was accepted.
+    // Sends one response for all appends of a turn, and another when more accepted entries are submitted to the disk.
     private void AnswerAppends()
     {
         if (_role is not RoleState.Follower follower || follower.Following == NodeId.None)
@@ -121,7 +123,7 @@ public sealed partial class RaftCore
         }
     }
 
-    // Votes and refusals were judged on the whole log: they wait until all of it is on its way to the disk.
+    // Votes and rejections are based on the whole log, so they wait until all of it has been submitted to the disk.
     private void ReleaseHeld()
     {
         if (_writes.Handed < _log.LastIndex)
@@ -150,7 +152,7 @@ public sealed partial class RaftCore
         }
     }
 
-    // What is applied is committed and durable here; nothing passes a snapshot that is not durable yet.
+    // Only committed and locally durable entries are applied, and none while a snapshot's marker is not durable yet.
     private EntryRange EntriesToApply()
     {
         var first = _handedToApply.Next;

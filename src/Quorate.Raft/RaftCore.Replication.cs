@@ -1,6 +1,8 @@
 namespace Quorate.Raft;
 
-/// <summary>What a leader sends at the end of a turn: heartbeats, appends, commit news, offers of a snapshot.</summary>
+/// <summary>
+/// What a leader sends at the end of a turn: heartbeats, appends, commit notifications and snapshot offers.
+/// </summary>
 public sealed partial class RaftCore
 {
     private void SendAsLeader(RoleState.Leader leader)
@@ -83,9 +85,9 @@ public sealed partial class RaftCore
     }
 
     /// <summary>
-    /// Batching clocks itself on the round trip: while an append is out, later entries gather until it is acknowledged
-    /// or there are enough bytes for a full one. On a long line waiting costs more than another append, so there they
-    /// go at once.
+    /// Batching is paced by the round trip: while an append is in flight, new entries accumulate until it is
+    /// acknowledged or they fill an append. On a high-latency link, waiting costs more than an extra append, so they
+    /// are sent immediately.
     /// </summary>
     private bool CanSend(Progress peer)
     {
@@ -125,7 +127,7 @@ public sealed partial class RaftCore
         }
     }
 
-    /// <summary>Asks for the acknowledgement of all that was sent: the last one seems to be lost.</summary>
+    /// <summary>Sends an empty append to get a new acknowledgement, because the last one seems to be lost.</summary>
     private void SendEmptyAppend(Progress peer)
     {
         peer.IsNudgeDue = false;
@@ -147,7 +149,7 @@ public sealed partial class RaftCore
         _next.AppendList.Add(new AppendToSend(peer.Id, _hard.Term, previous, _log.IdAt(last), commit));
     }
 
-    // What a follower is told is bounded by what it is known to hold: its tail may be another leader's.
+    // Capped at the follower's match index, because its later entries may be from another leader.
     private LogIndex CommitToTell(Progress peer) => LogIndex.Min(_commit, peer.Match);
 
     private void SendCommitNews(Progress peer)

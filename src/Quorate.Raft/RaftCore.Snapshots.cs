@@ -5,8 +5,8 @@ namespace Quorate.Raft;
 public sealed partial class RaftCore
 {
     /// <summary>
-    /// A snapshot has arrived whole and is durable beside the one in use. It is committed state: it is installed,
-    /// whatever the term, if and only if it ends above our commit index.
+    /// Reports that a snapshot was fully received and is durable. It holds committed state, so it is installed,
+    /// whatever its term, if and only if it ends after our commit index.
     /// </summary>
     public void SnapshotReceived(SnapshotMetadata metadata)
     {
@@ -25,7 +25,7 @@ public sealed partial class RaftCore
         Install(metadata);
     }
 
-    /// <summary>A snapshot transfer to a peer has ended, well or not.</summary>
+    /// <summary>Reports that a snapshot transfer to a peer has succeeded or failed.</summary>
     /// <param name="to">The peer.</param>
     /// <param name="last">What was sent: the snapshot that was offered, or a newer one.</param>
     /// <param name="succeeded">Whether the peer has it durable.</param>
@@ -43,14 +43,16 @@ public sealed partial class RaftCore
     }
 
     /// <summary>
-    /// Up to where entries may go so that the members who are heard can go on from the log. Without them one that takes
-    /// its time with a snapshot would need the next one after it, and so on for ever.
+    /// Returns how far the log may be trimmed so that connected followers can still catch up from it. Otherwise a
+    /// follower that is slow to install a snapshot would need another one, indefinitely.
     /// </summary>
-    /// <param name="upTo">Up to where they may go otherwise.</param>
-    /// <param name="bytesMax">Whoever needs more than this is sent a snapshot all the same.</param>
+    /// <param name="upTo">The index to trim up to if no follower needs earlier entries.</param>
+    /// <param name="bytesMax">A follower that is more than this many bytes behind gets a snapshot instead.</param>
     public LogIndex SpareCatchingUp(LogIndex upTo, long bytesMax) => SpareCatchingUp(upTo, bytesMax, absentBytesMax: 0);
 
-    /// <summary>The same, but it also keeps the entries for absent members, up to a limit of its own.</summary>
+    /// <summary>
+    /// Like the public overload, but also keeps entries for disconnected members, up to a separate limit.
+    /// </summary>
     internal LogIndex SpareCatchingUp(LogIndex upTo, long bytesMax, long absentBytesMax)
     {
         if (_role is not RoleState.Leader leader)
@@ -69,8 +71,10 @@ public sealed partial class RaftCore
         return upTo;
     }
 
-    /// <summary>Entries up to this one are in a durable snapshot and may go from the log.</summary>
-    /// <param name="upTo">At or below the snapshot's end: some entries are kept for slow followers.</param>
+    /// <summary>Drops log entries that a durable snapshot covers.</summary>
+    /// <param name="upTo">
+    /// The last index to drop. It may be before the snapshot's end, to keep entries for slow followers.
+    /// </param>
     /// <param name="snapshot">The newest durable snapshot, the one to offer from now on.</param>
     public void TrimPrefix(LogIndex upTo, SnapshotMetadata snapshot)
     {
@@ -90,7 +94,7 @@ public sealed partial class RaftCore
         var last = snapshot.Last;
         if (_log.Matches(last))
         {
-            // On disk the entries behind the snapshot are kept only if its last entry was handed to the disk too. If it
+            // On disk the entries after the snapshot are kept only if its last entry was handed to the disk too. If it
             // was not, the disk may still hold an old tail there.
             Tell(new RaftFact.SnapshotInstalled(last, KeptSuffix: true));
             _log.TrimPrefix(last.Index, last.Index);
@@ -107,7 +111,7 @@ public sealed partial class RaftCore
         _handedToApply = last.Index;
         if (_role is RoleState.Follower follower)
         {
-            // Its offer was taken in our term or before, so it is part of this leader's log (thesis 3.6.3).
+            // The snapshot was offered in this term or earlier, so it is part of this leader's log (thesis 3.6.3).
             follower.Matched = LogIndex.Max(follower.Matched, last.Index);
             follower.IsAnswerDue = true;
         }
@@ -166,7 +170,7 @@ public sealed partial class RaftCore
         }
         else
         {
-            // It holds the snapshot's last entry, or has committed beyond: the logs meet there.
+            // The peer has the snapshot's last entry or has committed past it, so the logs match there.
             StartProbe(peer, peer.PendingSnapshot.Index.Next, "it needs no snapshot");
         }
     }

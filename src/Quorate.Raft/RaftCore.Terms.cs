@@ -1,12 +1,12 @@
 namespace Quorate.Raft;
 
-/// <summary>The term gate: what a higher or lower term does, for every message, once.</summary>
+/// <summary>The term check: the one place that handles a higher or lower term in any message.</summary>
 public sealed partial class RaftCore
 {
     // Far above what any cluster reaches, and far below where the next number would wrap.
     private const ulong NumberMax = 1UL << 62;
 
-    /// <summary>A message has arrived. The outcome says which entries it carried entered the log.</summary>
+    /// <summary>Processes a message from a peer. The outcome says which of its entries were appended.</summary>
     public StepOutcome Step(Message message)
     {
         ArgumentNullException.ThrowIfNull(message);
@@ -84,15 +84,15 @@ public sealed partial class RaftCore
         Message.PreVoteRequest request => PassesPreVoteGate(request),
         Message.AppendRequest or Message.HeartbeatRequest or Message.SnapshotRequest => PassesLeaderGate(message),
 
-        // These two are never answered, and mean nothing in another term than ours.
+        // These two have no response, and are meaningless outside our term.
         Message.CommitNews or Message.TimeoutNow => message.Term == _hard.Term && LeaderId == message.From,
 
-        // A granted pre-vote carries the term that was asked for, in which nobody is yet.
+        // A granted pre-vote carries the requested term, which has not started yet.
         Message.PreVoteResponse { Granted: true } => message.Term == _hard.Term.Next,
         Message.PreVoteResponse or Message.VoteResponse or Message.AppendResponse or Message.HeartbeatResponse
             or Message.SnapshotResponse => PassesResponseGate(message),
 
-        // Forwards and reads are judged by role, whatever the term.
+        // Forwarded proposals and reads are handled according to our role, whatever their term.
         _ => true,
     };
 
@@ -163,7 +163,7 @@ public sealed partial class RaftCore
         return true;
     }
 
-    // A leader of an older term learns from any of its peers that it is none, and steps down.
+    // Responds with our term, so that a stale leader steps down.
     private void AnswerLowerTerm(Message message)
     {
         switch (message)
@@ -195,7 +195,7 @@ public sealed partial class RaftCore
         return message.Term == _hard.Term;
     }
 
-    // Thesis 4.2.3: a member that hears a leader, or is it, lets nobody disturb it.
+    // Thesis 4.2.3: a leader, or a member that has recently heard from one, ignores disruptive vote requests.
     private bool IsLeaderHeard =>
         _role is RoleState.Leader
         || (_leaderHeardAt != 0 && _tick - _leaderHeardAt < (ulong)_options.ElectionTicks);
@@ -210,7 +210,7 @@ public sealed partial class RaftCore
         RestartTimerUnderLeader();
     }
 
-    /// <summary>Follows <paramref name="leader"/>, or nobody yet, in a term that is ours or higher.</summary>
+    /// <summary>Becomes a follower in the current or a higher term. <paramref name="leader"/> may be none.</summary>
     private void BecomeFollower(Term term, NodeId leader, string because)
     {
         Invariant.Holds(term >= _hard.Term, "the term never goes back");

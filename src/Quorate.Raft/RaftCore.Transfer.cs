@@ -1,14 +1,14 @@
 namespace Quorate.Raft;
 
-/// <summary>Handing leadership over (thesis 3.10), and elections on demand.</summary>
+/// <summary>Leadership transfer (thesis 3.10) and requested elections.</summary>
 public sealed partial class RaftCore
 {
     /// <summary>
-    /// Hands leadership to a voter: waits until it holds our whole log, then tells it to run. Proposals are refused
-    /// meanwhile. Given up after an election timeout, and then everything is as before.
+    /// Transfers leadership to a voter: waits until it has our whole log, then tells it to campaign. Proposals are
+    /// rejected meanwhile. After an election timeout the transfer is aborted and normal operation resumes.
     /// </summary>
     /// <param name="target">The voter, or none for the most advanced one that is connected.</param>
-    /// <returns>Null when it has begun, else why not.</returns>
+    /// <returns>Null if the transfer started, otherwise the reason.</returns>
     public TransferRefusal? TransferLeadership(NodeId target)
     {
         if (_role is not RoleState.Leader leader)
@@ -38,10 +38,10 @@ public sealed partial class RaftCore
     }
 
     /// <summary>
-    /// Begins an election now. A leader that is known is asked to hand over to us; without one it is an ordinary
-    /// campaign, pre-vote included.
+    /// Starts an election now. If a leader is known, it is asked to transfer leadership to this member. Otherwise this
+    /// is a normal campaign, including the pre-vote.
     /// </summary>
-    /// <returns>Null when it has begun, else why not.</returns>
+    /// <returns>Null if the election started, otherwise the reason.</returns>
     public TransferRefusal? ForceElection()
     {
         if (_role is RoleState.Leader)
@@ -69,7 +69,7 @@ public sealed partial class RaftCore
         return null;
     }
 
-    // Judged by role, whatever the term: it only asks. A doubled or late one costs an election at most.
+    // The term is not checked, because this is only a request. A duplicate or late one costs at most an election.
     private void OnTransferRequest(Message.TransferRequest request) => TransferLeadership(request.From);
 
     private Progress? MostAdvancedConnected(RoleState.Leader leader)
@@ -87,7 +87,7 @@ public sealed partial class RaftCore
         return best;
     }
 
-    /// <summary>Tells the target to run once it holds everything, and again with each heartbeat.</summary>
+    /// <summary>Tells the target to campaign once it has the whole log, and repeats that with each heartbeat.</summary>
     private void AdvanceTransfer(RoleState.Leader leader)
     {
         if (leader.Transfer is not { } transfer

@@ -1,8 +1,8 @@
 namespace Quorate.Raft;
 
 /// <summary>
-/// One member of one Raft group: synchronous, deterministic, without clock, thread, I/O or randomness of its own.
-/// Inputs change it, <see cref="TakeReady"/> says what is to be done; see README.md for the order.
+/// One member of one Raft group: synchronous, deterministic, without clock, thread, I/O or randomness of its own. Feed
+/// it inputs, then call <see cref="TakeReady"/> for the actions to perform; see README.md for the order.
 /// </summary>
 public sealed partial class RaftCore
 {
@@ -13,7 +13,7 @@ public sealed partial class RaftCore
     private readonly WritesInFlight _writes;
     private readonly ForwardMemory _forwards = new();
 
-    // Changes wait for their turn where proposals do not, so the two come in no common order.
+    // Tracked separately, because membership changes are queued and so may arrive out of sequence with proposals.
     private readonly ForwardMemory _forwardedChanges = new();
     private readonly List<Message> _held = [];
     private readonly EntryId _lastHeld;
@@ -31,23 +31,23 @@ public sealed partial class RaftCore
     private ulong _termSince = 1;
     private bool _isTimeoutTold;
 
-    // Why nobody is believed to lead, so that no whole timeout need pass; null where silence alone decides.
+    // Why there seems to be no leader, which shortens the election timeout; null for the normal timeout.
     private ElectionCause? _haste;
 
-    // The leader whose process is gone, as far as is known: nobody waits for its vote.
+    // The former leader whose process was reported gone. Elections do not wait for its vote.
     private NodeId _gone;
     private bool _isToldRemoved;
     private ulong _readNumber;
 
-    // What happened since the last Ready, told as one fact each.
+    // The changes since the last Ready, each reported as a single event.
     private LogIndex _appendedFrom;
     private LogIndex _commitTold;
 
     private Ready _next = new();
     private Ready _taken = new();
 
-    /// <summary>Starts as a follower from what recovery found.</summary>
-    /// <exception cref="ArgumentException">The options, or what recovery found, cannot be.</exception>
+    /// <summary>Creates a follower from the recovered state.</summary>
+    /// <exception cref="ArgumentException">The options or the recovered state are invalid.</exception>
     public RaftCore(RaftOptions options, RaftStart start, IRandomSource random)
     {
         ArgumentNullException.ThrowIfNull(options);
@@ -81,7 +81,7 @@ public sealed partial class RaftCore
         BeginWaiting();
     }
 
-    /// <summary>A picture of the state now.</summary>
+    /// <summary>Returns an immutable view of the current state.</summary>
     public RaftStatus Status() => new()
     {
         Self = _self,
@@ -108,7 +108,9 @@ public sealed partial class RaftCore
         Followers = _role is RoleState.Leader leader ? FollowersOf(leader) : [],
     };
 
-    /// <summary>The configuration in force at an index at or above the newest snapshot, and where it stood.</summary>
+    /// <summary>
+    /// The configuration in effect at an index, with its own index. The index must not precede the newest snapshot.
+    /// </summary>
     public ConfigEntry ConfigAt(LogIndex index) => _log.ConfigAt(index);
 
     /// <summary>One tick of the clock has passed.</summary>
@@ -121,7 +123,8 @@ public sealed partial class RaftCore
                 TickLeader(leader);
                 break;
 
-            // The timer of a candidate starts when its requests are released: a slow disk brings no second campaign.
+            // A candidate's timer starts only when its requests are sent, so a slow disk does not cause a second
+            // campaign.
             case RoleState.Candidate { IsReleased: false }:
                 break;
 
@@ -136,7 +139,7 @@ public sealed partial class RaftCore
         }
     }
 
-    /// <summary>Every write up to this one is durable.</summary>
+    /// <summary>Reports that every write up to this one is durable.</summary>
     public void Persisted(WriteId upTo)
     {
         if (!_writes.TryAcknowledge(upTo))
@@ -155,7 +158,7 @@ public sealed partial class RaftCore
         }
     }
 
-    /// <summary>Every entry up to this one is applied.</summary>
+    /// <summary>Reports that every entry up to this one is applied.</summary>
     public void Applied(LogIndex upTo)
     {
         Invariant.Holds(upTo <= _handedToApply, "only what was handed out is applied");
@@ -188,8 +191,8 @@ public sealed partial class RaftCore
         _ => NodeId.None,
     };
 
-    // Thesis 4.2.2: a voter that a configuration leaves out runs until it knows that to be committed. It may hold the
-    // only copy of that entry, and then nobody else can win: those who lack it need its vote, and it must refuse.
+    // Thesis 4.2.2: a removed voter may campaign until it knows that its removal is committed. It may have the only
+    // copy of that entry. Then no other member can win: they need its vote, and it must reject their shorter logs.
     private bool IsVoter
     {
         get
@@ -205,8 +208,8 @@ public sealed partial class RaftCore
     private void SendNow(Message message) => _next.MessageList.Add(message);
 
     /// <summary>
-    /// Leaves when everything it was judged on is durable; see docs/raft/durability.md. The same answer waits once:
-    /// while a disk hangs, peers ask again and again.
+    /// Sends a message once all state that it depends on is durable; see docs/raft/durability.md. Duplicates are
+    /// dropped, because peers keep retrying while a disk is stalled.
     /// </summary>
     private void SendHeld(Message message)
     {
@@ -233,7 +236,8 @@ public sealed partial class RaftCore
     }
 
     /// <summary>
-    /// A snapshot whose marker is to be written. <paramref name="HasTables"/>: apply started from it.
+    /// A snapshot whose marker must be written to the log. <paramref name="HasTables"/> means that the state machine
+    /// was already loaded from it.
     /// </summary>
     private sealed record PendingInstall(SnapshotMetadata Snapshot, bool HasTables);
 }

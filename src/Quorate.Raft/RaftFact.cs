@@ -1,8 +1,8 @@
 namespace Quorate.Raft;
 
 /// <summary>
-/// Something that happened in the core, told by <see cref="Ready.Facts"/>. The shell logs, counts and shows facts;
-/// goldens print them. Each prints as one short line; sealed: what can happen is this list.
+/// An event in the core, reported through <see cref="Ready.Facts"/>. The node logs, counts and displays events, and
+/// golden tests print them, one short line each. The nested records are the only cases.
 /// </summary>
 public abstract record RaftFact
 {
@@ -10,14 +10,14 @@ public abstract record RaftFact
     {
     }
 
-    /// <summary>The term moved.</summary>
+    /// <summary>The term increased.</summary>
     public sealed record TermChanged(Term From, Term To) : RaftFact
     {
         /// <inheritdoc/>
         public override string ToString() => $"term {From} -> {To}";
     }
 
-    /// <summary>Asks whether it would be elected in a term.</summary>
+    /// <summary>This member started a pre-vote.</summary>
     public sealed record PreVoteStarted(Term Asked, ElectionCause Because) : RaftFact
     {
         /// <inheritdoc/>
@@ -32,51 +32,51 @@ public abstract record RaftFact
         };
     }
 
-    /// <summary>
-    /// An election timeout passed while term and vote wait for the disk: it starts when they are durable.
-    /// </summary>
+    /// <summary>The election timeout passed, but the campaign must wait until the term and vote are durable.</summary>
     public sealed record CampaignPostponed(HardState Waiting) : RaftFact
     {
         /// <inheritdoc/>
         public override string ToString() => $"no campaign: {Waiting} is not durable yet";
     }
 
-    /// <summary>A quorum would elect it.</summary>
+    /// <summary>A quorum granted this member's pre-vote.</summary>
     public sealed record PreVoteWon(Term Asked) : RaftFact
     {
         /// <inheritdoc/>
         public override string ToString() => $"pre-vote won for t{Asked}";
     }
 
-    /// <summary>Raised the term and asks for votes, which leave when its own is durable.</summary>
+    /// <summary>
+    /// This member raised its term and became a candidate. Its requests are sent once its own vote is durable.
+    /// </summary>
     public sealed record Campaigned(Term Term, bool Transfer) : RaftFact
     {
         /// <inheritdoc/>
         public override string ToString() => Transfer ? $"candidate of t{Term}, told to run" : $"candidate of t{Term}";
     }
 
-    /// <summary>A quorum refused, in the pre-vote or in the election.</summary>
+    /// <summary>A quorum rejected, in the pre-vote or in the election.</summary>
     public sealed record ElectionLost(Term Term, RaftRole As) : RaftFact
     {
         /// <inheritdoc/>
         public override string ToString() => $"{RaftStatus.NameOf(As)} of t{Term} refused by a quorum";
     }
 
-    /// <summary>Leads this term.</summary>
+    /// <summary>This member became the leader.</summary>
     public sealed record ElectionWon(Term Term, EntryId Noop) : RaftFact
     {
         /// <inheritdoc/>
         public override string ToString() => $"leader of t{Term}, begins with {Noop}";
     }
 
-    /// <summary>Judged a vote request.</summary>
+    /// <summary>This member granted or rejected a vote.</summary>
     public sealed record VoteCast(NodeId Candidate, Term Term, bool Granted, string Because) : RaftFact
     {
         /// <inheritdoc/>
         public override string ToString() => $"{(Granted ? "vote" : "no vote")} for {Candidate} in t{Term}: {Because}";
     }
 
-    /// <summary>Judged a pre-vote request.</summary>
+    /// <summary>This member granted or rejected a pre-vote.</summary>
     public sealed record PreVoteCast(NodeId Candidate, Term Asked, bool Granted, string Because) : RaftFact
     {
         /// <inheritdoc/>
@@ -84,49 +84,49 @@ public abstract record RaftFact
             $"{(Granted ? "pre-vote" : "no pre-vote")} for {Candidate} in t{Asked}: {Because}";
     }
 
-    /// <summary>Did not even look at a request of a higher term, because a leader is alive.</summary>
+    /// <summary>This member ignored a vote request for a higher term, because the leader is alive.</summary>
     public sealed record VoteRequestIgnored(NodeId Candidate, Term Term, NodeId Leader) : RaftFact
     {
         /// <inheritdoc/>
         public override string ToString() => $"ignored {Candidate} asking for t{Term}: leader {Leader} is heard";
     }
 
-    /// <summary>Left a role other than follower.</summary>
+    /// <summary>This member became a follower.</summary>
     public sealed record SteppedDown(RaftRole From, Term Term, string Because) : RaftFact
     {
         /// <inheritdoc/>
         public override string ToString() => $"{RaftStatus.NameOf(From)} -> follower in t{Term}: {Because}";
     }
 
-    /// <summary>Learnt who leads this term.</summary>
+    /// <summary>This member learned which member leads the term.</summary>
     public sealed record LeaderFollowed(NodeId Leader, Term Term) : RaftFact
     {
         /// <inheritdoc/>
         public override string ToString() => $"follows {Leader} in t{Term}";
     }
 
-    /// <summary>The shell says that this member was removed: it stands for no election any more.</summary>
+    /// <summary>The node reported that this member was removed, so it no longer campaigns.</summary>
     public sealed record RemovalTold : RaftFact
     {
         /// <inheritdoc/>
         public override string ToString() => "is said to be removed, and stands for no election";
     }
 
-    /// <summary>The shell says that the leader's process is gone.</summary>
+    /// <summary>The node reported that the leader's process is gone.</summary>
     public sealed record LeaderReportedGone(NodeId Leader, Term Term) : RaftFact
     {
         /// <inheritdoc/>
         public override string ToString() => $"leader {Leader} of t{Term} is said to be gone";
     }
 
-    /// <summary>Entries that conflict with the leader's went.</summary>
+    /// <summary>Entries that conflict with the leader's log were removed.</summary>
     public sealed record LogTruncated(LogIndex From, LogIndex To) : RaftFact
     {
         /// <inheritdoc/>
         public override string ToString() => $"truncated {From}..{To}";
     }
 
-    /// <summary>Entries entered the log since the Ready before, told once for all of them.</summary>
+    /// <summary>Entries were appended since the previous <c>Ready</c>. One event covers all of them.</summary>
     public sealed record EntriesAppended(EntryRange Entries, Term LastTerm) : RaftFact
     {
         /// <inheritdoc/>
@@ -134,35 +134,35 @@ public abstract record RaftFact
             Entries.Count == 1 ? $"appended {Entries.First}@{LastTerm}" : $"appended {Entries}@{LastTerm}";
     }
 
-    /// <summary>The commit index moved since the Ready before.</summary>
+    /// <summary>The commit index advanced since the previous <c>Ready</c>.</summary>
     public sealed record CommitAdvanced(LogIndex From, LogIndex To) : RaftFact
     {
         /// <inheritdoc/>
         public override string ToString() => $"commit {From} -> {To}";
     }
 
-    /// <summary>A configuration holds from its place in the log.</summary>
+    /// <summary>A configuration took effect.</summary>
     public sealed record ConfigInForce(LogIndex Index, ClusterConfig Config) : RaftFact
     {
         /// <inheritdoc/>
         public override string ToString() => $"config of {Index} in force: {Config}";
     }
 
-    /// <summary>Leadership is to go to another voter, once that holds our whole log.</summary>
+    /// <summary>A leadership transfer started. It proceeds once the target has the whole log.</summary>
     public sealed record TransferStarted(NodeId To, LogIndex Match, LogIndex Last) : RaftFact
     {
         /// <inheritdoc/>
         public override string ToString() => $"hands over to {To}, which holds {Match} of {Last}";
     }
 
-    /// <summary>Leadership stays: the transfer was given up.</summary>
+    /// <summary>A leadership transfer was aborted.</summary>
     public sealed record TransferAbandoned(NodeId To, string Because) : RaftFact
     {
         /// <inheritdoc/>
         public override string ToString() => $"does not hand over to {To}: {Because}";
     }
 
-    /// <summary>The entry before an append is missing or another one.</summary>
+    /// <summary>An append was rejected, because its previous entry is missing or different.</summary>
     public sealed record AppendRefused(NodeId Leader, EntryId Previous, EntryId Conflict) : RaftFact
     {
         /// <inheritdoc/>
@@ -170,35 +170,35 @@ public abstract record RaftFact
             $"refused append of {Leader} behind {Previous}: logs may meet at {Conflict}";
     }
 
-    /// <summary>Looks for the place where a follower's log meets ours.</summary>
+    /// <summary>The leader started probing for the last entry at which a follower's log matches.</summary>
     public sealed record ProbeStarted(NodeId Peer, LogIndex Next, string Because) : RaftFact
     {
         /// <inheritdoc/>
         public override string ToString() => $"probes {Peer} from {Next}: {Because}";
     }
 
-    /// <summary>Sends to a follower ahead of its acknowledgements.</summary>
+    /// <summary>The leader started normal replication to a follower.</summary>
     public sealed record ReplicateStarted(NodeId Peer, LogIndex Next) : RaftFact
     {
         /// <inheritdoc/>
         public override string ToString() => $"replicates to {Peer} from {Next}";
     }
 
-    /// <summary>The disk of a follower went back: what it had acknowledged counts no more.</summary>
+    /// <summary>A follower has lost entries that it had acknowledged, so its progress was discarded.</summary>
     public sealed record PeerWentBack(NodeId Peer, LogIndex Match) : RaftFact
     {
         /// <inheritdoc/>
         public override string ToString() => $"{Peer} went back: it does not count any more, and had {Match}";
     }
 
-    /// <summary>A follower needs entries that are gone.</summary>
+    /// <summary>The leader offered a snapshot to a follower that needs trimmed entries.</summary>
     public sealed record SnapshotOffered(NodeId Peer, EntryId Last) : RaftFact
     {
         /// <inheritdoc/>
         public override string ToString() => $"offers snapshot {Last} to {Peer}";
     }
 
-    /// <summary>Does not need the snapshot that the leader offers.</summary>
+    /// <summary>This member declined a snapshot that it does not need.</summary>
     public sealed record SnapshotRefused(NodeId Leader, EntryId Last, LogIndex Commit) : RaftFact
     {
         /// <inheritdoc/>
@@ -212,7 +212,7 @@ public abstract record RaftFact
         public override string ToString() => $"snapshot {Last} to {Peer} {(Succeeded ? "arrived" : "failed")}";
     }
 
-    /// <summary>A received snapshot takes the place of the log before it.</summary>
+    /// <summary>A received snapshot replaced the log up to its last entry.</summary>
     public sealed record SnapshotInstalled(EntryId Last, bool KeptSuffix) : RaftFact
     {
         /// <inheritdoc/>
@@ -220,7 +220,7 @@ public abstract record RaftFact
             $"installs snapshot {Last}, {(KeptSuffix ? "keeps the suffix" : "log restarts")}";
     }
 
-    /// <summary>A received snapshot brings nothing new.</summary>
+    /// <summary>A received snapshot was ignored, because its entries are already committed here.</summary>
     public sealed record SnapshotIgnored(EntryId Last, LogIndex Commit) : RaftFact
     {
         /// <inheritdoc/>
@@ -234,21 +234,23 @@ public abstract record RaftFact
         public override string ToString() => $"read round {Round} confirmed at {Index} for {Reads}";
     }
 
-    /// <summary>Forwarded proposals that were judged before.</summary>
+    /// <summary>Duplicate forwarded proposals were dropped.</summary>
     public sealed record ProposalsDropped(NodeId From, int Count) : RaftFact
     {
         /// <inheritdoc/>
         public override string ToString() => $"dropped {Count} forwarded by {From}: judged before";
     }
 
-    /// <summary>Our disk hangs while a quorum of others makes progress.</summary>
+    /// <summary>
+    /// The leader told another voter to campaign, because its own disk is stalled while a quorum makes progress.
+    /// </summary>
     public sealed record GaveWay(NodeId To, WriteId Oldest) : RaftFact
     {
         /// <inheritdoc/>
         public override string ToString() => $"tells {To} to run: {Oldest} hangs here";
     }
 
-    /// <summary>A peer sent what no correct member sends. Nothing was changed.</summary>
+    /// <summary>An invalid message from a peer was ignored.</summary>
     public sealed record MessageRejected(NodeId From, string Kind, string Because) : RaftFact
     {
         /// <inheritdoc/>

@@ -1,8 +1,8 @@
 namespace Quorate.Raft;
 
 /// <summary>
-/// The laws of one core, on a state and between two states. Cheap ones are also asserted where they could break;
-/// tests and the simulator check all of them after every step.
+/// The invariants of a core's state and of its transitions. Cheap ones are also asserted where they could break; tests
+/// and the simulator check all of them after every step.
 /// </summary>
 internal static class RaftInvariants
 {
@@ -10,11 +10,11 @@ internal static class RaftInvariants
     public readonly record struct Mark(
         HardState HardState, LogIndex Commit, LogIndex Applied, RaftRole Role, EntryId Last, WriteId Acknowledged);
 
-    /// <summary>A mark of the state now.</summary>
+    /// <summary>Captures the current state for a later comparison.</summary>
     public static Mark MarkOf(RaftCore core) => new(
         core.HardState, core.CommitIndex, core.AppliedIndex, core.Role.Role, core.Log.Last, core.Writes.Acknowledged);
 
-    /// <summary>The laws of a state.</summary>
+    /// <summary>Checks the invariants of a state.</summary>
     public static void Check(RaftCore core)
     {
         var log = core.Log;
@@ -45,7 +45,7 @@ internal static class RaftInvariants
         }
     }
 
-    /// <summary>The laws between two states of one process.</summary>
+    /// <summary>Checks the invariants between two states of one process.</summary>
     public static void CheckStep(Mark before, Mark after)
     {
         Invariant.Holds(after.HardState.Term >= before.HardState.Term, "the term never goes back");
@@ -61,7 +61,7 @@ internal static class RaftInvariants
             "a leader never truncates its log");
     }
 
-    // Once an entry of its term is committed, a leader knows of every change there was.
+    // Once an entry of its term is committed, a leader knows all earlier membership changes.
     private static void CheckChange(RaftCore core, RoleState.Leader leader)
     {
         if (core.CommitIndex < leader.Noop)

@@ -3,12 +3,11 @@ using System.Numerics;
 namespace Quorate.Raft;
 
 /// <summary>
-/// The log as Raft sees it: the header of every entry, and the configurations by index. The bytes stay with the shell.
+/// The log as Raft sees it: the header of every entry, and the configurations by index. The bytes stay with the node.
 /// </summary>
 /// <remarks>
-/// Laws: headers are consecutive behind <see cref="Before"/>; terms never fall from one entry to the next; the
-/// configuration in force is the last pair (thesis 4.1), and there is always one. Whether an entry is durable is
-/// told by <see cref="WritesInFlight"/>, not here.
+/// Invariants: headers are consecutive after <see cref="Before"/>; terms never decrease; there is always at least one
+/// configuration, and the last is in effect (thesis 4.1). Durability is tracked by <see cref="WritesInFlight"/>.
 /// </remarks>
 internal sealed class RaftLog
 {
@@ -36,7 +35,7 @@ internal sealed class RaftLog
 
     public LogIndex LastIndex => Before.Index + _count;
 
-    /// <summary>The configuration in force, committed or not.</summary>
+    /// <summary>The current configuration, committed or not.</summary>
     public ClusterConfig Config => _configs[^1].Config;
 
     public IReadOnlyList<ConfigEntry> Configs => _configs;
@@ -65,14 +64,16 @@ internal sealed class RaftLog
         return SlotOf(index).Header;
     }
 
-    /// <summary>The name of an entry that the log holds or starts behind.</summary>
+    /// <summary>The id of an entry in the log, or of the entry just before its first.</summary>
     public EntryId IdAt(LogIndex index)
     {
         Invariant.Holds(TryTermAt(index, out var term), "an id is asked of an entry in the log");
         return new EntryId(term, index);
     }
 
-    /// <summary>The configuration in force at an index; below the first pair it is not known any more.</summary>
+    /// <summary>
+    /// The configuration in effect at an index. Those before the oldest retained one are no longer known.
+    /// </summary>
     public ConfigEntry ConfigAt(LogIndex index)
     {
         var at = _configs.Count - 1;
@@ -84,7 +85,7 @@ internal sealed class RaftLog
         return _configs[at];
     }
 
-    /// <summary>Bytes of the entries behind <paramref name="after"/> up to <paramref name="last"/>.</summary>
+    /// <summary>Bytes of the entries after <paramref name="after"/> up to <paramref name="last"/>.</summary>
     public long BytesBetween(LogIndex after, LogIndex last)
     {
         after = LogIndex.Max(after, Before.Index);
@@ -92,7 +93,8 @@ internal sealed class RaftLog
     }
 
     /// <summary>
-    /// The last index such that all from <paramref name="first"/> fit; at least <paramref name="first"/>.
+    /// The last index of the longest range from <paramref name="first"/> that fits in <paramref name="bytes"/>. The
+    /// range has at least one entry.
     /// </summary>
     public LogIndex LastWithin(LogIndex first, long bytes, LogIndex last)
     {
@@ -114,8 +116,8 @@ internal sealed class RaftLog
     }
 
     /// <summary>
-    /// The highest entry at or below <paramref name="upTo"/> whose term is at most <paramref name="term"/>. Terms
-    /// never fall along a log, so a binary search finds it. False when it would stand before the log.
+    /// The highest entry at or below <paramref name="upTo"/> whose term is at most <paramref name="term"/>. Terms never
+    /// fall along a log, so a binary search finds it. False when it would precede the log.
     /// </summary>
     public bool TryLastOfTermAtMost(Term term, LogIndex upTo, out EntryId found)
     {
@@ -159,7 +161,7 @@ internal sealed class RaftLog
         _count++;
     }
 
-    /// <summary>Puts a configuration in force from its place in the log.</summary>
+    /// <summary>Adds a configuration, which takes effect immediately.</summary>
     public void AddConfig(ConfigEntry config)
     {
         Invariant.Holds(config.Index > _configs[^1].Index, "configurations stand in the order of the log");
@@ -177,7 +179,10 @@ internal sealed class RaftLog
         }
     }
 
-    /// <summary>Drops the head up to <paramref name="upTo"/>; what stands below the snapshot is committed.</summary>
+    /// <summary>
+    /// Drops the entries up to <paramref name="upTo"/>. Configurations superseded before the snapshot are dropped too,
+    /// since everything up to it is committed.
+    /// </summary>
     public void TrimPrefix(LogIndex upTo, LogIndex snapshot)
     {
         if (upTo > Before.Index)
@@ -197,7 +202,7 @@ internal sealed class RaftLog
         }
     }
 
-    /// <summary>Starts anew behind a snapshot that the log does not hold.</summary>
+    /// <summary>Clears the log and continues after a snapshot whose last entry it does not contain.</summary>
     public void RestartBehind(SnapshotMetadata snapshot)
     {
         Before = snapshot.Last;
@@ -236,7 +241,7 @@ internal sealed class RaftLog
     }
 
     /// <summary>
-    /// A header, and the bytes of all entries up to and including it: a range's size is a difference.
+    /// A header and the cumulative size of all entries up to it, so that a range's size is a subtraction.
     /// </summary>
     private readonly record struct Slot(EntryHeader Header, long EndBytes);
 }

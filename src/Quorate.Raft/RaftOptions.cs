@@ -1,6 +1,6 @@
 namespace Quorate.Raft;
 
-/// <summary>The settings of one core. Times are ticks; the shell says how long a tick is.</summary>
+/// <summary>The settings of one core. Times are in ticks, whose length the node defines.</summary>
 public sealed class RaftOptions
 {
     /// <summary>This member.</summary>
@@ -9,24 +9,25 @@ public sealed class RaftOptions
     /// <summary>Shortest election timeout. Default 100 ticks.</summary>
     public int ElectionTicks { get; init; } = 100;
 
-    /// <summary>Each election timeout is drawn from the shortest to below this; 0 for twice the shortest.</summary>
+    /// <summary>The exclusive upper bound of the random election timeout; 0 for twice the shortest.</summary>
     public int ElectionTicksMax { get; init; }
 
     /// <summary>
-    /// After a start the first election timeout is one to three heartbeats, and a lone voter leads at once. Default no.
+    /// Whether the first election timeout after startup is only one to three heartbeats, and a sole voter becomes the
+    /// leader immediately. Default false.
     /// </summary>
     public bool HastensFirstElection { get; init; }
 
     /// <summary>
-    /// The followers of a leader divide the span of timeouts among them, so that one is early and no two fire together.
-    /// Default no: each draws from all of it.
+    /// Whether followers divide the range of election timeouts among them, so that one times out early and no two
+    /// together. Default false: each picks from the whole range.
     /// </summary>
     public bool StaggersElections { get; init; }
 
     /// <summary>Ticks from one heartbeat to the next. Default 10.</summary>
     public int HeartbeatTicks { get; init; } = 10;
 
-    /// <summary>Bytes at which an append is full and goes although others are in flight. Default 64 KiB.</summary>
+    /// <summary>The size at which an append is sent even though others are in flight. Default 64 KiB.</summary>
     public int AppendBytes { get; init; } = 64 * 1024;
 
     /// <summary>Most entry bytes in flight to one peer. Default 8 MiB.</summary>
@@ -35,26 +36,28 @@ public sealed class RaftOptions
     /// <summary>Most appends in flight to one peer. Default 256.</summary>
     public int InflightMessagesMax { get; init; } = 256;
 
-    /// <summary>Entry bytes handed to the disk and not acknowledged, above which nothing more is handed out and
-    /// proposals are refused. Default 16 MiB.</summary>
+    /// <summary>
+    /// The limit on entry bytes that are submitted to the disk but not yet durable. Above it, writes pause and
+    /// proposals are rejected. Default 16 MiB.
+    /// </summary>
     public long UnpersistedBytesMax { get; init; } = 16 * 1024 * 1024;
 
-    /// <summary>Entry bytes proposed and not yet applied, above which proposals are refused. Default 64 MiB.</summary>
+    /// <summary>Entry bytes proposed and not yet applied, above which proposals are rejected. Default 64 MiB.</summary>
     public long UnappliedBytesMax { get; init; } = 64 * 1024 * 1024;
 
-    /// <summary>Entry bytes handed out by one Ready for apply. Default 1 MiB.</summary>
+    /// <summary>The maximum entry bytes to apply in one <c>Ready</c>. Default 1 MiB.</summary>
     public int CommittedBytesMax { get; init; } = 1024 * 1024;
 
-    /// <summary>Reads that may wait for a round. Default 10,000.</summary>
+    /// <summary>The maximum number of reads that wait for a read index. Default 10,000.</summary>
     public int PendingReadsMax { get; init; } = 10_000;
 
     /// <summary>
-    /// Bytes of the entry record of a no-op, which the core itself puts in the log; that of a configuration is longer
-    /// by the configuration. Default 64.
+    /// The record size of a no-op entry, which the core creates itself. A configuration's record is this plus the
+    /// encoded configuration. Default 64.
     /// </summary>
     public int NoopBytes { get; init; } = 64;
 
-    /// <summary>Lists every setting that cannot be; empty when all are good.</summary>
+    /// <summary>Returns an error message for each invalid setting.</summary>
     public IReadOnlyList<string> Validate()
     {
         var faults = new List<string>();

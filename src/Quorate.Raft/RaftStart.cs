@@ -1,12 +1,12 @@
 namespace Quorate.Raft;
 
-/// <summary>What a core starts from: what recovery found durable on this disk.</summary>
+/// <summary>The durable state, recovered from disk, that a core starts with.</summary>
 public sealed class RaftStart
 {
     /// <summary>Term and vote.</summary>
     public HardState HardState { get; init; }
 
-    /// <summary>The newest snapshot, or null. The log holds what stands behind it.</summary>
+    /// <summary>The newest snapshot, or null. The log has the entries after it.</summary>
     public SnapshotMetadata? Snapshot { get; init; }
 
     /// <summary>
@@ -31,8 +31,8 @@ public sealed class RaftStart
     public EntryId LastHeld { get; init; }
 
     /// <summary>
-    /// The last entry that the log knew to be committed; it may have been more. Up to there entries are applied without
-    /// waiting for a leader, and are never given up.
+    /// A lower bound of the commit index, as recorded in the log. Entries up to it are applied without waiting for a
+    /// leader, and are never truncated.
     /// </summary>
     public LogIndex Commit { get; init; }
 

@@ -1,28 +1,28 @@
 namespace Quorate.Raft;
 
-/// <summary>What a member is at the moment.</summary>
+/// <summary>A member's current role.</summary>
 public enum RaftRole : byte
 {
     /// <summary>Follows a leader, or waits for one.</summary>
     Follower,
 
-    /// <summary>Asks whether it would be elected.</summary>
+    /// <summary>Runs a pre-vote to find out whether it would be elected.</summary>
     PreCandidate,
 
     /// <summary>Asks for votes.</summary>
     Candidate,
 
-    /// <summary>Leads.</summary>
+    /// <summary>Leads the current term.</summary>
     Leader,
 }
 
 /// <summary>How the leader treats a follower.</summary>
 public enum ProgressState : byte
 {
-    /// <summary>Looks for the place where the logs meet: one append at a time.</summary>
+    /// <summary>Searches for the last matching entry, one append at a time.</summary>
     Probe,
 
-    /// <summary>Sends ahead of the acknowledgements.</summary>
+    /// <summary>Sends appends without waiting for each acknowledgement.</summary>
     Replicate,
 
     /// <summary>Waits until a snapshot has arrived.</summary>
@@ -31,20 +31,20 @@ public enum ProgressState : byte
 
 /// <summary>One follower as its leader sees it.</summary>
 /// <param name="Id">The follower.</param>
-/// <param name="Match">Known durable and equal up to here.</param>
+/// <param name="Match">The highest index that is durable on the follower and matches the leader's log.</param>
 /// <param name="Next">The next index to send.</param>
-/// <param name="State">How it is treated.</param>
-/// <param name="IsLearner">Whether it counts in no quorum.</param>
-/// <param name="TicksSinceContact">Ticks since anything of this term came from it; -1 for never.</param>
+/// <param name="State">The replication state.</param>
+/// <param name="IsLearner">Whether it is a non-voting member.</param>
+/// <param name="TicksSinceContact">Ticks since its last message in this term; -1 if there was none.</param>
 /// <param name="LagBytes">Bytes of our log that it is not known to hold.</param>
 public readonly record struct FollowerStatus(
     NodeId Id, LogIndex Match, LogIndex Next, ProgressState State, bool IsLearner, int TicksSinceContact, long LagBytes)
 {
-    /// <summary>As in <c>n2 40→43 replicate</c>.</summary>
+    /// <summary>For example, <c>n2 40→43 replicate</c>.</summary>
     public override string ToString() => $"{Id} {Match}→{Next} {State.ToString().ToLowerInvariant()}";
 }
 
-/// <summary>An immutable picture of a core, for status, dashboard and tests.</summary>
+/// <summary>An immutable view of a core, for status, dashboard and tests.</summary>
 public sealed record RaftStatus
 {
     /// <summary>This member.</summary>
@@ -68,31 +68,31 @@ public sealed record RaftStatus
     /// <summary>Highest index durable on this disk.</summary>
     public required LogIndex Persisted { get; init; }
 
-    /// <summary>Highest index known safe on a quorum.</summary>
+    /// <summary>The highest index known to be committed.</summary>
     public required LogIndex Commit { get; init; }
 
     /// <summary>Highest index applied.</summary>
     public required LogIndex Applied { get; init; }
 
-    /// <summary>The configuration in force.</summary>
+    /// <summary>The current configuration.</summary>
     public required ClusterConfig Config { get; init; }
 
-    /// <summary>Where the configuration in force stands in the log.</summary>
+    /// <summary>The log index of the current configuration.</summary>
     public required LogIndex ConfigIndex { get; init; }
 
-    /// <summary>On a leader: to whom leadership is being handed, or none.</summary>
+    /// <summary>The target of the leadership transfer in progress, or none.</summary>
     public NodeId TransferTarget { get; init; }
 
     /// <summary>Whether a change of the configuration is not finished.</summary>
     public bool IsChanging => Config.IsJoint || ConfigIndex > Commit;
 
     /// <summary>
-    /// Ticks since a leader of any term was heard, or since this member, leading, was heard by a quorum: how old what
-    /// it has applied may be. 0 on the leader itself; -1 for never in this process.
+    /// Ticks since this member last heard from a leader or, as the leader, from a quorum. This bounds how stale its
+    /// state may be. It is 0 on the leader, and -1 if there has been no contact since startup.
     /// </summary>
     public required int TicksSinceLeader { get; init; }
 
-    /// <summary>Ticks since this member entered its term; counted from the start of the process at most.</summary>
+    /// <summary>Ticks since this member entered its term, or since startup if that is later.</summary>
     public long TicksInTerm { get; init; }
 
     /// <summary>Ticks until an election begins here if nothing is heard; null where no timer runs.</summary>
@@ -105,7 +105,7 @@ public sealed record RaftStatus
     public IReadOnlyList<FollowerStatus> Followers { get; init; } = [];
 
     /// <summary>
-    /// As in <c>n1 leader t3 log=1..42@3 commit=40 applied=40 {n2 40→43 replicate, n3 0→43 probe}</c>.
+    /// For example, <c>n1 leader t3 log=1..42@3 commit=40 applied=40 {n2 40→43 replicate, n3 0→43 probe}</c>.
     /// </summary>
     public override string ToString()
     {

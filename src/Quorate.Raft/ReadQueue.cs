@@ -1,8 +1,8 @@
 namespace Quorate.Raft;
 
 /// <summary>
-/// The leader's reads (thesis 6.4): those that wait form the next round; a round is confirmed when a quorum has
-/// echoed its number. None joins a round under way; see docs/raft/read-index.md.
+/// The leader's pending reads (thesis 6.4). Waiting reads form the next round, which is confirmed when a quorum has
+/// echoed its number. A read never joins a round in progress; see docs/raft/read-index.md.
 /// </summary>
 internal sealed class ReadQueue(int readsMax)
 {
@@ -12,14 +12,14 @@ internal sealed class ReadQueue(int readsMax)
     /// <summary>The newest round of this term; 0 when there was none.</summary>
     public ulong Round { get; private set; }
 
-    /// <summary>The commit index that the round under way will answer with.</summary>
+    /// <summary>The commit index that the round in progress will answer with.</summary>
     public LogIndex Index { get; private set; }
 
     public bool IsRoundOut => _out.Count > 0;
 
     public bool CanStart => !IsRoundOut && _waiting.Count > 0;
 
-    /// <summary>The reads of the round under way.</summary>
+    /// <summary>The reads of the round in progress.</summary>
     public IReadOnlyList<WaitingRead> Out => _out;
 
     public bool TryAdd(WaitingRead read)
@@ -42,10 +42,10 @@ internal sealed class ReadQueue(int readsMax)
         Index = commit;
     }
 
-    /// <summary>The round under way is answered.</summary>
+    /// <summary>Ends the current round after its reads have been answered.</summary>
     public void EndRound() => _out.Clear();
 
-    /// <summary>Everything that is still here, for the end of the role.</summary>
+    /// <summary>Removes and returns all pending reads, when the leader steps down.</summary>
     public IReadOnlyList<WaitingRead> Abandon()
     {
         List<WaitingRead> all = [.. _out, .. _waiting];
@@ -55,8 +55,8 @@ internal sealed class ReadQueue(int readsMax)
     }
 }
 
-/// <summary>A read of our own shell, or another member's question.</summary>
+/// <summary>A local read, or another member's read index request.</summary>
 /// <param name="Local">The read, when <paramref name="Asker"/> is none.</param>
 /// <param name="Asker">The member that asked, or none.</param>
-/// <param name="Number">The number of its question.</param>
+/// <param name="Number">The number of that member's request.</param>
 internal readonly record struct WaitingRead(ReadId Local, NodeId Asker, ulong Number);

@@ -1,8 +1,8 @@
 namespace Quorate.Raft;
 
 /// <summary>
-/// A follower's reads: one question to the leader for all that wait, one out at a time. An answer is good only for
-/// the number asked; a retry takes a new one.
+/// A follower's pending reads. All waiting reads share one read index request, and only one request is in flight. A
+/// response must match the request's number; a retry gets a new number.
 /// </summary>
 internal sealed class ReadRequests(int readsMax)
 {
@@ -32,7 +32,9 @@ internal sealed class ReadRequests(int readsMax)
         _waiting.Clear();
     }
 
-    /// <summary>A question without an answer for so long is asked again, under a new number.</summary>
+    /// <summary>
+    /// Requeues the reads of a request that has timed out, so that they are retried under a new number.
+    /// </summary>
     public void GiveUpAfter(int ticks, ulong tick)
     {
         if (_asked.Count > 0 && tick - _askedAt >= (ulong)ticks)
@@ -43,7 +45,8 @@ internal sealed class ReadRequests(int readsMax)
     }
 
     /// <summary>
-    /// Moves the reads of this question to <paramref name="target"/>. False when it is not the one asked.
+    /// Moves the reads of a request to <paramref name="target"/>. Returns false if the number is not that of the
+    /// request in flight.
     /// </summary>
     public bool TryAnswer(ulong number, LogIndex index, RefusalReason? refused, List<ReadAnswer> target)
     {

@@ -1,38 +1,45 @@
 namespace Quorate.Raft;
 
 /// <summary>
-/// Everything that is to be done after a turn, named by when it may be done. Taken once with
-/// <see cref="RaftCore.TakeReady"/>; the lists belong to the taker until it takes the next.
+/// The actions to perform after a turn, grouped by when they are safe. <see cref="RaftCore.TakeReady"/> returns it, and
+/// its lists are valid until the next call.
 /// </summary>
 /// <remarks>
 /// <list type="bullet">
-/// <item><see cref="Messages"/> and <see cref="Appends"/> may leave at once: the term they carry is durable.</item>
+/// <item><see cref="Messages"/> and <see cref="Appends"/> may be sent immediately: the term they carry is
+/// durable.</item>
 /// <item><see cref="Write"/> goes to the log; its completion comes back as <see cref="RaftCore.Persisted"/>.</item>
-/// <item><see cref="HeldMessages"/> leave when every write up to <see cref="HeldUntil"/> is durable.</item>
-/// <item><see cref="Committed"/> is durable here and committed: apply it, and answer from there.</item>
+/// <item><see cref="HeldMessages"/> are sent when every write up to <see cref="HeldUntil"/> is durable.</item>
+/// <item><see cref="Committed"/> is durable here and committed: apply it, then respond to clients.</item>
 /// </list>
 /// </remarks>
 public sealed class Ready
 {
     /// <summary>
-    /// The no-op that begins a term just won, or null. It stands in <see cref="Write"/> and in <see cref="Appends"/>
-    /// like any entry; the shell makes its record (kind Noop, no proposal, no payload) before it looks at them.
+    /// The no-op that starts a newly won term, or null. It appears in <see cref="Write"/> and <see cref="Appends"/>
+    /// like any entry, so the node must create its record (kind <c>Noop</c>, no proposal, no payload) first.
     /// </summary>
     public EntryId? Noop { get; internal set; }
 
     /// <summary>What to make durable, or null.</summary>
     public LogWrite? Write { get; internal set; }
 
-    /// <summary>Messages that may leave at once.</summary>
+    /// <summary>Messages that may be sent immediately.</summary>
     public IReadOnlyList<Message> Messages => MessageList;
 
-    /// <summary>Appends that may leave at once, beside our own write. Their entries are ranges of our log.</summary>
+    /// <summary>
+    /// Appends that may be sent immediately, in parallel with our own write. They refer to ranges of our log.
+    /// </summary>
     public IReadOnlyList<AppendToSend> Appends => AppendList;
 
-    /// <summary>Votes, vote requests and answers to appends: they leave after <see cref="HeldUntil"/>.</summary>
+    /// <summary>
+    /// Votes, vote requests and append responses, to be sent once <see cref="HeldUntil"/> is durable.
+    /// </summary>
     public IReadOnlyList<Message> HeldMessages => HeldList;
 
-    /// <summary>The write that must be durable, with all before it, before <see cref="HeldMessages"/> leave.</summary>
+    /// <summary>
+    /// The write that must be durable, with all before it, before <see cref="HeldMessages"/> are sent.
+    /// </summary>
     public WriteId HeldUntil { get; internal set; }
 
     /// <summary>
@@ -50,10 +57,10 @@ public sealed class Ready
     /// <summary>Peers that need a snapshot and want it: start to stream the newest one.</summary>
     public IReadOnlyList<SnapshotToSend> Snapshots => SnapshotList;
 
-    /// <summary>Forwarded proposals of ours that the leader refused: not done.</summary>
+    /// <summary>Forwarded proposals of ours that the leader rejected: not done.</summary>
     public IReadOnlyList<Message.ProposalsRefused> Refused => RefusedList;
 
-    /// <summary>Everything that happened, in order. The shell logs, counts and shows it; the core does not.</summary>
+    /// <summary>The events of this turn, in order. The node logs and counts them, because the core does not.</summary>
     public IReadOnlyList<RaftFact> Facts => FactList;
 
     /// <summary>Whether there is nothing to do.</summary>
@@ -94,15 +101,20 @@ public sealed class Ready
     internal List<RaftFact> FactList { get; } = [];
 }
 
-/// <summary>One hand-over to the disk.</summary>
+/// <summary>One write to the log.</summary>
 /// <param name="Id">Its number.</param>
-/// <param name="HardState">Term and vote as they stand; written with every frame.</param>
+/// <param name="HardState">The current term and vote, which are written with every frame.</param>
 /// <param name="HardStateChanged">Whether term or vote differ from the write before.</param>
-/// <param name="Entries">New entries. Where the first stands at or below an index written before, it replaces that
-/// entry and everything behind it.</param>
-/// <param name="Install">The marker of an installed snapshot, or null. The log before it is void; entries behind
-/// it stay only if <paramref name="KeepSuffix"/>.</param>
-/// <param name="KeepSuffix">The log holds the snapshot's last entry, so what stands behind it stays.</param>
+/// <param name="Entries">
+/// The new entries. If the first index was written before, that entry and all later ones are replaced.
+/// </param>
+/// <param name="Install">
+/// The marker of an installed snapshot, or null. It invalidates the log up to the snapshot. Later entries are kept only
+/// if <paramref name="KeepSuffix"/> is set.
+/// </param>
+/// <param name="KeepSuffix">
+/// Whether the log contains the snapshot's last entry, so that the entries after it are kept.
+/// </param>
 public sealed record LogWrite(
     WriteId Id, HardState HardState, bool HardStateChanged, EntryRange Entries, SnapshotMetadata? Install,
     bool KeepSuffix);
@@ -120,12 +132,12 @@ public readonly record struct AppendToSend(NodeId To, Term Term, EntryId Previou
     public EntryRange Range => new(Previous.Index.Next, Last.Index);
 }
 
-/// <summary>A read, named by the shell.</summary>
+/// <summary>The id of a read, chosen by the node.</summary>
 public readonly record struct ReadId(ulong Value);
 
-/// <summary>What became of a read: a confirmed index, or a reason why there is none.</summary>
+/// <summary>The result of a read index request: a confirmed index or a rejection.</summary>
 /// <param name="Id">The read.</param>
-/// <param name="Index">Answer when this index is applied; meaningless if refused.</param>
+/// <param name="Index">Answer when this index is applied; meaningless if rejected.</param>
 /// <param name="Refused">Null when confirmed.</param>
 public readonly record struct ReadAnswer(ReadId Id, LogIndex Index, RefusalReason? Refused);
 

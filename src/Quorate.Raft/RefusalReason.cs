@@ -1,23 +1,24 @@
 namespace Quorate.Raft;
 
 /// <summary>
-/// Why a proposal or a read was not taken. Each means: not done, and never will be. Part of the wire.
+/// Why a proposal or read was rejected. A rejected request never takes effect. The values are part of the peer
+/// protocol.
 /// </summary>
 public enum RefusalReason : byte
 {
     /// <summary>This member knows no leader.</summary>
     NoLeader = 1,
 
-    /// <summary>Asked a member that does not lead.</summary>
+    /// <summary>The member that received the request is not the leader.</summary>
     NotLeader = 2,
 
     /// <summary>Too much is waiting for disk, quorum or apply.</summary>
     Overloaded = 4,
 
-    /// <summary>Leadership is being handed over.</summary>
+    /// <summary>A leadership transfer is in progress.</summary>
     Transferring = 5,
 
-    /// <summary>The disk has no room for more log.</summary>
+    /// <summary>The disk is too full to write the log.</summary>
     NoSpace = 6,
 
     /// <summary>This node belongs to no cluster yet.</summary>
@@ -26,12 +27,14 @@ public enum RefusalReason : byte
     /// <summary>The node is stopping.</summary>
     ShuttingDown = 8,
 
-    /// <summary>This node was removed from its cluster. Said by the shell, which knows the ids that were.</summary>
+    /// <summary>
+    /// This node was removed from its cluster. The node reports this, because the core does not track removed ids.
+    /// </summary>
     Removed = 9,
 
-    /// <summary>This node is being taken into another cluster.</summary>
+    /// <summary>This node is joining another cluster.</summary>
     Joining = 10,
 
-    /// <summary>Not every member knows that command. Said by the shell, before anything is proposed.</summary>
+    /// <summary>Not every member supports the command. The node checks this before proposing.</summary>
     FeatureLevel = 11,
 }

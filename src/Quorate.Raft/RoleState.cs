@@ -17,13 +17,13 @@ internal abstract class RoleState
         /// <summary>The leader of this term, or none yet.</summary>
         public NodeId Following { get; set; } = following;
 
-        /// <summary>The end of what is known equal to this leader's log in this term, durable or not.</summary>
+        /// <summary>The highest index known to match this leader's log in this term, durable or not.</summary>
         public LogIndex Matched { get; set; }
 
         /// <summary>An append was accepted in this turn and is to be answered.</summary>
         public bool IsAnswerDue { get; set; }
 
-        /// <summary>What the newest answer acknowledged.</summary>
+        /// <summary>The index acknowledged by the latest response.</summary>
         public LogIndex Answered { get; set; }
 
         /// <summary>The write that the newest answer waits for.</summary>
@@ -32,7 +32,7 @@ internal abstract class RoleState
         public ReadRequests Reads { get; } = new(readsMax);
     }
 
-    /// <summary>Asks whether it would be elected (thesis 9.6).</summary>
+    /// <summary>The state of a member that is running a pre-vote (thesis 9.6).</summary>
     public sealed class PreCandidate : RoleState
     {
         public override RaftRole Role => RaftRole.PreCandidate;
@@ -40,18 +40,20 @@ internal abstract class RoleState
         public VoteTally Votes { get; } = new();
     }
 
-    /// <summary>Asks for votes. Its own counts when it is durable.</summary>
+    /// <summary>The state of a candidate. Its own vote counts only once it is durable.</summary>
     public sealed class Candidate : RoleState
     {
         public override RaftRole Role => RaftRole.Candidate;
 
         public VoteTally Votes { get; } = new();
 
-        /// <summary>Term and vote are durable: the requests have left, our own vote counts, the timer runs.</summary>
+        /// <summary>
+        /// Whether the term and vote are durable, so the requests are sent, our vote counts and the timer runs.
+        /// </summary>
         public bool IsReleased { get; set; }
     }
 
-    /// <summary>Leads.</summary>
+    /// <summary>The state of a leader.</summary>
     public sealed class Leader(ProgressTracker peers, LogIndex noop, int readsMax) : RoleState
     {
         public override RaftRole Role => RaftRole.Leader;
@@ -65,33 +67,35 @@ internal abstract class RoleState
 
         public int TicksSinceBeat { get; set; }
 
-        /// <summary>Heartbeats are to leave with the next Ready.</summary>
+        /// <summary>Whether the next <c>Ready</c> must include heartbeats.</summary>
         public bool IsBeatDue { get; set; }
 
-        /// <summary>An acknowledgement came: the commit index is to be computed again.</summary>
+        /// <summary>Whether an acknowledgement has arrived, so that the commit index must be recomputed.</summary>
         public bool HasNewAcknowledgements { get; set; }
 
-        /// <summary>An echo came: the read round may be confirmed.</summary>
+        /// <summary>Whether a heartbeat response has arrived, which may confirm the read round.</summary>
         public bool HasNewEchoes { get; set; }
 
-        /// <summary>When we told another voter to run because our disk hangs; 0 when we have not.</summary>
+        /// <summary>
+        /// The tick at which we told another voter to campaign because our disk is stalled; 0 if we have not.
+        /// </summary>
         public ulong GaveWayAt { get; set; }
 
-        /// <summary>Leadership on its way to another voter, or null.</summary>
+        /// <summary>The leadership transfer in progress, or null.</summary>
         public LeadershipTransfer? Transfer { get; set; }
 
-        /// <summary>A committed configuration does not name us: we leave at the end of this turn.</summary>
+        /// <summary>Whether our removal is committed, so that we step down at the end of this turn.</summary>
         public bool IsRemoved { get; set; }
     }
 }
 
-/// <summary>Leadership on its way to another voter (thesis 3.10).</summary>
+/// <summary>A leadership transfer in progress (thesis 3.10).</summary>
 internal sealed class LeadershipTransfer(NodeId target, ulong tick)
 {
     public NodeId Target { get; } = target;
 
     public ulong StartedAt { get; } = tick;
 
-    /// <summary>It holds our log and was told to run.</summary>
+    /// <summary>Whether the target has our whole log and was told to campaign.</summary>
     public bool IsTold { get; set; }
 }

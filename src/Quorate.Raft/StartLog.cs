@@ -1,11 +1,11 @@
 namespace Quorate.Raft;
 
-/// <summary>Builds the log from what recovery found, and refuses what no crash can leave behind.</summary>
+/// <summary>Builds the log from the recovered state, and rejects states that no crash could have produced.</summary>
 internal static class StartLog
 {
     /// <summary>
-    /// The log as it stands at start. A snapshot that ends behind the log is installed as a received one would be:
-    /// <paramref name="voidsLog"/> says that the log on disk is void and its marker is to be written.
+    /// Builds the log at startup. A snapshot that ends after the log is installed as if just received. Then
+    /// <paramref name="voidsLog"/> is set: the log on disk is obsolete, and the snapshot's marker must be written.
     /// </summary>
     public static RaftLog Build(RaftStart start, out bool voidsLog)
     {

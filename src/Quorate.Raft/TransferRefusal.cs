@@ -1,21 +1,21 @@
 namespace Quorate.Raft;
 
-/// <summary>Why leadership is not handed over, or no election is begun.</summary>
+/// <summary>Why a leadership transfer or a requested election did not start.</summary>
 public enum TransferRefusal : byte
 {
-    /// <summary>This member does not lead.</summary>
+    /// <summary>This member is not the leader.</summary>
     NotLeader = 1,
 
-    /// <summary>The member named leads already.</summary>
+    /// <summary>The target is already the leader.</summary>
     LeadsAlready = 2,
 
     /// <summary>No voter of that id, or no other voter at all.</summary>
     NoSuchVoter = 3,
 
-    /// <summary>A transfer is under way.</summary>
+    /// <summary>A transfer is in progress.</summary>
     UnderWay = 4,
 
-    /// <summary>This member is no voter.</summary>
+    /// <summary>This member is not a voter.</summary>
     NotAVoter = 5,
 
     /// <summary>Term and vote of an earlier election are not durable yet.</summary>

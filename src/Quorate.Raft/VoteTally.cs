@@ -1,13 +1,11 @@
 namespace Quorate.Raft;
 
-/// <summary>
-/// The answers to one (pre-)campaign. Each member answers once; only voters of the configuration count.
-/// </summary>
+/// <summary>The responses to one vote or pre-vote. Each member counts once, and only if it is a voter.</summary>
 internal sealed class VoteTally
 {
     private readonly List<(NodeId From, bool Granted)> _answers = [];
 
-    /// <summary>Notes an answer. False when this member has answered before.</summary>
+    /// <summary>Records a response. Returns false if that member has already responded.</summary>
     public bool TryRecord(NodeId from, bool granted)
     {
         foreach (var answer in _answers)
@@ -22,9 +20,9 @@ internal sealed class VoteTally
         return true;
     }
 
-    /// <summary>What the answers amount to under a configuration, joint or not.</summary>
+    /// <summary>Computes the result of the vote under a configuration, which may be joint.</summary>
     /// <param name="config">The configuration.</param>
-    /// <param name="gone">Who will not answer, as far as is known: an answer counts, none is a no.</param>
+    /// <param name="gone">A member believed to be down. It counts as a rejection unless it has responded.</param>
     public VoteResult Judge(ClusterConfig config, NodeId gone = default)
     {
         if (config.Voters.IsEmpty)

@@ -1,9 +1,9 @@
 namespace Quorate.Raft;
 
 /// <summary>
-/// The number of one hand-over to the disk, counted from 1 within the process; 0 is none.
-/// (Term, index) names an entry and not a write: an entry may be written, replaced and written again, and the
-/// acknowledgement of the first write says nothing about the third.
+/// The sequence number of a log write, counted from 1 within the process; 0 is none. (Term, index) identifies an entry,
+/// not a write: an entry may be written, replaced and written again, and the acknowledgement of the first write says
+/// nothing about the third.
 /// </summary>
 public readonly record struct WriteId(ulong Value) : IComparable<WriteId>
 {
@@ -32,6 +32,6 @@ public readonly record struct WriteId(ulong Value) : IComparable<WriteId>
     /// </summary>
     public static bool operator >=(WriteId left, WriteId right) => left.Value >= right.Value;
 
-    /// <summary>As in <c>w7</c>.</summary>
+    /// <summary>For example, <c>w7</c>.</summary>
     public override string ToString() => $"w{Value}";
 }

@@ -5,16 +5,16 @@ namespace Quorate.Raft;
 /// docs/raft/writes-in-flight.md.
 /// </summary>
 /// <remarks>
-/// Laws: write numbers grow by one; <c>Persisted &lt;= Handed</c> or the marker of a snapshot lies between them;
-/// a write vouches only for entries of the log as it is now: a truncation takes away what it no longer vouches for,
-/// so that the acknowledgement of <c>10@5</c> never counts for a later <c>10@5</c> written again.
+/// Invariants: write ids are consecutive; <c>Persisted &lt;= Handed</c>, unless a snapshot's marker lies between them;
+/// a write covers only entries of the current log. A truncation shortens the pending writes, so that the
+/// acknowledgement of <c>10@5</c> never counts for a later rewrite of <c>10@5</c>.
 /// </remarks>
 internal sealed class WritesInFlight(HardState hardState, LogIndex persisted)
 {
     private readonly Queue<Write> _unacknowledged = new();
     private Write[] _kept = [];
 
-    /// <summary>The newest write handed out.</summary>
+    /// <summary>The newest write issued.</summary>
     public WriteId Newest { get; private set; }
 
     /// <summary>The newest write acknowledged.</summary>
@@ -26,13 +26,13 @@ internal sealed class WritesInFlight(HardState hardState, LogIndex persisted)
     /// <summary>Term and vote as the disk is known to hold them.</summary>
     public HardState DurableHardState { get; private set; } = hardState;
 
-    /// <summary>Entries of the present log up to here were handed out.</summary>
+    /// <summary>The highest index of the current log that was submitted to the disk.</summary>
     public LogIndex Handed { get; private set; } = persisted;
 
-    /// <summary>Entries of the present log up to here are durable.</summary>
+    /// <summary>The highest index of the current log that is durable.</summary>
     public LogIndex Persisted { get; private set; } = persisted;
 
-    /// <summary>Entry bytes handed out and not acknowledged.</summary>
+    /// <summary>The entry bytes in unacknowledged writes.</summary>
     public long Bytes { get; private set; }
 
     /// <summary>Whether the marker of a snapshot waits for its acknowledgement.</summary>
@@ -67,7 +67,9 @@ internal sealed class WritesInFlight(HardState hardState, LogIndex persisted)
         return Newest;
     }
 
-    /// <summary>Acknowledges every write up to <paramref name="upTo"/>. False when that was known.</summary>
+    /// <summary>
+    /// Acknowledges every write up to <paramref name="upTo"/>. Returns false if all were already acknowledged.
+    /// </summary>
     public bool TryAcknowledge(WriteId upTo)
     {
         Invariant.Holds(upTo <= Newest, "only a write that was handed out is acknowledged");
@@ -89,7 +91,10 @@ internal sealed class WritesInFlight(HardState hardState, LogIndex persisted)
         return true;
     }
 
-    /// <summary>The log lost its entries from <paramref name="first"/> on: no write so far vouches for them.</summary>
+    /// <summary>
+    /// Records that the log was truncated from <paramref name="first"/> on, so that no earlier write covers those
+    /// indexes.
+    /// </summary>
     public void TruncateFrom(LogIndex first)
     {
         var last = first.Previous;
