@@ -2,31 +2,31 @@ using System.Buffers.Binary;
 
 namespace Quorate.Mvcc;
 
-/// <summary>What an alarm stops. The numbers are part of the formats, and etcd's.</summary>
+/// <summary>The kind of an alarm. The values match etcd's and are part of the formats.</summary>
 public enum AlarmKind : byte
 {
-    /// <summary>The state is larger than a member's quota, or the disks are nearly full: nothing is put.</summary>
+    /// <summary>The state exceeds a member's quota, or the disks are nearly full. Puts are rejected.</summary>
     NoSpace = 1,
 
     /// <summary>
-    /// The states of members differ: nothing is written. One that clears itself stops nothing; it names a member that
-    /// is out of service and being repaired.
+    /// The members' states differ, so all writes are rejected. A self-clearing alarm of this kind blocks nothing; it
+    /// only names a member that is out of service and being repaired.
     /// </summary>
     Corrupt = 2,
 }
 
 /// <summary>An alarm that a member has raised for the whole cluster.</summary>
 /// <param name="MemberId">The member.</param>
-/// <param name="Kind">Why.</param>
+/// <param name="Kind">The kind of alarm.</param>
 public readonly record struct Alarm(ulong MemberId, AlarmKind Kind);
 
 /// <summary>The replicated alarms. Immutable; every change makes a new table.</summary>
 public sealed class AlarmTable : ReplicatedTable
 {
-    /// <summary>How many can stand at a time; part of the command format.</summary>
+    /// <summary>The maximum number of active alarms. It is part of the command format.</summary>
     public const int AlarmsMax = 1024;
 
-    /// <summary>The feature level that brings alarms of corruption, and alarms that clear themselves.</summary>
+    /// <summary>The feature level that introduces corruption alarms and self-clearing alarms.</summary>
     public const uint LevelOfAllKinds = 3;
 
     /// <summary>No alarm.</summary>
@@ -48,10 +48,10 @@ public sealed class AlarmTable : ReplicatedTable
     /// <summary>The alarms, by ascending member, then kind.</summary>
     public IReadOnlyList<Alarm> Alarms { get; }
 
-    /// <summary>Whether nothing may be put.</summary>
+    /// <summary>Whether an alarm blocks puts.</summary>
     public bool StopsPuts { get; }
 
-    /// <summary>Whether no client may change anything.</summary>
+    /// <summary>Whether an alarm blocks all client writes.</summary>
     public bool StopsWrites { get; }
 
     /// <inheritdoc/>
@@ -63,14 +63,17 @@ public sealed class AlarmTable : ReplicatedTable
     /// <inheritdoc/>
     internal override int Rows => _rows.Length;
 
-    /// <summary>Whether this alarm stands, and ends with its cause; see <see cref="AlarmCommand"/>.</summary>
+    /// <summary>
+    /// Whether this alarm is active and is disarmed automatically when its cause is gone; see
+    /// <see cref="AlarmCommand"/>.
+    /// </summary>
     public bool ClearsItself(Alarm alarm) => _rows.Contains(new Row(alarm, ClearsItself: true));
 
-    /// <summary>The byte that stands for a kind in commands and rows.</summary>
+    /// <summary>Encodes an alarm kind for commands and snapshot rows.</summary>
     internal static byte ByteOf(AlarmKind kind, bool clearsItself) =>
         (byte)((byte)kind | (clearsItself ? ClearsItselfFlag : 0));
 
-    /// <summary>Reads that byte; false for a kind that is not known.</summary>
+    /// <summary>Decodes an alarm kind. Returns false if it is unknown.</summary>
     internal static bool TryReadKind(byte value, out AlarmKind kind, out bool clearsItself)
     {
         (kind, clearsItself) = ((AlarmKind)(value & ~ClearsItselfFlag), (value & ClearsItselfFlag) != 0);
@@ -112,7 +115,7 @@ public sealed class AlarmTable : ReplicatedTable
             return this;
         }
 
-        // The cluster neither takes over nor ends an alarm that waits for an operator.
+        // An automatic command never replaces or disarms an alarm that waits for an operator.
         if (row.ClearsItself && _rows.Contains(row with { ClearsItself = false }))
         {
             return this;

@@ -1,8 +1,8 @@
 namespace Quorate.Mvcc;
 
 /// <summary>
-/// What one state machine has done since it was made or loaded, for metrics. It is no part of the state: members differ
-/// in it. The writer counts, and any thread may read.
+/// Counts the operations that a state machine has applied since it was created or loaded, for metrics. It is not
+/// replicated. The writer counts, and any thread may read.
 /// </summary>
 public sealed class AppliedWork
 {
@@ -12,6 +12,6 @@ public sealed class AppliedWork
     /// <summary>Deletes of a key or a range, whether or not they found one.</summary>
     public long Deletes { get; internal set; }
 
-    /// <summary>Transactions of etcd's kind that went through the log.</summary>
+    /// <summary>The etcd-style transactions that went through the log.</summary>
     public long Txns { get; internal set; }
 }

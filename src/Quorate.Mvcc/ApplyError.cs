@@ -3,13 +3,13 @@ namespace Quorate.Mvcc;
 /// <summary>Why a committed command changed nothing. The same on every node.</summary>
 public enum ApplyError : byte
 {
-    /// <summary>It was done.</summary>
+    /// <summary>The command succeeded.</summary>
     None = 0,
 
     /// <summary>The revision asked for is compacted already.</summary>
     Compacted = 1,
 
-    /// <summary>The revision asked for is not there yet.</summary>
+    /// <summary>The requested revision does not exist yet.</summary>
     FutureRevision = 2,
 
     /// <summary>The lease does not exist.</summary>
@@ -18,7 +18,7 @@ public enum ApplyError : byte
     /// <summary>A put that keeps the value or the lease found no key.</summary>
     KeyNotFound = 4,
 
-    /// <summary>The command's bytes break the format.</summary>
+    /// <summary>The command is malformed.</summary>
     Malformed = 5,
 
     /// <summary>The table of members is full.</summary>
@@ -30,28 +30,28 @@ public enum ApplyError : byte
     /// <summary>There is a lease of that id already.</summary>
     LeaseExists = 8,
 
-    /// <summary>Something that a transaction has read has changed since.</summary>
+    /// <summary>A key that the transaction read has changed since.</summary>
     Conflict = 9,
 
-    /// <summary>The revision that a transaction has read is compacted: nobody can say what has changed.</summary>
+    /// <summary>The revision that the transaction read is compacted, so conflicts cannot be detected.</summary>
     BaseCompacted = 10,
 
     /// <summary>A condition of a commit does not hold.</summary>
     ConditionFailed = 11,
 
-    /// <summary>A key that is adjusted holds other than 8 bytes.</summary>
+    /// <summary>The value of a key to adjust is not an 8-byte counter.</summary>
     NotACounter = 12,
 
     /// <summary>The request id belongs to another command.</summary>
     RequestIdReused = 13,
 
-    /// <summary>Another transaction has reserved a key; the same command may be done a little later.</summary>
+    /// <summary>Another transaction has reserved a key. The command may be retried shortly.</summary>
     Reserved = 14,
 
-    /// <summary>A transaction has pinned a revision that the compaction would give up.</summary>
+    /// <summary>A transaction has pinned a revision that the compaction would discard.</summary>
     Pinned = 15,
 
-    /// <summary>There are as many pins, or reservations, as there may be.</summary>
+    /// <summary>The maximum number of pins or reservations is reached.</summary>
     TooManyClaims = 16,
 
     /// <summary>An earlier try of the commit may have been applied, and its request id forgotten.</summary>

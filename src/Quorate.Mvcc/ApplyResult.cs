@@ -1,12 +1,12 @@
 namespace Quorate.Mvcc;
 
-/// <summary>What came of one committed entry. A plain put's result owns no memory.</summary>
+/// <summary>The result of applying one committed entry. For a plain put it allocates nothing.</summary>
 public readonly struct ApplyResult
 {
     // A result is copied many times on its way to the client, so what a put does not need is kept apart.
     private readonly Details? _details;
 
-    /// <summary>Why nothing was done; <see cref="ApplyError.None"/> when it was.</summary>
+    /// <summary>Why the command failed, or <see cref="ApplyError.None"/>.</summary>
     public ApplyError Error { get; init; }
 
     /// <summary>The store's revision right after the entry.</summary>
@@ -24,22 +24,22 @@ public readonly struct ApplyResult
     /// <summary>The outcome of a transaction; null for any other command.</summary>
     public TxnResult? Txn { get => Rest.Txn; init => _details = Rest with { Txn = value }; }
 
-    /// <summary>With <see cref="ApplyError.Conflict"/>: what broke the reads.</summary>
+    /// <summary>For <see cref="ApplyError.Conflict"/>, the change that invalidated the reads.</summary>
     public Conflict? Conflict { get => Rest.Conflict; init => _details = Rest with { Conflict = value }; }
 
-    /// <summary>Where a pin or a reservation stood in the way: the claims of that moment.</summary>
+    /// <summary>If a pin or reservation blocked the command, the claims at that time.</summary>
     public ClaimTable? Claims { get => Rest.Claims; init => _details = Rest with { Claims = value }; }
 
     /// <summary>
-    /// The request id was known, and nothing was done. Error, revision and the count of deleted keys are those of the
-    /// first time; nothing else is told.
+    /// Whether the command was a duplicate and was not applied again. Only the error, the revision and the number of
+    /// deleted keys are set, with their original values.
     /// </summary>
     public bool IsReplayed { get; init; }
 
     /// <summary>The log index of an <see cref="AuthCommand"/>; 0 for other commands.</summary>
     internal ulong Index { get => Rest.Index; init => _details = Rest with { Index = value }; }
 
-    /// <summary>Of a batch of renewals: the lease of each id, with id 0 where there is none.</summary>
+    /// <summary>For a batch of renewals, the lease for each requested id. A missing lease has id 0.</summary>
     internal Lease[]? Renewed { get => Rest.Renewed; init => _details = Rest with { Renewed = value }; }
 
     /// <summary>The unread part of <see cref="Txn"/> or <see cref="PrevKvs"/>, which are not set yet.</summary>

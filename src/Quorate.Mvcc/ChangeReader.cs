@@ -58,7 +58,7 @@ internal sealed unsafe class ChangeReader : IDisposable
     /// <summary>Reads the changes of one key range, by following each key's versions back to a revision.</summary>
     /// <param name="view">The view to read.</param>
     /// <param name="key">The key, or the first key of the range.</param>
-    /// <param name="rangeEnd">By the rules of <see cref="KeyRange"/>.</param>
+    /// <param name="rangeEnd">The end of the range; see <see cref="KeyRange"/>.</param>
     /// <param name="from">The first revision.</param>
     /// <param name="budget">How many keys and versions it may visit; reduced by those that it did.</param>
     /// <returns>Null if the budget is too small, or if compaction may have cut the chains of versions.</returns>
@@ -156,12 +156,12 @@ internal sealed unsafe class ChangeReader : IDisposable
         var before = record;
         while (before is not null && before->ModRevision == record->ModRevision)
         {
-            // One revision may write a key twice, and what counts is what stood before all of it.
+            // One revision may write a key twice. The previous version is the one from before that whole revision.
             var previous = record->ModRevision > _oldest ? Volatile.Read(ref before->Previous) : 0;
             before = previous == 0 ? null : _view.Chunks.At(previous);
         }
 
-        // A put that begins a life of its key has nothing before it, even where the same revision has ended another.
+        // A put that creates a key has no previous version, even if the same revision deleted that key first.
         var begins = !record->IsTombstone && record->CreateRevision == record->ModRevision;
         return before is not null && !before->IsTombstone && !begins ? before : null;
     }

@@ -4,7 +4,7 @@ namespace Quorate.Mvcc;
 /// <param name="Id">Its place in the log.</param>
 /// <param name="Kind">What the payload is.</param>
 /// <param name="Payload">Its bytes; used only until <see cref="StateMachine.ApplyBatch"/> returns.</param>
-/// <param name="WantsResult">Whether somebody on this node waits for the result; never changes the state.</param>
+/// <param name="WantsResult">Whether a caller on this node waits for the result. It never affects the state.</param>
 public readonly record struct CommittedEntry(
     AppliedId Id,
     CommittedKind Kind,
@@ -12,8 +12,8 @@ public readonly record struct CommittedEntry(
     bool WantsResult)
 {
     /// <summary>
-    /// Of a configuration: the members that it names, by ascending id. What others have published about themselves
-    /// goes. Empty: nothing goes.
+    /// For a configuration entry, its member ids in ascending order. The published attributes of all other members are
+    /// deleted. If this is empty, none are.
     /// </summary>
     public ReadOnlyMemory<ulong> Members { get; init; }
 

@@ -6,7 +6,7 @@ public enum CommittedKind : byte
     /// <summary>Nothing; it moves the applied position only.</summary>
     Noop = 1,
 
-    /// <summary>A command in the bytes of <see cref="CommandCodec"/>.</summary>
+    /// <summary>A command encoded by <see cref="CommandCodec"/>.</summary>
     Command = 2,
 
     /// <summary>A cluster configuration, kept as it is.</summary>

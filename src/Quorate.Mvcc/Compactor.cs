@@ -3,40 +3,40 @@ using System.Runtime.InteropServices;
 namespace Quorate.Mvcc;
 
 /// <summary>
-/// Local rewriting after a compaction: runs of chunks that have become sparse give way to one chunk with the versions
-/// that somebody may still ask for. No answer, hash or snapshot can see it, and no entry waits for it.
+/// Reclaims memory after a compaction, by replacing runs of sparse chunks with one chunk of the versions that are still
+/// readable. It is local: it affects no response, hash or snapshot, and no entry waits for it.
 /// </summary>
 /// <remarks>
-/// A record that stays tells its neighbours in the chain of its key where it lies now. That changes what older roots
-/// reach. So while a root from before the compaction is pinned, the chunks that it can see are left alone; in all
-/// others every reader asks at or above the compact revision. No run is rewritten for an earlier compaction than one
-/// before it: what is kept has no neighbour that was given up.
+/// Moving a record updates its neighbors in the key's version chain, which changes what older roots can reach. So
+/// chunks visible to a pinned root from before the compaction are skipped; all other chunks are only read at or above
+/// the compact revision. A run is never rewritten for an older compaction than the runs before it, so a kept record
+/// never links to a discarded one.
 /// </remarks>
 internal sealed unsafe class Compactor(KvTable table)
 {
-    // How many chunks' worth of records is looked through for one new chunk.
+    // The maximum number of chunks to scan for one new chunk.
     private const int RunChunksMax = 4;
 
     private readonly RevisionLog _log = table.Log;
     private (long Revision, long Batch)? _noted;
 
-    // The compaction followed up, and the first batch whose root is never read below it.
+    // The compact revision being reclaimed, and the first batch whose root is never read below it.
     private long _compact;
     private long _since;
 
-    // The next place of the pass under way, or -1. The newest pin that made it leave chunks alone.
+    // The next position of the current pass (or -1), and the newest pin that made the pass skip chunks.
     private int _at = -1;
     private long _heldBy;
     private bool _wantsPass;
 
-    // The run being rewritten: how many parts are left of it, and what their survivors go to.
+    // The run being rewritten: its remaining parts, and the chunk that receives the surviving records.
     private int _runParts;
     private RecordChunk? _target;
     private volatile bool _isPassOwed;
 
     /// <summary>
-    /// Whether a compaction was noted, and not all records have been looked at since. Any thread. What views hold back
-    /// is not waited for.
+    /// Whether a compaction still needs a full pass over the records. Chunks that open views hold back do not count.
+    /// Thread-safe.
     /// </summary>
     public bool IsPassOwed => _isPassOwed;
 
@@ -51,10 +51,10 @@ internal sealed unsafe class Compactor(KvTable table)
     }
 
     /// <summary>
-    /// Looks at about <paramref name="bytesMax"/> bytes of records, or moves what is kept of so many. Returns whether
-    /// anything changed; then the caller publishes the root of <paramref name="batch"/>.
+    /// Scans or rewrites about <paramref name="bytesMax"/> bytes of records. If it returns true, something changed and
+    /// the caller must publish the root of <paramref name="batch"/>.
     /// </summary>
-    /// <param name="bytesMax">How many bytes.</param>
+    /// <param name="bytesMax">The byte budget of this step.</param>
     /// <param name="batch">The batch that this is done in.</param>
     /// <param name="pins">The pinned batches, ascending.</param>
     public bool Step(int bytesMax, long batch, List<long> pins)
@@ -69,7 +69,7 @@ internal sealed unsafe class Compactor(KvTable table)
         return true;
     }
 
-    /// <summary>Whether a step would find something to look at now.</summary>
+    /// <summary>Whether a step has work to do now.</summary>
     public bool HasWork(List<long> pins) =>
         _at >= 0 || _wantsPass || _noted is not null || NewestBefore(_since, pins) < _heldBy;
 
@@ -128,7 +128,7 @@ internal sealed unsafe class Compactor(KvTable table)
     private bool IsSparse(in ChunkPart part) =>
         part.Chunk.DoubtfulBytes * 2 >= part.Bytes || part.Bytes <= _log.ChunkBytes / 4;
 
-    // Neighbours that are sparse go together, as far as their survivors fit into one chunk.
+    // Adjacent sparse chunks are merged, as long as their surviving records fit in one chunk.
     private bool TryBeginRun(ref long examined)
     {
         var (count, usedBytes, keptBytes) = (0, 0L, 0L);
@@ -176,7 +176,7 @@ internal sealed unsafe class Compactor(KvTable table)
         return kept;
     }
 
-    // In the log the target stands before what is left of the run, once there is anything in it.
+    // Once the target chunk has records, it is listed in the log just before the rest of the run.
     private void Rewrite(int bytesMax)
     {
         var listed = _target is { Used: > 0 } ? 1 : 0;
@@ -211,7 +211,7 @@ internal sealed unsafe class Compactor(KvTable table)
         }
     }
 
-    // Returns up to where.
+    // Returns the offset at which it stopped.
     private int RewritePart(in ChunkPart part, ref int bytesLeft)
     {
         var offset = part.Start;
@@ -244,7 +244,7 @@ internal sealed unsafe class Compactor(KvTable table)
 
         if (record->ModRevision <= _compact)
         {
-            // Nobody may ask for older versions any more, and they may have been freed.
+            // Older versions are no longer readable, and may have been freed.
             moved->Previous = 0;
         }
         else if (record->Previous != 0)
@@ -267,8 +267,8 @@ internal sealed unsafe class Compactor(KvTable table)
         }
     }
 
-    // A version is dropped because a newer one stands at or below the compact revision: then nothing that is kept
-    // points at it. Or because it is a tombstone: then the index, or the version after it, still does.
+    // If a version is dropped because it was superseded at or below the compact revision, no kept record points to it.
+    // If it is dropped as a tombstone, the index or the next version still does and must be updated.
     private void Forget(Record* record)
     {
         if (record->SupersededAt == 0)

@@ -1,12 +1,12 @@
 namespace Quorate.Mvcc;
 
-/// <summary>The sentences clients see. etcd's clients match on them, so they are part of the contract.</summary>
+/// <summary>The error messages for clients. etcd's clients match on them, so they must not change.</summary>
 public static class ErrorTexts
 {
-    /// <summary>There is no room for another put.</summary>
+    /// <summary>The message for an exceeded quota.</summary>
     public const string NoSpace = "etcdserver: mvcc: database space exceeded";
 
-    /// <summary>The sentence of an apply error.</summary>
+    /// <summary>The message for an apply error.</summary>
     public static string Of(ApplyError error) => error switch
     {
         ApplyError.None => "ok",
@@ -54,7 +54,7 @@ public static class ErrorTexts
         _ => "the command is malformed",
     };
 
-    /// <summary>The sentence of a read error.</summary>
+    /// <summary>The message for a read error.</summary>
     public static string Of(ReadError error) => error switch
     {
         ReadError.None => "ok",

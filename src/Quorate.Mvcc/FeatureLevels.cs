@@ -1,8 +1,8 @@
 namespace Quorate.Mvcc;
 
 /// <summary>
-/// What the log and snapshots may contain, counted up when command kinds or tables are added. The level in force is
-/// part of the replicated state: it rises through the log once every member supports the next one, and never falls.
+/// Feature levels define what the log and snapshots may contain. A level is added with new command kinds or tables. The
+/// cluster's level is replicated: it rises through the log once every member supports the next one, and never falls.
 /// </summary>
 public static class FeatureLevels
 {

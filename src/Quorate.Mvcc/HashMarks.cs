@@ -1,9 +1,9 @@
 namespace Quorate.Mvcc;
 
 /// <summary>
-/// A chained hash at its newest position, and at the positions that are left when the lowest set bit of that number is
-/// cleared again and again: 13, 12, 8. Replicas at different positions so share some without having agreed on any, and
-/// the closer they are, the more recent. Immutable; at most 64 marks.
+/// Samples ("marks") of a chained hash: at the newest position, and at each position obtained by repeatedly clearing
+/// its lowest set bit, such as 13, 12, 8. So replicas at different positions share some marks without coordinating, and
+/// closer replicas share more recent ones. Immutable; at most 64 marks.
 /// </summary>
 public sealed class HashMarks
 {
@@ -32,7 +32,9 @@ public sealed class HashMarks
     public ulong? At(ulong position) =>
         _older is null || position > Newest ? null : position == Newest ? _hash : _older.At(position);
 
-    /// <summary>With a newest mark, and without those that are not kept beside it. Position 0 has no mark.</summary>
+    /// <summary>
+    /// Returns a copy with a new newest mark, without the marks that it makes obsolete. Position 0 has no mark.
+    /// </summary>
     public HashMarks With(ulong position, ulong hash)
     {
         var kept = this;
@@ -48,6 +50,8 @@ public sealed class HashMarks
     public override string ToString() =>
         string.Join(' ', All().Select(static mark => $"{mark.Position}={mark.Hash:x16}"));
 
-    /// <summary>Whether a position has a mark while another one is the newest.</summary>
+    /// <summary>
+    /// Whether the mark at <paramref name="position"/> is kept when <paramref name="newest"/> is the newest position.
+    /// </summary>
     internal static bool IsKept(ulong position, ulong newest) => (position ^ newest) < (position & (~position + 1));
 }

@@ -1,21 +1,23 @@
 namespace Quorate.Mvcc;
 
-/// <summary>Takes the results of applied entries.</summary>
+/// <summary>Receives the results of applied entries.</summary>
 public interface IApplySink
 {
     /// <summary>
-    /// Tells the result of one entry that wanted it. Called in the order of the entries, inside
-    /// <see cref="StateMachine.ApplyBatch"/> and before its root is published: wake waiters only when the batch has
-    /// returned.
+    /// Receives the result of an entry that requested it. It is called in entry order, inside
+    /// <see cref="StateMachine.ApplyBatch"/> and before the new root is published, so wake waiters only after the batch
+    /// has returned.
     /// </summary>
     /// <param name="ordinal">The entry's place in the batch, from 0.</param>
-    /// <param name="result">What came of it; everything in it may be kept.</param>
+    /// <param name="result">The result, which the sink may keep.</param>
     void Completed(int ordinal, ApplyResult result);
 
-    /// <summary>Tells of every commit that was judged, whoever waits for it; for statistics.</summary>
+    /// <summary>
+    /// Called for every transaction commit, successful or not and with or without a waiter, for statistics.
+    /// </summary>
     /// <param name="label">The transaction's label.</param>
-    /// <param name="result">What came of it.</param>
-    /// <param name="hasWritten">Whether the result's revision is its own.</param>
+    /// <param name="result">The commit's result.</param>
+    /// <param name="hasWritten">Whether the commit created the result's revision.</param>
     void CommitJudged(string label, in ApplyResult result, bool hasWritten)
     {
     }

@@ -1,14 +1,14 @@
 namespace Quorate.Mvcc;
 
-/// <summary>Takes what a range read finds, one by one, in the order asked for.</summary>
+/// <summary>Receives the results of a range read one at a time, in the requested order.</summary>
 public interface IRangeSink
 {
     /// <summary>What the sink needs of each value. Reading one may wait for the disk.</summary>
     internal ValueUse Values => ValueUse.Bytes;
 
     /// <summary>
-    /// Takes one version. False when there is no room for it: the read ends before it, and its result's cursor leads
-    /// back to it.
+    /// Receives one version. Returning false rejects it and stops the read; the result's cursor then resumes at that
+    /// version.
     /// </summary>
     bool TryTake(in StoredKeyValue kv);
 }

@@ -12,7 +12,7 @@ public static class KeyRange
     public static IComparer<ReadOnlyMemory<byte>> Order { get; } =
         Comparer<ReadOnlyMemory<byte>>.Create(static (one, other) => one.Span.SequenceCompareTo(other.Span));
 
-    /// <summary>The range end that takes in all keys that begin with <paramref name="prefix"/>.</summary>
+    /// <summary>The range end that covers all keys that begin with <paramref name="prefix"/>.</summary>
     public static byte[] PrefixEnd(ReadOnlySpan<byte> prefix)
     {
         for (var last = prefix.Length - 1; last >= 0; last--)

@@ -11,16 +11,16 @@ public readonly struct KeyValue
     /// <summary>The value; empty where only keys were asked for.</summary>
     public ReadOnlyMemory<byte> Value { get; init; }
 
-    /// <summary>The revision in which this life of the key began.</summary>
+    /// <summary>The revision in which the key was last created.</summary>
     public Revision CreateRevision { get; init; }
 
     /// <summary>The revision of this version.</summary>
     public Revision ModRevision { get; init; }
 
-    /// <summary>1 at creation, one more with each put; begins anew after a delete.</summary>
+    /// <summary>1 at creation, incremented by each put. A delete resets it.</summary>
     public long Version { get; init; }
 
-    /// <summary>The lease the key hangs on; 0 is none.</summary>
+    /// <summary>The lease that the key is attached to; 0 for none.</summary>
     public long Lease { get; init; }
 
     /// <inheritdoc/>

@@ -1,10 +1,10 @@
 namespace Quorate.Mvcc;
 
 /// <summary>
-/// etcd's hash over the versions of all keys up to a revision. Two members whose three numbers of revisions are equal
-/// have equal hashes, and so has an etcd that was given the same.
+/// etcd's hash of all key versions up to a revision. It is equal on members with the same current, compact and hashed
+/// revisions, and on an etcd that has received the same writes.
 /// </summary>
 /// <param name="Hash">The CRC32C.</param>
-/// <param name="CompactRevision">The compact revision that it leaves history out by; -1 for none.</param>
-/// <param name="Revision">The revision up to which it reaches.</param>
+/// <param name="CompactRevision">The compact revision, below which history is excluded; -1 for none.</param>
+/// <param name="Revision">The last revision included.</param>
 public readonly record struct KvHash(uint Hash, Revision CompactRevision, Revision Revision);

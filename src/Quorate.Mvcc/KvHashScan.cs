@@ -3,12 +3,12 @@ using System.Buffers.Binary;
 namespace Quorate.Mvcc;
 
 /// <summary>
-/// Computes a <see cref="KvHash"/> in steps, from one pinned view. What is hashed is what etcd has in its bucket of
-/// keys, in that order:
+/// Computes a <see cref="KvHash"/> in steps, from one pinned view. It hashes the same bytes as in etcd's key bucket, in
+/// the same order:
 /// <code>
 /// "key" | each version: | revision u64 | '_' | sub-revision u64 | 't' if deleted | protobuf KeyValue |  big endian
 /// </code>
-/// A <see cref="StateImport.BumpMarker"/> stands among the versions as a revision without a value.
+/// A <see cref="StateImport.BumpMarker"/> is hashed among the versions as a revision without a value.
 /// </summary>
 public sealed class KvHashScan
 {
@@ -24,7 +24,7 @@ public sealed class KvHashScan
     private long _marker;
 
     /// <param name="view">What is hashed.</param>
-    /// <param name="revision">Up to where, compacted neither nor in the future.</param>
+    /// <param name="revision">The last revision to hash. It must not be compacted or in the future.</param>
     internal KvHashScan(ReadView view, long revision)
     {
         _compact = view.CompactRevision.Value;
@@ -40,7 +40,7 @@ public sealed class KvHashScan
             || (revision > 0 && view.Range(anything with { KeysOnly = true, NoCount = true }).Kvs.Count > 0);
     }
 
-    /// <summary>The hash; whole once <see cref="Step"/> has returned false.</summary>
+    /// <summary>The hash. It is final once <see cref="Step"/> has returned false.</summary>
     public KvHash Result => new(_checksum, new Revision(_compact), new Revision(_revision));
 
     /// <summary>Hashes about <paramref name="bytesMax"/> more bytes. Returns whether there are more.</summary>
@@ -79,7 +79,7 @@ public sealed class KvHashScan
             return true;
         }
 
-        // etcd has kept or dropped a delete at the compact revision, by its version: no hash counts it.
+        // etcd releases differ in whether they keep a delete at the compact revision, so no hash includes it.
         return !record->IsTombstone && Record.IsKept(record, _dropsHistory ? _revision : _compact);
     }
 
@@ -107,7 +107,7 @@ public sealed class KvHashScan
         }
     }
 
-    // Fields of a message that are zero or empty are not written.
+    // Protobuf omits fields that are zero or empty.
     private void Bytes(byte tag, ReadOnlySpan<byte> value)
     {
         Number(tag, (ulong)value.Length);

@@ -1,6 +1,6 @@
 namespace Quorate.Mvcc;
 
-/// <summary>What a member tells everyone about itself.</summary>
+/// <summary>The attributes that a member publishes to the cluster.</summary>
 /// <param name="Id">The member's id.</param>
 /// <param name="Name">Its name.</param>
 /// <param name="ClientUrls">Where clients reach it.</param>

@@ -8,14 +8,14 @@ namespace Quorate.Mvcc;
 /// </summary>
 public sealed class MemberTable : ReplicatedTable
 {
-    /// <summary>How many members may have published at a time in a new cluster.</summary>
+    /// <summary>The default maximum number of members with published attributes.</summary>
     public const int MembersMax = 1024;
 
     private const byte ConfigRow = 1;
     private const byte MemberRow = 2;
     private const int ConfigFixedBytes = 1 + sizeof(ulong);
 
-    /// <summary>Nothing known.</summary>
+    /// <summary>The table of a new store.</summary>
     public static readonly MemberTable Empty = new(0, default, []);
 
     private readonly MemberAttributes[] _members;
@@ -94,8 +94,8 @@ public sealed class MemberTable : ReplicatedTable
     internal MemberTable WithConfig(ulong index, ReadOnlyMemory<byte> bytes) => new(index, bytes, _members);
 
     /// <summary>
-    /// The table with what the given members have published, by ascending id, and nothing of others; all of it when
-    /// none are given. So members that come and go do not fill it.
+    /// Returns a table with only the attributes of the given members (ids ascending), so that removed members do not
+    /// fill it. An empty list keeps all.
     /// </summary>
     internal MemberTable WithoutOthers(ReadOnlySpan<ulong> members)
     {

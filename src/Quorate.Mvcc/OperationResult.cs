@@ -1,6 +1,6 @@
 namespace Quorate.Mvcc;
 
-/// <summary>What one operation of a transaction brought.</summary>
+/// <summary>The result of one operation of a transaction.</summary>
 public abstract class OperationResult
 {
     private protected OperationResult()
@@ -8,35 +8,35 @@ public abstract class OperationResult
     }
 }
 
-/// <summary>A put was done.</summary>
-/// <param name="prevKvs">The key-value before it, where it was asked for: none or one.</param>
+/// <summary>The result of a put.</summary>
+/// <param name="prevKvs">The previous key-value, if it was requested and the key existed.</param>
 public sealed class PutOperationResult(IReadOnlyList<KeyValue> prevKvs) : OperationResult
 {
-    /// <summary>The key-value before the put, where it was asked for: none or one.</summary>
+    /// <summary>The previous key-value, if it was requested and the key existed.</summary>
     public IReadOnlyList<KeyValue> PrevKvs { get; } = prevKvs;
 }
 
-/// <summary>A delete range was done.</summary>
-/// <param name="deleted">How many keys went.</param>
-/// <param name="prevKvs">What they were, where it was asked for.</param>
+/// <summary>The result of a delete.</summary>
+/// <param name="deleted">The number of deleted keys.</param>
+/// <param name="prevKvs">The deleted key-values, if they were requested.</param>
 public sealed class DeleteRangeOperationResult(long deleted, IReadOnlyList<KeyValue> prevKvs) : OperationResult
 {
-    /// <summary>How many keys went.</summary>
+    /// <summary>The number of deleted keys.</summary>
     public long Deleted { get; } = deleted;
 
-    /// <summary>What they were, where it was asked for.</summary>
+    /// <summary>The deleted key-values, if they were requested.</summary>
     public IReadOnlyList<KeyValue> PrevKvs { get; } = prevKvs;
 }
 
-/// <summary>A range was read.</summary>
-/// <param name="range">Its answer.</param>
+/// <summary>The result of a range read.</summary>
+/// <param name="range">The keys that were read.</param>
 public sealed class RangeOperationResult(RangeResult range) : OperationResult
 {
-    /// <summary>Its answer.</summary>
+    /// <summary>The keys that were read.</summary>
     public RangeResult Range { get; } = range;
 }
 
-/// <summary>A transaction ran: the outermost one or a nested one.</summary>
+/// <summary>The result of a transaction, which may be nested.</summary>
 /// <param name="succeeded">Whether all compares held.</param>
 /// <param name="responses">One result for each operation of the branch taken, in order.</param>
 public sealed class TxnResult(bool succeeded, IReadOnlyList<OperationResult> responses) : OperationResult

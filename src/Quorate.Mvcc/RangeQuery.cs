@@ -2,11 +2,11 @@ namespace Quorate.Mvcc;
 
 /// <summary>
 /// What to read: one key or a range of keys, at one revision. <see cref="RangeEnd"/> empty means the single key; one
-/// zero byte means all keys from <see cref="Key"/> on; else it is the first key behind the range.
+/// zero byte means all keys from <see cref="Key"/> on; else it is the first key after the range.
 /// </summary>
 /// <remarks>
-/// In key order a read costs what it returns, if <see cref="NoCount"/> is set. A count, a filter and any other order
-/// look at every key of the range.
+/// In key order with <see cref="NoCount"/>, the cost is proportional to the keys returned. A count, a filter or any
+/// other order visits every key of the range.
 /// </remarks>
 public readonly record struct RangeQuery(ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte> RangeEnd = default)
 {
@@ -28,12 +28,12 @@ public readonly record struct RangeQuery(ReadOnlyMemory<byte> Key, ReadOnlyMemor
     /// <summary>Return the count and no keys.</summary>
     public bool CountOnly { get; init; }
 
-    /// <summary>Leave out how many keys the range holds. Reads in transactions always tell it.</summary>
+    /// <summary>Skips counting the keys of the range. Reads in transactions always count.</summary>
     public bool NoCount { get; init; }
 
     /// <summary>
-    /// Where to go on: the cursor of an earlier result of the same query, at the same revision. Empty at the beginning.
-    /// No part of a read in a transaction.
+    /// Where to resume: the cursor from an earlier result of the same query at the same revision, or empty to start at
+    /// the beginning. Not used in transactions.
     /// </summary>
     public ReadOnlyMemory<byte> Cursor { get; init; }
 
@@ -54,8 +54,8 @@ public readonly record struct RangeQuery(ReadOnlyMemory<byte> Key, ReadOnlyMemor
         (MinModRevision | MaxModRevision | MinCreateRevision | MaxCreateRevision) != 0;
 
     /// <summary>
-    /// Whether the limit cuts in key order before anything is sorted, as etcd has it where another target is given and
-    /// no order.
+    /// Whether the limit is applied in key order before sorting, as etcd does if there is a sort target other than the
+    /// key but no sort order.
     /// </summary>
     public bool CutsBeforeSorting => Order == SortOrder.None && OrderBy != SortTarget.Key && Limit > 0 && !Filters;
 }

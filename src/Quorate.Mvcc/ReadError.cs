@@ -3,13 +3,13 @@ namespace Quorate.Mvcc;
 /// <summary>Why a range could not be read.</summary>
 public enum ReadError : byte
 {
-    /// <summary>It could.</summary>
+    /// <summary>The read succeeded.</summary>
     None = 0,
 
     /// <summary>The revision lies below the compact revision.</summary>
     Compacted = 1,
 
-    /// <summary>The revision is not there yet.</summary>
+    /// <summary>The requested revision does not exist yet.</summary>
     FutureRevision = 2,
 
     /// <summary>The cursor is not one of this query at this revision.</summary>

@@ -22,37 +22,37 @@ public sealed class ReadView : IDisposable
     /// <summary>The least revision that can be read; -1 before the first compaction.</summary>
     public Revision CompactRevision => Root.CompactRevision;
 
-    /// <summary>The last entry that this view has taken in.</summary>
+    /// <summary>The last entry applied in this view.</summary>
     public AppliedId Applied => Root.Applied;
 
-    /// <summary>The rolling hash at that entry.</summary>
+    /// <summary>The rolling hash at <see cref="Applied"/>.</summary>
     public ulong Hash => Root.Hash;
 
-    /// <summary>The rolling hash at that entry and at some before it, by index.</summary>
+    /// <summary>The rolling hashes at <see cref="Applied"/> and at some earlier indexes.</summary>
     public HashMarks Marks => Root.Marks;
 
-    /// <summary>The replicated members at that entry.</summary>
+    /// <summary>The replicated members in this view.</summary>
     public MemberTable Members => Root.Members;
 
-    /// <summary>The replicated alarms at that entry.</summary>
+    /// <summary>The replicated alarms in this view.</summary>
     public AlarmTable Alarms => Root.Tables.Alarms;
 
-    /// <summary>The replicated leases at that entry.</summary>
+    /// <summary>The replicated leases in this view.</summary>
     public LeaseTable Leases => Root.Tables.Leases;
 
-    /// <summary>The replicated request ids at that entry.</summary>
+    /// <summary>The replicated request ids in this view.</summary>
     public SessionTable Sessions => Root.Tables.Sessions;
 
-    /// <summary>The replicated pins and reservations at that entry.</summary>
+    /// <summary>The replicated pins and reservations in this view.</summary>
     public ClaimTable Claims => Root.Tables.Claims;
 
-    /// <summary>Whether a downgrade is enabled at that entry.</summary>
+    /// <summary>Whether a downgrade is enabled in this view.</summary>
     public bool IsDowngradeEnabled => DowngradeTable.IsEnabledIn(Root.Tables);
 
-    /// <summary>Sizes at that entry.</summary>
+    /// <summary>The size of the store in this view.</summary>
     public StateMachineStats Stats => Root.Stats;
 
-    /// <summary>The replicated users and roles at that entry.</summary>
+    /// <summary>The replicated users and roles in this view.</summary>
     internal AuthTable Auth => Root.Tables.Auth;
 
     internal StoreRoot Root
@@ -122,7 +122,7 @@ public sealed class ReadView : IDisposable
         return probe.IsCold;
     }
 
-    /// <summary>Reads a key or a range of keys. What cannot be read is told in the result.</summary>
+    /// <summary>Reads a key or a range of keys. Errors are reported in the result.</summary>
     public RangeResult Range(in RangeQuery query)
     {
         var root = Root;
@@ -130,8 +130,8 @@ public sealed class ReadView : IDisposable
     }
 
     /// <summary>
-    /// Reads a range into a sink, without a copy. Where the sink has no room the read ends, and goes on with the
-    /// result's cursor: in this view, or in a later one at the same revision.
+    /// Reads a range into a sink, without copying. If the sink is full, the read can be resumed with the result's
+    /// cursor, in this view or in a later one at the same revision.
     /// </summary>
     public RangeResult Range(in RangeQuery query, IRangeSink sink)
     {
@@ -141,8 +141,8 @@ public sealed class ReadView : IDisposable
     }
 
     /// <summary>
-    /// Runs a transaction that only reads (<see cref="TxnCommand.OnlyReads"/>): it answers what it would answer as an
-    /// entry of the log.
+    /// Runs a read-only transaction (<see cref="TxnCommand.OnlyReads"/>), with the same result as if it went through
+    /// the log.
     /// </summary>
     public ApplyResult Run(TxnCommand txn)
     {
@@ -174,7 +174,7 @@ public sealed class ReadView : IDisposable
         return new ApplyResult { Revision = root.Revision, Pending = new(new TxnResult(succeeded, reads)) };
     }
 
-    /// <summary>Judges the reads of a transaction as its commit would, if that were the next entry.</summary>
+    /// <summary>Checks a transaction's reads for conflicts, as if its commit were the next entry.</summary>
     /// <param name="since">The revision that it has read.</param>
     /// <param name="reads">What it has read.</param>
     public ApplyResult Check(Revision since, IReadOnlyList<KeySpan> reads)
@@ -195,9 +195,9 @@ public sealed class ReadView : IDisposable
 
     /// <summary>Reads what was changed from a revision on, in order, until the sink ends it.</summary>
     /// <param name="from">The first revision to read; not below <see cref="CompactRevision"/>.</param>
-    /// <param name="sink">Takes the changes.</param>
-    /// <param name="next">The revision to go on from.</param>
-    /// <returns>Whether the revision can be read; a later one than the view's has no changes yet.</returns>
+    /// <param name="sink">Receives the changes.</param>
+    /// <param name="next">The revision to resume from.</param>
+    /// <returns>An error if the revision is compacted. A future revision just has no changes yet.</returns>
     public ReadError ReadChanges(long from, IChangeSink sink, out long next)
     {
         ArgumentNullException.ThrowIfNull(sink);
@@ -235,15 +235,17 @@ public sealed class ReadView : IDisposable
             : null;
     }
 
-    /// <summary>Copies of all versions that compaction has not given up, oldest first.</summary>
+    /// <summary>Copies of all versions that compaction has not discarded, oldest first.</summary>
     public IEnumerable<KeyVersion> ReadVersions() =>
         ReadVersions(static (_, _) => true).Select(static one => one.Version);
 
-    /// <summary>The same versions with the lengths of their values instead of the values. It reads no file.</summary>
+    /// <summary>Lists the uncompacted versions with only the lengths of their values. It reads no file.</summary>
     internal IEnumerable<(KeyVersion Version, int ValueLength)> ReadVersionLengths() =>
         ReadVersions(static (_, _) => false);
 
-    /// <summary>The same versions, with only the values that are selected by revision and sub-revision.</summary>
+    /// <summary>
+    /// Lists the uncompacted versions, and reads only the values selected by revision and sub-revision.
+    /// </summary>
     internal IEnumerable<(KeyVersion Version, int ValueLength)> ReadVersions(Func<long, uint, bool> readsValue)
     {
         var scan = new RecordScan(WholeRoot().Records);
@@ -276,7 +278,7 @@ public sealed class ReadView : IDisposable
         return null;
     }
 
-    /// <summary>Lets go of the view's memory.</summary>
+    /// <summary>Releases the view's memory.</summary>
     public void Dispose()
     {
         if (Interlocked.Exchange(ref _root, null) is not null)

@@ -1,8 +1,8 @@
 namespace Quorate.Mvcc;
 
 /// <summary>
-/// One run over the records as they are stored now, which the rolling hash has seen only when they were written. Its
-/// hash up to a revision is equal on all replicas, and in all runs, that have the same compact revision.
+/// One pass that hashes the records as they are stored now; the rolling hash covers them only as they were written. For
+/// a given compact revision, the hash up to a revision is equal on all replicas and in all passes.
 /// </summary>
 /// <remarks>It holds no view between its steps, so a slow run keeps no memory from being freed.</remarks>
 public sealed class RecordAudit
@@ -15,7 +15,7 @@ public sealed class RecordAudit
 
     /// <summary>Begins a run up to the revision of a view.</summary>
     /// <param name="view">The state now.</param>
-    /// <param name="earlier">The last run of this replica that came to its end, or null.</param>
+    /// <param name="earlier">This replica's last complete run, or null.</param>
     public RecordAudit(ReadView view, RecordAudit? earlier)
     {
         ArgumentNullException.ThrowIfNull(view);
@@ -47,7 +47,7 @@ public sealed class RecordAudit
     /// <summary>The first revision that it has not read completely.</summary>
     internal long Next => _next;
 
-    /// <summary>Reads about so many bytes, in whole revisions, from this view or a later one.</summary>
+    /// <summary>Reads about the given number of bytes, in whole revisions, from this view or a later one.</summary>
     /// <returns>False when the run is over: complete, or overtaken by a compaction or a snapshot.</returns>
     public unsafe bool Step(ReadView view, int bytesMax)
     {

@@ -1,9 +1,9 @@
 namespace Quorate.Mvcc;
 
 /// <summary>
-/// One replicated table beside the keys: small, and immutable, so that every change makes a new one and every view
-/// keeps its own. A table that is added is added to <see cref="ReplicatedTables.All"/>, and is in snapshots, in the
-/// hash and on every node from then on.
+/// A small replicated table other than the keys. It is immutable, so every change creates a new one and each view keeps
+/// its own. Adding a table to <see cref="ReplicatedTables.All"/> includes it in snapshots and in the hash on every
+/// node.
 /// </summary>
 public abstract class ReplicatedTable
 {
@@ -25,7 +25,7 @@ public abstract class ReplicatedTable
     /// <summary>Writes a row, which fills <paramref name="target"/> exactly.</summary>
     internal abstract void WriteRow(int row, Span<byte> target);
 
-    /// <summary>The table with the next row of a snapshot.</summary>
+    /// <summary>Returns the table with the next row of a snapshot added.</summary>
     /// <param name="row">The row.</param>
     /// <param name="limits">The limits of the state.</param>
     /// <exception cref="StateFormatException">The row breaks a rule of the table.</exception>
@@ -38,8 +38,8 @@ public abstract class ReplicatedTable
     internal virtual uint LevelOf(byte kind) => Level;
 
     /// <summary>The table after a command of its own. A pure function of table and bytes; it does not throw.</summary>
-    /// <param name="body">The command behind its head.</param>
-    /// <param name="error">Why it changed nothing.</param>
+    /// <param name="body">The command without its header.</param>
+    /// <param name="error">Why the command failed, if it did.</param>
     internal virtual ReplicatedTable Apply(ReadOnlySpan<byte> body, out ApplyError error)
     {
         error = ApplyError.Malformed;
@@ -47,7 +47,7 @@ public abstract class ReplicatedTable
     }
 
     /// <summary>Throws for a row that breaks a rule.</summary>
-    /// <exception cref="StateFormatException">It does.</exception>
+    /// <exception cref="StateFormatException">The row is invalid.</exception>
     private protected void Require(bool holds, string law)
     {
         if (!holds)

@@ -1,13 +1,13 @@
 namespace Quorate.Mvcc;
 
-/// <summary>Every replicated table beside the keys, in the order in which they stand in snapshots. Immutable.</summary>
+/// <summary>All replicated tables other than the keys, in snapshot order. Immutable.</summary>
 internal sealed class ReplicatedTables
 {
     private readonly ReplicatedTable[] _tables;
 
     private ReplicatedTables(ReplicatedTable[] tables) => _tables = tables;
 
-    /// <summary>The tables of this build, empty. A table that is added is added here.</summary>
+    /// <summary>The empty tables of this build. Register new tables here.</summary>
     public static IReadOnlyList<ReplicatedTable> All { get; } =
     [
         MemberTable.Empty, AlarmTable.Empty, LeaseTable.Empty, SessionTable.Empty, ClaimTable.Empty,
@@ -18,25 +18,25 @@ internal sealed class ReplicatedTables
 
     public ReplicatedTable this[int at] => _tables[at];
 
-    /// <summary>The replicated members: the first of them.</summary>
+    /// <summary>The replicated members.</summary>
     public MemberTable Members => (MemberTable)_tables[0];
 
-    /// <summary>The replicated alarms: the second.</summary>
+    /// <summary>The replicated alarms.</summary>
     public AlarmTable Alarms => (AlarmTable)_tables[1];
 
-    /// <summary>The replicated leases: the third.</summary>
+    /// <summary>The replicated leases.</summary>
     public LeaseTable Leases => (LeaseTable)_tables[2];
 
-    /// <summary>The replicated request ids: the fourth.</summary>
+    /// <summary>The replicated request ids.</summary>
     public SessionTable Sessions => (SessionTable)_tables[3];
 
-    /// <summary>The replicated pins and reservations: the fifth.</summary>
+    /// <summary>The replicated pins and reservations.</summary>
     public ClaimTable Claims => (ClaimTable)_tables[4];
 
-    /// <summary>The replicated ages of leases: the seventh.</summary>
+    /// <summary>The replicated ages of leases.</summary>
     public LeaseCheckpoints LeaseCheckpoints => (LeaseCheckpoints)_tables[6];
 
-    /// <summary>The replicated users and roles: the eighth.</summary>
+    /// <summary>The replicated users and roles.</summary>
     public AuthTable Auth => (AuthTable)_tables[7];
 
     /// <summary>The replicated write ids: the ninth.</summary>
@@ -45,13 +45,13 @@ internal sealed class ReplicatedTables
     /// <summary>All of them, empty, and those that a test adds as a later build would.</summary>
     public static ReplicatedTables Empty(StateMachineOptions options) => new([.. All, .. options.LaterTables]);
 
-    /// <summary>The place of the table of that name, or -1.</summary>
+    /// <summary>The index of the table of that name, or -1.</summary>
     public int Find(string name) => Array.FindIndex(_tables, table => table.Name == name);
 
-    /// <summary>The place of the table that applies commands of this kind, or -1.</summary>
+    /// <summary>The index of the table that applies commands of this kind, or -1.</summary>
     public int FindAppliedBy(byte kind) => Array.FindIndex(_tables, table => table.Applies(kind));
 
-    /// <summary>The same with one table replaced.</summary>
+    /// <summary>Returns a copy with one table replaced.</summary>
     public ReplicatedTables With(int at, ReplicatedTable table)
     {
         var copy = (ReplicatedTable[])_tables.Clone();

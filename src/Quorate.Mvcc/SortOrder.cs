@@ -4,7 +4,7 @@ namespace Quorate.Mvcc;
 public enum SortOrder : byte
 {
     /// <summary>
-    /// By key, ascending. With another target the limit and one more are taken in key order, sorted, and cut then.
+    /// Ascending by key. With another sort target, limit + 1 keys are read in key order, then sorted and truncated.
     /// </summary>
     None = 0,
 

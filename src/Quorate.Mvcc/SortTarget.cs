@@ -6,7 +6,7 @@ public enum SortTarget : byte
     /// <summary>The key's bytes.</summary>
     Key = 0,
 
-    /// <summary>The number of puts in this life of the key.</summary>
+    /// <summary>The number of puts since the key was created.</summary>
     Version = 1,
 
     /// <summary>The revision in which the key was created.</summary>

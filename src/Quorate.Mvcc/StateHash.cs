@@ -4,8 +4,8 @@ using System.Numerics;
 namespace Quorate.Mvcc;
 
 /// <summary>
-/// The rolling hash over everything that apply has changed. Each step is a bijection of the hash so far, so two
-/// states that once differed stay different while the same entries follow. It finds faults, not forgers.
+/// The rolling hash over everything that apply has changed. Each step is a bijection of the hash so far, so two states
+/// that once differed stay different while the same entries follow. It detects corruption, but is not cryptographic.
 /// </summary>
 internal struct StateHash(ulong value)
 {

@@ -1,9 +1,9 @@
 namespace Quorate.Mvcc;
 
 /// <summary>
-/// What apply compares commands with. Part of the replicated state: equal on all nodes, changed through the log only.
+/// The limits that apply enforces. They are replicated, so they are equal on all nodes and change only through the log.
 /// </summary>
-/// <param name="PublishersMax">How many members may have published something about themselves at a time.</param>
+/// <param name="PublishersMax">The maximum number of members with published attributes.</param>
 internal readonly record struct StateLimits(uint PublishersMax)
 {
     /// <summary>The limits of a new store.</summary>

@@ -2,8 +2,8 @@ namespace Quorate.Mvcc;
 
 /// <summary>
 /// The replicated state: every table that all nodes must agree on. One writer applies committed entries; any thread
-/// reads immutable views beside it. It knows no Raft, disk, socket, clock or chance: equal entries make equal states,
-/// results, hashes and snapshots on every node.
+/// reads immutable views concurrently. It uses no Raft, disk, socket, clock or randomness, so equal entries produce
+/// equal states, results, hashes and snapshots on every node.
 /// </summary>
 /// <remarks>
 /// <see cref="ApplyBatch"/>, <see cref="CompactStep"/>, <see cref="BeginSnapshot"/> and <see cref="Dispose"/> belong to
@@ -41,7 +41,7 @@ public sealed class StateMachine : IDisposable
         Publish();
     }
 
-    /// <summary>The last entry taken in.</summary>
+    /// <summary>The last applied entry.</summary>
     public AppliedId Applied => _board.Current.Applied;
 
     /// <summary>The store's revision.</summary>
@@ -61,28 +61,30 @@ public sealed class StateMachine : IDisposable
     /// <summary>The replicated pins and reservations.</summary>
     public ClaimTable Claims => _board.Current.Tables.Claims;
 
-    /// <summary>The feature level in force: what may stand in the log. It rises through it, never falls.</summary>
+    /// <summary>
+    /// The cluster's feature level, which limits what the log may contain. It rises through the log and never falls.
+    /// </summary>
     public uint FeatureLevel => _board.Current.FeatureLevel;
 
     /// <summary>
-    /// Whether the room of what compaction has given up is still being taken back. Any thread; true from before the
-    /// compaction's result is told.
+    /// Whether the space of compacted history is still being reclaimed. It becomes true before the compaction's result
+    /// is reported. Thread-safe.
     /// </summary>
     public bool IsReclaiming => _compactor.IsPassOwed;
 
     /// <summary>Sizes as of the last published root.</summary>
     public StateMachineStats Stats => _board.Current.Stats;
 
-    /// <summary>What it has done since it was made or loaded.</summary>
+    /// <summary>The operations applied since the state machine was created or loaded.</summary>
     public AppliedWork Work => _batch.Work;
 
-    /// <summary>Whether compactions have freed enough to be worth a checkpoint. Any thread.</summary>
+    /// <summary>Whether compactions have freed enough to be worth a checkpoint. Thread-safe.</summary>
     internal bool HasCompactedSinceCheckpoint =>
         _table.Segments is not null
         && _table.CompactedBytes - Volatile.Read(ref _checkpointedCompactedBytes)
             >= Math.Max(Options.SegmentBytes / 4, _table.KeptBytes / 16);
 
-    /// <summary>Whether the last checkpoint left segments that should be rewritten. Any thread.</summary>
+    /// <summary>Whether the last checkpoint left segments that should be rewritten. Thread-safe.</summary>
     internal bool HasSegmentsToRewrite => _table.Segments is { HasRewriteLeft: true };
 
     internal StateMachineOptions Options { get; }
@@ -97,7 +99,7 @@ public sealed class StateMachine : IDisposable
 
     private long NextBatch => _lastBatch + 1;
 
-    /// <summary>Applies committed entries, each the next of the log, and publishes one root for them all.</summary>
+    /// <summary>Applies the next committed entries of the log, and publishes one root for all of them.</summary>
     /// <exception cref="UnknownCommandException">This node is too old for the log; it must stop.</exception>
     public void ApplyBatch(ReadOnlySpan<CommittedEntry> entries, IApplySink sink) =>
         Apply(entries, sink, defersReads: false);
@@ -172,8 +174,8 @@ public sealed class StateMachine : IDisposable
     }
 
     /// <summary>
-    /// Whether the feature level in force allows a command: every member knows its kind. Any thread. What is allowed
-    /// here is allowed everywhere, since the entry that raised the level stands before it in every log.
+    /// Whether the cluster's feature level allows a command, so that every member supports it. This holds on all
+    /// members, because the entry that raised the level precedes the command in every log. Thread-safe.
     /// </summary>
     public bool Allows(ReadOnlySpan<byte> encodedCommand)
     {
@@ -199,8 +201,8 @@ public sealed class StateMachine : IDisposable
 
     /// <summary>
     /// Rewrites up to about <paramref name="bytesMax"/> bytes of records that compaction has made sparse. Called by the
-    /// writer between batches; no answer, hash or snapshot can see it. What a view from before a compaction can see
-    /// stays until it is closed, so call this again after later batches even if it was false.
+    /// writer between batches; it affects no response, hash or snapshot. Records visible to a view from before the
+    /// compaction stay until it is closed, so call this again after later batches even if it returned false.
     /// </summary>
     /// <returns>Whether there is more to do now.</returns>
     public bool CompactStep(int bytesMax)
@@ -217,7 +219,9 @@ public sealed class StateMachine : IDisposable
         return _compactor.HasWork(_pins);
     }
 
-    /// <summary>Whether <see cref="CompactStep"/> would find something to do now. Belongs to the writer.</summary>
+    /// <summary>
+    /// Whether <see cref="CompactStep"/> would find something to do now. Only the writer may call this.
+    /// </summary>
     public bool CanCompact()
     {
         _board.Pins.Collect(_pins);
@@ -233,7 +237,7 @@ public sealed class StateMachine : IDisposable
 
     /// <summary>
     /// Begins a checkpoint of the last published root, in constant time. Another thread can then write it. It must be
-    /// adopted or disposed before the next one begins. Belongs to the writer.
+    /// adopted or disposed before the next one begins. Only the writer may call this.
     /// </summary>
     /// <param name="rewrites">Whether it may also copy the live values out of sparse segments.</param>
     internal StateCheckpoint BeginCheckpoint(bool rewrites)
@@ -243,7 +247,7 @@ public sealed class StateMachine : IDisposable
         return new StateCheckpoint(this, _table.Segments.TailEnd, rewrites);
     }
 
-    /// <summary>Switches to the segments of a checkpoint that is durable. Belongs to the writer.</summary>
+    /// <summary>Switches to the segments of a checkpoint that is durable. Only the writer may call this.</summary>
     internal void Adopt(StateCheckpoint checkpoint)
     {
         DemandWhole();
@@ -254,7 +258,9 @@ public sealed class StateMachine : IDisposable
         Volatile.Write(ref _checkpointedCompactedBytes, checkpoint.CompactedBytes);
     }
 
-    /// <summary>Frees what closed views held, without waiting for the next batch. Belongs to the writer.</summary>
+    /// <summary>
+    /// Frees what closed views held, without waiting for the next batch. Only the writer may call this.
+    /// </summary>
     internal void Sweep()
     {
         DemandWhole();
@@ -280,7 +286,9 @@ public sealed class StateMachine : IDisposable
         return standIn;
     }
 
-    /// <summary>Ends the state machine. Its memory goes when the last open view or snapshot is disposed.</summary>
+    /// <summary>
+    /// Closes the state machine. Its memory is freed when the last open view or snapshot is disposed.
+    /// </summary>
     public void Dispose() => _board.Close();
 
     /// <inheritdoc/>
@@ -292,8 +300,8 @@ public sealed class StateMachine : IDisposable
         !_isBroken, "nothing is done to the state behind an entry that could not be applied");
 
     /// <summary>
-    /// Makes an empty state machine ready to be filled from a snapshot, first its keys; one batch, published by
-    /// <see cref="EndRestore"/>.
+    /// Prepares an empty state machine to be filled from a snapshot, keys first. The restore is one batch, which
+    /// <see cref="EndRestore"/> publishes.
     /// </summary>
     internal void BeginRestore()
     {

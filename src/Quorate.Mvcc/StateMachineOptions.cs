@@ -3,8 +3,8 @@ using System.Numerics;
 namespace Quorate.Mvcc;
 
 /// <summary>
-/// How the state machine uses this process's memory. Nothing here can change an answer, a hash or a snapshot: what
-/// apply judges lives in the replicated state.
+/// How the state machine uses this process's memory. These settings never affect a response, hash or snapshot; limits
+/// that apply enforces are in the replicated state.
 /// </summary>
 public sealed class StateMachineOptions
 {
@@ -18,16 +18,15 @@ public sealed class StateMachineOptions
     /// <summary>Bytes of one chunk of records: a power of two from 1 KiB to 1 MiB.</summary>
     public int ChunkBytes { get; init; } = ChunkBytesMax;
 
-    /// <summary>The size of a segment file, from 256 B to 256 MiB. So many new bytes also cause a checkpoint.</summary>
+    /// <summary>
+    /// The size of a segment file, from 256 B to 256 MiB. This many new bytes also cause a checkpoint.
+    /// </summary>
     public int SegmentBytes { get; init; } = 16 << 20;
 
-    /// <summary>How many retired index nodes gather before they are looked at again.</summary>
+    /// <summary>How many retired index nodes accumulate before the next attempt to free them.</summary>
     public int RetiredNodesMax { get; init; } = 512;
 
-    /// <summary>
-    /// The highest feature level that this build knows. Another than the current one is for tests that play a build of
-    /// another level.
-    /// </summary>
+    /// <summary>The highest feature level that this build supports. Tests change it to simulate other builds.</summary>
     public uint FeatureLevel { get; init; } = FeatureLevels.Latest;
 
     /// <summary>Where checkpoints put values. Without a store they stay in memory.</summary>
@@ -42,13 +41,13 @@ public sealed class StateMachineOptions
     /// <summary>Called with new memory that is about to be filled, to map its pages in one step.</summary>
     internal Action<nint, nint>? Prefault { get; private set; }
 
-    /// <summary>For tests: the tables that a build of a later feature level has more.</summary>
+    /// <summary>For tests: additional tables, to simulate a build with a later feature level.</summary>
     internal IReadOnlyList<ReplicatedTable> LaterTables { get; init; } = [];
 
     /// <summary>For tests: freed memory is overwritten and never used again, so that a late reader is caught.</summary>
     internal bool PoisonFreedMemory { get; init; }
 
-    /// <summary>Throws one exception that names all faults.</summary>
+    /// <summary>Throws one exception that lists all invalid settings.</summary>
     public void Validate()
     {
         var faults = new List<string>();

@@ -13,8 +13,8 @@ public sealed record StateMachineStats
     public required long LiveBytes { get; init; }
 
     /// <summary>
-    /// Bytes of all versions that can still be asked for, which is what a snapshot holds: equal on all replicas at an
-    /// equal index, whatever memory each has given back.
+    /// The size of all readable versions, which is what a snapshot holds. It is equal on all replicas at the same
+    /// index, however much memory each has reclaimed.
     /// </summary>
     public required long KeptBytes { get; init; }
 

@@ -8,11 +8,13 @@ public static class StoreCost
 
     /// <summary>
     /// The bytes that the puts of a command take at most, not counting values that they keep with <c>ignore_value</c>;
-    /// 0 for a command without any, which is done however large the state is.
+    /// 0 for a command without puts, which the quota never blocks.
     /// </summary>
     public static long Of(Command command) => Of(command, view: null);
 
-    /// <summary>The same, including the stored values that puts with <c>ignore_value</c> write again.</summary>
+    /// <summary>
+    /// The most bytes that a command adds, including the stored values that puts with <c>ignore_value</c> write again.
+    /// </summary>
     internal static long Of(Command command, ReadView? view) => command switch
     {
         PutCommand put => Record.CostOf(put.Key.Length, put.IgnoreValue ? StoredLength(put, view) : put.Value.Length),

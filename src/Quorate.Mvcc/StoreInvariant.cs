@@ -2,11 +2,13 @@ using System.Diagnostics.CodeAnalysis;
 
 namespace Quorate.Mvcc;
 
-/// <summary>Assertions that stay on in release: stopping costs liveness, going on costs data.</summary>
+/// <summary>
+/// Assertions that are enabled in release builds too: stopping costs availability, but continuing could lose data.
+/// </summary>
 internal static class StoreInvariant
 {
     /// <summary>
-    /// Throws when a law of the store does not hold; <paramref name="because"/> is the law as a sentence.
+    /// Throws if an invariant of the store is violated. <paramref name="because"/> states the invariant.
     /// </summary>
     public static void Holds([DoesNotReturnIf(false)] bool condition, string because)
     {
@@ -17,5 +19,5 @@ internal static class StoreInvariant
     }
 }
 
-/// <summary>A fault of our own: the process stops rather than go on with a state that cannot be trusted.</summary>
+/// <summary>Indicates a bug. The process stops rather than continue with a state that cannot be trusted.</summary>
 public sealed class StoreInvariantException(string because) : Exception($"Store invariant violated: {because}.");

@@ -1,6 +1,6 @@
 namespace Quorate.Mvcc;
 
-/// <summary>One version of one key where it lies; its bytes last no longer than the call that shows it.</summary>
+/// <summary>One version of one key, not copied. Its bytes are valid only during the call that receives it.</summary>
 public readonly ref struct StoredKeyValue
 {
     /// <summary>The key.</summary>
@@ -9,22 +9,22 @@ public readonly ref struct StoredKeyValue
     /// <summary>The value; empty where only keys were asked for.</summary>
     public ReadOnlySpan<byte> Value { get; init; }
 
-    /// <summary>The revision in which this life of the key began.</summary>
+    /// <summary>The revision in which the key was last created.</summary>
     public Revision CreateRevision { get; init; }
 
     /// <summary>The revision of this version.</summary>
     public Revision ModRevision { get; init; }
 
-    /// <summary>1 at creation, one more with each put; begins anew after a delete.</summary>
+    /// <summary>1 at creation, incremented by each put. A delete resets it.</summary>
     public long Version { get; init; }
 
-    /// <summary>The lease the key hangs on; 0 is none.</summary>
+    /// <summary>The lease that the key is attached to; 0 for none.</summary>
     public long Lease { get; init; }
 
     /// <summary>The length of a value that was left out; see <see cref="ValueUse"/>.</summary>
     internal int UnreadLength { get; init; }
 
-    /// <summary>Shows a copy as if it lay in the store.</summary>
+    /// <summary>Wraps a copy, without copying it again.</summary>
     public static StoredKeyValue Of(in KeyValue copy) => new()
     {
         Key = copy.Key.Span,
@@ -35,7 +35,7 @@ public readonly ref struct StoredKeyValue
         Lease = copy.Lease,
     };
 
-    /// <summary>A copy that lasts.</summary>
+    /// <summary>Makes a copy that the caller may keep.</summary>
     public KeyValue ToKeyValue()
     {
         var bytes = new byte[Key.Length + Value.Length];

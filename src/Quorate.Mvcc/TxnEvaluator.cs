@@ -1,18 +1,18 @@
 namespace Quorate.Mvcc;
 
 /// <summary>
-/// Runs one transaction at apply. First every compare on the path taken is judged against the state before, then what
-/// could fail on that path is looked for, and only then is anything written: all of it or nothing.
+/// Applies one transaction atomically. It first evaluates the compares against the previous state, then checks the
+/// chosen branches for errors, and only then writes.
 /// </summary>
 internal sealed class TxnEvaluator(WriteBatch batch, WriteTrace trace, bool wantsResult)
 {
-    // The branches taken, in the order in which the path meets the transactions.
+    // The branch chosen for each transaction, including nested ones, in execution order.
     private readonly List<bool> _taken = [];
     private Queue<byte[]>? _storedValues;
     private int _at;
     private bool _hasPendingReads;
 
-    // Nothing is written before all of it is judged.
+    // This is the state before the transaction, because nothing is written until all checks have passed.
     private TxnJudge Before => new(batch.Reader, batch.Revision, batch.CompactRevision, usesChecksums: true);
 
     public ApplyResult Evaluate(TxnCommand txn)
@@ -46,7 +46,7 @@ internal sealed class TxnEvaluator(WriteBatch batch, WriteTrace trace, bool want
         }
     }
 
-    // Of several errors etcd tells that of the first put, and only then that of the first read.
+    // If there are several errors, etcd reports the first failing put, and otherwise the first failing read.
     private ApplyError Judge(TxnCommand txn)
     {
         _at = 0;

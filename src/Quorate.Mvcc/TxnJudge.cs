@@ -1,10 +1,12 @@
 namespace Quorate.Mvcc;
 
-/// <summary>What a transaction asks of the state before it: its compares, and the revisions that it reads.</summary>
+/// <summary>Checks a transaction's compares and read revisions against the state before it.</summary>
 /// <param name="reader">That state.</param>
 /// <param name="current">Its revision.</param>
 /// <param name="compact">Its compact revision.</param>
-/// <param name="usesChecksums">Whether checksums may decide a test for equality. Apply cannot fail instead.</param>
+/// <param name="usesChecksums">
+/// Whether checksums may decide a test for equality. Apply needs this, because it cannot fail on a damaged value.
+/// </param>
 internal readonly unsafe struct TxnJudge(
     KvReader reader, Revision current, Revision compact, bool usesChecksums = false)
 {
@@ -69,7 +71,8 @@ internal readonly unsafe struct TxnJudge(
                 return 1;
             }
 
-            // The operand passes the check that a copy would have to pass, and no member has one to compare it with.
+            // If the value is lost on all members, an operand with its length and checksum counts as equal. A peer's
+            // copy would be accepted by the same test.
             var (segment, offset) = reader.Segments!.Locate(record->Row);
             if (segment.File.IsLost(offset, stored))
             {

@@ -16,7 +16,9 @@ internal sealed class ValueScrub(long first, long last)
     /// <summary>Whether all revisions have been verified.</summary>
     public bool IsComplete => Next > last;
 
-    /// <summary>Reads about so many bytes. If a read throws, the next step begins after that value.</summary>
+    /// <summary>
+    /// Reads about the given number of bytes. If a read throws, the next step begins after that value.
+    /// </summary>
     public unsafe void Step(ReadView view, int bytesMax)
     {
         if (view.Root.IsUnloaded)

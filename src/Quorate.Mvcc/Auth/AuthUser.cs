@@ -7,7 +7,7 @@ namespace Quorate.Mvcc;
 /// <param name="PasswordHash">The bcrypt hash, which the store does not interpret; empty if there is none.</param>
 /// <param name="NoPassword">Whether the user can authenticate only with a certificate.</param>
 /// <param name="CreateRevision">The auth revision that the creation of this user resulted in.</param>
-/// <param name="PasswordRevision">The same for the last change of the password; at first the creation.</param>
+/// <param name="PasswordRevision">The auth revision of the last password change, or of the user's creation.</param>
 internal sealed record AuthUser(
     string Name, ReadOnlyMemory<byte> PasswordHash, bool NoPassword, ulong CreateRevision, ulong PasswordRevision)
     : INamed

@@ -11,7 +11,7 @@ internal enum KeyAccess
 /// <summary>Access to one key or a range of keys. The arrays must not be changed.</summary>
 /// <param name="Access">What is allowed.</param>
 /// <param name="Key">The key, or the first key of the range.</param>
-/// <param name="RangeEnd">By the rules of <see cref="KeyRange"/>.</param>
+/// <param name="RangeEnd">The end of the range; see <see cref="KeyRange"/>.</param>
 internal sealed record KeyPermission(KeyAccess Access, byte[] Key, byte[] RangeEnd)
 {
     /// <summary>The encoded size of a permission without its key and range end.</summary>

@@ -6,13 +6,15 @@ namespace Quorate.Mvcc;
 /// </summary>
 internal sealed class UserPermissions
 {
-    /// <summary>Those of <see cref="AuthTable.Anonymous"/> and of unknown users.</summary>
+    /// <summary>The permissions of <see cref="AuthTable.Anonymous"/> and of unknown users.</summary>
     public static readonly UserPermissions None = new([]);
 
-    /// <summary>Those of a user with the role root.</summary>
+    /// <summary>The permissions of a user with the role root.</summary>
     public static readonly UserPermissions Root = new([]) { IsRoot = true };
 
-    /// <summary>Those of <see cref="AuthTable.System"/>, which may also propose the node's own commands.</summary>
+    /// <summary>
+    /// The permissions of <see cref="AuthTable.System"/>, which may also propose the node's own commands.
+    /// </summary>
     public static readonly UserPermissions System = new([]) { IsRoot = true };
 
     private readonly AuthRole[] _roles;

@@ -24,7 +24,7 @@ internal sealed class CheckpointLoader : IDisposable
     /// <summary>The size of all indexes.</summary>
     public long TotalBytes { get; }
 
-    /// <summary>The size of those that it has read.</summary>
+    /// <summary>The size of the indexes read so far.</summary>
     public long LoadedBytes { get; private set; }
 
     /// <summary>Loads the next segment. Returns false if there is none left.</summary>

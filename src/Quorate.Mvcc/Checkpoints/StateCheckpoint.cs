@@ -42,7 +42,7 @@ internal sealed unsafe class StateCheckpoint : IDisposable
         (Applied, Compact, CompactedBytes) = (_view.Applied, _view.CompactRevision.Value, owner.Table.CompactedBytes);
     }
 
-    /// <summary>The state machine that it is of.</summary>
+    /// <summary>The state machine being checkpointed.</summary>
     public StateMachine Owner { get; }
 
     /// <summary>The last entry in it.</summary>
@@ -63,7 +63,7 @@ internal sealed unsafe class StateCheckpoint : IDisposable
     /// <summary>The segments of the checkpoint before it.</summary>
     public Segment[] Base => _set.Files;
 
-    /// <summary>The size of those that it has replaced.</summary>
+    /// <summary>The total size of the segments that it has replaced.</summary>
     public long ReplacedBytes { get; private set; }
 
     /// <summary>How many bytes it has written to new segments so far.</summary>
@@ -72,10 +72,14 @@ internal sealed unsafe class StateCheckpoint : IDisposable
     /// <summary>Its root; null until all segments are durable.</summary>
     public CheckpointRoot? Root { get; private set; }
 
-    /// <summary>Limits what it copies out of sparse segments to about so many bytes. Before the first step.</summary>
+    /// <summary>
+    /// Limits what it copies out of sparse segments to about the given number of bytes. Before the first step.
+    /// </summary>
     public void LimitRewriting(long bytesMax) => _rewriteBytes = Math.Min(_rewriteBytes, bytesMax);
 
-    /// <summary>Marks one segment, or writes about so many bytes. The last step sets <see cref="Root"/>.</summary>
+    /// <summary>
+    /// Marks one segment, or writes about the given number of bytes. The last step sets <see cref="Root"/>.
+    /// </summary>
     public void Step(int bytesMax)
     {
         _writer.PieceBytes = bytesMax;

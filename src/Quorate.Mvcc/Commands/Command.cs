@@ -14,10 +14,10 @@ public abstract record Command
 /// <summary>Writes one key.</summary>
 /// <param name="Key">The key; never empty.</param>
 /// <param name="Value">The value.</param>
-/// <param name="Lease">The lease the key hangs on from now; 0 is none.</param>
+/// <param name="Lease">The lease to attach the key to; 0 for none.</param>
 /// <param name="IgnoreValue">Keep the value; the key must exist.</param>
 /// <param name="IgnoreLease">Keep the lease; the key must exist.</param>
-/// <param name="PrevKv">Tell the key-value before the put.</param>
+/// <param name="PrevKv">Return the previous key-value.</param>
 public sealed record PutCommand(
     ReadOnlyMemory<byte> Key,
     ReadOnlyMemory<byte> Value,
@@ -28,15 +28,15 @@ public sealed record PutCommand(
 
 /// <summary>Deletes one key or a range of keys; deleting nothing is no change.</summary>
 /// <param name="Key">The key, or the first key of the range; never empty.</param>
-/// <param name="RangeEnd">By the rules of <see cref="KeyRange"/>.</param>
-/// <param name="PrevKv">Tell the key-values before the delete.</param>
+/// <param name="RangeEnd">The end of the range; see <see cref="KeyRange"/>.</param>
+/// <param name="PrevKv">Return the deleted key-values.</param>
 public sealed record DeleteRangeCommand(
     ReadOnlyMemory<byte> Key,
     ReadOnlyMemory<byte> RangeEnd = default,
     bool PrevKv = false) : Command;
 
-/// <summary>Does one of two lists of operations in one revision, by whether all compares hold.</summary>
-/// <param name="Compares">The conditions, all judged against the state before the transaction.</param>
+/// <summary>Runs one of two lists of operations in one revision, depending on whether all compares hold.</summary>
+/// <param name="Compares">The conditions, all evaluated against the state before the transaction.</param>
 /// <param name="Success">What to do when all hold.</param>
 /// <param name="Failure">What to do otherwise.</param>
 public sealed record TxnCommand(
@@ -52,30 +52,32 @@ public sealed record TxnCommand(
 }
 
 /// <summary>
-/// Ends an optimistic transaction: if nothing that it has read has changed since, and its conditions hold, its removes,
-/// then its puts, then its adjusts are done in one revision.
+/// Commits an optimistic transaction. If nothing that it read has changed and its conditions hold, its removes, puts
+/// and adjustments are applied in that order, in one revision.
 /// </summary>
 public sealed record CommitCommand : Command
 {
     /// <summary>
-    /// In a commit that is sent again under its request id: a revision that the store had reached before the first try.
-    /// It is refused if that try may have been pushed out of the full table of request ids.
+    /// For a retry with the same request id, a revision that the store had reached before the first attempt. The retry
+    /// is rejected if that attempt may have been evicted from the full request id table.
     /// </summary>
     public Revision FirstTriedAfter { get; init; }
 
-    /// <summary>The revision that it has read; without reads it does not matter.</summary>
+    /// <summary>The revision at which the transaction read. Ignored if it has no reads.</summary>
     public Revision Base { get; init; }
 
-    /// <summary>Whose claims it may write into, and ends; 0 is nobody.</summary>
+    /// <summary>
+    /// The transaction whose reserved keys this commit may write and whose claims it releases; 0 for none.
+    /// </summary>
     public ulong TransactionId { get; init; }
 
-    /// <summary>Its name where conflicts are shown.</summary>
+    /// <summary>The transaction's name in conflict reports.</summary>
     public string Label { get; init; } = "";
 
     /// <summary>What it has read, absent keys and gaps included.</summary>
     public IReadOnlyList<KeySpan> Reads { get; init; } = [];
 
-    /// <summary>What must hold of the state before it.</summary>
+    /// <summary>The conditions that the state must meet before the commit.</summary>
     public IReadOnlyList<TxnCompare> Conditions { get; init; } = [];
 
     /// <summary>What it deletes.</summary>
@@ -97,34 +99,37 @@ public sealed record CommitCommand : Command
 }
 
 /// <summary>For a limited time, reserves spans against other writers, or pins a revision against compaction.</summary>
-/// <param name="TransactionId">For whom; not 0.</param>
-/// <param name="Revision">What the transaction reads; none is the revision at which the command is applied.</param>
-/// <param name="TimeToLiveMs">After how long a leader ends the claim.</param>
+/// <param name="TransactionId">The claiming transaction; not 0.</param>
+/// <param name="Revision">
+/// The revision that the transaction reads. If none, the revision at which this command is applied.
+/// </param>
+/// <param name="TimeToLiveMs">The time after which the leader releases the claim.</param>
 /// <param name="Label">The transaction's name.</param>
 /// <param name="Spans">What is reserved; none for a pin.</param>
 public sealed record ClaimCommand(
     ulong TransactionId, Revision Revision, long TimeToLiveMs, string Label, IReadOnlyList<KeySpan> Spans) : Command
 {
-    /// <summary>Whether it pins, and does not reserve.</summary>
+    /// <summary>Whether this is a pin rather than a reservation.</summary>
     public bool IsPin => Spans.Count == 0;
 }
 
-/// <summary>Ends the claims of a transaction.</summary>
-/// <param name="TransactionId">Whose.</param>
-/// <param name="GrantedAt">Only the one that was granted at this log index; 0 for all.</param>
+/// <summary>Releases the claims of a transaction.</summary>
+/// <param name="TransactionId">The transaction.</param>
+/// <param name="GrantedAt">Releases only the claim granted at this log index; 0 releases all.</param>
 public sealed record ReleaseCommand(ulong TransactionId, ulong GrantedAt = 0) : Command;
 
 /// <summary>Forgets old request ids.</summary>
-/// <param name="UpTo">The log index of the last one.</param>
+/// <param name="UpTo">The log index of the last request to forget.</param>
 public sealed record ForgetCommand(ulong UpTo) : Command;
 
-/// <summary>Gives up the history below a revision; the revision itself stays readable.</summary>
+/// <summary>Discards the history below a revision; the revision itself stays readable.</summary>
 /// <param name="Revision">
-/// The revision; null is the one at which the command is applied. 0 gives up nothing, and is taken only as the first.
+/// The revision, or null for the current one at apply. 0 discards nothing, and is accepted only as the first
+/// compaction.
 /// </param>
 public sealed record CompactCommand(long? Revision = null) : Command;
 
-/// <summary>A member tells everyone its name and where clients reach it.</summary>
+/// <summary>Publishes a member's name and client URLs.</summary>
 /// <param name="MemberId">The member.</param>
 /// <param name="Name">Its name.</param>
 /// <param name="ClientUrls">Where clients reach it.</param>
@@ -133,33 +138,35 @@ public sealed record MemberPublishCommand(
     string Name,
     IReadOnlyList<string> ClientUrls) : Command;
 
-/// <summary>Every member knows this feature level: what it brings may stand in the log from here on.</summary>
-/// <param name="Level">The level; one that is not above the level in force changes nothing.</param>
+/// <summary>Raises the cluster's feature level, which every member must already support.</summary>
+/// <param name="Level">The new level. It is ignored unless it is higher than the current one.</param>
 public sealed record FeatureLevelCommand(uint Level) : Command;
 
 /// <summary>Enables or cancels a downgrade, which members then show in their status.</summary>
 /// <param name="IsEnabled">Whether one is enabled from now on.</param>
 public sealed record DowngradeCommand(bool IsEnabled) : Command;
 
-/// <summary>Makes a lease. One that exists under that id is not touched.</summary>
+/// <summary>Grants a lease. An existing lease with that id is left unchanged.</summary>
 /// <param name="Id">Its id; not 0.</param>
 /// <param name="TimeToLive">How long it lives without being renewed, in seconds; at least 1.</param>
 public sealed record LeaseGrantCommand(long Id, long TimeToLive) : Command;
 
-/// <summary>Begins the time of a lease anew.</summary>
+/// <summary>Restarts a lease's time to live.</summary>
 /// <param name="Id">The lease.</param>
 public sealed record LeaseRenewCommand(long Id) : Command;
 
-/// <summary>Ends a lease, and deletes all keys that hang on it, in one revision.</summary>
+/// <summary>Revokes a lease and deletes all keys attached to it, in one revision.</summary>
 /// <param name="Id">The lease.</param>
-/// <param name="RenewedAt">Only if nobody has renewed it since this log index; 0 in any case.</param>
+/// <param name="RenewedAt">
+/// Revokes only if the lease was last renewed at this log index; 0 revokes unconditionally.
+/// </param>
 public sealed record LeaseRevokeCommand(long Id, ulong RenewedAt = 0) : Command;
 
-/// <summary>Raises or disarms an alarm; a put is refused while one of no space is raised.</summary>
+/// <summary>Raises or disarms an alarm. Puts are rejected while a NOSPACE alarm is active.</summary>
 /// <param name="Alarm">The alarm.</param>
-/// <param name="IsRaised">Whether it stands from now on.</param>
+/// <param name="IsRaised">True to raise the alarm, false to disarm it.</param>
 /// <param name="ClearsItself">
-/// The cluster raises it for a cause that it watches, or disarms it since that is gone. Neither touches an alarm that
-/// was raised otherwise.
+/// Whether the cluster raises or disarms the alarm automatically, for a cause that it monitors. Such a command never
+/// affects an alarm that was raised in another way.
 /// </param>
 public sealed record AlarmCommand(Alarm Alarm, bool IsRaised, bool ClearsItself = false) : Command;

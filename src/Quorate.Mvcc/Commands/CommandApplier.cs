@@ -14,7 +14,7 @@ internal sealed class CommandApplier(WriteBatch batch)
     /// <summary>The compaction that the entry brought, or none.</summary>
     public Revision Compacted { get; private set; }
 
-    /// <summary>The label of the commit that the entry was; null for any other entry.</summary>
+    /// <summary>The transaction's label if the last entry was a commit; otherwise null.</summary>
     public string? CommitLabel { get; private set; }
 
     public ApplyResult Apply(in CommittedEntry entry)
@@ -102,7 +102,7 @@ internal sealed class CommandApplier(WriteBatch batch)
             return ApplyCommand(entry);
         }
 
-        // The first field of a commit is the only one in which its tries may differ.
+        // Retries of a commit may differ only in the first field.
         var body = entry.Payload.Span[headBytes..];
         var triedAfter = 0L;
         if (kind == CommandFormat.Commit && BinaryPrimitives.TryReadInt64LittleEndian(body, out triedAfter))
@@ -129,8 +129,8 @@ internal sealed class CommandApplier(WriteBatch batch)
             return answer;
         }
 
-        // Refusals are remembered too, or a copy that was delayed could do what the client was told is not done. But a
-        // commit that has lost loses again by itself, and a write that met a reservation is meant to come again.
+        // Rejections are remembered too, or a delayed duplicate could succeed after the client was told that it failed.
+        // The exceptions: a conflict recurs anyway, and a write blocked by a reservation is meant to be retried.
         var result = ApplyCommand(entry);
         if (result.Error is not (ApplyError.Conflict or ApplyError.BaseCompacted or ApplyError.Reserved))
         {
@@ -179,8 +179,8 @@ internal sealed class CommandApplier(WriteBatch batch)
         };
     }
 
-    // The housekeeping of the cluster; and renewals, so that no lease is over when the alarm ends. Auth commands
-    // continue too, as in etcd: an operator must log in to disarm the alarm.
+    // Cluster housekeeping continues, and so do renewals, so that leases have not expired when the alarm ends. Auth
+    // commands continue too, as in etcd: an operator must log in to disarm the alarm.
     private static bool GoesOnDespiteCorruption(ReadOnlySpan<byte> payload) =>
         CommandHead.TryRead(payload, out _, out var kind) > 0 && kind is CommandFormat.Alarm or CommandFormat.AnyAlarm
             or CommandFormat.MemberPublish or CommandFormat.FeatureLevel or CommandFormat.LeaseRenew
@@ -273,8 +273,8 @@ internal sealed class CommandApplier(WriteBatch batch)
         return ApplyError.None;
     }
 
-    // A command of a table that came with a later feature level. It is proposed only when that level is in force, so a
-    // node that meets one below it has an older build than the one that proposed it.
+    // Applies a command of a table from a later feature level. It is proposed only once the cluster has that level, so
+    // a node that sees it at a lower level runs an older build than the proposer.
     private ApplyResult ApplyToTable(byte kind, ReadOnlyMemory<byte> bytes, ulong index, ReadOnlySpan<byte> principal)
     {
         var body = bytes.Span;

@@ -1,15 +1,15 @@
 namespace Quorate.Mvcc;
 
 /// <summary>
-/// What commands may be at most on one member; judged before they are proposed. Members may differ in it: whatever is
-/// in the log is applied.
+/// One member's size limits for commands, checked before proposing. Members may have different limits, because every
+/// command in the log is applied.
 /// </summary>
-/// <param name="BytesMax">The greatest command in bytes, its head included.</param>
+/// <param name="BytesMax">The maximum size of a command in bytes, including its header.</param>
 /// <param name="TxnOperationsMax">
-/// The most compares, or operations of a branch, of a transaction; a nested one gets what is left.
+/// The maximum number of compares, or of operations per branch. A nested transaction gets what its parent leaves.
 /// </param>
 public sealed record CommandBounds(int BytesMax, int TxnOperationsMax)
 {
-    /// <summary>Those of etcd, where nothing else is said.</summary>
+    /// <summary>The defaults, which are etcd's.</summary>
     public static CommandBounds Usual { get; } = new(CommandLimits.BytesMax, CommandLimits.TxnOperationsMax);
 }

@@ -4,15 +4,15 @@ using System.Diagnostics.CodeAnalysis;
 namespace Quorate.Mvcc;
 
 /// <summary>
-/// Commands to bytes and back; see docs/format/commands.md.
-/// <code>| version 2 | kind | head flags | who asked, and by which request ... | body ... |  little endian</code>
+/// Encodes and decodes commands; see docs/format/commands.md.
+/// <code>| version 2 | kind | head flags | principal, request id ... | body ... |  little endian</code>
 /// </summary>
 public static class CommandCodec
 {
-    /// <summary>How many bytes a command takes.</summary>
+    /// <summary>The encoded length of a command.</summary>
     public static int EncodedLength(Command command) => CommandFormat.HeadBytes + CommandWriter.BodyLength(command);
 
-    /// <summary>How many bytes a command takes with a head that names who asked.</summary>
+    /// <summary>The encoded length of a command with the given header.</summary>
     public static int EncodedLength(Command command, in CommandHead head) =>
         head.Length + CommandWriter.BodyLength(command);
 
@@ -26,10 +26,10 @@ public static class CommandCodec
         target.Advance(length);
     }
 
-    /// <summary>Writes a command into a span of exactly as many bytes as it takes.</summary>
+    /// <summary>Writes a command into a span of exactly its encoded length.</summary>
     public static void Write(Command command, Span<byte> target) => Write(command, default, target);
 
-    /// <summary>The same with a head that names who asked, and by which request.</summary>
+    /// <summary>Writes a command with a header that carries its principal and request id.</summary>
     public static void Write(Command command, in CommandHead head, Span<byte> target)
     {
         ArgumentNullException.ThrowIfNull(command);
@@ -39,10 +39,10 @@ public static class CommandCodec
         StoreInvariant.Holds(writer.Remaining == 0, "the length computed for a command is the length written");
     }
 
-    /// <summary>The command as bytes of its own.</summary>
+    /// <summary>Encodes a command into a new array.</summary>
     public static byte[] ToBytes(Command command) => ToBytes(command, default);
 
-    /// <summary>The same with a head that names who asked, and by which request.</summary>
+    /// <summary>Encodes a command into a new array, with a header that carries its principal and request id.</summary>
     public static byte[] ToBytes(Command command, in CommandHead head)
     {
         var bytes = new byte[EncodedLength(command, head)];
@@ -50,11 +50,13 @@ public static class CommandCodec
         return bytes;
     }
 
-    /// <summary>Whether applying a command takes a time that its size bounds, whatever the store holds.</summary>
+    /// <summary>
+    /// Whether the time to apply a command is bounded by its size, regardless of the store's contents.
+    /// </summary>
     public static bool IsBrief(ReadOnlySpan<byte> source) =>
         CommandCost.CountOperations(source) != CommandCost.Unbounded;
 
-    /// <summary>Who asked for a command, and by which request; nobody where the bytes are no whole head.</summary>
+    /// <summary>Reads a command's principal and request id. The result is empty if the header is incomplete.</summary>
     /// <exception cref="UnknownCommandException">The version or a flag is not known here.</exception>
     public static CommandHead HeadOf(ReadOnlySpan<byte> source)
     {

@@ -6,10 +6,10 @@ public enum CommandFaultCode : byte
     /// <summary>A key is empty.</summary>
     KeyMissing = 1,
 
-    /// <summary>The value is to be kept and one is given.</summary>
+    /// <summary>A value is given together with <c>ignore_value</c>.</summary>
     ValueProvided = 2,
 
-    /// <summary>The lease is to be kept and one is given.</summary>
+    /// <summary>A lease is given together with <c>ignore_lease</c>.</summary>
     LeaseProvided = 3,
 
     /// <summary>The command is larger than <see cref="CommandBounds.BytesMax"/>.</summary>
@@ -30,7 +30,7 @@ public enum CommandFaultCode : byte
     /// <summary>A member publishes no id, or names and URLs beyond the limits.</summary>
     InvalidMember = 9,
 
-    /// <summary>An operation of a transaction says nothing.</summary>
+    /// <summary>An operation of a transaction is empty.</summary>
     NoOperation = 10,
 
     /// <summary>A commit or a claim breaks a rule, which the message names.</summary>
@@ -38,6 +38,6 @@ public enum CommandFaultCode : byte
 }
 
 /// <summary>A command that must not be proposed, and why.</summary>
-/// <param name="Code">For programs.</param>
-/// <param name="Message">For people; etcd's own words where etcd has them.</param>
+/// <param name="Code">The machine-readable reason.</param>
+/// <param name="Message">The error message, which is etcd's where etcd has one.</param>
 public sealed record CommandFault(CommandFaultCode Code, string Message);

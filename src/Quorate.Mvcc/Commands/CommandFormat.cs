@@ -1,11 +1,11 @@
 namespace Quorate.Mvcc;
 
-/// <summary>The numbers of docs/format/commands.md.</summary>
+/// <summary>The constants of docs/format/commands.md.</summary>
 internal static class CommandFormat
 {
     public const byte Version = 2;
 
-    /// <summary>Bytes of a head in which nobody and no request is named.</summary>
+    /// <summary>The size of a header without a principal or request id.</summary>
     public const int HeadBytes = 3;
 
     public const byte PrincipalFlag = 1;
@@ -65,7 +65,9 @@ internal static class CommandFormat
     public const int ClaimFixedBytes = 8 + 8 + 8 + 2 + 4;
     public const int CompactBytes = 8;
 
-    /// <summary>In a compact: the revision at which it is applied. Other negative ones are compacted.</summary>
+    /// <summary>
+    /// In a compact command, means the current revision at apply. Other negative revisions count as already compacted.
+    /// </summary>
     public const long CompactAtPresent = long.MinValue;
 
     public const int FeatureLevelBytes = 4;

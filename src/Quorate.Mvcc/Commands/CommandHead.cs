@@ -3,9 +3,13 @@ using System.Text;
 
 namespace Quorate.Mvcc;
 
-/// <summary>Who asked for a command, and by which request; see docs/format/commands.md. Empty takes 3 bytes.</summary>
-/// <param name="Principal">Who asked; null for nobody in particular.</param>
-/// <param name="AuthRevision">The state of users and roles by which it was judged; meaningful with a principal.</param>
+/// <summary>
+/// A command's header, with its principal and request id; see docs/format/commands.md. An empty one has 3 bytes.
+/// </summary>
+/// <param name="Principal">The requesting user, or null.</param>
+/// <param name="AuthRevision">
+/// The auth revision at which the request was authorized. Used only with a principal.
+/// </param>
 /// <param name="Session">The client's session; 0 for none.</param>
 /// <param name="Request">Its number in the session; meaningful with a session.</param>
 public readonly record struct CommandHead(
@@ -30,12 +34,12 @@ public readonly record struct CommandHead(
     internal static bool ArePlain(byte flags) =>
         (flags & ~(CommandFormat.PrincipalFlag | CommandFormat.WriteIdFlag)) == 0;
 
-    /// <summary>Whether the head that a payload begins with has a request id.</summary>
+    /// <summary>Whether an encoded command has a request id.</summary>
     internal static bool NamesRequest(ReadOnlySpan<byte> source) =>
         source.Length >= CommandFormat.HeadBytes && (source[2] & CommandFormat.RequestFlag) != 0;
 
-    /// <summary>Reads the head that a payload begins with.</summary>
-    /// <returns>Its length, or 0 when it is cut or breaks the format.</returns>
+    /// <summary>Reads the header of an encoded command.</summary>
+    /// <returns>Its length, or 0 if it is truncated or malformed.</returns>
     /// <exception cref="UnknownCommandException">The version or a flag is not known here.</exception>
     internal static int TryRead(ReadOnlySpan<byte> source, out CommandHead head, out byte kind)
     {
@@ -48,7 +52,9 @@ public readonly record struct CommandHead(
         return length;
     }
 
-    /// <summary>The same without allocating: the principal is returned as UTF-8, and is null in the head.</summary>
+    /// <summary>
+    /// Reads the header without allocating: the principal is returned as UTF-8, and is null in the head.
+    /// </summary>
     internal static int TryRead(
         ReadOnlySpan<byte> source, out CommandHead head, out byte kind, out ReadOnlySpan<byte> principal)
     {

@@ -1,22 +1,22 @@
 namespace Quorate.Mvcc;
 
 /// <summary>
-/// What a command may be at most, where <see cref="CommandBounds"/> say nothing else. Judged before it is proposed,
-/// never when it is applied.
+/// The limits of a command, unless <see cref="CommandBounds"/> overrides them. They are checked before proposing, never
+/// at apply.
 /// </summary>
 public static class CommandLimits
 {
-    /// <summary>The greatest command in bytes, its head included: 1.5 MiB.</summary>
+    /// <summary>The maximum size of a command, including its header: 1.5 MiB.</summary>
     public const int BytesMax = 1_572_864;
 
     /// <summary>
-    /// The most compares, or operations of a branch, of a transaction; a nested one gets what is left.
+    /// The maximum number of compares, or of operations per branch. A nested transaction gets what its parent leaves.
     /// </summary>
     public const int TxnOperationsMax = 128;
 
     /// <summary>
-    /// How deep transactions may be nested, the outermost one counted. Part of the command format. As deep as the limit
-    /// of operations lets them: each level but the last has an operation, and so leaves one less.
+    /// The maximum nesting depth, counting the outermost transaction. It is part of the command format. It follows from
+    /// the operation limit, because each level but the last uses up one operation.
     /// </summary>
     public const int TxnDepthMax = TxnOperationsMax + 1;
 

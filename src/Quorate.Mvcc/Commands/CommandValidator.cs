@@ -3,8 +3,7 @@ using System.Text;
 namespace Quorate.Mvcc;
 
 /// <summary>
-/// Judges a command before it is proposed, so that nothing that is committed can surprise apply. Pure: needs no
-/// state.
+/// Validates a command before it is proposed, so that apply never gets an invalid one. It needs no state.
 /// </summary>
 public static partial class CommandValidator
 {
@@ -17,7 +16,7 @@ public static partial class CommandValidator
     private static readonly CommandFault DuplicateKey = new(
         CommandFaultCode.DuplicateKey, "etcdserver: duplicate key given in txn request");
 
-    // etcd's words.
+    // This is etcd's message for an empty operation.
     private static readonly CommandFault NoOperation = new(
         CommandFaultCode.NoOperation, "etcdserver: key not found");
 

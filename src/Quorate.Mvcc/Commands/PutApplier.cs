@@ -1,16 +1,15 @@
 namespace Quorate.Mvcc;
 
-/// <summary>One put at apply, alone or in a transaction: one rule judges both.</summary>
+/// <summary>Checks and applies a put, with the same rules inside and outside a transaction.</summary>
 internal static unsafe class PutApplier
 {
     /// <summary>
-    /// Why a put cannot be done; none if it can. A lease that does not exist is said before a key that does not, as
-    /// etcd's put says it.
+    /// Returns why a put must fail, or none. As in etcd, a missing lease is reported before a missing key.
     /// </summary>
     public static ApplyError Judge(WriteBatch batch, in PutReader put) =>
         JudgeLease(batch, put) is var error and not ApplyError.None ? error : JudgeKey(batch, put);
 
-    /// <summary>The same in a transaction, where etcd says it the other way round.</summary>
+    /// <summary>Checks a put in a transaction, where etcd reports a missing key before a missing lease.</summary>
     public static ApplyError JudgeInTxn(WriteBatch batch, in PutReader put) =>
         JudgeKey(batch, put) is var error and not ApplyError.None ? error : JudgeLease(batch, put);
 
@@ -28,7 +27,7 @@ internal static unsafe class PutApplier
         var previous = put.PrevKv && wantsResult ? PendingRead.OfPut(put.Key, batch.Position) : null;
         var record = put.IgnoreValue || put.IgnoreLease ? batch.Find(put.Key) : null;
 
-        // An earlier operation of the same transaction may have deleted the key since it was judged.
+        // An earlier operation of the same transaction may have deleted the key since it was checked.
         var value = put.IgnoreValue && record is not null
             ? stored is not null && record->ModRevision <= batch.Revision.Value ? stored : ReadStored(batch, put.Key)
             : put.Value;

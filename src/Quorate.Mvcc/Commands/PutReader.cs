@@ -3,7 +3,7 @@ using System.Buffers.Binary;
 namespace Quorate.Mvcc;
 
 /// <summary>
-/// A put in place, without an object: the hot path of apply.
+/// Reads a put in place, without allocating, for the hot path of apply.
 /// <code>| flags | lease | key length | value length | key | value |  little endian; see docs/format/commands.md</code>
 /// </summary>
 internal readonly ref struct PutReader
@@ -42,7 +42,7 @@ internal readonly ref struct PutReader
         _ => 0,
     };
 
-    /// <summary>A put that was read as an object, or stands in a transaction.</summary>
+    /// <summary>Wraps a put that is already decoded, such as one in a transaction.</summary>
     public static PutReader Of(PutCommand put) => new(
         (byte)((put.IgnoreValue ? CommandFormat.IgnoreValueFlag : 0)
             | (put.IgnoreLease ? CommandFormat.IgnoreLeaseFlag : 0)

@@ -3,7 +3,7 @@ namespace Quorate.Mvcc;
 /// <summary>What a compare looks at. The numbers are part of the command format.</summary>
 public enum CompareTarget : byte
 {
-    /// <summary>The number of puts in this life of the key.</summary>
+    /// <summary>The number of puts since the key was created.</summary>
     Version = 0,
 
     /// <summary>The revision in which the key was created.</summary>
@@ -19,19 +19,19 @@ public enum CompareTarget : byte
     Lease = 4,
 }
 
-/// <summary>How the key's side must stand to the given one. The numbers are part of the command format.</summary>
+/// <summary>How the stored field must compare to the operand. The values are part of the command format.</summary>
 public enum CompareRelation : byte
 {
-    /// <summary>The same.</summary>
+    /// <summary>The stored field equals the operand.</summary>
     Equal = 0,
 
-    /// <summary>The key's is greater.</summary>
+    /// <summary>The stored field is greater than the operand.</summary>
     Greater = 1,
 
-    /// <summary>The key's is less.</summary>
+    /// <summary>The stored field is less than the operand.</summary>
     Less = 2,
 
-    /// <summary>Not the same.</summary>
+    /// <summary>The stored field differs from the operand.</summary>
     NotEqual = 3,
 }
 
@@ -40,11 +40,11 @@ public enum CompareRelation : byte
 /// empty range, count as zeros.
 /// </summary>
 /// <param name="Key">The key, or the first key of the range.</param>
-/// <param name="RangeEnd">By the rules of <see cref="KeyRange"/>.</param>
-/// <param name="Target">What to look at.</param>
-/// <param name="Relation">How it must stand to what is given.</param>
-/// <param name="Number">What is given, unless the target is the value.</param>
-/// <param name="Value">What is given when the target is the value.</param>
+/// <param name="RangeEnd">The end of the range; see <see cref="KeyRange"/>.</param>
+/// <param name="Target">The field to compare.</param>
+/// <param name="Relation">How the field must compare to the operand.</param>
+/// <param name="Number">The operand, unless the target is the value.</param>
+/// <param name="Value">The operand if the target is the value.</param>
 public sealed record TxnCompare(
     ReadOnlyMemory<byte> Key,
     ReadOnlyMemory<byte> RangeEnd,

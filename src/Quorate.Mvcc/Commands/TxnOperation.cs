@@ -15,11 +15,11 @@ public abstract record TxnOperation
     /// <param name="Command">What to delete.</param>
     public sealed record DeleteRange(DeleteRangeCommand Command) : TxnOperation;
 
-    /// <summary>Reads keys, earlier steps of the same transaction included.</summary>
+    /// <summary>Reads keys. It sees the writes of earlier operations in the same transaction.</summary>
     /// <param name="Query">What to read.</param>
     public sealed record Range(RangeQuery Query) : TxnOperation;
 
-    /// <summary>Says nothing. It can be asked for, and is always refused.</summary>
+    /// <summary>An empty operation. A client can send one, and it is always rejected.</summary>
     public sealed record Nothing : TxnOperation;
 
     /// <summary>A transaction inside the transaction; its compares see the state before the outermost one.</summary>

@@ -3,13 +3,13 @@ using System.Runtime.InteropServices;
 namespace Quorate.Mvcc;
 
 /// <summary>
-/// Native memory of the index, and the interval rule by which it comes back: a block made in batch b and retired in
-/// batch r belongs to the roots b to r - 1, so it is freed when none of those is pinned. A long-held root keeps only
-/// what it can reach. One writer. With poison, a freed block is overwritten and never used again.
+/// Allocates and reclaims the index's native memory. A block created in batch b and retired in batch r belongs to roots
+/// b to r - 1, and is freed when none of them is pinned. So a long-held root retains only what it can reach. There is
+/// one writer. With poisoning, a freed block is overwritten and never reused.
 /// </summary>
 internal sealed unsafe class IndexMemory(int retiredMax, bool poison) : IDisposable
 {
-    /// <summary>What freed memory is filled with, under poison.</summary>
+    /// <summary>The byte that fills freed memory when poisoning is enabled.</summary>
     public const byte PoisonByte = 0xDD;
 
     private const int SpareMax = 4096;
@@ -50,7 +50,9 @@ internal sealed unsafe class IndexMemory(int retiredMax, bool poison) : IDisposa
         return (ulong)block;
     }
 
-    /// <summary>Takes a block out of the tree: it waits if a published root can reach it, else goes at once.</summary>
+    /// <summary>
+    /// Retires a block that has left the tree. It is freed immediately unless a published root can reach it.
+    /// </summary>
     public void Retire(void* block, long batch)
     {
         var bornIn = ((BlockHead*)block)->BornIn;
@@ -65,8 +67,8 @@ internal sealed unsafe class IndexMemory(int retiredMax, bool poison) : IDisposa
     }
 
     /// <summary>
-    /// Frees what no pin needs. What a long-held root keeps is looked at again only when the oldest pin has changed
-    /// or it has doubled, so that the cost per retired block stays constant.
+    /// Frees the retired blocks that no pin needs. Blocks held by a pin are rechecked only when the oldest pin changes
+    /// or their number has doubled, so the amortized cost per block is constant.
     /// </summary>
     public void Sweep(PinTable pins)
     {
@@ -113,7 +115,7 @@ internal sealed unsafe class IndexMemory(int retiredMax, bool poison) : IDisposa
         }
     }
 
-    /// <summary>Frees all blocks that are not in the tree; the tree's own are freed by its owner before.</summary>
+    /// <summary>Frees all blocks that are not in the tree. The tree's owner must free the others first.</summary>
     public void Dispose()
     {
         foreach (var retired in _fresh.Concat(_held))

@@ -4,7 +4,7 @@ using System.Runtime.Intrinsics.X86;
 
 namespace Quorate.Mvcc;
 
-/// <summary>What a block of index memory is. Anything else is memory that was freed.</summary>
+/// <summary>The type of a block of index memory. Any other value indicates freed memory.</summary>
 internal enum BlockKind : byte
 {
     /// <summary>A node whose values are record positions.</summary>
@@ -27,7 +27,6 @@ internal struct BlockHead
     /// <summary>Bytes of the whole block.</summary>
     public int Bytes;
 
-    /// <summary>What it is.</summary>
     public BlockKind Kind;
 
     /// <summary>Entries in use, in a node.</summary>
@@ -39,9 +38,9 @@ internal struct BlockHead
 
 /// <summary>
 /// A node of the B+tree. The keys of a node share <see cref="Prefix"/>; <see cref="Heads"/> holds, big endian, the 8
-/// bytes behind it, so that a search mostly compares numbers. A leaf's value is a record position whose lowest bit
-/// says "tombstone"; its keys are read from the records. An inner node's child i holds the keys from separator i on,
-/// child 0 those below separator 1. A leaf block ends before <see cref="Separators"/>.
+/// bytes after it, so that a search mostly compares numbers. A leaf's value is a record position whose lowest bit says
+/// "tombstone"; its keys are read from the records. An inner node's child i holds the keys from separator i on, child 0
+/// those below separator 1. A leaf block ends before <see cref="Separators"/>.
 /// </summary>
 [StructLayout(LayoutKind.Sequential)]
 internal unsafe struct IndexNode
@@ -64,7 +63,7 @@ internal unsafe struct IndexNode
 
     public static IndexNode* Child(IndexNode* node, int at) => (IndexNode*)node->Values[at];
 
-    /// <summary>Asks for all of a leaf at once: a search would wait for one line of memory after the other.</summary>
+    /// <summary>Prefetches a whole leaf, so that a search does not wait for one cache line after another.</summary>
     public static void Prefetch(IndexNode* leaf)
     {
         for (var at = 0; Sse.IsSupported && at < LeafBytes; at += 64)
@@ -80,7 +79,7 @@ internal unsafe struct IndexNode
         return new ReadOnlySpan<byte>((byte*)separator + sizeof(BlockHead), head->Bytes - sizeof(BlockHead));
     }
 
-    /// <summary>The first 8 bytes of a suffix as a number that sorts as they do; zeros behind its end.</summary>
+    /// <summary>The first 8 bytes of a key suffix, zero-padded, as a number with the same sort order.</summary>
     public static ulong HeadOf(ReadOnlySpan<byte> suffix)
     {
         if (suffix.Length >= sizeof(ulong))

@@ -1,6 +1,6 @@
 namespace Quorate.Mvcc;
 
-/// <summary>A place between the entries of one root, moving by key. The root must stay pinned.</summary>
+/// <summary>A cursor over the entries of one root, in key order. The root must stay pinned.</summary>
 internal unsafe struct KeyCursor
 {
     private const int DepthMax = 16;
@@ -11,7 +11,7 @@ internal unsafe struct KeyCursor
     private IndexNode* _leaf;
     private int _at;
 
-    /// <summary>Whether the cursor stands at an entry; if not, it is behind the last one or before the first.</summary>
+    /// <summary>Whether the cursor is at an entry, rather than before the first or after the last.</summary>
     public readonly bool IsAtEntry => _leaf is not null;
 
     /// <summary>The leaf's value at the cursor.</summary>
@@ -53,7 +53,7 @@ internal unsafe struct KeyCursor
         return cursor;
     }
 
-    /// <summary>Whether two cursors of the same root stand at the same place.</summary>
+    /// <summary>Whether two cursors of the same root are at the same position.</summary>
     public readonly bool IsAt(in KeyCursor other) => _leaf == other._leaf && (_leaf is null || _at == other._at);
 
     /// <summary>Moves to the next entry.</summary>
@@ -87,7 +87,7 @@ internal unsafe struct KeyCursor
         SkipBegin();
     }
 
-    // The place where a key is or would be; it may lie behind the last entry of its leaf.
+    // Finds the position where a key is or would be, which may be after the last entry of its leaf.
     private bool TryFind(KeyIndex index, nint root, ReadOnlySpan<byte> key)
     {
         var node = (IndexNode*)root;
@@ -137,7 +137,7 @@ internal unsafe struct KeyCursor
         _at = node->Head.Count - 1;
     }
 
-    // Behind a leaf's last entry: up to the first ancestor with a next child, then down its left edge.
+    // After a leaf's last entry, go up to the first ancestor with a next child, then down that child's left edge.
     private void SkipEnd()
     {
         if (_at < _leaf->Head.Count)

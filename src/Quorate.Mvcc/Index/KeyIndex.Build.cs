@@ -1,12 +1,12 @@
 namespace Quorate.Mvcc;
 
-/// <summary>Making a whole tree at once, from the leaves up.</summary>
+/// <summary>Bulk loading, from the leaves up.</summary>
 internal sealed unsafe partial class KeyIndex
 {
-    // Room for keys that come later: a full node would be split by the first of them.
+    // Leaves space for later keys, since the first insert would split a full node.
     private const int BuiltCount = IndexNode.EntriesMax * 7 / 8;
 
-    /// <summary>Fills an empty tree with the leaf's values of keys that ascend, none of them twice.</summary>
+    /// <summary>Fills an empty tree from leaf values whose keys are unique and ascending.</summary>
     public void Build(ReadOnlySpan<ulong> values)
     {
         StoreInvariant.Holds(_root is null, "a tree is built where there is none");
@@ -29,7 +29,7 @@ internal sealed unsafe partial class KeyIndex
         Count = values.Length;
     }
 
-    // What separates the first child of a node from its neighbour separates the node itself, a level higher.
+    // The separator before a node's first child becomes the node's own separator, one level up.
     private List<Split> BuildAbove(List<Split> children)
     {
         var level = new List<Split>((children.Count / BuiltCount) + 1);

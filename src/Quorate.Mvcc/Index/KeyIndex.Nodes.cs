@@ -1,6 +1,6 @@
 namespace Quorate.Mvcc;
 
-/// <summary>What is done to single nodes: copying, common prefixes, entries in and out.</summary>
+/// <summary>Operations on single nodes: copying, common prefixes, and inserting and removing entries.</summary>
 internal sealed unsafe partial class KeyIndex
 {
     private static int CommonLength(ReadOnlySpan<byte> left, ReadOnlySpan<byte> right) =>
@@ -12,7 +12,7 @@ internal sealed unsafe partial class KeyIndex
         node->Head.PrefixLength = (ushort)prefix.Length;
     }
 
-    // What leaves the prefix moves into the heads, so no key is read.
+    // The bytes removed from the prefix are shifted into the heads, so no key has to be read.
     private static void ShortenPrefix(IndexNode* node, int length)
     {
         var lost = IndexNode.PrefixOf(node)[length..];
@@ -104,7 +104,7 @@ internal sealed unsafe partial class KeyIndex
         return copy;
     }
 
-    // After a split or a merge: the longest prefix its keys share now, and the heads behind it.
+    // Recomputes the common prefix and the heads after a split or merge.
     private void RefreshPrefix(IndexNode* node, bool headsAreGood)
     {
         var first = node->FirstKey;

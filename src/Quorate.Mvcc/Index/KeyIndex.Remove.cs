@@ -1,6 +1,6 @@
 namespace Quorate.Mvcc;
 
-/// <summary>Taking a key out, and joining nodes that have become small.</summary>
+/// <summary>Removing keys, and merging nodes that have become small.</summary>
 internal sealed unsafe partial class KeyIndex
 {
     private const int SmallCount = IndexNode.EntriesMax / 4;

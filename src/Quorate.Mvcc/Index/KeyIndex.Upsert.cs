@@ -1,12 +1,12 @@
 namespace Quorate.Mvcc;
 
-/// <summary>Setting the value of a key, new or known.</summary>
+/// <summary>Inserting and updating keys.</summary>
 internal sealed unsafe partial class KeyIndex
 {
     private const int Half = IndexNode.EntriesMax / 2;
 
     /// <summary>
-    /// Sets the value of a key, whose record must hold the key already, and returns the value before; 0 is none.
+    /// Sets a key's leaf value and returns the previous one, or 0. The new record must already contain the key.
     /// </summary>
     public ulong Upsert(ReadOnlySpan<byte> key, ulong value)
     {
@@ -70,7 +70,7 @@ internal sealed unsafe partial class KeyIndex
             return;
         }
 
-        // Keys that come in ascending order leave full leaves behind.
+        // Split at the end for ascending inserts, so that they produce full leaves.
         var from = isLast && at == IndexNode.EntriesMax ? at : Half;
         var right = SplitOff(leaf, from);
         if (at <= from && from == Half)

@@ -1,16 +1,16 @@
 namespace Quorate.Mvcc;
 
 /// <summary>
-/// From a key to the position of its newest record: a copy-on-write B+tree in native memory (see
-/// <see cref="IndexNode"/>). A batch copies each node it touches once; roots of earlier batches stay as they were.
-/// One writer; any thread searches a root that it has pinned.
+/// Maps a key to the position of its newest record: a copy-on-write B+tree in native memory (see
+/// <see cref="IndexNode"/>). A batch copies each node it touches once; roots of earlier batches stay as they were. One
+/// writer; any thread searches a root that it has pinned.
 /// </summary>
 /// <remarks>
-/// Laws: keys ascend through the leaves; every leaf has an entry; a node changes only in the batch that made it.
+/// Invariants: keys ascend through the leaves; every leaf has an entry; a node changes only in the batch that made it.
 /// </remarks>
 internal sealed unsafe partial class KeyIndex(IRecordChunks records, IndexMemory memory) : IDisposable
 {
-    /// <summary>In a leaf's value: the newest version is a delete.</summary>
+    /// <summary>Set in a leaf value if the key's newest version is a delete.</summary>
     public const ulong TombstoneBit = 1;
 
     private const ulong PositionMask = ~7UL;
@@ -123,7 +123,7 @@ internal sealed unsafe partial class KeyIndex(IRecordChunks records, IndexMemory
         return low - 1;
     }
 
-    /// <summary>Whether a node is a leaf; memory that is no node stops the process.</summary>
+    /// <summary>Whether a node is a leaf. Stops the process if the memory is not a live node.</summary>
     public static bool IsLeaf(IndexNode* node)
     {
         var kind = node->Head.Kind;
@@ -131,7 +131,7 @@ internal sealed unsafe partial class KeyIndex(IRecordChunks records, IndexMemory
         return kind == BlockKind.Leaf;
     }
 
-    /// <summary>Frees all memory; nobody reads any more.</summary>
+    /// <summary>Frees all memory. There must be no readers left.</summary>
     public void Dispose()
     {
         if (_root is not null)
@@ -143,7 +143,7 @@ internal sealed unsafe partial class KeyIndex(IRecordChunks records, IndexMemory
         memory.Dispose();
     }
 
-    // Below 0: the key sorts before all keys of the node. Above 0: behind all. 0: it begins with the node's prefix.
+    // Negative if the key sorts before all keys of the node, positive if after all, and 0 if it has the node's prefix.
     private static int ComparePrefix(IndexNode* node, ReadOnlySpan<byte> key)
     {
         int length = node->Head.PrefixLength;

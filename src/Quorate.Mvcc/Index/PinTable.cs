@@ -49,7 +49,9 @@ internal sealed class PinTable
         pins.Sort();
     }
 
-    /// <summary>Whether a pin lies between two batches, the first one counted.</summary>
+    /// <summary>
+    /// Whether any batch from <paramref name="bornIn"/> up to but excluding <paramref name="retiredIn"/> is pinned.
+    /// </summary>
     public static bool HoldAny(List<long> pins, long bornIn, long retiredIn)
     {
         var low = 0;
@@ -70,7 +72,7 @@ internal sealed class PinTable
         return low < pins.Count && pins[low] < retiredIn;
     }
 
-    /// <summary>A slot that somebody has taken.</summary>
+    /// <summary>A slot that a reader owns.</summary>
     internal readonly struct Slot(long[] pins, int at)
     {
         /// <summary>Pins another batch instead, with a full fence.</summary>

@@ -1,8 +1,8 @@
 namespace Quorate.Mvcc;
 
 /// <summary>
-/// Where records live: the index and the log of versions know their positions only. One writer opens and drops chunks;
-/// any thread reads at the positions it got from a pinned root.
+/// Stores records; the index and the revision log know only their positions. One writer opens and drops chunks. Any
+/// thread may read at positions that it got from a pinned root.
 /// </summary>
 internal unsafe interface IRecordChunks : IDisposable
 {
@@ -18,6 +18,6 @@ internal unsafe interface IRecordChunks : IDisposable
     /// <summary>The chunk that holds a position.</summary>
     RecordChunk ChunkOf(ulong position);
 
-    /// <summary>Frees a chunk that nobody reads any more.</summary>
+    /// <summary>Frees a chunk that has no readers left.</summary>
     void Drop(RecordChunk chunk);
 }

@@ -3,8 +3,8 @@ using System.Runtime.InteropServices;
 namespace Quorate.Mvcc;
 
 /// <summary>
-/// Chunks in native memory, out of the collector's sight. A few freed chunks of the common size are kept, since the
-/// writer fills one after the other. With poison, a freed chunk is overwritten and kept for ever.
+/// Chunks in native memory, invisible to the garbage collector. A few freed chunks of the standard size are kept for
+/// reuse. With poisoning, a freed chunk is overwritten and never reused.
 /// </summary>
 internal sealed unsafe class MemoryRecordChunks(int chunkBytes, bool poison) : IRecordChunks
 {

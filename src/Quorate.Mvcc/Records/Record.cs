@@ -23,7 +23,7 @@ internal unsafe struct Record
     private const uint LifetimeFlag = 1u << 30;
     private const uint LeaseFlag = 1u << 29;
 
-    /// <summary>Position of the key's version before this one; 0 is none, or none that can be asked for.</summary>
+    /// <summary>The position of the key's previous version; 0 if there is none or it is compacted.</summary>
     public ulong Previous;
 
     /// <summary>Position of the key's version after this one; 0 is none. Used by the writer only.</summary>
@@ -36,8 +36,8 @@ internal unsafe struct Record
     public long ModRevision;
 
     /// <summary>
-    /// Bytes of all versions that a compaction at this revision gives up, earlier ones included, as far as this record
-    /// can know.
+    /// The cumulative size of the versions that a compaction at this revision would discard, as of when this record was
+    /// written.
     /// </summary>
     public long OutdatedBytes;
 
@@ -123,8 +123,8 @@ internal unsafe struct Record
         new((byte*)record + HeadBytes + record->KeyLength, record->ValueLength);
 
     /// <summary>
-    /// Whether anybody may still ask for a version once history below <paramref name="compact"/> is given up: it is
-    /// newer, or it is its key's newest at that revision and, if a tombstone, stands exactly there.
+    /// Whether a version survives a compaction at <paramref name="compact"/>. It does if it is newer, or if it is its
+    /// key's latest version at that revision and is not a tombstone from an earlier one.
     /// </summary>
     public static bool IsKept(Record* record, long compact)
     {
@@ -162,6 +162,6 @@ internal unsafe struct Record
     }
 }
 
-/// <summary>When a key was created, how often it has been written since, and the lease that it ends with.</summary>
+/// <summary>When a key was created, how often it has been written since, and its lease.</summary>
 [StructLayout(LayoutKind.Sequential)]
 internal readonly record struct KeyLifetime(long CreateRevision, long Version, long Lease);

@@ -5,9 +5,11 @@ namespace Quorate.Mvcc;
 /// a common chunk gets one of its own, at offset 0.
 /// </summary>
 /// <param name="number">Counts from 1, since position 0 is none. Used again after the chunk was dropped.</param>
-/// <param name="address">Where its bytes are.</param>
-/// <param name="capacity">How many bytes it can take.</param>
-/// <param name="bornIn">The batch of the first root that can reach any of its records, wherever they lay then.</param>
+/// <param name="address">The address of its memory.</param>
+/// <param name="capacity">The capacity in bytes.</param>
+/// <param name="bornIn">
+/// The batch of the first root that can reach any of its records, even in the chunks that they were moved from.
+/// </param>
 internal sealed class RecordChunk(int number, nint address, int capacity, long bornIn)
 {
     /// <summary>Bits of a position that are the offset.</summary>
@@ -15,22 +17,21 @@ internal sealed class RecordChunk(int number, nint address, int capacity, long b
 
     private const int MarkCount = 64;
 
-    // For each of so many equal stretches: where the last record begins that begins in it, or 0.
+    // Divides the chunk into equal ranges, and holds the offset of the last record that starts in each, or 0.
     private readonly int[] _marks = new int[MarkCount];
 
-    /// <summary>Its number.</summary>
     public int Number { get; } = number;
 
-    /// <summary>Where its bytes are.</summary>
+    /// <summary>The address of its memory.</summary>
     public nint Address { get; } = address;
 
-    /// <summary>How many bytes it can take.</summary>
+    /// <summary>The capacity in bytes.</summary>
     public int Capacity { get; } = capacity;
 
     /// <summary>The batch of the first root that can reach any of its records.</summary>
     public long BornIn { get; } = bornIn;
 
-    /// <summary>How many bytes are taken.</summary>
+    /// <summary>The number of bytes in use.</summary>
     public int Used { get; private set; }
 
     /// <summary>Bytes of tombstones and superseded versions: the most that compaction can free.</summary>
@@ -40,12 +41,12 @@ internal sealed class RecordChunk(int number, nint address, int capacity, long b
     public ulong Position => (ulong)Number << OffsetBits;
 
     /// <summary>
-    /// Offsets of some records, ascending between zeros: places to begin a search at. Any thread; those at or behind
-    /// the end that a reader's root knows are not written yet.
+    /// Record offsets at which a search can start; they ascend, apart from zeros. Any thread may read them, but must
+    /// ignore those at or after the end that its root knows.
     /// </summary>
     public ReadOnlySpan<int> Marks => _marks;
 
-    /// <summary>Takes the room of the next record, and returns its offset.</summary>
+    /// <summary>Reserves space for the next record, and returns its offset.</summary>
     public int Take(int bytes)
     {
         var offset = Used;

@@ -1,15 +1,15 @@
 namespace Quorate.Mvcc;
 
-/// <summary>The stretch of a chunk that belongs to the log of versions. The last one has no end yet.</summary>
+/// <summary>The range of a chunk that belongs to the revision log. The last part has no end yet.</summary>
 internal readonly record struct ChunkPart(RecordChunk Chunk, int Start, int End)
 {
-    /// <summary>Its bytes.</summary>
+    /// <summary>The length of the part.</summary>
     public int Bytes => End - Start;
 }
 
-/// <summary>All records of one root in revision order: so many parts of chunks, the last one up to an offset.</summary>
-/// <param name="Parts">The parts; what lies at or behind the count belongs to later roots.</param>
-/// <param name="Count">How many of them.</param>
+/// <summary>All records of one root in revision order, as a list of chunk parts.</summary>
+/// <param name="Parts">The parts. Elements from <paramref name="Count"/> on belong to later roots.</param>
+/// <param name="Count">The number of parts in this root.</param>
 /// <param name="TailEnd">Where the last one ends in this root.</param>
 internal readonly record struct RecordSequence(ChunkPart[] Parts, int Count, int TailEnd);
 
@@ -21,11 +21,10 @@ internal unsafe struct RecordScan(RecordSequence records)
     private byte* _at;
     private byte* _end;
 
-    /// <summary>A scan that begins at the first record of a revision, or of the first one behind it.</summary>
+    /// <summary>Starts a scan at the first record whose revision is at least the given one.</summary>
     public static RecordScan From(RecordSequence records, long revision)
     {
-        // The changes of one revision may lie in two parts: the first that can hold one is before the first that begins
-        // with it.
+        // A revision may span two parts, so start in the part before the first one that begins with it.
         var (low, high) = (0, records.Count);
         while (low < high)
         {
@@ -50,7 +49,7 @@ internal unsafe struct RecordScan(RecordSequence records)
         return scan;
     }
 
-    /// <summary>The next record, or null behind the last.</summary>
+    /// <summary>The next record, or null at the end.</summary>
     public Record* Next()
     {
         while (_at == _end)
@@ -68,7 +67,7 @@ internal unsafe struct RecordScan(RecordSequence records)
         return record;
     }
 
-    /// <summary>The position of the record that came last.</summary>
+    /// <summary>The position of the record that <see cref="Next"/> has just returned.</summary>
     public readonly ulong PositionOf(Record* last) => _chunk!.Position + (ulong)((nint)last - _chunk.Address);
 
     private void EnterNextPart()
@@ -78,7 +77,7 @@ internal unsafe struct RecordScan(RecordSequence records)
         _end = (byte*)_chunk.Address + (_next == records.Count ? records.TailEnd : end);
     }
 
-    // Goes to the last mark of the next part that is older. From the end, since watchers ask for what is newest.
+    // Skips to the next part's last mark before a revision. It searches backward, as watchers want recent revisions.
     private void PassOlderThan(long revision)
     {
         if (_next == records.Count)

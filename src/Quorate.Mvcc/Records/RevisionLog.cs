@@ -3,8 +3,8 @@ using System.Runtime.CompilerServices;
 namespace Quorate.Mvcc;
 
 /// <summary>
-/// All versions of all keys in revision order: an append-only log of <see cref="Record"/>s in chunks. Local rewriting
-/// puts the survivors of a run of chunks in their place, in the same order, so that one scan is always in revision
+/// All versions of all keys in revision order: an append-only log of <see cref="Record"/>s in chunks. The compactor
+/// replaces a run of chunks with its surviving records, in the same order, so that one scan is always in revision
 /// order. One writer; readers hold a <see cref="RecordSequence"/> of a pinned root.
 /// </summary>
 internal sealed unsafe class RevisionLog(IRecordChunks chunks, int chunkBytes) : IDisposable
@@ -67,7 +67,7 @@ internal sealed unsafe class RevisionLog(IRecordChunks chunks, int chunkBytes) :
         }
     }
 
-    /// <summary>Counts a record as possibly free to go.</summary>
+    /// <summary>Counts a record as garbage that a compaction may free.</summary>
     public void Doubt(ulong position, Record* record) => chunks.ChunkOf(position).DoubtfulBytes += record->Bytes;
 
     /// <summary>The last record that is not newer than a revision, or null.</summary>
@@ -97,9 +97,7 @@ internal sealed unsafe class RevisionLog(IRecordChunks chunks, int chunkBytes) :
         return found;
     }
 
-    /// <summary>
-    /// Puts other parts into the place of a run of them. Chunks of which nothing is left are to be retired.
-    /// </summary>
+    /// <summary>Replaces a run of parts. The caller must retire the chunks that are no longer used.</summary>
     public void Replace(int first, int count, ReadOnlySpan<ChunkPart> replacement)
     {
         // Readers keep the array they have: a replacement is a new array.
@@ -171,7 +169,7 @@ internal sealed unsafe class RevisionLog(IRecordChunks chunks, int chunkBytes) :
 
         if (Count > 0)
         {
-            // Whoever has this part as the last one knows its end.
+            // Safe to change in place: readers for which this is the last part use their own end offset.
             _parts[Count - 1] = _parts[Count - 1] with { End = _parts[Count - 1].Chunk.Used };
         }
 

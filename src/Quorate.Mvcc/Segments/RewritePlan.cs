@@ -3,7 +3,7 @@ namespace Quorate.Mvcc;
 /// <summary>Chooses the segments that a checkpoint replaces by new ones with only their live versions.</summary>
 internal static class RewritePlan
 {
-    // Frequent checkpoints leave small segments. So many in a row are merged.
+    // Frequent checkpoints leave small segments. This many in a row are merged.
     private const int SmallRunMin = 8;
 
     /// <summary>Marks the segments to replace, oldest first.</summary>

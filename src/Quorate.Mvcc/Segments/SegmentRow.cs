@@ -27,7 +27,10 @@ internal readonly ref struct SegmentRow
     public static int BytesOf(int keyLength, int valueLength) =>
         OwnBytes + StateFormat.KvFixedBytes + keyLength + valueLength;
 
-    /// <summary>What versions take in a snapshot, where a length stands in place of each entry's own fields.</summary>
+    /// <summary>
+    /// Converts a size in segment files to a size in a snapshot, where a length prefix replaces each entry's value
+    /// length and checksum.
+    /// </summary>
     public static long ToSnapshotBytes(long bytes, int rows) => bytes - ((long)rows * (OwnBytes - sizeof(uint)));
 
     /// <summary>The entry for a record.</summary>

@@ -28,7 +28,7 @@ internal sealed class SegmentTable(RevisionLog log, StateMachineOptions options)
     /// <inheritdoc cref="StateMachineStats.SegmentBytes"/>
     public long FileBytes { get; private set; }
 
-    /// <summary>Whether some segments should be rewritten. Any thread.</summary>
+    /// <summary>Whether some segments should be rewritten. Thread-safe.</summary>
     public bool HasRewriteLeft => _hasRewriteLeft;
 
     /// <summary>Whether files are waiting for their last reader.</summary>

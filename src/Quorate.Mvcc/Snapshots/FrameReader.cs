@@ -4,8 +4,8 @@ using System.Text;
 namespace Quorate.Mvcc;
 
 /// <summary>
-/// Takes the frame of docs/format/state.md apart, whatever pieces it comes in, and hands out tables and rows. Keeps
-/// only the piece that is not whole yet.
+/// Parses the stream of docs/format/state.md into tables and rows, from chunks of any size. It buffers only the current
+/// incomplete item.
 /// </summary>
 internal sealed class FrameReader(FrameReader.IRows rows)
 {
@@ -15,7 +15,7 @@ internal sealed class FrameReader(FrameReader.IRows rows)
     private Stage _stage;
     private string _table = "";
 
-    /// <summary>Takes what the frame holds.</summary>
+    /// <summary>Receives the parsed tables and rows.</summary>
     internal interface IRows
     {
         /// <summary>A table begins; throws when it is not known.</summary>
@@ -24,7 +24,7 @@ internal sealed class FrameReader(FrameReader.IRows rows)
         /// <summary>One row of the table that began last.</summary>
         void Row(ReadOnlySpan<byte> row);
 
-        /// <summary>The table is whole.</summary>
+        /// <summary>The current table is complete.</summary>
         void EndTable();
     }
 
@@ -83,7 +83,7 @@ internal sealed class FrameReader(FrameReader.IRows rows)
         return taken;
     }
 
-    // Takes one whole piece and returns its length, or 0 when it is not whole yet.
+    // Parses one item and returns its length, or 0 if it is incomplete.
     private int TakeOne(ReadOnlySpan<byte> bytes) => _stage switch
     {
         Stage.Head => TakeHead(bytes),

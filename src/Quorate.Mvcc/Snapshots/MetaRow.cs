@@ -84,10 +84,10 @@ internal struct MetaRow
         }
     }
 
-    /// <summary>Takes the next row.</summary>
+    /// <summary>Reads the next row.</summary>
     /// <param name="row">The row.</param>
     /// <param name="levelKnown">The highest feature level that this build knows.</param>
-    /// <exception cref="StateFormatException">It is no row of this table, or of a build that knows more.</exception>
+    /// <exception cref="StateFormatException">The row is invalid, or from a newer version.</exception>
     public void Take(ReadOnlySpan<byte> row, uint levelKnown)
     {
         Require(row.Length >= sizeof(ushort), "has rows with a tag");
@@ -139,7 +139,7 @@ internal struct MetaRow
         }
     }
 
-    // The format has 0 for a store that was never compacted, and -1 for one that was at 0; etcd counts the other way.
+    // The format stores 0 for "never compacted" and -1 for "compacted at 0". etcd uses the opposite values.
     private static long SwapFirst(long compact) => compact > 0 ? compact : -1 - compact;
 
     private readonly void RequireKnown(uint levelKnown)

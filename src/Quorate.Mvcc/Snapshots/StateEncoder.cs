@@ -6,7 +6,8 @@ namespace Quorate.Mvcc;
 /// <param name="meta">Its fields.</param>
 /// <param name="tables">Its tables, apart from the keys.</param>
 /// <param name="versions">
-/// Writes about so many bytes of versions, and returns whether there may be more. Null leaves the key table empty.
+/// Writes about the given number of bytes of versions, and returns whether there may be more. Null leaves the key table
+/// empty.
 /// </param>
 internal sealed class StateEncoder(
     MetaRow meta, ReplicatedTables tables, Func<StateWriter, IBufferWriter<byte>, int, bool>? versions)
@@ -54,7 +55,7 @@ internal sealed class StateEncoder(
         }
     }
 
-    // A table of a later level than the one in force is not there yet, on any node. Returns whether there are more.
+    // Skips tables above the cluster's feature level, which no node has yet. Returns whether there is more to write.
     private bool WriteTables(IBufferWriter<byte> target, int bytesMax)
     {
         var written = 0;

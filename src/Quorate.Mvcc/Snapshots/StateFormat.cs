@@ -2,7 +2,7 @@ using Quorate.Storage;
 
 namespace Quorate.Mvcc;
 
-/// <summary>The numbers of docs/format/state.md, and its checksum.</summary>
+/// <summary>The constants of docs/format/state.md, and its checksum.</summary>
 internal static class StateFormat
 {
     public const ushort Version = 2;
@@ -18,6 +18,6 @@ internal static class StateFormat
 
     public static ReadOnlySpan<byte> Magic => "QRMSTATE"u8;
 
-    /// <summary>CRC32C so far, over more bytes. Begins at 0.</summary>
+    /// <summary>Extends a CRC-32C with more bytes. The initial value is 0.</summary>
     public static uint Checksum(uint checksum, ReadOnlySpan<byte> bytes) => ~Crc32CLanes.Append(~checksum, bytes);
 }

@@ -2,14 +2,14 @@ using System.Buffers;
 
 namespace Quorate.Mvcc;
 
-/// <summary>A state that no log has made: what a backup holds.</summary>
+/// <summary>A state that comes from a backup instead of a log.</summary>
 /// <param name="Revision">The store's revision.</param>
 /// <param name="CompactRevision">The least revision that can be read.</param>
 /// <param name="Versions">
 /// The history, oldest first. It may hold versions that compaction has removed. A restore enumerates it twice.
 /// </param>
 /// <param name="Leases">The leases.</param>
-/// <param name="Hash">Tells this state from others; the rolling hash begins with it.</param>
+/// <param name="Hash">Identifies this state, and seeds the rolling hash.</param>
 public sealed record StateImport(
     Revision Revision, Revision CompactRevision, IEnumerable<KeyVersion> Versions, IReadOnlyList<Lease> Leases,
     ulong Hash)

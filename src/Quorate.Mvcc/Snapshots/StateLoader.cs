@@ -1,8 +1,8 @@
 namespace Quorate.Mvcc;
 
 /// <summary>
-/// Builds a state machine from a snapshot's bytes, fed in pieces of any size; see docs/format/state.md. After an
-/// exception it is of no more use.
+/// Builds a state machine from a snapshot's bytes, fed in pieces of any size; see docs/format/state.md. It cannot be
+/// used after an exception.
 /// </summary>
 public sealed class StateLoader : IDisposable
 {
@@ -10,7 +10,7 @@ public sealed class StateLoader : IDisposable
     private readonly StateReader _reader;
     private bool _isHandedOver;
 
-    /// <summary>A loader that has seen nothing yet.</summary>
+    /// <summary>Creates a loader with an empty state machine.</summary>
     public StateLoader(StateMachineOptions options)
     {
         _state = new StateMachine(options);
@@ -18,8 +18,8 @@ public sealed class StateLoader : IDisposable
         _reader = new StateReader(options, _state.Table);
     }
 
-    /// <summary>Takes the next bytes.</summary>
-    /// <exception cref="StateFormatException">They are damaged, or of a table or version not known here.</exception>
+    /// <summary>Processes the next bytes.</summary>
+    /// <exception cref="StateFormatException">The bytes are damaged, or use an unknown table or version.</exception>
     public void Feed(ReadOnlySpan<byte> bytes)
     {
         ObjectDisposedException.ThrowIf(_isHandedOver, this);
@@ -27,7 +27,7 @@ public sealed class StateLoader : IDisposable
     }
 
     /// <summary>Ends the loading and hands over the state machine; called once.</summary>
-    /// <exception cref="StateFormatException">The snapshot is cut.</exception>
+    /// <exception cref="StateFormatException">The snapshot is truncated.</exception>
     public StateMachine Complete()
     {
         ObjectDisposedException.ThrowIf(_isHandedOver, this);
@@ -37,7 +37,7 @@ public sealed class StateLoader : IDisposable
         return _state;
     }
 
-    /// <summary>Lets go of everything that was not handed over.</summary>
+    /// <summary>Frees the state machine, unless <see cref="Complete"/> has returned it.</summary>
     public void Dispose()
     {
         if (!_isHandedOver)

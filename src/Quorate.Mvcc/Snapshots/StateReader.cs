@@ -3,9 +3,9 @@ using System.Diagnostics.CodeAnalysis;
 namespace Quorate.Mvcc;
 
 /// <summary>
-/// Reads a snapshot's bytes, fed in pieces of any size, and judges every row of them; see docs/format/state.md. Loading
-/// a snapshot and only looking through it both use this reader, so both refuse the same, in the same words. Of what it
-/// has read it keeps the small tables; the versions of keys it hands on.
+/// Parses and validates every row of a snapshot, from chunks of any size; see docs/format/state.md. Loading and
+/// inspecting both use it, so they report the same errors. It keeps the small tables, and passes key versions to a
+/// sink.
 /// </summary>
 internal sealed class StateReader : FrameReader.IRows
 {
@@ -18,9 +18,9 @@ internal sealed class StateReader : FrameReader.IRows
     private long _lastSub;
     private bool _isFaulted;
 
-    /// <summary>A reader that has seen nothing yet.</summary>
-    /// <param name="options">Those of the state machine that the snapshot is for.</param>
-    /// <param name="versions">Takes in the versions of keys; with null they are only judged.</param>
+    /// <summary>Creates a reader.</summary>
+    /// <param name="options">The settings of the state machine that would load the snapshot.</param>
+    /// <param name="versions">Receives the key versions. If null, they are only validated.</param>
     public StateReader(StateMachineOptions options, IVersionSink? versions)
     {
         _levelKnown = options.FeatureLevel;
@@ -33,11 +33,11 @@ internal sealed class StateReader : FrameReader.IRows
     /// <summary>The fields of the state; all of them once the reader is complete.</summary>
     public MetaRow Meta => _meta;
 
-    /// <summary>The tables beside the keys, as far as they were read.</summary>
+    /// <summary>The tables other than the keys that have been read so far.</summary>
     public ReplicatedTables Tables { get; private set; }
 
-    /// <summary>Takes the next bytes.</summary>
-    /// <exception cref="StateFormatException">They are damaged, or of something that is not known here.</exception>
+    /// <summary>Processes the next bytes.</summary>
+    /// <exception cref="StateFormatException">The bytes are damaged, or use an unknown table or version.</exception>
     public void Feed(ReadOnlySpan<byte> bytes)
     {
         if (_isFaulted)
@@ -50,8 +50,8 @@ internal sealed class StateReader : FrameReader.IRows
         _isFaulted = false;
     }
 
-    /// <summary>There are no more bytes.</summary>
-    /// <exception cref="StateFormatException">The snapshot is cut.</exception>
+    /// <summary>Checks that the snapshot is complete, after the last bytes.</summary>
+    /// <exception cref="StateFormatException">The snapshot is truncated.</exception>
     public void Complete()
     {
         if (_isFaulted || !_frame.IsDone || !_meta.IsWhole)

@@ -3,9 +3,9 @@ using System.Buffers;
 namespace Quorate.Mvcc;
 
 /// <summary>
-/// A snapshot being written: begun in O(1) by the writer, then drained from one other thread beside the writes. Its
-/// bytes are identical on all replicas at an equal index; see docs/format/state.md. One scan of the records of a pinned
-/// root, which leaves out what the replicated compact revision has given up.
+/// A snapshot being written: begun in O(1) by the writer, then drained from one other thread while writes continue. Its
+/// bytes are identical on all replicas at an equal index; see docs/format/state.md. It scans the records of a pinned
+/// root once, and omits compacted versions.
 /// </summary>
 public sealed class StateSnapshot : IDisposable
 {
@@ -28,7 +28,7 @@ public sealed class StateSnapshot : IDisposable
     /// <summary>The store's revision in the snapshot.</summary>
     public Revision Revision => _view.Revision;
 
-    /// <summary>The rolling hash at that entry.</summary>
+    /// <summary>The rolling hash at <see cref="Applied"/>.</summary>
     public ulong Hash => _view.Hash;
 
     /// <summary>The replicated members in the snapshot.</summary>
@@ -46,7 +46,7 @@ public sealed class StateSnapshot : IDisposable
         return _encoder.WriteNext(target, bytesMax);
     }
 
-    /// <summary>Lets go of the snapshot's memory.</summary>
+    /// <summary>Releases the snapshot's memory.</summary>
     public void Dispose()
     {
         _values.Dispose();

@@ -15,7 +15,9 @@ internal sealed class StateTableOrder(ReplicatedTables tables)
 
     public bool IsKv => _place == KvPlace;
 
-    /// <summary>The place of the table among those beside the keys; meaningful for neither meta nor kv.</summary>
+    /// <summary>
+    /// The current table's index among the replicated tables. Not valid for <c>meta</c> or <c>kv</c>.
+    /// </summary>
     public int At => _place - FirstPlace;
 
     /// <summary>A table begins.</summary>

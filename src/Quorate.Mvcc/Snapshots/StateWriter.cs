@@ -18,7 +18,7 @@ internal sealed class StateWriter
         Commit(target, span);
     }
 
-    /// <summary>Writes all that stands before the first version of a key.</summary>
+    /// <summary>Writes everything that precedes the first key version.</summary>
     public void BeginState(IBufferWriter<byte> target, in MetaRow meta)
     {
         Begin(target);

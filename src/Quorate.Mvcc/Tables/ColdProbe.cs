@@ -6,7 +6,7 @@ namespace Quorate.Mvcc;
 /// </summary>
 internal sealed class ColdProbe : IRangeSink
 {
-    // More could push its own first values out of the cache.
+    // A larger read could evict its own first values from the cache.
     private const int KeysMax = 1024;
 
     private int _keys;

@@ -2,22 +2,20 @@ using System.Runtime.ExceptionServices;
 
 namespace Quorate.Mvcc;
 
-/// <summary>
-/// The first few of many records, in some order. Holds at most twice as many as are wanted, however many are added.
-/// </summary>
+/// <summary>Selects the top N records in a sort order. It holds at most 2N, however many are added.</summary>
 internal sealed unsafe class FirstRecords(
     SortTarget target, bool descends, int wanted, ValueReader leftValue, ValueReader rightValue)
 {
-    /// <summary>The most that can be wanted.</summary>
+    /// <summary>The largest supported N.</summary>
     public const int WantedMax = 1 << 30;
 
     private readonly List<nint> _records = [];
     private Record* _last;
 
-    /// <summary>How many are held.</summary>
+    /// <summary>The number of records held.</summary>
     public int Count => _records.Count;
 
-    /// <summary>Adds a record, if it can be one of the first.</summary>
+    /// <summary>Adds a record, unless it cannot be in the top N.</summary>
     public void Add(Record* record)
     {
         if (_last is not null && Compare(record, _last) >= 0)
@@ -33,7 +31,7 @@ internal sealed unsafe class FirstRecords(
         }
     }
 
-    /// <summary>The first ones, in order.</summary>
+    /// <summary>Returns the top N records, sorted.</summary>
     public List<nint> InOrder()
     {
         Cut();

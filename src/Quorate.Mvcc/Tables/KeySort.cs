@@ -3,22 +3,22 @@ using System.Runtime.CompilerServices;
 namespace Quorate.Mvcc;
 
 /// <summary>
-/// Puts the positions of many records into the order of their keys, and those of one key into the order in which they
-/// were written. Eight bytes of each key at a time are compared as numbers, so that most records are looked at once.
+/// Sorts record positions by key, and by write order within a key. It compares eight key bytes at a time as numbers, so
+/// most records are read only once.
 /// </summary>
 internal sealed unsafe class KeySort(IRecordChunks records)
 {
     /// <summary>Set in a sorted position whose key is the same as that of the position before it.</summary>
     public const ulong RepeatBit = 2;
 
-    // Of so few it is quicker to compare whole keys; and so it is done where keys are alike for very long.
+    // Whole keys are compared for groups this small, which is faster, and for keys with very long common prefixes.
     private const int FewCount = 24;
     private const int LevelsMax = 64;
     private const int SampleCount = 64;
 
     /// <summary>Sorts positions that ascend. They keep their <see cref="KeyIndex.TombstoneBit"/>.</summary>
     /// <param name="positions">The positions.</param>
-    /// <param name="scratch">Space for as many numbers.</param>
+    /// <param name="scratch">A buffer of the same length.</param>
     public void Sort(Span<ulong> positions, Span<ulong> scratch)
     {
         if (!positions.IsEmpty)

@@ -61,7 +61,7 @@ internal readonly unsafe struct KvReader(
         return record->IsTombstone ? null : record;
     }
 
-    /// <summary>The first place of a range and the place behind its last; equal when it is empty.</summary>
+    /// <summary>Cursors at the start of a range and just after its end. They are equal if it is empty.</summary>
     public (KeyCursor From, KeyCursor To) Seek(ReadOnlySpan<byte> key, ReadOnlySpan<byte> rangeEnd)
     {
         var isFromKey = KeyRange.IsFromKey(rangeEnd);
@@ -77,7 +77,7 @@ internal readonly unsafe struct KvReader(
     /// <summary>The range of all keys. It includes the empty key, which existing data can hold.</summary>
     public (KeyCursor From, KeyCursor To) SeekAll() => Seek([], KeyRange.FromKey.Span);
 
-    /// <summary>The last place of a range that is not empty.</summary>
+    /// <summary>A cursor at the last key of a non-empty range.</summary>
     public KeyCursor SeekLast(ReadOnlySpan<byte> rangeEnd) => KeyRange.IsFromKey(rangeEnd)
         ? KeyCursor.SeekLast(root)
         : KeyCursor.SeekBelow(index, root, rangeEnd);

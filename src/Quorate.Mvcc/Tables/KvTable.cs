@@ -36,7 +36,7 @@ internal sealed unsafe class KvTable : IVersionSink, IDisposable
     /// <summary>Where the values are; null if they are in the records, because there is no record store.</summary>
     public SegmentTable? Segments { get; }
 
-    /// <summary>Which keys hang on which lease.</summary>
+    /// <summary>The keys attached to each lease.</summary>
     public LeaseKeys Leased { get; } = new();
 
     public long Keys { get; private set; }
@@ -46,7 +46,7 @@ internal sealed unsafe class KvTable : IVersionSink, IDisposable
     /// <inheritdoc cref="StateMachineStats.KeptBytes"/>
     public long KeptBytes => _writtenBytes - _givenUpBytes;
 
-    /// <summary>The size of all versions that compactions have given up since this table was created.</summary>
+    /// <summary>The size of all versions that compactions have discarded since this table was created.</summary>
     public long CompactedBytes => _givenUpBytes;
 
     /// <summary>Whether chunks or segment files are waiting for their last reader.</summary>
@@ -70,7 +70,7 @@ internal sealed unsafe class KvTable : IVersionSink, IDisposable
         UnflushedBytes = Segments?.UnflushedBytes ?? 0,
     };
 
-    /// <summary>Begins a batch: what earlier roots reach stays as it is from now on.</summary>
+    /// <summary>Begins a batch. Everything that earlier roots can reach is immutable from now on.</summary>
     public void BeginBatch(long batch)
     {
         Index.BeginBatch(batch);
@@ -100,7 +100,7 @@ internal sealed unsafe class KvTable : IVersionSink, IDisposable
         return record;
     }
 
-    /// <summary>Writes the end of a key that exists.</summary>
+    /// <summary>Writes a tombstone for an existing key.</summary>
     public Record* Delete(ReadOnlySpan<byte> key, long revision, uint sub)
     {
         var position = Append(key, [], out var record);
@@ -117,8 +117,7 @@ internal sealed unsafe class KvTable : IVersionSink, IDisposable
     public void BeginRestore() => _chunks.Prefault = _prefault;
 
     /// <summary>
-    /// Takes in one version as a snapshot has it; versions come in revision order. Nothing finds them before
-    /// <see cref="EndRestore"/>.
+    /// Adds one version from a snapshot, in revision order. It is not indexed until <see cref="EndRestore"/>.
     /// </summary>
     public void Add(in KvRow row)
     {
@@ -135,10 +134,7 @@ internal sealed unsafe class KvTable : IVersionSink, IDisposable
         Restore(record, position, row.Version);
     }
 
-    /// <summary>
-    /// Puts what was restored into the index, all at once: sorting the keys first costs a fraction of finding the place
-    /// of each.
-    /// </summary>
+    /// <summary>Indexes all restored versions at once. Sorting the keys is much cheaper than inserting each.</summary>
     public void EndRestore()
     {
         using (var scratch = new NativeBuffer<ulong>())
@@ -158,7 +154,7 @@ internal sealed unsafe class KvTable : IVersionSink, IDisposable
         }
     }
 
-    /// <summary>Gathers which keys hang on leases, once all versions are restored.</summary>
+    /// <summary>Rebuilds the index of leased keys, after all versions are restored.</summary>
     public void GatherLeased()
     {
         var reader = new KvReader(Index, Index.Root, Segments?.Current);
@@ -173,14 +169,14 @@ internal sealed unsafe class KvTable : IVersionSink, IDisposable
         }
     }
 
-    /// <summary>History below a revision is given up: counts what that frees, sooner or later.</summary>
+    /// <summary>Accounts for the bytes that a compaction at this revision will eventually free.</summary>
     public void GiveUp(Revision compact)
     {
         var last = Log.LastAt(compact.Value);
         _givenUpBytes = last is null ? _givenUpBytes : last->OutdatedBytes;
     }
 
-    /// <summary>Frees what readers have let go of.</summary>
+    /// <summary>Frees the retired memory and files that no reader needs any more.</summary>
     public void Sweep(PinTable pins)
     {
         _memory.Sweep(pins);
@@ -226,7 +222,7 @@ internal sealed unsafe class KvTable : IVersionSink, IDisposable
         _restored.Add(ValueOf(record, position));
     }
 
-    // Links the versions of each key, and leaves the index's values of the newest ones in front. Returns how many.
+    // Links each key's versions, and moves the newest one of each key to the front. Returns the number of keys.
     private int LinkVersions(Span<ulong> positions)
     {
         var keys = 0;
@@ -284,8 +280,8 @@ internal sealed unsafe class KvTable : IVersionSink, IDisposable
         }
     }
 
-    // A compaction gives up what was superseded up to its revision, and deletes from before it. So a delete is outdated
-    // from the next revision on, or when it is superseded in its own.
+    // A compaction discards versions superseded up to its revision, and tombstones from before it. So a tombstone is
+    // outdated from the next revision on, or immediately if its own revision supersedes it.
     private void CountOutdated(Record* record, Record* before)
     {
         if (record->ModRevision != _tombstones.Revision)

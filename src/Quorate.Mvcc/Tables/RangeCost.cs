@@ -1,6 +1,6 @@
 namespace Quorate.Mvcc;
 
-/// <summary>Finds out in microseconds whether reading some ranges takes much longer than that.</summary>
+/// <summary>Estimates, in microseconds, whether reading some ranges is expensive.</summary>
 internal static class RangeCost
 {
     private const int KeysMax = 512;

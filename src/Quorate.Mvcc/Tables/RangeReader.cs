@@ -1,12 +1,14 @@
 namespace Quorate.Mvcc;
 
-/// <summary>Answers a <see cref="RangeQuery"/>: judges its revision, counts where that is wanted, and reads.</summary>
+/// <summary>
+/// Executes a <see cref="RangeQuery"/>: checks its revision, counts the keys if requested, and reads them.
+/// </summary>
 internal static class RangeReader
 {
-    /// <summary>Reads under a root that stands at <paramref name="current"/>, and copies what it finds.</summary>
+    /// <summary>Reads from a root whose revision is <paramref name="current"/>, and copies the results.</summary>
     /// <param name="reader">The root.</param>
     /// <param name="query">What to read.</param>
-    /// <param name="current">The root's revision, told in the answer.</param>
+    /// <param name="current">The root's revision, which the result reports.</param>
     /// <param name="compact">The root's compact revision.</param>
     public static RangeResult Read(in KvReader reader, in RangeQuery query, Revision current, Revision compact)
     {
@@ -15,7 +17,7 @@ internal static class RangeReader
         return result with { Kvs = copies.Kvs };
     }
 
-    /// <summary>Reads under a root, and gives what it finds to a sink.</summary>
+    /// <summary>Reads from a root, and passes the results to a sink.</summary>
     public static RangeResult Read(
         in KvReader reader, in RangeQuery query, Revision current, Revision compact, IRangeSink sink)
     {
@@ -25,13 +27,13 @@ internal static class RangeReader
             return new RangeResult { Error = error, Revision = current };
         }
 
-        // The newest of a root is found without a look at any history.
+        // Reading the newest revision does not need to follow version chains.
         var isNewest = query.Revision <= 0 || query.Revision == current.Value;
         var walk = new RangeWalk(reader, query, isNewest ? KvReader.Newest : query.Revision, sink);
         return walk.Run(current);
     }
 
-    /// <summary>Whether a revision can be read. etcd: exactly the compact revision can.</summary>
+    /// <summary>Checks that a revision is readable. As in etcd, the compact revision itself is.</summary>
     public static ReadError Judge(long revision, Revision current, Revision compact)
     {
         if (revision <= 0)

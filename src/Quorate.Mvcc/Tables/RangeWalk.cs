@@ -1,8 +1,8 @@
 namespace Quorate.Mvcc;
 
 /// <summary>
-/// One read of a range under way: gives what it finds to a sink, in order, until range, limit or sink end it. In key
-/// order it looks at nothing behind that place.
+/// One range read in progress. It passes keys to a sink in order, until the range ends, the limit is reached or the
+/// sink is full. In key order it visits nothing after that point.
 /// </summary>
 internal unsafe ref struct RangeWalk(KvReader reader, RangeQuery query, long revision, IRangeSink sink)
 {
@@ -18,7 +18,7 @@ internal unsafe ref struct RangeWalk(KvReader reader, RangeQuery query, long rev
     // Only a sort by value, and a value that is not in memory, need a buffer.
     private ValueReader Values => _values ??= new ValueReader(reader.Segments);
 
-    /// <param name="current">The revision that the answer tells.</param>
+    /// <param name="current">The revision to report in the result.</param>
     public RangeResult Run(Revision current)
     {
         _single = KeyRange.IsSingle(query.RangeEnd.Span) ? reader.Find(query.Key.Span, revision) : null;
@@ -50,7 +50,7 @@ internal unsafe ref struct RangeWalk(KvReader reader, RangeQuery query, long rev
         return count;
     }
 
-    // False when the cursor leads nowhere.
+    // Returns false if the cursor is invalid.
     private bool TryRead()
     {
         if (KeyRange.IsSingle(query.RangeEnd.Span))
@@ -116,7 +116,7 @@ internal unsafe ref struct RangeWalk(KvReader reader, RangeQuery query, long rev
         }
     }
 
-    // Returns whether to go on.
+    // Returns whether to continue.
     private bool Visit(Record* record)
     {
         if (record is null || !Passes(record) || TryTake(record))
@@ -152,8 +152,8 @@ internal unsafe ref struct RangeWalk(KvReader reader, RangeQuery query, long rev
         _ => Record.Show(record, []),
     };
 
-    // The shortest key between what was seen and what comes next, so that it stays short whatever the keys are. The way
-    // up goes on at it, the way down below it.
+    // The cursor is the shortest key between the last and the next result, so it stays small even for long keys. An
+    // ascending read resumes at it, and a descending read below it.
     private byte[] CursorTo(Record* next)
     {
         var key = Record.Key(next);
@@ -168,7 +168,7 @@ internal unsafe ref struct RangeWalk(KvReader reader, RangeQuery query, long rev
         return (goesDown ? seen : key)[..(common + 1)].ToArray();
     }
 
-    // Every key must be looked at before the first can be told. The cursor is the key to go on with.
+    // Sorting must visit every key before it can return the first. The cursor is the next key to return.
     private bool TryReadSorted()
     {
         Record* first = null;
@@ -195,7 +195,7 @@ internal unsafe ref struct RangeWalk(KvReader reader, RangeQuery query, long rev
         return true;
     }
 
-    // One more than the limit, so that it is known whether it cuts.
+    // Collects one more than the limit, to find out whether the result is truncated.
     private List<nint> Gather(Record* first)
     {
         var wanted = (int)Math.Min(_limit, FirstRecords.WantedMax - 1) + 1;

@@ -5,7 +5,7 @@ namespace Quorate.Mvcc;
 /// its batch number, and uses it only if that equals the pin, else it pins again. The writer publishes the root, full
 /// fence, then looks at the pins. So either the writer sees the pin, or the reader sees the newer root.
 /// </summary>
-/// <remarks>After <see cref="Close"/> nobody can pin, and the table goes with the last pin.</remarks>
+/// <remarks>After <see cref="Close"/>, pinning fails, and the table is freed when the last pin is released.</remarks>
 internal sealed class RootBoard(KvTable table)
 {
     private StoreRoot? _current;
@@ -28,7 +28,7 @@ internal sealed class RootBoard(KvTable table)
         }
     }
 
-    /// <summary>Throws when nobody may use the table any more.</summary>
+    /// <summary>Throws if the state machine is disposed.</summary>
     public void ThrowIfClosed() =>
         ObjectDisposedException.ThrowIf(Volatile.Read(ref _current) is null, typeof(StateMachine));
 
@@ -51,7 +51,7 @@ internal sealed class RootBoard(KvTable table)
 
     /// <summary>
     /// Whether a pinned root is still the newest, so that the writer cannot have missed the pin. If not, pins the
-    /// newest instead, to be asked about again.
+    /// newest instead, and the caller must check again.
     /// </summary>
     public bool IsSafe(ref StoreRoot root, PinTable.Slot slot)
     {

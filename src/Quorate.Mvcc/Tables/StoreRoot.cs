@@ -18,7 +18,7 @@ internal sealed record StoreRoot
     /// <summary>The keys of each lease.</summary>
     public required LeaseKeys.Version Leased { get; init; }
 
-    /// <summary>The last entry taken in.</summary>
+    /// <summary>The last applied entry.</summary>
     public required AppliedId Applied { get; init; }
 
     /// <summary>The store's revision.</summary>
@@ -39,16 +39,16 @@ internal sealed record StoreRoot
     /// <summary>The rolling hash at this entry and at some before it.</summary>
     public HashMarks Marks { get; init; } = HashMarks.None;
 
-    /// <summary>The feature level in force.</summary>
+    /// <summary>The current feature level.</summary>
     public required uint FeatureLevel { get; init; }
 
-    /// <summary>What apply compares commands with.</summary>
+    /// <summary>The limits that apply enforces.</summary>
     public required StateLimits Limits { get; init; }
 
     /// <inheritdoc cref="StateImport.BumpMarker"/>
     public long BumpMarker { get; init; }
 
-    /// <summary>The replicated tables beside the keys.</summary>
+    /// <summary>The replicated tables other than the keys.</summary>
     public required ReplicatedTables Tables { get; init; }
 
     /// <summary>The replicated members.</summary>
@@ -59,6 +59,5 @@ internal sealed record StoreRoot
     /// </summary>
     public bool IsUnloaded { get; init; }
 
-    /// <summary>Sizes.</summary>
     public required StateMachineStats Stats { get; init; }
 }

@@ -1,12 +1,12 @@
 namespace Quorate.Mvcc;
 
 /// <summary>
-/// The writer's working state: what the next root will say. Changes of one entry share one revision, counted by
+/// The writer's working state: the contents of the next root. Changes of one entry share one revision, counted by
 /// sub-revisions; an entry that changes nothing takes no revision.
 /// </summary>
 internal sealed unsafe class WriteBatch(KvTable table, StateMachineOptions options)
 {
-    // Of a range that is deleted: however many keys it holds, so many are kept in mind at a time.
+    // A range delete collects at most this many keys at a time.
     private const int GatheredMax = 4096;
 
     private uint _changes;
@@ -15,7 +15,7 @@ internal sealed unsafe class WriteBatch(KvTable table, StateMachineOptions optio
 
     public AppliedId Applied { get; set; }
 
-    /// <summary>What was done so far.</summary>
+    /// <summary>The counts of applied operations.</summary>
     public AppliedWork Work { get; } = new();
 
     /// <summary>What the current batch has done to leases.</summary>
@@ -26,7 +26,7 @@ internal sealed unsafe class WriteBatch(KvTable table, StateMachineOptions optio
 
     public Revision CompactRevision { get; set; } = Revision.NeverCompacted;
 
-    /// <summary>The feature level in force.</summary>
+    /// <summary>The current feature level.</summary>
     public uint FeatureLevel { get; private set; } = 1;
 
     /// <summary>The highest feature level that this build knows.</summary>
@@ -37,7 +37,7 @@ internal sealed unsafe class WriteBatch(KvTable table, StateMachineOptions optio
     /// <inheritdoc cref="StateImport.BumpMarker"/>
     public long BumpMarker { get; private set; }
 
-    /// <summary>The tables beside the keys.</summary>
+    /// <summary>The tables other than the keys.</summary>
     public ReplicatedTables Tables { get; private set; } = ReplicatedTables.Empty(options);
 
     public MemberTable Members => Tables.Members;
@@ -57,7 +57,7 @@ internal sealed unsafe class WriteBatch(KvTable table, StateMachineOptions optio
 
     public ConflictFinder Conflicts => new(Reader, table.Log.Sequence, Revision, CompactRevision);
 
-    /// <summary>Takes over the state a snapshot has, but for the keys.</summary>
+    /// <summary>Restores everything but the keys from a snapshot.</summary>
     public void Restore(in MetaRow meta, ReplicatedTables tables)
     {
         Tables = tables;
@@ -70,7 +70,7 @@ internal sealed unsafe class WriteBatch(KvTable table, StateMachineOptions optio
         _hash = new StateHash(meta.Hash);
     }
 
-    /// <summary>Replaces one table beside the keys.</summary>
+    /// <summary>Replaces one table other than the keys.</summary>
     public void Replace(int at, ReplicatedTable changed) => Tables = Tables.With(at, changed);
 
     /// <summary>Replaces the replicated members.</summary>
@@ -97,7 +97,7 @@ internal sealed unsafe class WriteBatch(KvTable table, StateMachineOptions optio
     /// <summary>The keys of a lease, in order.</summary>
     public List<byte[]> KeysOf(long lease) => Leased.Of(lease);
 
-    /// <summary>Raises the feature level in force; it never falls.</summary>
+    /// <summary>Raises the current feature level; it never falls.</summary>
     public void RaiseFeatureLevel(uint level) => FeatureLevel = Math.Max(FeatureLevel, level);
 
     public void BeginEntry(in CommittedEntry entry)

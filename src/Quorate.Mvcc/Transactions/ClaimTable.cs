@@ -4,9 +4,9 @@ using System.Collections.Immutable;
 namespace Quorate.Mvcc;
 
 /// <summary>
-/// All that the cluster keeps of open transactions: pins against compaction, and reservations against other writers.
-/// A transaction has at most one of each, and reservations never overlap. As with leases no clock is in here: a leader
-/// proposes the end of a claim whose time is over.
+/// The replicated state of open transactions: pins that block compaction, and reservations that block other writers. A
+/// transaction has at most one of each, and reservations never overlap. As with leases, the table has no clock: the
+/// leader proposes the release of expired claims.
 /// </summary>
 public sealed class ClaimTable : ReplicatedTable
 {
@@ -76,7 +76,10 @@ public sealed class ClaimTable : ReplicatedTable
         return false;
     }
 
-    /// <summary>The same for several spans. They are sorted first, since a commit may have tens of thousands.</summary>
+    /// <summary>
+    /// Whether another transaction has reserved a key in any of the spans. They are sorted first, since a commit may
+    /// have tens of thousands.
+    /// </summary>
     internal bool IsAnyReserved(IEnumerable<KeySpan> spans, ulong writer) => !_reservations.IsEmpty
         && _reservations.Where(claim => claim.Terms.TransactionId != writer)
             .SelectMany(static claim => claim.Terms.Spans).Any(new SpanSet(spans).Overlaps);
@@ -85,7 +88,7 @@ public sealed class ClaimTable : ReplicatedTable
     internal IReadOnlyList<KeySpan> ReservedBy(ulong transactionId) =>
         _reservations.FirstOrDefault(claim => claim.Terms.TransactionId == transactionId)?.Terms.Spans ?? [];
 
-    /// <summary>Adds a claim, in place of the one of its kind that its transaction has.</summary>
+    /// <summary>Adds a claim, replacing the transaction's existing claim of the same kind.</summary>
     internal ApplyError Grant(Claim claim, out ClaimTable table)
     {
         table = this;
@@ -104,7 +107,7 @@ public sealed class ClaimTable : ReplicatedTable
             return ApplyError.TooManyClaims;
         }
 
-        // Nobody keeps writers waiting for longer by asking again.
+        // Repeating a reservation must not extend the time for which it blocks writers.
         if (before is not null && !terms.IsPin)
         {
             claim = before with { Terms = terms with { TimeToLiveMs = before.Terms.TimeToLiveMs } };
@@ -115,7 +118,7 @@ public sealed class ClaimTable : ReplicatedTable
         return ApplyError.None;
     }
 
-    /// <summary>Without the claims that a release names.</summary>
+    /// <summary>Returns the table without the released claims.</summary>
     internal ClaimTable Without(ReleaseCommand release)
     {
         return new ClaimTable(_pins.RemoveAll(IsNamed), _reservations.RemoveAll(IsNamed));

@@ -3,8 +3,8 @@ using System.Buffers.Binary;
 namespace Quorate.Mvcc;
 
 /// <summary>
-/// A commit at apply: all of it or nothing. Its removes, puts and adjusts are folded first, so that each key changes at
-/// most once in the revision.
+/// Applies a commit atomically. Its removes, puts and adjustments are merged first, so that each key changes at most
+/// once in the revision.
 /// </summary>
 internal sealed unsafe class CommitApplier(WriteBatch batch, CommitCommand commit)
 {
@@ -20,7 +20,7 @@ internal sealed unsafe class CommitApplier(WriteBatch batch, CommitCommand commi
             result = new ApplyResult { Error = error, Deleted = error == ApplyError.None ? Write() : 0 };
         }
 
-        // One that must wait comes again, and still needs its claims.
+        // A commit that a reservation blocked will be retried, and still needs its claims.
         if (commit.TransactionId != 0 && result.Error != ApplyError.Reserved)
         {
             batch.Replace(batch.Tables.Claims.Without(new ReleaseCommand(commit.TransactionId)));

@@ -2,7 +2,7 @@ namespace Quorate.Mvcc;
 
 /// <summary>One key, or a range of keys.</summary>
 /// <param name="Key">The key, or the first key of the range; never empty.</param>
-/// <param name="RangeEnd">By the rules of <see cref="KeyRange"/>.</param>
+/// <param name="RangeEnd">The end of the range; see <see cref="KeyRange"/>.</param>
 public readonly record struct KeySpan(ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte> RangeEnd = default)
 {
     /// <summary>Whether a key lies in it.</summary>

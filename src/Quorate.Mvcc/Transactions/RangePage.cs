@@ -1,6 +1,6 @@
 namespace Quorate.Mvcc;
 
-/// <summary>Copies of the first keys of a range: so many, and about a mebibyte, but one at least.</summary>
+/// <summary>Copies of the first keys of a range, up to a count limit and about 1 MiB, but at least one key.</summary>
 public sealed class RangePage : IRangeSink
 {
     private const int BytesMax = 1 << 20;

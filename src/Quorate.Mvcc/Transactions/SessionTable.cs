@@ -4,8 +4,8 @@ using System.Collections.Immutable;
 namespace Quorate.Mvcc;
 
 /// <summary>
-/// What became of the latest commands that had a request id, so that one that comes again is answered and not applied
-/// (thesis 6.3). The oldest go when the table is full, and when a leader finds that their time is over.
+/// The results of recent commands with a request id, so that a duplicate gets the stored result instead of being
+/// applied again (thesis 6.3). The oldest are removed when the table is full, or when the leader expires them.
 /// </summary>
 public sealed class SessionTable : ReplicatedTable
 {
@@ -84,14 +84,14 @@ public sealed class SessionTable : ReplicatedTable
         return new SessionTable(_byIndex.RemoveRange(0, over.Length), _byId.Except(over));
     }
 
-    /// <summary>The answer to a request that must not be applied; null for a new one.</summary>
+    /// <summary>Returns the result for a request that must not be applied, or null if the request is new.</summary>
     /// <param name="request">The request.</param>
     /// <param name="firstTriedAfter">See <see cref="CommitCommand.FirstTriedAfter"/>.</param>
     internal ApplyResult? Replay(Row request, Revision firstTriedAfter = default)
     {
         if (!_byId.TryGetValue(request, out var first))
         {
-            // A table that is not full has lost only what had had its time.
+            // If the table is not full, only expired ids can have been removed.
             return IsFull && firstTriedAfter != Revision.None && firstTriedAfter <= _byIndex[0].Revision
                 ? new ApplyResult { Error = ApplyError.RequestIdForgotten }
                 : null;
@@ -105,15 +105,15 @@ public sealed class SessionTable : ReplicatedTable
             };
     }
 
-    /// <summary>With a new request.</summary>
+    /// <summary>Returns the table with a request added, evicting the oldest if it is full.</summary>
     internal SessionTable With(Row request) => !IsFull
         ? new SessionTable(_byIndex.Add(request), _byId.Add(request))
         : new SessionTable(_byIndex.RemoveAt(0).Add(request), _byId.Remove(_byIndex[0]).Add(request));
 
-    /// <summary>One request, and its answer.</summary>
+    /// <summary>One request and its result.</summary>
     /// <param name="Id">Session (the lower half) and number, from the command's head.</param>
     /// <param name="Fingerprint">A hash of the command's kind and body.</param>
-    /// <param name="Index">Where it stands in the log.</param>
+    /// <param name="Index">Its log index.</param>
     internal sealed record Row(UInt128 Id, ulong Fingerprint, ulong Index)
     {
         public Revision Revision { get; init; }

@@ -1,9 +1,8 @@
 namespace Quorate.Mvcc;
 
 /// <summary>
-/// The store as it will be if the entries behind a view are committed. The keys that they can read or write are copied
-/// into a state machine of their own, which applies them by the usual rules and is thrown away; all other keys are read
-/// from the view, which must outlast this.
+/// The store as it will be if the entries after a view are committed. The keys that they can read or write are copied
+/// to a temporary state machine, which applies them. All other keys are read from the view, which must stay open.
 /// </summary>
 public sealed unsafe class TailView : IDisposable
 {
@@ -39,7 +38,7 @@ public sealed unsafe class TailView : IDisposable
         }
         catch (UnknownCommandException)
         {
-            // It is for apply to stop the node, if that entry is ever committed.
+            // The apply loop stops the node if that entry is ever committed.
         }
         catch
         {
@@ -61,7 +60,7 @@ public sealed unsafe class TailView : IDisposable
         var outside = new RangePage(query.Limit, _touched).Fill(_view, newest);
         var both = inside.Kvs.Concat(outside.Kvs).OrderBy(static kv => kv.Key, KeyRange.Order);
 
-        // It is full no later than either of them was, so it never passes a key that one of them left out.
+        // The merged page fills no later than either source page did, so it never skips a key that one of them omitted.
         var page = new RangePage(query.Limit);
         foreach (var kv in query.Order == SortOrder.Descend ? both.Reverse() : both)
         {

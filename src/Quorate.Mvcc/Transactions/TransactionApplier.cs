@@ -1,9 +1,9 @@
 namespace Quorate.Mvcc;
 
-/// <summary>Commits, claims and releases at apply.</summary>
+/// <summary>Applies commit, claim and release commands.</summary>
 internal static class TransactionApplier
 {
-    /// <summary>Applies a command that stands at <paramref name="index"/> of the log; null is malformed.</summary>
+    /// <summary>Applies the command at log index <paramref name="index"/>. Null means that it is malformed.</summary>
     public static ApplyResult Apply(WriteBatch batch, Command? command, ulong index)
     {
         switch (command)
@@ -29,7 +29,7 @@ internal static class TransactionApplier
             return error;
         }
 
-        // The bytes of an entry are only lent.
+        // Copy the spans, because the entry's bytes are valid only during apply.
         var terms = claim with
         {
             Revision = claim.Revision == Revision.None ? batch.Revision : claim.Revision,

@@ -3,13 +3,13 @@ namespace Quorate.Mvcc;
 /// <summary>The bounds of commits, claims and request ids.</summary>
 public static class TransactionLimits
 {
-    /// <summary>What each span, condition, put and adjust of a commit counts beside its own bytes.</summary>
+    /// <summary>The overhead counted for each span, condition, put and adjustment of a commit.</summary>
     public const int ItemBytes = 24;
 
     /// <summary>The longest label, in bytes of UTF-8.</summary>
     public const int LabelBytesMax = 128;
 
-    /// <summary>The longest life of a reservation: well below the time for which a write waits.</summary>
+    /// <summary>The maximum duration of a reservation, which is well below a write's timeout.</summary>
     public const int ReservationMsMax = 2000;
 
     /// <summary>The most spans of one reservation.</summary>
@@ -18,19 +18,19 @@ public static class TransactionLimits
     /// <summary>The most bytes that the spans of one reservation have.</summary>
     public const int ReservationBytesMax = 64 << 10;
 
-    /// <summary>The most reservations at a time. Judged at apply, and so part of the format.</summary>
+    /// <summary>The most reservations at a time. Apply enforces this, so it is part of the format.</summary>
     public const int ReservationsMax = 32;
 
-    /// <summary>The longest life of a pin that is not renewed: an hour.</summary>
+    /// <summary>The maximum duration of a pin that is not renewed: an hour.</summary>
     public const int PinMsMax = 3_600_000;
 
-    /// <summary>The most pins at a time. Judged at apply, and so part of the format.</summary>
+    /// <summary>The most pins at a time. Apply enforces this, so it is part of the format.</summary>
     public const int PinsMax = 1024;
 
     /// <summary>For how long a request id is remembered: ten minutes.</summary>
     public const int RequestIdMs = 600_000;
 
-    /// <summary>The most request ids that are remembered. Judged at apply, and so part of the format.</summary>
+    /// <summary>The most request ids that are remembered. Apply enforces this, so it is part of the format.</summary>
     public const int RequestIdsMax = 200_000;
 
     // Head, label and fixed fields.
