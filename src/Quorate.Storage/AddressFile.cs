@@ -5,9 +5,8 @@ using System.Text.Json;
 namespace Quorate.Storage;
 
 /// <summary>
-/// The file <c>addresses.json</c>: where members are reached now, as somebody has said it while the node did not run.
-/// The next starts try these addresses beside the known ones; nothing else depends on the file. See
-/// docs/format/directory.md.
+/// The file <c>addresses.json</c>, with new peer addresses that an operator recorded while the node was stopped. The
+/// node tries them in addition to the known addresses; nothing else depends on the file. See docs/format/directory.md.
 /// </summary>
 public static class AddressFile
 {
@@ -22,8 +21,8 @@ public static class AddressFile
         Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
     };
 
-    /// <summary>What was noted; empty when there is no file.</summary>
-    /// <exception cref="FormatException">It is not what was written; the message says where.</exception>
+    /// <summary>Reads the recorded addresses; empty if there is no file.</summary>
+    /// <exception cref="FormatException">The file is malformed; the message says where.</exception>
     /// <exception cref="StorageException">It cannot be read.</exception>
     public static IReadOnlyList<MemberAddress> Read(IFileSystem files, string directory)
     {
@@ -51,7 +50,7 @@ public static class AddressFile
         }
     }
 
-    /// <summary>Replaces what was noted, in one durable step. The caller holds the lock of the directory.</summary>
+    /// <summary>Replaces the file atomically and durably. The caller holds the directory's lock.</summary>
     public static void Write(IFileSystem files, string directory, IReadOnlyList<MemberAddress> addresses)
     {
         ArgumentNullException.ThrowIfNull(files);
@@ -82,7 +81,7 @@ public static class AddressFile
         new(member.Name, [.. member.Value.EnumerateArray().Select(static url => url.GetString() ?? "")]);
 }
 
-/// <summary>Where one member is reached, as somebody has said it.</summary>
+/// <summary>One member's address, as recorded by an operator.</summary>
 /// <param name="Member">Its name.</param>
-/// <param name="PeerUrls">Where its Raft listener is.</param>
+/// <param name="PeerUrls">The URLs of its peer listener.</param>
 public sealed record MemberAddress(string Member, IReadOnlyList<string> PeerUrls);

@@ -1,8 +1,8 @@
 namespace Quorate.Storage;
 
 /// <summary>
-/// Replaces a small file in one durable step: written aside, synced, renamed, the directory synced. A crash leaves
-/// the old one or the new one, and perhaps a <c>.tmp</c> that the next write replaces.
+/// Replaces a small file in one durable step: write a temporary file, sync it, rename it, and sync the directory. A
+/// crash leaves the old one or the new one, and perhaps a <c>.tmp</c> that the next write replaces.
 /// </summary>
 internal static class AtomicFile
 {
@@ -28,10 +28,10 @@ internal static class AtomicFile
     }
 }
 
-/// <summary>Reads of what must be there: an error is damage, never absence.</summary>
+/// <summary>Reads data that must exist, so any error is reported as damage rather than absence.</summary>
 internal static class DamageCheck
 {
-    /// <summary>All bytes of a file; in <paramref name="spare"/> if that is just as long.</summary>
+    /// <summary>Reads a whole file, reusing <paramref name="spare"/> if it has the same length.</summary>
     public static byte[] ReadAll(IFile file, byte[]? spare = null)
     {
         var length = file.Length;

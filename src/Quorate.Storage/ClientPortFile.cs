@@ -4,8 +4,8 @@ using System.Text;
 namespace Quorate.Storage;
 
 /// <summary>
-/// The file <c>client-port</c>: at which port of loopback a node serves its clients, when nobody has said where. It
-/// only keeps what was chosen: a node without it chooses again. See docs/format/directory.md.
+/// The file <c>client-port</c>, which remembers the loopback port that a node chose because no client URL was
+/// configured. Without the file, the node chooses again. See docs/format/directory.md.
 /// </summary>
 public static class ClientPortFile
 {
@@ -14,7 +14,7 @@ public static class ClientPortFile
 
     private const int LengthMax = 8;
 
-    /// <summary>The port that was kept; null when there is none that can be read.</summary>
+    /// <summary>Reads the saved port; null if the file is missing or invalid.</summary>
     public static int? Read(IFileSystem files, string directory)
     {
         ArgumentNullException.ThrowIfNull(files);
@@ -36,7 +36,7 @@ public static class ClientPortFile
             : null;
     }
 
-    /// <summary>Keeps a port, in one durable step. The caller holds the lock of the directory.</summary>
+    /// <summary>Saves a port atomically and durably. The caller holds the directory's lock.</summary>
     public static void Write(IFileSystem files, string directory, int port)
     {
         ArgumentNullException.ThrowIfNull(files);

@@ -19,12 +19,12 @@ internal static unsafe class Crc32CLanes
         static abstract ulong Add(ulong state, ulong word);
     }
 
-    /// <summary>The state after more bytes.</summary>
+    /// <summary>Adds bytes to a running CRC state.</summary>
     /// <remarks>Code compiled ahead of time would otherwise check for the instruction once per word.</remarks>
     public static uint Append(uint state, ReadOnlySpan<byte> bytes) =>
         Sse42.X64.IsSupported ? Append<X64>(state, bytes) : AppendPortably(state, bytes);
 
-    /// <summary>The same on any processor.</summary>
+    /// <summary>Adds bytes to a running CRC state, on any processor.</summary>
     public static uint AppendPortably(uint state, ReadOnlySpan<byte> bytes) => Append<Portable>(state, bytes);
 
     private static uint Append<T>(ulong state, ReadOnlySpan<byte> bytes)
@@ -75,7 +75,7 @@ internal static unsafe class Crc32CLanes
 
     private static class Zeros
     {
-        // For each byte of a state, and each of its values: what a lane of zeros makes of it.
+        // For each byte position and value of a state, the result of appending one lane of zeros.
         private static readonly uint[] Table = ComputeTable();
 
         [MethodImpl(MethodImplOptions.AggressiveInlining)]

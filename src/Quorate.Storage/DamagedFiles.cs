@@ -1,8 +1,7 @@
 namespace Quorate.Storage;
 
 /// <summary>
-/// Damaged files of a directory, set aside for whoever looks into them: <c>.damaged</c> stands behind their names, and
-/// only the last two by name are kept.
+/// Keeps damaged files for inspection, by appending <c>.damaged</c> to their names. Only the last two by name are kept.
 /// </summary>
 internal sealed class DamagedFiles(IFileSystem files, string directory)
 {
@@ -12,7 +11,7 @@ internal sealed class DamagedFiles(IFileSystem files, string directory)
     /// <summary>Whether a name is that of a file that was set aside.</summary>
     public static bool IsOne(string name) => name.EndsWith(Extension, StringComparison.Ordinal);
 
-    /// <summary>Sets a file aside, and says where it is now. One that cannot be renamed stays.</summary>
+    /// <summary>Renames a damaged file and returns its path. If the rename fails, the file stays in place.</summary>
     public string SetAside(string name)
     {
         var path = Path.Join(directory, name);
@@ -25,7 +24,7 @@ internal sealed class DamagedFiles(IFileSystem files, string directory)
         }
         catch (StorageException)
         {
-            // It is found again at the next start, and nothing reads it before.
+            // The next startup finds the damage again, and nothing reads the file until then.
             return path;
         }
     }

@@ -1,8 +1,8 @@
 namespace Quorate.Storage;
 
 /// <summary>
-/// Looks through a data directory and removes what a crash, or a step to another identity, has left. Unknown files
-/// stay, and are told. Runs under the lock, when the identity in force is durable.
+/// Scans a data directory and removes the leftovers of a crash or an identity change. Unknown files are reported and
+/// left alone. It runs under the directory's lock, once the current identity is durable.
 /// </summary>
 internal sealed class DirectoryInventory(IFileSystem files, string path, FactList facts)
 {
@@ -22,24 +22,24 @@ internal sealed class DirectoryInventory(IFileSystem files, string path, FactLis
     private static readonly string[] OwnFiles =
         [IdentityFile.Name, RecoveryNotes.Name, ClientPortFile.Name, AddressFile.Name, Certificates, Ballast.FileName];
 
-    // What a file system, or a desktop, puts into every directory.
+    // An entry that the file system creates, and that does not make a directory non-empty.
     private const string LostAndFound = "lost+found";
 
-    /// <summary>The name under which the identity of a life is kept when a recovery leaves it.</summary>
+    /// <summary>The file name that retains a generation's identity after a quorum recovery.</summary>
     public static string KeptNameOf(DirectoryLife life) => $"{KeptPrefix}{life.Number}";
 
     /// <summary>
-    /// The name under which the identity of a life is kept when its log was lost. There is one such file at most.
+    /// The file name that retains a generation's identity after its log was lost. At most one such file exists.
     /// </summary>
     public static string DamagedNameOf(DirectoryLife life) => $"{DamagedPrefix}{life.Number}";
 
-    /// <summary>The lives that are kept: an identity of before a recovery or damage names them.</summary>
+    /// <summary>The generations that are retained from before a recovery or damage.</summary>
     public IReadOnlyList<DirectoryLife> Kept() =>
         [.. files.List(path).Select(KeptLifeOf).OfType<DirectoryLife>()];
 
     /// <summary>
-    /// What somebody else has in a directory that is to be made a data directory: the first name, or null when it is
-    /// empty but for what may lie everywhere, and for what a start of ours has left.
+    /// Returns the first unrelated file in a directory that is about to become a data directory, or null. Hidden files,
+    /// <c>lost+found</c> and the leftovers of an earlier startup do not count.
     /// </summary>
     public string? FindForeign()
     {
@@ -49,7 +49,7 @@ internal sealed class DirectoryInventory(IFileSystem files, string path, FactLis
             : Array.Find(names, name => !IsKnown(name) && !IsTemporary(name));
     }
 
-    /// <summary>Tells what is not known here.</summary>
+    /// <summary>Reports unknown files.</summary>
     public void TellUnknown()
     {
         foreach (var name in files.List(path).Where(name => !IsKnown(name)))
@@ -59,7 +59,7 @@ internal sealed class DirectoryInventory(IFileSystem files, string path, FactLis
     }
 
     /// <summary>
-    /// Removes files of other lives that are not kept. One that cannot be removed is told, and tried again.
+    /// Removes the files of other generations that are not retained. A failure is reported, and retried next time.
     /// </summary>
     public void Clean(DirectoryLife current)
     {
@@ -78,7 +78,7 @@ internal sealed class DirectoryInventory(IFileSystem files, string path, FactLis
         }
     }
 
-    /// <summary>Removes log, snapshots and notes of a life, so that it may begin.</summary>
+    /// <summary>Removes a generation's log, snapshots and peer file, so that it can start empty.</summary>
     public void Remove(DirectoryLife life)
     {
         foreach (var name in files.List(path).Where(name => DirectoryLife.Of(name) == life))
@@ -87,7 +87,7 @@ internal sealed class DirectoryInventory(IFileSystem files, string path, FactLis
         }
     }
 
-    /// <summary>Removes the notes of recoveries and what keeps the lives before them.</summary>
+    /// <summary>Removes the recovery history and the files that retain earlier generations.</summary>
     public void ForgetRecoveries()
     {
         foreach (var name in files.List(path).Where(name => name == RecoveryNotes.Name || KeptLifeOf(name) is not null))
@@ -98,7 +98,9 @@ internal sealed class DirectoryInventory(IFileSystem files, string path, FactLis
         files.SyncDirectory(path);
     }
 
-    /// <summary>Keeps no life any more because its log was lost: the next <see cref="Clean"/> removes it.</summary>
+    /// <summary>
+    /// Stops retaining the generation whose log was lost, so that the next <see cref="Clean"/> removes it.
+    /// </summary>
     public void ForgetDamaged()
     {
         foreach (var name in files.List(path).Where(name => name.StartsWith(DamagedPrefix, StringComparison.Ordinal)))
@@ -125,7 +127,7 @@ internal sealed class DirectoryInventory(IFileSystem files, string path, FactLis
         }
     }
 
-    /// <summary>Removes what was said of the members of the identity before.</summary>
+    /// <summary>Removes the peer addresses that were recorded under the previous identity.</summary>
     public void ForgetAddresses()
     {
         if (files.FileExists(PathOf(AddressFile.Name)))
@@ -135,7 +137,7 @@ internal sealed class DirectoryInventory(IFileSystem files, string path, FactLis
     }
 
     /// <summary>
-    /// The directory is being made: until <see cref="Finished"/>, a start ignores and removes what is in it.
+    /// Marks the directory as being created. Until <see cref="Finished"/>, startup ignores and removes its contents.
     /// </summary>
     public void Begin()
     {
@@ -189,7 +191,7 @@ internal sealed class DirectoryInventory(IFileSystem files, string path, FactLis
             return true;
         }
 
-        // A kept copy of the identity in force is left over from a recovery that was not finished, or was taken back.
+        // A retained copy of the current identity is left over from a recovery that was interrupted or undone.
         return KeptLifeOf(name) is { } keptLife
             ? keptLife == current
             : DirectoryLife.Of(name) is { } life && life != current && !kept.Contains(life);

@@ -3,8 +3,8 @@ using System.Globalization;
 namespace Quorate.Storage;
 
 /// <summary>
-/// The names of the log, the snapshots and the notes that belong to one identity of a data directory. Another identity
-/// begins the next life, beside the one before, so that replacing the file <c>identity</c> is the whole of the step.
+/// One generation of a data directory: the names of the log, snapshots and peer file that belong to one identity. A new
+/// identity gets the next generation beside the old one, so replacing the <c>identity</c> file switches atomically.
 /// </summary>
 internal readonly record struct DirectoryLife(int Number)
 {
@@ -20,10 +20,10 @@ internal readonly record struct DirectoryLife(int Number)
     /// <summary>The folder of the snapshots.</summary>
     public string Snapshots => NameOf(SnapshotsName);
 
-    /// <summary>The file of the notes.</summary>
+    /// <summary>The file with the peers' directory ids.</summary>
     public string Peers => NameOf(NotesName);
 
-    /// <summary>The life that a name belongs to; null when it is no such name.</summary>
+    /// <summary>The generation that a file name belongs to, or null.</summary>
     public static DirectoryLife? Of(string name)
     {
         foreach (var kind in new[] { LogName, SnapshotsName, NotesName })
@@ -44,7 +44,7 @@ internal readonly record struct DirectoryLife(int Number)
         return null;
     }
 
-    /// <summary>Reads the number of a life as it stands in names.</summary>
+    /// <summary>Parses the generation number in a file name.</summary>
     public static bool TryReadNumber(ReadOnlySpan<char> text, out int number) =>
         int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out number) && number > 0;
 

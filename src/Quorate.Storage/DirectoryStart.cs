@@ -3,8 +3,8 @@ using Quorate.Raft;
 namespace Quorate.Storage;
 
 /// <summary>
-/// What a data directory is given with a new identity: the first frame of its log, always, so that a log without
-/// frames is known to be lost; and a snapshot, if the log begins behind one.
+/// The initial contents of a data directory with a new identity: a first log frame, and a snapshot if the log starts
+/// after one. There is always a frame, so a log without frames is known to be lost.
 /// </summary>
 public sealed record DirectoryStart
 {
@@ -14,16 +14,16 @@ public sealed record DirectoryStart
     /// <summary>The first frame; without one an empty frame of term 0 is written.</summary>
     public WalBatch? FirstFrame { get; init; }
 
-    /// <summary>Writes the snapshot that the log begins behind; null for a log that begins at 1.</summary>
+    /// <summary>Writes the snapshot that precedes the log; null for a log that starts at index 1.</summary>
     public Action<SnapshotDirectory>? WriteSnapshot { get; init; }
 
-    /// <summary>For a recovery: its note. What the directory held before is kept then.</summary>
+    /// <summary>The note of a quorum recovery. If set, the directory's previous contents are retained.</summary>
     public RecoveryNote? Recovery { get; init; }
 
     /// <summary>A whole log to begin with, instead of <see cref="FirstFrame"/>; at least one frame.</summary>
     internal IEnumerable<WalBatch>? Frames { get; init; }
 
-    /// <summary>Makes log and snapshots of a life, all of it durable, in folders that are empty or not there.</summary>
+    /// <summary>Durably creates a generation's log and snapshots. Their folders must be empty or missing.</summary>
     internal void Make(IFileSystem files, string path, DirectoryLife life, LogIdentity identity)
     {
         WriteLog(files, Path.Join(path, life.Wal), identity);

@@ -16,7 +16,7 @@ public static class EntryRecord
     /// <summary>Where the payload begins.</summary>
     public const int PayloadOffset = 52;
 
-    /// <summary>Bytes of a record beside its payload.</summary>
+    /// <summary>The size of a record without its payload.</summary>
     public const int Overhead = PayloadOffset + sizeof(uint);
 
     private const int KindOffset = 4;
@@ -54,11 +54,11 @@ public static class EntryRecord
         return true;
     }
 
-    /// <summary>As the other one, where the group does not matter.</summary>
+    /// <summary>Reads a record and ignores its group.</summary>
     public static bool TryRead(ReadOnlySpan<byte> source, out EntryHeader header, out ReadOnlySpan<byte> payload) =>
         TryRead(source, out _, out header, out payload);
 
-    /// <summary>The length of the record that begins here, or 0 when too little of it is there to say.</summary>
+    /// <summary>The length of the record at the start of the bytes, or 0 if its header is incomplete.</summary>
     public static int PeekLength(ReadOnlySpan<byte> source)
     {
         if (source.Length < PayloadOffset)
@@ -90,7 +90,7 @@ public static class EntryRecord
         BinaryPrimitives.WriteUInt32LittleEndian(target[^sizeof(uint)..], Crc32C.Of(target[..^sizeof(uint)]));
     }
 
-    /// <summary>Reads a record of any kind, those included that only the local log knows.</summary>
+    /// <summary>Reads a record of any kind, including those that exist only in the local log.</summary>
     internal static bool TryReadKind(
         ReadOnlySpan<byte> source, out GroupId group, out EntryHeader header, out ReadOnlySpan<byte> payload)
     {

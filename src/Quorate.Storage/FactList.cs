@@ -1,6 +1,6 @@
 namespace Quorate.Storage;
 
-/// <summary>Facts on their way to the shell; added by any thread, taken by any.</summary>
+/// <summary>Collects storage events for the node to log. Thread-safe.</summary>
 internal sealed class FactList
 {
     private readonly Lock _gate = new();

@@ -7,7 +7,7 @@ namespace Quorate.Storage;
 /// <remarks>A file stays open during a call, and from a write until its sync, even if that exceeds the bound.</remarks>
 internal sealed class FilePool(IFileSystem files, int openMax)
 {
-    // Connections need the rest.
+    // The pool uses a quarter of the descriptor limit, because connections need the rest.
     private const int ShareOfLimit = 4;
     private const int OpenMax = 16_384;
     private const int OpenMaxOfOtherFileSystems = 64;

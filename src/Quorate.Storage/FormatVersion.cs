@@ -1,9 +1,9 @@
 namespace Quorate.Storage;
 
-/// <summary>Refuses, by name, files of a format that this program does not read.</summary>
+/// <summary>Rejects files in an unsupported format, with an error that names the versions.</summary>
 internal static class FormatVersion
 {
-    /// <exception cref="IdentityException">The version is another one.</exception>
+    /// <exception cref="IdentityException">The version is not supported.</exception>
     public static void Require(uint found, uint known, string path, string what)
     {
         if (found == known)

@@ -1,8 +1,8 @@
 namespace Quorate.Storage;
 
 /// <summary>
-/// One Raft group of a process: a log, a configuration and a state of its own, on the disk and the links that all
-/// groups share. There is one today; log and wire have room for more. The core itself knows no group.
+/// Identifies a Raft group. Each has its own log, configuration and state, and all share the process's disk and links.
+/// There is one today, but the WAL and peer formats allow more. The Raft core is unaware of groups.
 /// </summary>
 public readonly record struct GroupId(uint Value) : IComparable<GroupId>
 {
@@ -15,6 +15,6 @@ public readonly record struct GroupId(uint Value) : IComparable<GroupId>
     /// <inheritdoc/>
     public int CompareTo(GroupId other) => Value.CompareTo(other.Value);
 
-    /// <summary>As in <c>g0</c>.</summary>
+    /// <summary>For example, <c>g0</c>.</summary>
     public override string ToString() => $"g{Value}";
 }

@@ -25,7 +25,7 @@ public interface IFileSystem
     /// <summary>Opens a file that exists.</summary>
     IFile Open(string path, bool writable);
 
-    /// <summary>Gives a file a name, replacing what had it; durable after <see cref="SyncDirectory"/>.</summary>
+    /// <summary>Renames a file, replacing any existing target; durable after <see cref="SyncDirectory"/>.</summary>
     void Rename(string from, string to);
 
     /// <summary>Removes a file; durable after <see cref="SyncDirectory"/>.</summary>
@@ -58,8 +58,8 @@ public interface IFile : IDisposable
     void Write(long offset, ReadOnlySpan<byte> bytes);
 
     /// <summary>
-    /// Writes all buffers one behind the other from an offset on. For what is synced at once and seldom read: whole
-    /// pages may pass the page cache.
+    /// Writes buffers consecutively from an offset. Use it for data that is synced immediately and rarely read, because
+    /// whole pages may bypass the page cache.
     /// </summary>
     void Write(long offset, IReadOnlyList<ReadOnlyMemory<byte>> buffers);
 

@@ -3,7 +3,7 @@ using Quorate.Raft;
 namespace Quorate.Storage;
 
 /// <summary>
-/// Writes and syncs log frames beside the loop. At most one write is outstanding; its completion comes to an
+/// Writes and syncs log frames off the node loop. At most one write is outstanding; its completion comes to an
 /// <see cref="ILogDiskListener"/>.
 /// </summary>
 public interface ILogDisk
@@ -12,7 +12,7 @@ public interface ILogDisk
     void Submit(DiskWrite write);
 }
 
-/// <summary>Hears of completed writes.</summary>
+/// <summary>Is notified of completed writes.</summary>
 public interface ILogDiskListener
 {
     /// <summary>The write is durable.</summary>
@@ -31,9 +31,7 @@ public interface ILogDiskListener
 /// <param name="Buffers">Its bytes; they and the list stay untouched until the write has ended.</param>
 public sealed record DiskWrite(IFile File, long Offset, IReadOnlyList<ReadOnlyMemory<byte>> Buffers)
 {
-    /// <summary>
-    /// For each group with something in this write: the newest hand-over that is durable once the write is.
-    /// </summary>
+    /// <summary>For each group in this frame, the newest write id that it makes durable.</summary>
     public IReadOnlyList<(GroupId Group, WriteId UpTo)> HandOvers { get; internal init; } = [];
 
     /// <summary>How many bytes go to the segment.</summary>
@@ -42,15 +40,15 @@ public sealed record DiskWrite(IFile File, long Offset, IReadOnlyList<ReadOnlyMe
     /// <summary>How many entry records are in the frame.</summary>
     public int Records { get; internal init; }
 
-    /// <summary>Whether it is the first frame of a segment: one of those made ahead was taken.</summary>
+    /// <summary>Whether this is the first frame of a segment, so that a preallocated segment was used up.</summary>
     public bool BeginsSegment { get; internal init; }
 
-    /// <summary>The frame, to be taken up by <see cref="Wal.Written"/>.</summary>
+    /// <summary>The frame's effects, which <see cref="Wal.Written"/> applies.</summary>
     internal FramePlan? Plan { get; init; }
 
     /// <summary>
-    /// The system calls of a write: write, sync, and where term or vote changed or the log falls idle the state
-    /// slot, which is written only when the frame is durable. Blocks.
+    /// Writes and syncs the frame, blocking. If the term or vote changed or the log is going idle, it then writes the
+    /// state slot, but only after the frame is durable.
     /// </summary>
     public static void Run(DiskWrite write)
     {
@@ -68,7 +66,7 @@ public sealed record DiskWrite(IFile File, long Offset, IReadOnlyList<ReadOnlyMe
         }
     }
 
-    /// <summary>As in <c>g0 w7 12 records 4096 bytes at 512</c>.</summary>
+    /// <summary>For example, <c>g0 w7 12 records 4096 bytes at 512</c>.</summary>
     public override string ToString() =>
         string.Concat(HandOvers.Select(static part => $"{part.Group} {part.UpTo} "))
         + $"{Records} records {Bytes} bytes at {Offset}";

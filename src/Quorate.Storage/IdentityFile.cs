@@ -5,7 +5,7 @@ using Quorate.Raft;
 namespace Quorate.Storage;
 
 /// <summary>
-/// The content of the file <c>identity</c>, which holds it twice: nobody else could say who a member is. See
+/// The content of the <c>identity</c> file. It is stored twice, because it cannot be recovered from anywhere else. See
 /// docs/format/directory.md.
 /// </summary>
 internal sealed record IdentityFile(DirectoryIdentity Identity, DirectoryLife Life)
@@ -23,7 +23,8 @@ internal sealed record IdentityFile(DirectoryIdentity Identity, DirectoryLife Li
     private const int StringsOffset = 60;
 
     /// <summary>
-    /// The last entry that the member may have held in a life before, whose log is lost; see docs/raft/lost-log.md.
+    /// The last entry that the member may have held in an earlier generation, whose log is lost; see
+    /// docs/raft/lost-log.md.
     /// </summary>
     public EntryId LastHeld { get; init; }
 
@@ -83,9 +84,9 @@ internal sealed record IdentityFile(DirectoryIdentity Identity, DirectoryLife Li
         return bytes;
     }
 
-    /// <summary>Reads the file by whichever copy is whole.</summary>
-    /// <exception cref="DamageException">None is what was written.</exception>
-    /// <exception cref="IdentityException">It is of another format.</exception>
+    /// <summary>Reads whichever copy is intact.</summary>
+    /// <exception cref="DamageException">Both copies are damaged.</exception>
+    /// <exception cref="IdentityException">The format is not supported.</exception>
     public static IdentityFile Read(string path, ReadOnlySpan<byte> bytes)
     {
         var half = bytes[(bytes.Length / 2)..];

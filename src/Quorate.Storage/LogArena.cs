@@ -3,13 +3,13 @@ using Quorate.Raft;
 namespace Quorate.Storage;
 
 /// <summary>
-/// Owns the bytes of entry records from their making on: log writer, peers and apply all use these. Chunks of
-/// pinned memory, filled one behind the other. Owned by one loop; the memory it hands out may be read anywhere
-/// until the watermarks allow its chunk to go.
+/// Owns the bytes of entry records, which the log writer, peer links and apply all share. It fills chunks of pinned
+/// memory in sequence. One loop owns it, but any thread may read a record until the watermarks release its chunk.
 /// </summary>
 /// <remarks>
-/// Laws: a chunk goes, oldest first, when every live record in it was handed to the disk, the last write and the
-/// last apply batch that name it are acknowledged, and it is out of the cache window; it is never counted by entries.
+/// Invariant: chunks are freed oldest first, and only when all their live records were submitted to the disk, the last
+/// write and apply batch that use them are acknowledged, and they are outside the cache window. There are no per-entry
+/// reference counts.
 /// </remarks>
 public sealed class LogArena
 {
@@ -17,7 +17,7 @@ public sealed class LogArena
     private readonly Queue<ArenaChunk> _chunks = new();
     private readonly Stack<byte[]> _free = new();
 
-    // Places of the records First..Last, a ring; _head is the place of First.
+    // A ring with the locations of the records First..Last. _head is the slot of First.
     private Place[] _places = new Place[1024];
     private int _head;
     private int _count;
@@ -49,8 +49,8 @@ public sealed class LogArena
     public long Bytes { get; private set; }
 
     /// <summary>
-    /// Gives the place for the next record, to be filled at once. Its index is the last one plus one, or any
-    /// when the arena holds none.
+    /// Reserves space for the next record, which the caller must fill immediately. Its index must follow the last one,
+    /// unless the arena is empty.
     /// </summary>
     public Span<byte> Reserve(EntryId id, int length)
     {
@@ -109,7 +109,7 @@ public sealed class LogArena
         _handed = kept == 0 ? LogIndex.Zero : LogIndex.Min(_handed, first.Previous);
     }
 
-    /// <summary>Records of this range are part of this write: their chunks stay until it is persisted.</summary>
+    /// <summary>Pins the chunks of a range of records until this write is durable.</summary>
     public void HandedToDisk(WriteId write, EntryRange range)
     {
         foreach (var chunk in ChunksOf(range))
@@ -120,7 +120,7 @@ public sealed class LogArena
         _handed = range.IsEmpty ? _handed : LogIndex.Max(_handed, range.Last);
     }
 
-    /// <summary>Records of this range are part of this apply batch: their chunks stay until it is applied.</summary>
+    /// <summary>Pins the chunks of a range of records until this batch is applied.</summary>
     public void HandedToApply(ulong batch, EntryRange range)
     {
         foreach (var chunk in ChunksOf(range))
@@ -129,14 +129,14 @@ public sealed class LogArena
         }
     }
 
-    /// <summary>Every write up to this one is durable.</summary>
+    /// <summary>Reports that every write up to this one is durable.</summary>
     public void Persisted(WriteId upTo)
     {
         _persisted = upTo > _persisted ? upTo : _persisted;
         Release(_options.CacheBytes);
     }
 
-    /// <summary>Every apply batch up to this one is applied.</summary>
+    /// <summary>Reports that every apply batch up to this one is applied.</summary>
     public void AppliedBatch(ulong upTo)
     {
         _applied = Math.Max(upTo, _applied);
@@ -251,9 +251,9 @@ internal sealed class ArenaChunk(byte[] bytes)
     /// <summary>The highest index of a live record in it; zero for none.</summary>
     public LogIndex LastIndex { get; set; }
 
-    /// <summary>The newest write that names it.</summary>
+    /// <summary>The newest write that uses this chunk.</summary>
     public WriteId LastWrite { get; set; }
 
-    /// <summary>The newest apply batch that names it.</summary>
+    /// <summary>The newest apply batch that uses this chunk.</summary>
     public ulong LastApply { get; set; }
 }

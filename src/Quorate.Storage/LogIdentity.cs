@@ -4,7 +4,7 @@ using Quorate.Raft;
 namespace Quorate.Storage;
 
 /// <summary>
-/// Whose files these are. Their checksums are bound to it, so that no file is valid under another identity.
+/// The owner of a directory's files. Their checksums are bound to it, so that no file is valid under another identity.
 /// </summary>
 /// <param name="Cluster">The cluster.</param>
 /// <param name="Member">The member.</param>
@@ -13,7 +13,7 @@ public readonly record struct LogIdentity(UInt128 Cluster, NodeId Member, UInt12
 {
     internal const int EncodedLength = 40;
 
-    /// <summary>As in <c>n1 of cluster 0000…002a in directory 0000…0007</c>.</summary>
+    /// <summary>For example, <c>n1 of cluster 0000…002a in directory 0000…0007</c>.</summary>
     public override string ToString() => $"{Member} of cluster {Cluster:x32} in directory {Directory:x32}";
 
     internal void Write(Span<byte> target)
@@ -28,7 +28,7 @@ public readonly record struct LogIdentity(UInt128 Cluster, NodeId Member, UInt12
         new NodeId(BinaryPrimitives.ReadUInt64LittleEndian(source[16..])),
         BinaryPrimitives.ReadUInt128LittleEndian(source[24..]));
 
-    /// <summary>Where the checksums of its files start from.</summary>
+    /// <summary>The initial CRC state for this identity's files.</summary>
     internal uint CrcStart()
     {
         Span<byte> bytes = stackalloc byte[EncodedLength];

@@ -3,12 +3,12 @@ using Quorate.Raft;
 namespace Quorate.Storage;
 
 /// <summary>
-/// The durable entries of one group by index, read from the segments; blocking, for any thread, beside the writer.
-/// Entries that are not durable yet are in the <see cref="LogArena"/> only.
+/// The durable entries of one group by index, read from the segments; reads block, and may run on any thread during
+/// writes. Entries that are not durable yet are in the <see cref="LogArena"/> only.
 /// </summary>
 public sealed class LogStore
 {
-    // Between two wanted records may stand a frame header and filling; more is not worth reading along.
+    // One read may span a frame header and padding between two records. A larger gap starts a new read.
     private const int GapBytesMax = 4096;
 
     private readonly EntryTable _table;
@@ -46,7 +46,7 @@ public sealed class LogStore
         }
     }
 
-    /// <summary>How far entries stand in damaged segments, or before those; 0 when none is damaged.</summary>
+    /// <summary>The last index in or before a damaged segment; 0 if none is damaged.</summary>
     public LogIndex DamagedUpTo
     {
         get
@@ -103,7 +103,9 @@ public sealed class LogStore
         return runs.Count > 0;
     }
 
-    /// <summary>The oldest segment with an entry that is not trimmed; null for none. Under the gate.</summary>
+    /// <summary>
+    /// The oldest segment with an entry that is not trimmed; null for none. The caller holds the lock.
+    /// </summary>
     internal ulong? OldestNeeded
     {
         get
@@ -125,7 +127,7 @@ public sealed class LogStore
         }
     }
 
-    /// <summary>This group's part of a frame is durable. Under the gate.</summary>
+    /// <summary>Records this group's part of a durable frame. The caller holds the lock.</summary>
     internal void Apply(PartPlan plan)
     {
         var fault = _table.Begin(plan.Marker, plan.Part.Base, plan.Places.Count > 0);
@@ -136,7 +138,7 @@ public sealed class LogStore
         }
     }
 
-    /// <summary>The oldest segment goes. Under the gate.</summary>
+    /// <summary>Drops the entries of the oldest segment. The caller holds the lock.</summary>
     internal void DropSegment(ulong segment) => _table.DropSegment(segment);
 
     internal void Trim(LogIndex upTo)
@@ -217,7 +219,7 @@ public sealed class LogStore
         }
     }
 
-    /// <summary>Records that stand close together in one segment: one read.</summary>
+    /// <summary>Nearby records in one segment, which are fetched with a single read.</summary>
     private sealed class Run(WalSegment segment, EntryId first, EntryPlace place)
     {
         public WalSegment Segment { get; } = segment;

@@ -28,7 +28,7 @@ internal static class PeersFile
         return bytes;
     }
 
-    /// <exception cref="DamageException">It is not what was written for this directory.</exception>
+    /// <exception cref="DamageException">The file is damaged or belongs to another directory.</exception>
     public static List<PeerNote> Read(string path, ReadOnlySpan<byte> bytes, LogIdentity identity)
     {
         if (bytes.Length < HeadBytes + sizeof(uint)

@@ -2,30 +2,30 @@ using Quorate.Raft;
 
 namespace Quorate.Storage;
 
-/// <summary>What a recovery from a lost quorum has done, for those who ask later.</summary>
+/// <summary>The record of a quorum recovery, kept for operators.</summary>
 public sealed record RecoveryNote
 {
-    /// <summary>When.</summary>
+    /// <summary>The time of the recovery.</summary>
     public required DateTimeOffset At { get; init; }
 
-    /// <summary>The cluster that it made.</summary>
+    /// <summary>The id of the new cluster.</summary>
     public required UInt128 Cluster { get; init; }
 
-    /// <summary>Whose directory it was before.</summary>
+    /// <summary>The directory's previous identity.</summary>
     public required LogIdentity From { get; init; }
 
-    /// <summary>The last entry of the log that it went on from; all entries up to it were taken.</summary>
+    /// <summary>The last entry of the recovered log. All entries up to it were applied.</summary>
     public required EntryId Last { get; init; }
 
-    /// <summary>Up to here the entries were known to be committed; those behind were taken too.</summary>
+    /// <summary>The last index that was known to be committed. Later entries were applied too.</summary>
     public required LogIndex KnownCommitted { get; init; }
 
-    /// <summary>What could not be known, a sentence each.</summary>
+    /// <summary>One sentence for each possible loss or uncertainty.</summary>
     public required IReadOnlyList<string> Doubts { get; init; }
 
     /// <summary>The version of the program that did it.</summary>
     public required string Program { get; init; }
 
-    /// <summary>As in <c>2026-01-31T12:00:00Z from entry 42@7</c>.</summary>
+    /// <summary>For example, <c>2026-01-31T12:00:00Z from entry 42@7</c>.</summary>
     public override string ToString() => $"{At:yyyy-MM-dd'T'HH:mm:ss'Z'} from entry {Last}";
 }

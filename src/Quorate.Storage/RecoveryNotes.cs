@@ -16,7 +16,7 @@ internal static class RecoveryNotes
 
     private const string TimeFormat = "yyyy-MM-dd'T'HH:mm:ss'Z'";
 
-    // For people: names stand in quotes, which only a web page would have to be afraid of.
+    // People read this file, so quotes are not escaped for HTML.
     private static readonly JsonWriterOptions Readable = new()
     {
         Indented = true,
@@ -41,7 +41,7 @@ internal static class RecoveryNotes
         return buffer.WrittenSpan.ToArray();
     }
 
-    /// <exception cref="FormatException">It is not what was written; the message says where.</exception>
+    /// <exception cref="FormatException">The file is malformed; the message says where.</exception>
     public static IReadOnlyList<RecoveryNote> Read(ReadOnlyMemory<byte> bytes)
     {
         try

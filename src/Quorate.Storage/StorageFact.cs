@@ -2,14 +2,16 @@ using Quorate.Raft;
 
 namespace Quorate.Storage;
 
-/// <summary>Something that happened to the files. Storage does not log: the shell logs and counts these.</summary>
+/// <summary>A storage event. This project does not log, so the node logs and counts these.</summary>
 public abstract record StorageFact
 {
     private StorageFact()
     {
     }
 
-    /// <summary>The log was read: its frames, segments, and of each group the entries.</summary>
+    /// <summary>
+    /// The log was recovered, with these numbers of frames and segments, and each group's range of entries.
+    /// </summary>
     public sealed record WalRecovered(ulong Frames, int Segments, IReadOnlyList<(EntryId Before, EntryId Last)> Groups)
         : StorageFact
     {
@@ -26,7 +28,7 @@ public abstract record StorageFact
         public override string ToString() => $"torn batch {Batch} truncated at {Path}:{Offset}";
     }
 
-    /// <summary>One copy of a doubled frame is bad; the other one served.</summary>
+    /// <summary>One of a frame's two copies is damaged, and the other was used.</summary>
     public sealed record FrameCopyBad(string Path, long Offset, ulong Batch) : StorageFact
     {
         /// <inheritdoc/>
@@ -40,7 +42,7 @@ public abstract record StorageFact
         public override string ToString() => $"segment {Segment} created, {Bytes} bytes";
     }
 
-    /// <summary>A trimmed segment was taken for a new one.</summary>
+    /// <summary>A trimmed segment was reused as a new one.</summary>
     public sealed record SegmentRecycled(ulong From, ulong Segment) : StorageFact
     {
         /// <inheritdoc/>
@@ -54,21 +56,21 @@ public abstract record StorageFact
         public override string ToString() => $"segment {Segment} removed";
     }
 
-    /// <summary>The disk has no room for the next segment; it is tried again.</summary>
+    /// <summary>The disk has no space for the next segment. The allocation will be retried.</summary>
     public sealed record NoRoom(string Path) : StorageFact
     {
         /// <inheritdoc/>
         public override string ToString() => $"no space left for {Path}; free some space (retrying)";
     }
 
-    /// <summary>A small file could not be written for want of room; it is tried again.</summary>
+    /// <summary>A small file could not be written because the disk is full. The write will be retried.</summary>
     public sealed record WriteWaits(string Path) : StorageFact
     {
         /// <inheritdoc/>
         public override string ToString() => $"a write to {Path} is waiting for disk space; free some space (retrying)";
     }
 
-    /// <summary>There is room again.</summary>
+    /// <summary>Disk space is available again.</summary>
     public sealed record RoomAgain : StorageFact
     {
         /// <inheritdoc/>
@@ -103,14 +105,14 @@ public abstract record StorageFact
         public override string ToString() => $"ignored unknown file {Path}";
     }
 
-    /// <summary>A file was damaged. The node goes on without it, and keeps it for whoever looks into it.</summary>
+    /// <summary>A file is damaged. The node continues without it, and keeps it for inspection.</summary>
     public sealed record DamageFound(string Path, string Because) : StorageFact
     {
         /// <inheritdoc/>
         public override string ToString() => $"a damaged file is kept as {Path}: {Because}";
     }
 
-    /// <summary>A checkpoint was given up, because a file could not be read or was not stored intact.</summary>
+    /// <summary>A checkpoint was aborted, because a file could not be read or was not stored intact.</summary>
     internal sealed record SnapshotNotStored(DamageException Cause) : StorageFact
     {
         /// <inheritdoc/>
@@ -124,7 +126,7 @@ public abstract record StorageFact
         public override string ToString() => $"segment {Path} is damaged: {Because}";
     }
 
-    /// <summary>A file was damaged in one of its copies, and was written anew from the other.</summary>
+    /// <summary>One copy in a file was damaged, and was rewritten from the other.</summary>
     public sealed record DamageMended(string Path, string Because) : StorageFact
     {
         /// <inheritdoc/>
@@ -132,7 +134,7 @@ public abstract record StorageFact
     }
 
     /// <summary>
-    /// One of the two slots beside the log is bad: a power failure can do that, and a disk. The next write replaces it.
+    /// One of the log's two state slots is damaged, by a power failure or the disk. The next write replaces it.
     /// </summary>
     public sealed record SlotBad(string Path) : StorageFact
     {
@@ -140,7 +142,7 @@ public abstract record StorageFact
         public override string ToString() => $"one of the two slots of {Path} is damaged; using the other one";
     }
 
-    /// <summary>A snapshot is of another node or format and was passed over.</summary>
+    /// <summary>A snapshot was skipped, because it belongs to another node or has another format.</summary>
     public sealed record SnapshotSkipped(string Path, string Because) : StorageFact
     {
         /// <inheritdoc/>
@@ -168,30 +170,28 @@ public abstract record StorageFact
         public override string ToString() => $"snapshot {Last} removed";
     }
 
-    /// <summary>What belonged to another identity of the directory was removed.</summary>
+    /// <summary>A leftover file of another directory generation was removed.</summary>
     public sealed record LeftoverRemoved(string Path) : StorageFact
     {
         /// <inheritdoc/>
         public override string ToString() => $"{Path} of an earlier or unfinished identity removed";
     }
 
-    /// <summary>
-    /// What belonged to another identity of the directory could not be removed; the next start tries.
-    /// </summary>
+    /// <summary>A file that is no longer needed could not be removed. The next startup tries again.</summary>
     public sealed record LeftoverStays(string Path, string Because) : StorageFact
     {
         /// <inheritdoc/>
         public override string ToString() => $"{Path} is not needed and could not be removed: {Because}";
     }
 
-    /// <summary>The notes of recoveries cannot be read; they are shown to people only, so the node goes on.</summary>
+    /// <summary>The recovery history cannot be read. It is only informational, so the node continues.</summary>
     public sealed record RecoveryNotesUnreadable(string Path, string Because) : StorageFact
     {
         /// <inheritdoc/>
         public override string ToString() => $"cannot read the recovery history in {Path}: {Because}";
     }
 
-    /// <summary>The noted addresses of members cannot be read; they only help to find each other.</summary>
+    /// <summary>The recorded peer addresses cannot be read. They are only hints, so the node continues.</summary>
     public sealed record AddressesUnreadable(string Path, string Because) : StorageFact
     {
         /// <inheritdoc/>

@@ -24,7 +24,7 @@ public sealed class BoltReader
     {
     }
 
-    /// <summary>The same, for a reader whose enumerations can be canceled.</summary>
+    /// <summary>Creates a reader whose enumerations can be canceled.</summary>
     internal BoltReader(IFile file, CancellationToken cancellationToken)
     {
         (_file, _cancellationToken) = (file, cancellationToken);
@@ -38,7 +38,7 @@ public sealed class BoltReader
     /// <summary>The buckets, by ascending name.</summary>
     public IReadOnlyList<BoltBucket> Buckets { get; }
 
-    /// <summary>The size of the database. The file may go on behind it.</summary>
+    /// <summary>The size of the database. The file may be longer.</summary>
     public long Bytes => _meta.Pages * _meta.PageBytes;
 
     /// <summary>CRC-32C over all names, keys and values in order, however they are laid out in pages.</summary>
@@ -79,7 +79,7 @@ public sealed class BoltReader
     private static PageHead HeadOf(ReadOnlyMemory<byte> node) =>
         MemoryMarshal.Read<PageHead>(Slice(node, 0, HeadBytes).Span);
 
-    // Where the second one lies depends on the page size, and the first one, which says it, may be torn.
+    // The second meta page's offset depends on the page size, and the first one, which states it, may be torn.
     private IEnumerable<Meta> ReadMetas()
     {
         for (var offset = 0; offset <= PageBytesMax; offset = Math.Max(PageBytesMin, 2 * offset))
@@ -164,7 +164,7 @@ public sealed class BoltReader
         return head.Overflow == 0 ? first : Read(page * _meta.PageBytes, (int)bytes);
     }
 
-    // Zeros stand for what lies behind the end of the file.
+    // Bytes after the end of the file read as zeros.
     private byte[] Read(long offset, int length)
     {
         var bytes = new byte[length];

@@ -1,8 +1,8 @@
 namespace Quorate.Storage;
 
 /// <summary>
-/// Files that live as long as this object: for a node that is to leave nothing behind. There is nothing to sync, since
-/// nothing outlives the process. Any thread may call.
+/// Files that live as long as this object: the storage of an in-memory node. There is nothing to sync, since nothing
+/// outlives the process. Any thread may call.
 /// </summary>
 public sealed class MemoryFileSystem : IFileSystem
 {

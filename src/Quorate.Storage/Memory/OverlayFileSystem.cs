@@ -1,8 +1,8 @@
 namespace Quorate.Storage;
 
 /// <summary>
-/// Another file system as it is, with every change kept in memory only: recovery writes while it reads, and what is
-/// merely looked at must stay as it was. Locks are those of the file system below. For one thread.
+/// Overlays another file system and keeps all changes in memory. WAL recovery writes while it reads, but a directory
+/// that is only being inspected must not change. Locks go to the underlying file system. Not thread-safe.
 /// </summary>
 public sealed class OverlayFileSystem(IFileSystem below) : IFileSystem
 {
@@ -103,8 +103,7 @@ public sealed class OverlayFileSystem(IFileSystem below) : IFileSystem
     }
 
     /// <summary>
-    /// Locks the file of the file system below if it exists. If it does not, nobody uses the directory, and no file is
-    /// made.
+    /// Locks the underlying file if it exists. Otherwise the directory is not in use, and no file is created.
     /// </summary>
     public IDisposable? TryLock(string path) => below.FileExists(path) ? below.TryLock(path) : new NothingLocked();
 
@@ -136,7 +135,7 @@ public sealed class OverlayFileSystem(IFileSystem below) : IFileSystem
         return _changed[file.Path] = copy;
     }
 
-    /// <summary>A file of the file system below, until it is written to for the first time.</summary>
+    /// <summary>Reads from the underlying file until the first write copies it to memory.</summary>
     private sealed class Untouched(OverlayFileSystem owner, IFile file) : IFile
     {
         public string Path => file.Path;

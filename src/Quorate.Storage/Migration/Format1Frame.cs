@@ -20,7 +20,7 @@ internal readonly record struct Format1Frame
 
     public ulong PreviousHash { get; private init; }
 
-    /// <summary>What the next frame is chained to; the same for both copies.</summary>
+    /// <summary>The hash that the next frame is chained to; the same for both copies.</summary>
     public ulong Hash { get; private init; }
 
     /// <summary>What the frame does to the log. Format 1 has one Raft group, and so one part.</summary>

@@ -5,14 +5,14 @@ using Microsoft.Win32.SafeHandles;
 namespace Quorate.Storage;
 
 /// <summary>
-/// Writes whole pages of an open file past the page cache (Linux, <c>O_DIRECT</c>), so that a sync has no pages to
-/// look for and write back; docs/adr/0025-direct-io.md. It makes nothing durable: the sync follows as
-/// after any write. Linux drops what it had cached of those pages, so reads of the file see the new bytes.
+/// Writes whole pages of an open file bypassing the page cache (Linux, <c>O_DIRECT</c>), so that a sync has no pages to
+/// look for and write back; docs/adr/0025-direct-io.md. It makes nothing durable: the sync follows as after any write.
+/// Linux drops what it had cached of those pages, so reads of the file see the new bytes.
 /// </summary>
 /// <param name="file">Opened for writing.</param>
 internal sealed partial class DirectWriter(SafeFileHandle file) : IDisposable
 {
-    /// <summary>What offsets, lengths and addresses are multiples of: no disk has larger sectors.</summary>
+    /// <summary>The alignment of offsets, lengths and addresses. No disk has larger sectors.</summary>
     public const int PageBytes = 4096;
 
     private const int ReadOnly = 0;
@@ -35,8 +35,8 @@ internal sealed partial class DirectWriter(SafeFileHandle file) : IDisposable
     };
 
     /// <summary>
-    /// Writes the buffers one behind the other. False when they are no whole pages, or this system or file system has
-    /// no such writes: then they are still to be written.
+    /// Writes the buffers consecutively. Returns false if they are not whole pages or direct I/O is unavailable; the
+    /// caller must then write them normally.
     /// </summary>
     /// <exception cref="IOException">The write has failed.</exception>
     public bool TryWrite(long offset, IReadOnlyList<ReadOnlyMemory<byte>> buffers)
@@ -55,7 +55,7 @@ internal sealed partial class DirectWriter(SafeFileHandle file) : IDisposable
         }
         catch (IOException fault) when (fault.HResult == InvalidArgument)
         {
-            // Some file systems open such a file, and then refuse to write it.
+            // Some file systems accept O_DIRECT when opening a file, and then reject the write.
             FallbackReason = $"a write with O_DIRECT failed: {Marshal.GetPInvokeErrorMessage(InvalidArgument)}";
             Volatile.Write(ref _isRefused, true);
             return false;
@@ -143,7 +143,7 @@ internal sealed partial class DirectWriter(SafeFileHandle file) : IDisposable
             return null;
         }
 
-        // By its descriptor: its name may be another file's by now.
+        // Reopen through the descriptor, because the name may refer to another file by now.
         var descriptor = Open($"/proc/self/fd/{file.DangerousGetHandle()}", access | CloseOnExec | flag);
         reason = descriptor < 0 ? $"opening it with O_DIRECT failed: {Marshal.GetLastPInvokeErrorMessage()}" : null;
         return descriptor < 0 ? null : new SafeFileHandle(descriptor, ownsHandle: true);

@@ -8,7 +8,7 @@ public readonly record struct DiskRoom(long FreeBytes, long TotalBytes)
     /// <summary>The space to keep free: what was asked for, but at most 5% of the file system.</summary>
     internal long Reserve(long wantedBytes) => Math.Min(wantedBytes, TotalBytes / 20);
 
-    /// <summary>Asks the file system that holds a directory; null when it does not say.</summary>
+    /// <summary>Measures the file system that holds a directory. Returns null if that fails.</summary>
     public static DiskRoom? Measure(string directory)
     {
         try

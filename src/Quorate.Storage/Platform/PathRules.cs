@@ -8,14 +8,16 @@ public enum SystemKind
     /// <summary>Linux and other Unixes.</summary>
     Unix,
 
-    /// <summary>macOS: as Unix, but names differ only in more than their case.</summary>
+    /// <summary>macOS: like Unix, but names are case-insensitive.</summary>
     MacOS,
 
     /// <summary>Windows.</summary>
     Windows,
 }
 
-/// <summary>What names may be, as pure functions, so that each system's rules are tested on every one.</summary>
+/// <summary>
+/// The rules for file names, as pure functions, so that every system's rules can be tested on any system.
+/// </summary>
 public static class PathRules
 {
     private const int NameBytesMax = 255;

@@ -2,7 +2,7 @@ using Microsoft.Win32.SafeHandles;
 
 namespace Quorate.Storage;
 
-/// <summary>An open file of the machine.</summary>
+/// <summary>An open file of the operating system.</summary>
 internal sealed class RealFile : IFile, IUncachedFile, IResidentFile
 {
     private readonly SafeFileHandle _handle;

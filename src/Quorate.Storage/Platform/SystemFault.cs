@@ -1,6 +1,6 @@
 namespace Quorate.Storage;
 
-/// <summary>What an error of the system means, on each operating system.</summary>
+/// <summary>Classifies the I/O errors of each operating system.</summary>
 internal static class SystemFault
 {
     private const int NoSpaceUnix = 28;
@@ -16,7 +16,7 @@ internal static class SystemFault
     private const int SharingWindows = WindowsError | 32;
     private const int LockWindows = WindowsError | 33;
 
-    /// <summary>Whether the fault means that there is no room; only these may be waited out.</summary>
+    /// <summary>Whether the error means that the disk is full. Only such errors may be retried.</summary>
     public static bool IsDiskFull(IOException fault, SystemKind system) => system switch
     {
         SystemKind.Windows => fault.HResult is DiskFullWindows or HandleDiskFullWindows or QuotaWindows,
@@ -24,11 +24,11 @@ internal static class SystemFault
         _ => fault.HResult is NoSpaceUnix or QuotaLinux,
     };
 
-    /// <summary>Whether the fault means that this process lacks the right.</summary>
+    /// <summary>Whether the error means that permission was denied.</summary>
     public static bool IsForbidden(Exception? fault) =>
         fault is UnauthorizedAccessException or IOException { HResult: PermissionUnix };
 
-    /// <summary>Whether the fault means that another process has the file.</summary>
+    /// <summary>Whether the error means that another process has locked the file.</summary>
     public static bool IsTaken(IOException fault, SystemKind system) => system switch
     {
         SystemKind.Windows => fault.HResult is SharingWindows or LockWindows,
@@ -36,7 +36,7 @@ internal static class SystemFault
         _ => fault.HResult is WouldBlockLinux,
     };
 
-    /// <summary>Does a call and turns what the system says into a fault that names the path.</summary>
+    /// <summary>Runs a call, and converts an I/O error to an exception that names the path.</summary>
     public static T Guard<T>(string path, string verb, Func<T> call)
     {
         try
@@ -49,13 +49,13 @@ internal static class SystemFault
         }
     }
 
-    /// <summary>The fault that names the path, made from what the system says.</summary>
+    /// <summary>Converts an I/O error to an exception that names the path.</summary>
     public static StorageException Of(string path, string verb, Exception fault) =>
         fault is IOException io && IsDiskFull(io, PathRules.Current)
             ? new DiskFullException(path, fault)
             : new StorageException(path, $"Cannot {verb} {path}: {fault.Message}", fault);
 
-    /// <summary>As the other one, for a call without an outcome.</summary>
+    /// <summary>Runs a call without a result, and converts an I/O error to an exception that names the path.</summary>
     public static void Guard(string path, string verb, Action call) => Guard(path, verb, () =>
     {
         call();

@@ -3,12 +3,13 @@ using Quorate.Raft;
 namespace Quorate.Storage;
 
 /// <summary>
-/// The snapshot files of a node; see docs/format/snapshot.md. A file is written aside, checksummed, synced, renamed,
-/// and its directory synced: whatever has the name of a snapshot was complete. Any thread may call.
+/// The snapshot files of a node; see docs/format/snapshot.md. A file is written under a temporary name, checksummed,
+/// synced, renamed, and its directory synced: any file with a snapshot's name was written completely. Any thread may
+/// call.
 /// </summary>
 /// <remarks>
-/// A damaged file is not used again. It is set aside, renamed beside its place, only when it is known that the node can
-/// go on without it: a read error may pass, and the file may be the last one.
+/// A damaged file is not used again. It is renamed only once the node is known to work without it, because a read error
+/// may be transient and the file may be the last copy.
 /// </remarks>
 public sealed class SnapshotDirectory
 {
@@ -37,7 +38,7 @@ public sealed class SnapshotDirectory
         ArgumentNullException.ThrowIfNull(files);
         files.CreateDirectory(directory);
 
-        // A name may have been given and not synced when the process was killed; the log is trimmed by what is here.
+        // The process may have been killed before it synced a rename, and the log is trimmed based on these names.
         files.SyncDirectory(directory);
         var snapshots = new SnapshotDirectory(files, directory, identity);
         foreach (var name in files.List(directory))
@@ -49,10 +50,10 @@ public sealed class SnapshotDirectory
         return snapshots;
     }
 
-    /// <summary>The system could not read a snapshot when this was opened; null when it could read all.</summary>
+    /// <summary>The read error of a snapshot when the directory was opened, or null if all were readable.</summary>
     public DamageException? Unreadable { get; private set; }
 
-    /// <summary>What was found damaged and is not set aside, a sentence each.</summary>
+    /// <summary>One sentence for each damaged file that has not been set aside yet.</summary>
     public IReadOnlyList<string> Damaged
     {
         get
@@ -70,7 +71,7 @@ public sealed class SnapshotDirectory
     /// <summary>The file system that it is on.</summary>
     internal IFileSystem Files => _files;
 
-    /// <summary>Where it is.</summary>
+    /// <summary>The directory's path.</summary>
     internal string Location => _directory;
 
     /// <summary>The snapshots whose header and footer are good, newest first.</summary>
@@ -82,8 +83,10 @@ public sealed class SnapshotDirectory
         }
     }
 
-    /// <summary>Starts a snapshot file, taken here or received; replaces one that exists when complete.</summary>
-    /// <exception cref="DiskFullException">No room; try again later.</exception>
+    /// <summary>
+    /// Starts a file for a local or received snapshot. On completion it replaces any file of the same snapshot.
+    /// </summary>
+    /// <exception cref="DiskFullException">The disk is full; try again later.</exception>
     public SnapshotWriter Create(SnapshotMetadata metadata)
     {
         ArgumentNullException.ThrowIfNull(metadata);
@@ -105,12 +108,12 @@ public sealed class SnapshotDirectory
     }
 
     /// <summary>
-    /// Opens the newest snapshot that is whole, having checked every byte; null when there is none. What is passed over
-    /// stays where it is until <see cref="SetDamagedAside"/>.
+    /// Opens the newest intact snapshot after verifying every byte, or returns null. Damaged files stay in place until
+    /// <see cref="SetDamagedAside"/>.
     /// </summary>
     /// <param name="readFirst">
-    /// Reads each candidate before it is judged, so that a start goes through the file once. What it has read is good
-    /// only if that reader is returned.
+    /// Reads each candidate before it is verified, so that startup reads the file only once. Its results are valid only
+    /// if that candidate is returned.
     /// </param>
     public SnapshotReader? OpenNewest(Action<SnapshotReader>? readFirst = null)
     {
@@ -128,7 +131,7 @@ public sealed class SnapshotDirectory
         return null;
     }
 
-    /// <summary>A snapshot cannot be read any more: the node goes on without it, and it is set aside.</summary>
+    /// <summary>Stops using an unreadable snapshot and sets its file aside.</summary>
     public void SetAside(EntryId last, StorageException fault)
     {
         ArgumentNullException.ThrowIfNull(fault);
@@ -137,7 +140,7 @@ public sealed class SnapshotDirectory
         SetDamagedAside();
     }
 
-    /// <summary>The node goes on without what was found damaged: those files are set aside.</summary>
+    /// <summary>Sets aside all files found damaged, once the node is known to work without them.</summary>
     public void SetDamagedAside()
     {
         lock (_gate)
@@ -160,8 +163,8 @@ public sealed class SnapshotDirectory
     }
 
     /// <summary>
-    /// Removes all but the newest few of those that end at or below an index. Later ones stay: they were received, and
-    /// are still to be loaded. What a full disk does not let go is removed the next time.
+    /// Keeps only the newest <paramref name="count"/> snapshots that end at or before an index. Later ones stay too,
+    /// because they were received and are not loaded yet. If a full disk prevents a deletion, the next call retries it.
     /// </summary>
     public void Retain(int count, LogIndex upTo)
     {
@@ -180,7 +183,7 @@ public sealed class SnapshotDirectory
         }
     }
 
-    /// <summary>What has happened since the last call.</summary>
+    /// <summary>Returns the storage events since the last call.</summary>
     public IReadOnlyList<StorageFact> TakeFacts() => _facts.Take();
 
     /// <summary>Adds to what <see cref="TakeFacts"/> returns.</summary>
@@ -194,7 +197,7 @@ public sealed class SnapshotDirectory
         reader.VerifyNext(long.MaxValue);
     }
 
-    /// <summary>Gives a complete, synced file its name.</summary>
+    /// <summary>Renames a complete, synced file to its final name.</summary>
     internal void Publish(string temp, SnapshotMetadata metadata, long bytes)
     {
         lock (_gate)

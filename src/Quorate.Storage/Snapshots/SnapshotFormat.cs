@@ -22,7 +22,7 @@ internal static class SnapshotFormat
 
     public static string NameOf(EntryId last) => $"{last.Index.Value:x16}-{last.Term.Value:x16}{Extension}";
 
-    /// <summary>The entry in a file name, or null when it is no snapshot's.</summary>
+    /// <summary>Parses the last entry from a snapshot's file name. Returns null for other names.</summary>
     public static EntryId? LastOf(string name)
     {
         if (name.Length != 33 + Extension.Length
@@ -61,7 +61,7 @@ internal static class SnapshotFormat
 
     /// <summary>Reads the header of a file; <paramref name="length"/> is where the blocks begin.</summary>
     /// <exception cref="DamageException">It is not whole or its checksum is wrong.</exception>
-    /// <exception cref="IdentityException">It is another node's, or of another format.</exception>
+    /// <exception cref="IdentityException">The data belongs to another node or has an unsupported format.</exception>
     public static SnapshotMetadata ReadHeader(IFile file, LogIdentity identity, out int length)
     {
         var head = new byte[16];
@@ -82,7 +82,7 @@ internal static class SnapshotFormat
         return Decode(file.Path, bytes, identity);
     }
 
-    /// <summary>Finishes a block: length before the piece, checksum behind it. Returns the checksum.</summary>
+    /// <summary>Writes the length before a block's content and the checksum after it. Returns the checksum.</summary>
     public static uint SealBlock(Span<byte> block, ulong number, uint crcStart)
     {
         BinaryPrimitives.WriteInt32LittleEndian(block, block.Length - BlockOverhead);
@@ -91,7 +91,7 @@ internal static class SnapshotFormat
         return checksum;
     }
 
-    /// <summary>Whether a block is whole and stands where it was written.</summary>
+    /// <summary>Whether a block is intact and at the position where it was written.</summary>
     public static bool IsWhole(ReadOnlySpan<byte> block, ulong number, uint crcStart, out uint checksum)
     {
         checksum = BlockChecksum(block, number, crcStart);
@@ -155,7 +155,8 @@ internal static class SnapshotFormat
             throw new DamageException(path, 0, "header checksum mismatch");
         }
 
-        // In every version length and checksum stand here: a number that rot has changed is no other version.
+        // All versions have the length and checksum in the same place, so a corrupt version field is reported as
+        // damage.
         FormatVersion.Require(BinaryPrimitives.ReadUInt32LittleEndian(bytes.AsSpan(8)), Version, path, "snapshot");
 
         var owner = LogIdentity.Read(bytes.AsSpan(16));

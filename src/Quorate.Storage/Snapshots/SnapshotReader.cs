@@ -27,7 +27,7 @@ public sealed class SnapshotReader : IDisposable
         (ContentLength, _blocksChecksum) = SnapshotFormat.ReadFooter(file, _headerLength, _crcStart);
     }
 
-    /// <summary>What it stands for.</summary>
+    /// <summary>The snapshot's last entry and configuration.</summary>
     public SnapshotMetadata Metadata { get; }
 
     /// <summary>Bytes of content.</summary>
@@ -65,8 +65,8 @@ public sealed class SnapshotReader : IDisposable
     public void Dispose() => _file.Dispose();
 
     /// <summary>
-    /// Checks the next blocks, at least one and up to so many bytes; false when all were checked. Blocks that were read
-    /// in order from the start are not read again.
+    /// Checks the next blocks, at least one and up to <paramref name="bytesMax"/> bytes; false when all were checked.
+    /// Blocks that were read in order from the start are not read again.
     /// </summary>
     /// <exception cref="DamageException">One is damaged.</exception>
     public bool VerifyNext(long bytesMax)

@@ -2,7 +2,7 @@ using Quorate.Raft;
 
 namespace Quorate.Storage;
 
-/// <summary>Writes one snapshot file. Disposed without <see cref="Complete()"/> it leaves nothing.</summary>
+/// <summary>Writes one snapshot file. If it is disposed before <see cref="Complete()"/>, the file is deleted.</summary>
 public sealed class SnapshotWriter : IDisposable
 {
     // Synced as it grows: one sync of everything at the end would hold up the log's syncs on the same disk.
@@ -34,7 +34,7 @@ public sealed class SnapshotWriter : IDisposable
         _position = header.Length;
     }
 
-    /// <summary>What it will stand for.</summary>
+    /// <summary>The snapshot's last entry and configuration.</summary>
     public SnapshotMetadata Metadata { get; }
 
     /// <summary>Bytes of content so far.</summary>
@@ -43,7 +43,7 @@ public sealed class SnapshotWriter : IDisposable
     private IFile OpenFile => _file ?? throw new ObjectDisposedException(nameof(SnapshotWriter));
 
     /// <summary>Adds content.</summary>
-    /// <exception cref="DiskFullException">No room; dispose, and try again later.</exception>
+    /// <exception cref="DiskFullException">The disk is full. Dispose the writer, and try again later.</exception>
     public void Append(ReadOnlySpan<byte> content)
     {
         BytesWritten += content.Length;
@@ -60,10 +60,12 @@ public sealed class SnapshotWriter : IDisposable
         }
     }
 
-    /// <summary>Syncs, renames and syncs the directory: from here on the snapshot is there, crash or not.</summary>
+    /// <summary>Syncs and renames the file, and syncs the directory. The snapshot then survives a crash.</summary>
     public void Complete() => Complete(verifies: false);
 
-    /// <summary>The same, but it can read the file back first, so that a bad one never replaces a good one.</summary>
+    /// <summary>
+    /// Completes the file, optionally verifying it first so that a bad one never replaces a good one.
+    /// </summary>
     /// <exception cref="DamageException">The disk has not stored what was written.</exception>
     internal void Complete(bool verifies)
     {

@@ -2,12 +2,12 @@ using Quorate.Raft;
 
 namespace Quorate.Storage;
 
-/// <summary>Where the record of a durable entry stands.</summary>
+/// <summary>The location of a durable entry's record.</summary>
 internal readonly record struct EntryPlace(Term Term, ulong Segment, int Offset, int Length);
 
 /// <summary>
-/// The places of all durable entries by index: a ring without references. The places of later entries are never in
-/// an earlier segment, since a truncation rewrites everything behind it.
+/// The locations of all durable entries by index, in a ring without object references. A later entry is never in an
+/// earlier segment, because everything after a truncation is written again.
 /// </summary>
 internal sealed class EntryTable
 {
@@ -40,7 +40,7 @@ internal sealed class EntryTable
         return here || index == Before.Index;
     }
 
-    /// <summary>The last entry that stands in this segment or an earlier one.</summary>
+    /// <summary>The last entry in this segment or an earlier one.</summary>
     public LogIndex LastUpTo(ulong segment)
     {
         var (low, high) = (0, Count);
@@ -54,11 +54,11 @@ internal sealed class EntryTable
     }
 
     /// <summary>
-    /// Applies the marker and the base of a frame, before its entries are added. Returns what contradicts the log, or
-    /// null.
+    /// Applies the marker and the base of a frame, before its entries are added. Returns an error if they contradict
+    /// the log, or null.
     /// </summary>
     /// <param name="marker">Its install marker, or null.</param>
-    /// <param name="frameBase">Its base.</param>
+    /// <param name="frameBase">The entry before the frame's first record.</param>
     /// <param name="hasEntries">Whether entries follow.</param>
     public string? Begin(InstallMarker? marker, EntryId frameBase, bool hasEntries)
     {
@@ -74,7 +74,7 @@ internal sealed class EntryTable
 
         if (frameBase.Index < Before.Index)
         {
-            // The truncated entries stood in a segment that was trimmed.
+            // The truncated entries were in a segment that was trimmed.
             Restart(frameBase);
             return null;
         }
@@ -107,7 +107,7 @@ internal sealed class EntryTable
         _head = 0;
     }
 
-    /// <summary>Forgets the entries of a segment that goes; it is the oldest one.</summary>
+    /// <summary>Drops the entries of the oldest segment, which is being removed.</summary>
     public void DropSegment(ulong segment)
     {
         while (Count > 0 && At(0).Segment == segment)

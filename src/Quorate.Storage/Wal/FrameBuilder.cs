@@ -4,8 +4,8 @@ using Quorate.Raft;
 namespace Quorate.Storage;
 
 /// <summary>
-/// Puts the bytes of one frame together without copying records: head, records, filling, and the same once more for a
-/// doubled one. Records that lie side by side in memory become one buffer. Reused for every frame.
+/// Assembles a frame without copying records: header, records and padding, repeated if the frame has two copies.
+/// Records that are adjacent in memory share a buffer. It is reused for every frame.
 /// </summary>
 internal sealed class FrameBuilder(uint crcStart)
 {
@@ -33,7 +33,7 @@ internal sealed class FrameBuilder(uint crcStart)
         Records = 0;
     }
 
-    /// <summary>Takes what a group writes: its marker first, then its entries.</summary>
+    /// <summary>Adds one group's install marker, if any, and then its entries.</summary>
     public void Add(GroupId group, InstallMarker? marker, WalBatch? batch)
     {
         if (marker is not null)

@@ -13,15 +13,15 @@ internal enum FrameCopy : byte
 }
 
 /// <summary>
-/// The head of a batch frame; see docs/format/wal.md for the bytes. One made by the writer lends its parts: they
-/// are good until the frame is durable.
+/// The header of a WAL frame; see docs/format/wal.md for the layout. In a header made by the writer, the parts are
+/// borrowed and valid only until the frame is durable.
 /// </summary>
 internal readonly record struct FrameHeader
 {
-    /// <summary>The largest block there is.</summary>
+    /// <summary>The largest block size.</summary>
     public const int BlockMax = 4096;
 
-    /// <summary>The smallest block there is.</summary>
+    /// <summary>The smallest block size.</summary>
     public const int BlockMin = 512;
 
     private const uint Magic = 0x3246_5251;   // "QRF2"
@@ -29,12 +29,12 @@ internal readonly record struct FrameHeader
     private const int LogicalOffset = 24;
     private const int PartsOffset = 48;
 
-    /// <summary>Bytes of the largest head there is.</summary>
+    /// <summary>The maximum size of a header.</summary>
     public static readonly int BytesMax = BytesOf(GroupId.CountMax);
 
     public FrameCopy Copy { get; init; }
 
-    /// <summary>The block of its segment: what it begins at a multiple of, and is filled up to.</summary>
+    /// <summary>The segment's block size, to which the frame is aligned and padded.</summary>
     public required int Block { get; init; }
 
     public bool IsSeal { get; init; }
@@ -47,7 +47,7 @@ internal readonly record struct FrameHeader
 
     public ulong PreviousHash { get; init; }
 
-    /// <summary>What each group has in it, by group.</summary>
+    /// <summary>One part for each group in the frame, sorted by group.</summary>
     public ReadOnlyMemory<FramePart> Parts { get; init; }
 
     public uint RecordsChecksum { get; init; }
@@ -55,10 +55,10 @@ internal readonly record struct FrameHeader
     /// <summary>How many records are in it, of all groups.</summary>
     public int Records { get; init; }
 
-    /// <summary>Bytes of the head.</summary>
+    /// <summary>The size of the header.</summary>
     public int Bytes => BytesOf(Parts.Length);
 
-    /// <summary>Bytes of those records.</summary>
+    /// <summary>The total size of the frame's records.</summary>
     public int RecordBytes
     {
         get
@@ -73,7 +73,7 @@ internal readonly record struct FrameHeader
         }
     }
 
-    /// <summary>Bytes of one copy with its filling.</summary>
+    /// <summary>The size of one copy, including padding.</summary>
     public int Size => SizeOf(Parts.Length, RecordBytes, Block);
 
     /// <summary>Bytes of all copies.</summary>
@@ -82,18 +82,18 @@ internal readonly record struct FrameHeader
     /// <summary>Where the frame begins: its first copy.</summary>
     public int Start => Copy == FrameCopy.SecondOfTwo ? Offset - Size : Offset;
 
-    /// <summary>Bytes of the head of a frame with this many parts.</summary>
+    /// <summary>The header size of a frame with this many parts.</summary>
     public static int BytesOf(int parts) => PartsOffset + (parts * FramePart.Bytes) + sizeof(uint);
 
     /// <summary>Bytes of one copy of a frame with this many parts and this many bytes of records.</summary>
     public static int SizeOf(int parts, long recordBytes, int block) =>
         checked((int)((BytesOf(parts) + recordBytes + block - 1) / block * block));
 
-    /// <summary>The same frame as it stands in its other place.</summary>
+    /// <summary>Returns the header of the given copy of this frame.</summary>
     public FrameHeader At(FrameCopy copy) =>
         this with { Copy = copy, Offset = copy == FrameCopy.SecondOfTwo ? Start + Size : Start };
 
-    /// <summary>What the next frame is chained to; the same for both copies.</summary>
+    /// <summary>The hash that the next frame is chained to; the same for both copies.</summary>
     public ulong Hash()
     {
         Span<byte> bytes = stackalloc byte[Bytes];
@@ -126,8 +126,8 @@ internal readonly record struct FrameHeader
     }
 
     /// <summary>
-    /// Reads the head that stands at <paramref name="at"/> of a segment; false unless it is one of this log, made for
-    /// this very place, and its frame ends within the segment. Says nothing of its records.
+    /// Reads the header at offset <paramref name="at"/> of a segment. Returns false unless it belongs to this log, was
+    /// written for this exact position, and its frame ends within the segment. It does not verify the records.
     /// </summary>
     public static bool TryRead(
         ReadOnlySpan<byte> segment, int at, WalSegment owner, uint crcStart, out FrameHeader header)
@@ -142,7 +142,7 @@ internal readonly record struct FrameHeader
         return header.Segment == owner.Id && header.Offset == at && header.Fits(segment.Length);
     }
 
-    /// <summary>The bytes of the head that stands here, parts and checksum included.</summary>
+    /// <summary>Gets the bytes of a valid header, including its parts and checksum.</summary>
     private static bool TryHead(ReadOnlySpan<byte> source, uint crcStart, out ReadOnlySpan<byte> head)
     {
         head = default;

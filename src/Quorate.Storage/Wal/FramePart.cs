@@ -3,7 +3,7 @@ using Quorate.Raft;
 
 namespace Quorate.Storage;
 
-/// <summary>What one group has in a frame; see docs/format/wal.md for the bytes.</summary>
+/// <summary>The header of one group's part of a frame; see docs/format/wal.md for the layout.</summary>
 internal readonly record struct FramePart
 {
     public const int Bytes = 64;
@@ -20,7 +20,9 @@ internal readonly record struct FramePart
 
     public LogIndex CommitHint { get; init; }
 
-    /// <summary>The entry before the first record; without one, the group's last entry with this frame.</summary>
+    /// <summary>
+    /// The entry before the first record. If there is no record, the group's last entry after this frame.
+    /// </summary>
     public EntryId Base { get; init; }
 
     public void Write(Span<byte> target)

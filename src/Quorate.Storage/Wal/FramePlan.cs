@@ -1,17 +1,17 @@
 namespace Quorate.Storage;
 
 /// <summary>
-/// What a frame on its way to the disk will have done to the log once it is durable. It lends what the log and its
-/// groups make anew for the next frame: good until then.
+/// The effects that a frame in flight will have on the log once it is durable. It refers to reused objects, so it is
+/// valid only until the next frame is built.
 /// </summary>
 internal sealed class FramePlan
 {
     public required FrameHeader Header { get; init; }
 
-    /// <summary>What it does to each group that it names, by group.</summary>
+    /// <summary>The effects on each group in the frame, sorted by group.</summary>
     public required List<PartPlan> Parts { get; init; }
 
-    /// <summary>Written when the frame itself is durable; null on the hot path.</summary>
+    /// <summary>The state slot to write once the frame is durable; null on the hot path.</summary>
     public required SyncedWrite? Slot { get; init; }
 
     /// <summary>The frame is durable and only its slot is left. A retry must not touch the frame again.</summary>

@@ -23,22 +23,27 @@ public sealed class GroupLog
     /// <summary>The group.</summary>
     public GroupId Id { get; }
 
-    /// <summary>What recovery found of it.</summary>
+    /// <summary>The group's state as recovered at startup.</summary>
     public WalRecovered Recovered { get; }
 
     /// <summary>Reads of its durable entries.</summary>
     public LogStore Store { get; }
 
-    /// <summary>An index known to be committed: what a seal says, since it carries no batch.</summary>
+    /// <summary>
+    /// An index known to be committed. A seal frame records this, because it has no batch to take it from.
+    /// </summary>
     public LogIndex CommitHint { get; set; }
 
     /// <summary>Term and vote in the newest frame.</summary>
     internal HardState HardState { get; private set; }
 
-    /// <summary>Entries up to this one are in a durable snapshot; segments that no group needs may go.</summary>
+    /// <summary>
+    /// Marks the entries up to this index as covered by a durable snapshot. Segments that no group needs can then be
+    /// removed.
+    /// </summary>
     public void TrimPrefix(LogIndex upTo) => Store.Trim(upTo);
 
-    /// <summary>As in <c>g0 t3 vote=n1</c>.</summary>
+    /// <summary>For example, <c>g0 t3 vote=n1</c>.</summary>
     public override string ToString() => $"{Id} {HardState}";
 
     /// <summary>Plans this group's part of the next frame and gives its records to the builder.</summary>
@@ -68,14 +73,16 @@ public sealed class GroupLog
         return _plan;
     }
 
-    /// <summary>The frame with this part is on its way.</summary>
+    /// <summary>Called when the frame with the planned part has been built.</summary>
     internal void Framed()
     {
         HardState = _plan.Part.HardState;
         _upTo = _plan.UpTo > _upTo ? _plan.UpTo : _upTo;
     }
 
-    /// <summary>The entry before the first record; without one, the last entry of the log with this frame.</summary>
+    /// <summary>
+    /// The entry before the first record. If there is no record, the group's last entry after this frame.
+    /// </summary>
     private EntryId BaseOf(WalBatch? batch, InstallMarker? marker, EntryId mark)
     {
         var snapshot = marker?.Metadata.Last;

@@ -3,7 +3,8 @@ using Quorate.Raft;
 namespace Quorate.Storage;
 
 /// <summary>
-/// What is certain of a group whose log, or whose state before that log, is lost; see docs/raft/lost-log.md.
+/// What is still known for certain about a group that has lost its log, or the state before it; see
+/// docs/raft/lost-log.md.
 /// </summary>
 /// <param name="HardState">Its term and vote: the newest that it ever relied on.</param>
 /// <param name="LastHeld">No entry that it has acknowledged is more up to date than this.</param>

@@ -3,8 +3,8 @@ using Quorate.Raft;
 namespace Quorate.Storage;
 
 /// <summary>
-/// The segments in use, shared by the logs of all groups: one of them goes when no group needs it. One gate guards
-/// them, the entry tables of the groups and the pins of readers.
+/// The segments in use, which all groups share. A segment is removed when no group needs it. One lock guards the
+/// segments, the groups' entry tables and the readers' pins.
 /// </summary>
 internal sealed class LogSegments(List<WalSegment> segments, FactList facts)
 {
@@ -13,10 +13,10 @@ internal sealed class LogSegments(List<WalSegment> segments, FactList facts)
 
     public Lock Gate { get; } = new();
 
-    /// <summary>The newest damaged segment, or null. Under the gate.</summary>
+    /// <summary>The newest damaged segment, or null. The caller holds the lock.</summary>
     public ulong? NewestDamaged => segments.FindLast(static segment => segment.IsDamaged)?.Id;
 
-    /// <summary>The one of the newest durable frame. Under the gate.</summary>
+    /// <summary>The segment with the newest durable frame. The caller holds the lock.</summary>
     public ulong Newest => _newest;
 
     public void Add(LogStore store)
@@ -27,7 +27,7 @@ internal sealed class LogSegments(List<WalSegment> segments, FactList facts)
         }
     }
 
-    /// <summary>A segment is written to from now on.</summary>
+    /// <summary>Adds the segment that the next frames are written to.</summary>
     public void Attach(WalSegment segment)
     {
         lock (Gate)
@@ -36,7 +36,7 @@ internal sealed class LogSegments(List<WalSegment> segments, FactList facts)
         }
     }
 
-    /// <summary>A frame is durable.</summary>
+    /// <summary>Updates the groups' entry tables after a frame has become durable.</summary>
     public void Apply(FramePlan plan)
     {
         lock (Gate)
@@ -50,7 +50,9 @@ internal sealed class LogSegments(List<WalSegment> segments, FactList facts)
         }
     }
 
-    /// <summary>A segment, which stays until its <see cref="WalSegment.Pins"/> fall. Under the gate.</summary>
+    /// <summary>
+    /// Pins a segment, so that it stays until <see cref="WalSegment.Pins"/> drops to 0. The caller holds the lock.
+    /// </summary>
     public WalSegment Pin(ulong id)
     {
         var segment = segments.Find(segment => segment.Id == id);
@@ -59,7 +61,7 @@ internal sealed class LogSegments(List<WalSegment> segments, FactList facts)
         return segment;
     }
 
-    /// <summary>A record in a segment cannot be read any more. Told once a segment.</summary>
+    /// <summary>Marks a segment with an unreadable record as damaged, and reports that once.</summary>
     public void Damaged(WalSegment segment, DamageException damage)
     {
         lock (Gate)
@@ -73,9 +75,9 @@ internal sealed class LogSegments(List<WalSegment> segments, FactList facts)
     }
 
     /// <summary>
-    /// Takes the oldest segment out of the log, if it and <paramref name="spares"/> more are trimmed, nobody reads
-    /// it, and it has the wanted length (0 for any). Null if not. A log with a damaged segment has no spares: the next
-    /// start reads all there is.
+    /// Removes and returns the oldest segment if it and <paramref name="spares"/> more are trimmed, it has no readers,
+    /// and it has the requested length (0 for any). Otherwise returns null. No spares are kept while a segment is
+    /// damaged, because the next startup reads every segment.
     /// </summary>
     public WalSegment? DetachOldest(int spares, int length)
     {
@@ -109,8 +111,8 @@ internal sealed class LogSegments(List<WalSegment> segments, FactList facts)
     }
 
     /// <summary>
-    /// The oldest segment that must stay. The one of the newest durable frame always does: its first frame names term
-    /// and vote of every group.
+    /// The oldest segment that must be kept. The one with the newest durable frame always is, because its first frame
+    /// has every group's term and vote.
     /// </summary>
     private ulong OldestNeeded() => _stores.Aggregate(_newest, static (least, store) =>
         Math.Min(least, store.OldestNeeded ?? least));

@@ -2,29 +2,29 @@ using Quorate.Raft;
 
 namespace Quorate.Storage;
 
-/// <summary>What the next frame does to one group. Each group has one, and makes it anew for each frame.</summary>
+/// <summary>The effects of the next frame on one group. Each group reuses one instance for all frames.</summary>
 internal sealed class PartPlan(GroupLog log)
 {
     public GroupLog Log => log;
 
-    /// <summary>The head of the part.</summary>
+    /// <summary>The part's header.</summary>
     public FramePart Part { get; set; }
 
     public InstallMarker? Marker { get; set; }
 
-    /// <summary>The newest hand-over in it; none when the frame only repeats where the group stands.</summary>
+    /// <summary>The newest write id in the part; none if it only repeats the group's state.</summary>
     public WriteId UpTo { get; set; }
 
-    /// <summary>The group's last entry with this frame.</summary>
+    /// <summary>The group's last entry after this frame.</summary>
     public EntryId Last { get; set; }
 
     /// <summary>Whether the frame changes the group's term or vote.</summary>
     public bool ChangesHardState { get; set; }
 
-    /// <summary>Places of its entries, consecutive from behind the base.</summary>
+    /// <summary>The locations of the part's entries, starting with the one after the base.</summary>
     public List<EntryPlace> Places { get; } = [];
 
-    /// <summary>Says where its entries stand: in a segment, behind the marker if there is one.</summary>
+    /// <summary>Computes the locations of the entries in a segment. They follow the marker, if there is one.</summary>
     public void Place(WalBatch? batch, ulong segment, int end)
     {
         Places.Clear();

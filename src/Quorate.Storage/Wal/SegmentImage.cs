@@ -2,23 +2,27 @@ using Quorate.Raft;
 
 namespace Quorate.Storage;
 
-/// <summary>The last frame reached by number and previous hash. Number 0: none yet.</summary>
+/// <summary>
+/// The last frame of the chain, in which frames are linked by number and hash. Number 0 means none yet.
+/// </summary>
 internal readonly record struct ChainEnd(ulong Number, ulong Hash)
 {
-    /// <summary>Whether a frame goes on here. A log whose older segments were trimmed begins with any number.</summary>
+    /// <summary>
+    /// Whether a frame continues the chain. A log whose older segments were trimmed begins with any number.
+    /// </summary>
     public bool IsContinuedBy(in FrameHeader header) =>
         Number == 0 || (header.Number == Number + 1 && header.PreviousHash == Hash);
 }
 
-/// <summary>A frame that goes on with the chain.</summary>
-/// <param name="Header">Its copy that serves.</param>
-/// <param name="BadCopy">Where its other copy is bad, or -1.</param>
+/// <summary>A frame that continues the chain.</summary>
+/// <param name="Header">The header of its intact copy.</param>
+/// <param name="BadCopy">The offset of its damaged copy, or -1.</param>
 internal readonly record struct FoundFrame(FrameHeader Header, int BadCopy);
 
-/// <summary>What a search behind the end of the chain found.</summary>
-/// <param name="Proof">Where a frame stands that proves that something acknowledged is missing; -1 for nowhere.</param>
+/// <summary>The result of searching after the end of the chain.</summary>
+/// <param name="Proof">The offset of a frame which proves that acknowledged data is missing, or -1.</param>
 /// <param name="ProofNumber">The batch number of that frame.</param>
-/// <param name="Torn">Where the remains of an unfinished write stand; -1 for nowhere.</param>
+/// <param name="Torn">The offset of the remains of a torn write, or -1.</param>
 internal readonly record struct TailFinding(int Proof, ulong ProofNumber, int Torn);
 
 /// <summary>All bytes of one segment, while the log is recovered.</summary>
@@ -28,7 +32,7 @@ internal sealed class SegmentImage(WalSegment segment, byte[] bytes, uint crcSta
 
     public ReadOnlySpan<byte> Bytes => bytes;
 
-    /// <summary>Finds the frame that begins at a place and goes on with the chain, by either copy.</summary>
+    /// <summary>Finds an intact copy of the frame that starts at an offset and continues the chain.</summary>
     public bool TryContinue(int at, ChainEnd end, out FoundFrame found)
     {
         if (TryReadWhole(at, out var header) && header.Start == at && end.IsContinuedBy(header))
@@ -51,9 +55,9 @@ internal sealed class SegmentImage(WalSegment segment, byte[] bytes, uint crcSta
     }
 
     /// <summary>
-    /// Searches for frames that would prove that a frame behind the end of the chain was acknowledged. A head whose
-    /// number is two higher was written only after the frame between them was synced. A whole frame with the next
-    /// number that does not continue the chain was written behind another frame than the last one that was found.
+    /// Searches for proof that a frame after the end of the chain was acknowledged. A header whose number is at least
+    /// two higher was written only after the frame in between was synced. An intact frame with the next number that
+    /// does not continue the chain must have followed a different frame than the last one found.
     /// </summary>
     public TailFinding SearchTail(int from, ChainEnd end)
     {
@@ -76,7 +80,7 @@ internal sealed class SegmentImage(WalSegment segment, byte[] bytes, uint crcSta
         return new TailFinding(-1, 0, torn >= 0 ? torn : FirstRemains(from));
     }
 
-    /// <summary>The bytes of one copy of a frame, made from the copy that serves.</summary>
+    /// <summary>Builds the bytes of one copy of a frame from its intact copy.</summary>
     public byte[] CopyOf(in FrameHeader serving, FrameCopy copy)
     {
         var frame = bytes.AsSpan(serving.Offset, serving.Size).ToArray();
@@ -106,7 +110,7 @@ internal sealed class SegmentImage(WalSegment segment, byte[] bytes, uint crcSta
             && !rest.ContainsAnyExcept((byte)0);
     }
 
-    /// <summary>Whether these bytes are records of a group and nothing else, all of them whole.</summary>
+    /// <summary>Whether the bytes consist entirely of intact records of one group.</summary>
     private static bool TryPassRecords(GroupId group, ReadOnlySpan<byte> records, ref uint checksum, ref int count)
     {
         while (!records.IsEmpty)
@@ -135,7 +139,7 @@ internal sealed class SegmentImage(WalSegment segment, byte[] bytes, uint crcSta
         return TryReadWhole(at, out var second) && second.Hash() == first.Hash() ? -1 : at;
     }
 
-    // A recycled segment is full of old frames, so an unfinished write without a head cannot be told from them.
+    // A recycled segment is full of old frames, so an unfinished write without a header cannot be detected.
     private int FirstRemains(int from)
     {
         var at = Segment.Recycled ? -1 : bytes.AsSpan(from).IndexOfAnyExcept((byte)0);

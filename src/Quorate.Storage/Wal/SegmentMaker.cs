@@ -1,8 +1,8 @@
 namespace Quorate.Storage;
 
 /// <summary>
-/// Makes segments ahead of the writer and removes trimmed ones, in bounded steps: one thread at a time steps, the
-/// writer takes. It takes them in order, so that the chain always goes on in the next id there is.
+/// Preallocates segments and removes trimmed ones, in bounded steps on one thread at a time. The writer takes prepared
+/// segments in order, so the chain always continues in the next existing id.
 /// </summary>
 internal sealed class SegmentMaker : IDisposable
 {
@@ -41,10 +41,10 @@ internal sealed class SegmentMaker : IDisposable
         _nextId = nextId;
     }
 
-    /// <summary>Whether the disk had no room for a segment at the last try.</summary>
+    /// <summary>Whether the disk was full at the last attempt to create a segment.</summary>
     public bool NoRoom => _refused is not null;
 
-    /// <summary>What the disk said then.</summary>
+    /// <summary>The error of that attempt, or null.</summary>
     public DiskFullException? Refused => _refused;
 
     /// <summary>
@@ -59,8 +59,8 @@ internal sealed class SegmentMaker : IDisposable
     private string TempPath => PathOf(_nextId) + AtomicFile.TempExtension;
 
     /// <summary>
-    /// Takes the next segment if a frame of this many bytes fits in it twice; else it is made larger. Every frame has
-    /// room for a second copy, since recovery writes the last one so.
+    /// Takes the next segment if two copies of a frame of this size fit in it. Otherwise it requests a larger one and
+    /// returns null. Every frame needs space for a second copy, because recovery duplicates the last frame.
     /// </summary>
     public WalSegment? TryTake(int frameBytes)
     {
@@ -146,7 +146,9 @@ internal sealed class SegmentMaker : IDisposable
         return true;
     }
 
-    /// <summary>The length of the segment to be made, or 0; a prepared one that is too small goes first.</summary>
+    /// <summary>
+    /// Returns the length of the segment to create, or 0. A prepared segment that is too small must be removed first.
+    /// </summary>
     private int NeededBytes(out WalSegment? unfit)
     {
         unfit = null;
@@ -156,7 +158,7 @@ internal sealed class SegmentMaker : IDisposable
             if (_prepared.TryPeek(out var next)
                 && (next.Length < LengthFor(_waitingBytes, next.Block) || (ShedsPrepared && _prepared.Count > ahead)))
             {
-                // Nothing behind it is taken before its name is gone for good.
+                // No later segment may be taken until this one's deletion is durable.
                 _unfitLeaves = true;
                 unfit = _prepared.Dequeue();
                 return 0;
@@ -209,7 +211,7 @@ internal sealed class SegmentMaker : IDisposable
         return true;
     }
 
-    // Synced step by step, so that the file system never has much to write at once beside the log.
+    // Sync after each step, so that a large flush never delays the log's own writes.
     private void GoOn(IFile file)
     {
         if (_zeroed < _makingBytes)
@@ -234,7 +236,7 @@ internal sealed class SegmentMaker : IDisposable
         _facts.Add(new StorageFact.SegmentCreated(id, _makingBytes));
     }
 
-    // The old name must be gone for good before the header says the new one.
+    // The rename must be durable before the header gets the new id.
     private void Recycle(WalSegment trimmed)
     {
         _leaving = trimmed;
@@ -280,8 +282,8 @@ internal sealed class SegmentMaker : IDisposable
         FinishLeaving(segment);
     }
 
-    // Gone for good before the next step, also when a full disk came between: the segments that are left never have
-    // a gap.
+    // Each deletion is durable before the next step, even if a full disk interrupts it, so the remaining segments never
+    // have a gap.
     private void FinishLeaving(WalSegment segment)
     {
         var path = PathOf(segment.Id);
@@ -318,7 +320,7 @@ internal sealed class SegmentMaker : IDisposable
         }
         catch (DiskFullException fault)
         {
-            // A disk so full that not even a name can be removed: the next try does it.
+            // The disk is too full even to delete a file. The next attempt deletes it.
             _facts.Add(new StorageFact.TempFileLeft(fault.Path));
         }
     }

@@ -3,10 +3,10 @@ using Quorate.Raft;
 
 namespace Quorate.Storage;
 
-/// <summary>What a slot says: this frame was durable, and with it the groups stood so, by group.</summary>
+/// <summary>The content of a state slot: a frame that is durable, and each group's state as of that frame.</summary>
 internal readonly record struct SlotState(ulong Number, ulong Hash, GroupState[] Groups);
 
-/// <summary>Where a group stands: its last durable entry, its term and vote.</summary>
+/// <summary>A group's last durable entry, term and vote.</summary>
 internal readonly record struct GroupState(GroupId Group, EntryId Last, HardState HardState)
 {
     public const int Bytes = 40;
@@ -28,9 +28,9 @@ internal readonly record struct GroupState(GroupId Group, EntryId Last, HardStat
 }
 
 /// <summary>
-/// The small file beside the log whose two blocks are written in turn when term or vote change and when the log falls
-/// idle, always after the frame itself is durable; see docs/format/wal.md. A log that ends before the frame that a slot
-/// names is damaged.
+/// The small file beside the log whose two blocks are written alternately when term or vote change and when the log
+/// becomes idle, always after the frame itself is durable; see docs/format/wal.md. A log that ends before the frame
+/// that a slot names is damaged.
 /// </summary>
 internal sealed class StateSlots : IDisposable
 {
@@ -54,10 +54,10 @@ internal sealed class StateSlots : IDisposable
     /// <summary>The newest slot when the file was opened.</summary>
     public SlotState Newest { get; }
 
-    /// <summary>Whether both blocks were whole: then no newer one is lost.</summary>
+    /// <summary>Whether both slots were intact, so that no newer slot can have been lost.</summary>
     public bool AreWhole { get; private init; }
 
-    /// <summary>Whether something stands in one of them that is no slot.</summary>
+    /// <summary>Whether one of the two blocks contains something other than a valid slot.</summary>
     public bool IsOneBad { get; private init; }
 
     private static ReadOnlySpan<byte> Magic => "QWALSLOT"u8;
@@ -87,7 +87,7 @@ internal sealed class StateSlots : IDisposable
         var firstIsNewer = first && (!second || firstSequence > secondSequence);
         var sequence = firstIsNewer ? firstSequence : secondSequence;
 
-        // The newer one may lie only in the page cache; the older one is on the disk, and stays until the next is too.
+        // The newer slot may be only in the page cache. The older one is on disk, so keep it until the next one is too.
         return new StateSlots(
             files.Open(path, writable: true),
             crcStart,

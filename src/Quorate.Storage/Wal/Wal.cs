@@ -3,9 +3,9 @@ using Quorate.Raft;
 namespace Quorate.Storage;
 
 /// <summary>
-/// The durable log of a process, which all its Raft groups share: segments of frames; see docs/format/wal.md. One
-/// thread frames (<see cref="TryFrame"/>, <see cref="Written"/>, <see cref="TrySeal"/>), one thread at a time, which
-/// may be another, pumps the background, any thread reads the <see cref="GroupLog.Store"/> of a group.
+/// The write-ahead log that all Raft groups of a process share, as segments of frames; see docs/format/wal.md. One
+/// thread builds frames (<see cref="TryFrame"/>, <see cref="Written"/>, <see cref="TrySeal"/>). One thread at a time,
+/// possibly another, runs the background work. Any thread may read a group's <see cref="GroupLog.Store"/>.
 /// </summary>
 public sealed class Wal : IDisposable
 {
@@ -47,11 +47,11 @@ public sealed class Wal : IDisposable
     }
 
     /// <summary>
-    /// Whether recovery found any frame. A log is made with its first one: without it the log is gone, not empty.
+    /// Whether recovery found any frame. Every log is created with one, so a log without frames is lost, not empty.
     /// </summary>
     public bool HasFrames { get; }
 
-    /// <summary>What recovery has to tell.</summary>
+    /// <summary>The events that occurred during recovery.</summary>
     public IReadOnlyList<StorageFact> RecoveryFacts { get; }
 
     /// <summary>
@@ -60,15 +60,17 @@ public sealed class Wal : IDisposable
     /// </summary>
     public bool NoRoom => _maker.NoRoom || _isFrameStalled || _postponed is not null;
 
-    /// <summary>Whether the last frame, if damaged, would look torn: a seal is due when the log is idle.</summary>
+    /// <summary>
+    /// Whether damage to the last frame would be mistaken for a torn write. If so, seal the log when it is idle.
+    /// </summary>
     public bool SealNeeded { get; private set; }
 
-    /// <summary>The size of all frames written since it was opened. Any thread.</summary>
+    /// <summary>The size of all frames written since it was opened. Thread-safe.</summary>
     internal long WrittenBytes => Volatile.Read(ref _writtenBytes);
 
     /// <summary>Opens the log of a directory, makes it if there is none, and recovers it. Blocks.</summary>
     /// <exception cref="DamageException">Acknowledged data is damaged or cannot be read.</exception>
-    /// <exception cref="IdentityException">The files are another node's or of a newer format.</exception>
+    /// <exception cref="IdentityException">The data belongs to another node or has an unsupported format.</exception>
     public static Wal Open(WalOptions options, IFileSystem files, string directory, LogIdentity identity)
     {
         ArgumentNullException.ThrowIfNull(options);
@@ -99,10 +101,10 @@ public sealed class Wal : IDisposable
     }
 
     /// <summary>
-    /// What is certain of a group although its log is of no use any more; null when that is not enough to go on.
-    /// Changes nothing.
+    /// Reads what is still certain about a group whose log is unusable, without changing anything. Returns null if that
+    /// is not enough to continue safely.
     /// </summary>
-    /// <exception cref="StorageException">Not even that can be read.</exception>
+    /// <exception cref="StorageException">The remaining files cannot be read either.</exception>
     public static LogRemains? ReadRemains(IFileSystem files, string directory, LogIdentity identity, GroupId group)
     {
         var recovery = new WalRecovery(files, directory, identity);
@@ -117,8 +119,8 @@ public sealed class Wal : IDisposable
     }
 
     /// <summary>
-    /// The log of a group: what recovery found of it, or an empty one that begins now. Before the first frame that is
-    /// to hold it; on the thread that frames.
+    /// Returns a group's recovered log, or creates an empty one. Call it on the thread that builds frames, before the
+    /// group's first frame.
     /// </summary>
     public GroupLog OpenGroup(GroupId group)
     {
@@ -132,9 +134,9 @@ public sealed class Wal : IDisposable
     }
 
     /// <summary>
-    /// Builds one frame around a batch of each group that has something, without copying their records. False while no
-    /// segment has room for it: pump the background and call again. At most one frame is outstanding; the batches may
-    /// be cleared at once, the memory of their records stays untouched until <see cref="Written"/>.
+    /// Builds one frame from the groups' batches, without copying their records. Returns false if no segment has space;
+    /// then pump the background and try again. At most one frame is in flight. The batches may be cleared immediately,
+    /// but their records must not change until <see cref="Written"/>.
     /// </summary>
     public bool TryFrame(IReadOnlyList<WalBatch> batches, out DiskWrite? write)
     {
@@ -144,8 +146,8 @@ public sealed class Wal : IDisposable
     }
 
     /// <summary>
-    /// Builds a frame without records that says where every group stands. False when none is needed or no segment has
-    /// room.
+    /// Builds a seal: a frame without records that repeats every group's state. Returns false if none is needed or no
+    /// segment has space.
     /// </summary>
     public bool TrySeal(out DiskWrite? write)
     {
@@ -176,7 +178,7 @@ public sealed class Wal : IDisposable
         }
     }
 
-    /// <summary>The outstanding frame found the disk full. It stays outstanding, and is to be run again.</summary>
+    /// <summary>Records that the frame in flight failed because the disk is full. It must be submitted again.</summary>
     internal void Stalled(DiskFullException full)
     {
         if (!_isFrameStalled)
@@ -211,7 +213,7 @@ public sealed class Wal : IDisposable
     internal void Limit(long? growthBytesMax, bool shedsPrepared) =>
         (_maker.GrowthBytesMax, _maker.ShedsPrepared) = (growthBytesMax, shedsPrepared && growthBytesMax is not null);
 
-    /// <summary>What has happened since the last call.</summary>
+    /// <summary>Returns the storage events since the last call.</summary>
     public IReadOnlyList<StorageFact> TakeFacts() => _facts.Take();
 
     /// <summary>Closes all files. What was not written is lost, as it would be by a crash.</summary>
@@ -322,8 +324,8 @@ public sealed class Wal : IDisposable
     }
 
     /// <summary>
-    /// Plans what the groups have in the next frame, by group. The first frame of a segment names every group, so that
-    /// all segments before it may go once their entries are trimmed.
+    /// Plans each group's part of the next frame. The first frame of a segment includes every group, so that all
+    /// earlier segments can be removed once their entries are trimmed.
     /// </summary>
     private void PlanParts(IReadOnlyList<WalBatch> batches, bool everyGroup)
     {
@@ -413,7 +415,7 @@ public sealed class Wal : IDisposable
         return handOvers;
     }
 
-    /// <summary>Where every group stands with the frame, those included that it does not name.</summary>
+    /// <summary>The state of every group after the frame, including groups that have no part in it.</summary>
     private SlotState StateWithFrame() => new(_end.Number, _end.Hash, [.. _groups.Select(log =>
         _parts.Find(part => part.Log == log) is { } part
             ? new GroupState(log.Id, part.Last, part.Part.HardState)

@@ -3,11 +3,11 @@ using Quorate.Raft;
 namespace Quorate.Storage;
 
 /// <summary>
-/// What a group has for the next frame: one or several hand-overs of its core, merged. A later record replaces earlier
-/// ones at or above its index, a marker voids what it covers, so that the batch always is at most one marker and
-/// then consecutive records: the outcome of all hand-overs, not their history. Reused after <see cref="Clear"/>.
+/// One or more writes of a group's core, merged for the next frame. A record replaces earlier ones at or above its
+/// index, and an install marker discards those that it covers. So a batch is the net result: at most one marker, then
+/// consecutive records. It is reused after <see cref="Clear"/>.
 /// </summary>
-/// <param name="group">The group whose core they came from.</param>
+/// <param name="group">The group that the writes belong to.</param>
 public sealed class WalBatch(GroupId group)
 {
     private readonly List<EntryHeader> _headers = [];
@@ -16,25 +16,27 @@ public sealed class WalBatch(GroupId group)
     /// <summary>The group.</summary>
     public GroupId Group => group;
 
-    /// <summary>The newest hand-over in it.</summary>
+    /// <summary>The id of the newest write in the batch.</summary>
     public WriteId UpTo { get; private set; }
 
-    /// <summary>Term and vote of the newest hand-over.</summary>
+    /// <summary>The term and vote of the newest write.</summary>
     public HardState HardState { get; private set; }
 
-    /// <summary>An index known to be committed; rides along and never causes a write.</summary>
+    /// <summary>
+    /// An index known to be committed. It is stored with the frame, but never causes a write by itself.
+    /// </summary>
     public LogIndex CommitHint { get; set; }
 
     /// <summary>The marker of an installed snapshot, or null.</summary>
     public SnapshotMetadata? Install { get; private set; }
 
-    /// <summary>Whether entries written before this batch stay where they stand behind the marker.</summary>
+    /// <summary>Whether entries from earlier frames that follow the marker's snapshot are kept.</summary>
     public bool KeepSuffix { get; private set; }
 
     /// <summary>How many records are in it.</summary>
     public int Count => _headers.Count;
 
-    /// <summary>Bytes of its records. Stop merging hand-overs when it is large enough for one sync.</summary>
+    /// <summary>Bytes of its records. Stop merging writes when it is large enough for one sync.</summary>
     public long Bytes { get; private set; }
 
     /// <summary>Whether nothing was added.</summary>
@@ -44,7 +46,7 @@ public sealed class WalBatch(GroupId group)
 
     internal List<ReadOnlyMemory<byte>> Records => _records;
 
-    /// <summary>Starts the next hand-over: its marker and records follow.</summary>
+    /// <summary>Starts merging the next write. Add its marker and records afterwards.</summary>
     public void Begin(WriteId id, HardState hardState)
     {
         Invariant.Holds(id > UpTo, "hand-overs are written in order");
@@ -69,8 +71,8 @@ public sealed class WalBatch(GroupId group)
     }
 
     /// <summary>
-    /// Adds the marker of an installed snapshot. The log up to it is void; entries behind it stay only if
-    /// <paramref name="keepSuffix"/>.
+    /// Adds the marker of an installed snapshot, which invalidates the log up to it. Later entries are kept only if
+    /// <paramref name="keepSuffix"/> is set.
     /// </summary>
     public void AddInstall(SnapshotMetadata metadata, bool keepSuffix)
     {
@@ -78,8 +80,8 @@ public sealed class WalBatch(GroupId group)
         Invariant.Holds(!IsEmpty, "a marker belongs to a hand-over");
         var last = metadata.Last.Index;
 
-        // The first record of the batch cut what older frames hold from its index on: if it stands directly
-        // behind the snapshot or lower, nothing of the older frames is left to keep.
+        // The batch's first record truncates older frames from its index on. If that is right after the snapshot or
+        // earlier, nothing of the older frames remains to keep.
         var olderStays = (Install is null || KeepSuffix) && (Count == 0 || _headers[0].Id.Index > last.Next);
         Install = metadata;
         KeepSuffix = keepSuffix && olderStays;
@@ -106,7 +108,7 @@ public sealed class WalBatch(GroupId group)
         Bytes = 0;
     }
 
-    /// <summary>As in <c>w7 t3 vote=n1 12 records</c>.</summary>
+    /// <summary>For example, <c>w7 t3 vote=n1 12 records</c>.</summary>
     public override string ToString() =>
         Install is null ? $"{UpTo} {HardState} {Count} records" : $"{UpTo} {HardState} {Install} {Count} records";
 

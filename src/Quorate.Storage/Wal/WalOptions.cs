@@ -3,21 +3,23 @@ namespace Quorate.Storage;
 /// <summary>Settings of the log.</summary>
 public sealed class WalOptions
 {
-    /// <summary>Bytes of the smallest segment that can be, in files whose blocks are pages.</summary>
+    /// <summary>The minimum segment size when frames are aligned to pages.</summary>
     public const int SegmentBytesMin = BlocksMin * FrameHeader.BlockMax;
 
     private const int BlocksMin = 4;
 
-    /// <summary>Bytes of a segment; a larger frame gets a larger one. Whole blocks. Default 16 MiB.</summary>
+    /// <summary>
+    /// The size of a segment, in whole blocks. A frame that does not fit gets a larger segment. Default 16 MiB.
+    /// </summary>
     public int SegmentBytes { get; init; } = 16 * 1024 * 1024;
 
     /// <summary>
-    /// Whether a frame shares no page of 4 KiB with another one, so that a write which is torn takes nothing
-    /// acknowledged along. Only a log that no power failure can tear does without. Default true.
+    /// Whether frames are aligned to 4 KiB pages, so that a torn write cannot damage an acknowledged frame. Disable
+    /// this only if a power failure cannot tear writes. Default true.
     /// </summary>
     public bool WholePages { get; init; } = true;
 
-    /// <summary>Segments made ahead of the writer. Default 2.</summary>
+    /// <summary>The number of preallocated segments. Default 2.</summary>
     public int SegmentsAhead { get; init; } = 2;
 
     /// <summary>Bytes zeroed by one step of <see cref="Wal.PumpBackground"/>. Default 256 KiB.</summary>
@@ -26,10 +28,10 @@ public sealed class WalOptions
     /// <summary>Trimmed segments kept in the log to be recycled; more are removed. Default 2.</summary>
     public int SpareSegmentsMax { get; init; } = 2;
 
-    /// <summary>What frames begin at multiples of in new segments.</summary>
+    /// <summary>The alignment of frames in new segments.</summary>
     internal int Block => WholePages ? FrameHeader.BlockMax : FrameHeader.BlockMin;
 
-    /// <summary>Lists every setting that cannot be; empty when all are good.</summary>
+    /// <summary>Returns an error message for each invalid setting.</summary>
     public IReadOnlyList<string> Validate()
     {
         var faults = new List<string>();

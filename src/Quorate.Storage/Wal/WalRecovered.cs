@@ -29,6 +29,6 @@ public sealed class WalRecovered
     /// <summary>Set if a full disk has postponed the writes that make the end of the log durable.</summary>
     internal PendingSync? PendingSync { get; init; }
 
-    /// <summary>As in <c>t3 vote=n1 log=(4@1)..9@3</c>.</summary>
+    /// <summary>For example, <c>t3 vote=n1 log=(4@1)..9@3</c>.</summary>
     public override string ToString() => $"{HardState} log=({Before})..{Mark}";
 }

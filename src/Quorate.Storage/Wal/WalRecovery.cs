@@ -2,20 +2,20 @@ using Quorate.Raft;
 
 namespace Quorate.Storage;
 
-/// <summary>Where the log goes on after recovery.</summary>
+/// <summary>The result of WAL recovery, including where writing resumes.</summary>
 internal sealed class RecoveredLog
 {
     public required IReadOnlyList<GroupReplay> Groups { get; init; }
 
-    /// <summary>What recovery has to tell.</summary>
+    /// <summary>The events that occurred during recovery.</summary>
     public required IReadOnlyList<StorageFact> Facts { get; init; }
 
     public required StateSlots Slots { get; init; }
 
-    /// <summary>Segments with frames, oldest first; the last one is written on.</summary>
+    /// <summary>The segments with frames, oldest first. Writing continues in the last.</summary>
     public required List<WalSegment> Live { get; init; }
 
-    /// <summary>Segments behind them that hold no frame.</summary>
+    /// <summary>The later segments, which have no frames yet.</summary>
     public required List<WalSegment> Prepared { get; init; }
 
     public required ChainEnd End { get; init; }
@@ -28,8 +28,9 @@ internal sealed class RecoveredLog
 }
 
 /// <summary>
-/// Reads the log after a start, tells a torn write from damage, and proves the last frame durable. The rules and
-/// their reasons: docs/format/wal.md. Changes nothing before it has judged, and may be repeated at any point.
+/// Reads the log at startup, distinguishes a torn write from damage, and makes sure that the last frame is durable; see
+/// docs/format/wal.md for the rules. It changes nothing until the log is validated, and is safe to repeat after a crash
+/// at any point.
 /// </summary>
 internal sealed class WalRecovery(IFileSystem files, string directory, LogIdentity identity)
 {
@@ -77,8 +78,8 @@ internal sealed class WalRecovery(IFileSystem files, string directory, LogIdenti
     }
 
     /// <summary>
-    /// What is certain of a group although the log is of no use any more; null when its term and vote are not. Changes
-    /// nothing.
+    /// Reads what is still certain about a group whose log is unusable, without changing anything. Returns null if its
+    /// term and vote are uncertain.
     /// </summary>
     public LogRemains? ReadRemains(GroupId group)
     {
@@ -200,7 +201,7 @@ internal sealed class WalRecovery(IFileSystem files, string directory, LogIdenti
         }
     }
 
-    /// <summary>Frame n+1 stands behind frame n, or at the start of the next segment.</summary>
+    /// <summary>Finds frame n+1, which is right after frame n or at the start of the next segment.</summary>
     private bool TryNext(out FoundFrame found)
     {
         if (_image!.TryContinue(_position, _end, out found))
@@ -213,8 +214,8 @@ internal sealed class WalRecovery(IFileSystem files, string directory, LogIdenti
             return false;
         }
 
-        // The very first frame of a log may not have fitted in the first segment; frames of a later number in the
-        // second one say that those in the first are missing.
+        // The log's very first frame may have been too large for the first segment. But if the second segment starts
+        // with a later number, the first segment's frames are missing.
         var next = Load(_current + 1);
         if (!next.TryContinue(next.Segment.FirstFrame, _end, out found)
             || (_end.Number == 0 && found.Header.Number != 1))
@@ -246,9 +247,9 @@ internal sealed class WalRecovery(IFileSystem files, string directory, LogIdenti
         }
     }
 
-    /// <summary>Judges the end of the chain by what stands behind it, and by the newest slot.</summary>
-    /// <param name="behind">What stands behind it.</param>
-    /// <param name="slotIsLater">Whether the slot names a frame behind the end.</param>
+    /// <summary>Classifies the end of the chain by the data after it and by the newest slot.</summary>
+    /// <param name="behind">What was found after the end.</param>
+    /// <param name="slotIsLater">Whether the slot refers to a frame after the end.</param>
     private static LogEnd JudgeEnd(TailKind behind, bool slotIsLater) => (behind, slotIsLater) switch
     {
         (TailKind.Nothing, false) => LogEnd.Whole,
@@ -290,7 +291,9 @@ internal sealed class WalRecovery(IFileSystem files, string directory, LogIdenti
         }
     }
 
-    /// <summary>Looks at everything behind the end of the chain; a later frame outweighs all remains.</summary>
+    /// <summary>
+    /// Scans everything after the end of the chain. A later frame takes precedence over any torn remains.
+    /// </summary>
     private Tail SearchTail()
     {
         var tail = new Tail(TailKind.Nothing);
@@ -320,8 +323,8 @@ internal sealed class WalRecovery(IFileSystem files, string directory, LogIdenti
             path, _position, $"batch {_end.Number + 1} is missing or damaged, but it was acknowledged: {proof}");
     }
 
-    // What was read may lie only in the page cache, names included: a read proves nothing (fsync failures, ATC 2020).
-    // Returns the writes that are left if the disk is full.
+    // Data and file names that were read may be only in the page cache, so reading does not prove durability (fsync
+    // failures, ATC 2020). Returns the remaining writes if the disk is full.
     private RecoveryWrites? ProveDurable(StateSlots slots)
     {
         files.SyncDirectory(directory);
@@ -351,9 +354,8 @@ internal sealed class WalRecovery(IFileSystem files, string directory, LogIdenti
         return writes;
     }
 
-    // A write that is torn takes its whole page along, and of a copy that a recovery before this one has written last,
-    // nobody knows whether it is on the disk. So the second copy is written only where there is none, and the first one
-    // only while the second is surely there.
+    // A torn write can destroy its whole page, and the copy that an earlier recovery wrote last may not be on disk. So
+    // the second copy is written only if it is missing, and the first only once the second is certainly there.
     private void PlanRewrite(RecoveryWrites writes, SegmentImage image, FoundFrame last)
     {
         var frame = last.Header;
@@ -375,7 +377,7 @@ internal sealed class WalRecovery(IFileSystem files, string directory, LogIdenti
             writes.Add(new SyncedWrite(image.Segment.File, frame.At(copy).Offset, image.CopyOf(frame, copy)));
     }
 
-    // Only a segment of format 2 has no room for a second copy.
+    // Only a segment of format 2 has no space for a second copy.
     private static bool FitsTwice(SegmentImage image, in FrameHeader frame) =>
         2 * frame.Size <= image.Segment.Length - frame.Start;
 
@@ -421,7 +423,7 @@ internal sealed class WalRecovery(IFileSystem files, string directory, LogIdenti
         };
     }
 
-    /// <summary>What stands behind the end of the chain.</summary>
+    /// <summary>What follows the end of the chain.</summary>
     private enum TailKind
     {
         Nothing,
@@ -429,7 +431,9 @@ internal sealed class WalRecovery(IFileSystem files, string directory, LogIdenti
         /// <summary>A part of the next frame.</summary>
         Remains,
 
-        /// <summary>The next frame whole, or the head of a later one: the next frame had been acknowledged.</summary>
+        /// <summary>
+        /// An intact frame with the next number, or a later header. The next frame must have been acknowledged.
+        /// </summary>
         LaterFrame,
     }
 
@@ -437,7 +441,7 @@ internal sealed class WalRecovery(IFileSystem files, string directory, LogIdenti
     {
         Whole,
 
-        /// <summary>The last write was never acknowledged: it is cut.</summary>
+        /// <summary>The last write was never acknowledged, so it is discarded.</summary>
         Torn,
 
         /// <summary>Something that was acknowledged is missing.</summary>

@@ -2,7 +2,7 @@ using Quorate.Raft;
 
 namespace Quorate.Storage;
 
-/// <summary>Puts the logs of all groups together again, frame by frame.</summary>
+/// <summary>Rebuilds the logs of all groups, frame by frame.</summary>
 internal sealed class WalReplay
 {
     private readonly SortedList<GroupId, GroupReplay> _groups = [];
@@ -12,7 +12,7 @@ internal sealed class WalReplay
 
     public ulong Frames { get; private set; }
 
-    /// <summary>Takes the next frame of the chain.</summary>
+    /// <summary>Replays the next frame of the chain.</summary>
     /// <exception cref="DamageException">It contradicts those before it.</exception>
     public void Take(SegmentImage image, in FrameHeader frame)
     {
@@ -33,7 +33,7 @@ internal sealed class WalReplay
     }
 }
 
-/// <summary>Puts the log of one group together again.</summary>
+/// <summary>Rebuilds the log of one group.</summary>
 internal sealed class GroupReplay(GroupId id)
 {
     private readonly List<EntryHeader> _headers = [];
@@ -50,7 +50,9 @@ internal sealed class GroupReplay(GroupId id)
 
     public GroupState State => new(id, Table.Last, _hardState);
 
-    /// <summary>Takes the group's part of the next frame; its records begin at a place.</summary>
+    /// <summary>
+    /// Replays the group's part of the next frame, whose records start at offset <paramref name="at"/>.
+    /// </summary>
     public void Take(SegmentImage image, in FramePart part, int at)
     {
         var start = at;
@@ -68,7 +70,7 @@ internal sealed class GroupReplay(GroupId id)
 
         _hardState = part.HardState;
 
-        // A seal may know less, and what was committed stays so.
+        // A seal may carry an older hint, and the commit index never decreases.
         _commitHint = LogIndex.Max(_commitHint, part.CommitHint);
         _install = marker?.Metadata ?? _install;
     }
@@ -121,7 +123,7 @@ internal sealed class GroupReplay(GroupId id)
     private static DamageException Damage(SegmentImage image, int at, string what) =>
         new(image.Segment.File.Path, at, what);
 
-    /// <summary>Does what a part does before its entries come. Returns what contradicts the log, or null.</summary>
+    /// <summary>Applies a part's marker and base. Returns an error if they contradict the log, or null.</summary>
     private string? Begin(InstallMarker? marker, EntryId partBase, bool hasEntries)
     {
         var before = Table.Before.Index;

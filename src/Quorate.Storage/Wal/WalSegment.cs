@@ -2,11 +2,11 @@ using System.Buffers.Binary;
 
 namespace Quorate.Storage;
 
-/// <summary>One open segment file. Its header stands in its first 512 bytes; see docs/format/wal.md.</summary>
+/// <summary>One open segment file. Its header is in its first 512 bytes; see docs/format/wal.md.</summary>
 /// <param name="id">Its id.</param>
 /// <param name="file">The file.</param>
 /// <param name="length">The length of the file.</param>
-/// <param name="form">What its header says of its inside.</param>
+/// <param name="form">The layout that its header specifies.</param>
 internal sealed class WalSegment(ulong id, IFile file, int length, SegmentForm form) : IDisposable
 {
     public const string Extension = ".wal";
@@ -17,24 +17,28 @@ internal sealed class WalSegment(ulong id, IFile file, int length, SegmentForm f
 
     public int Length { get; } = length;
 
-    /// <summary>Whether what was never written in it holds old frames and not zeros.</summary>
+    /// <summary>Whether the segment is reused, so that its unwritten space holds old frames instead of zeros.</summary>
     public bool Recycled => form.Recycled;
 
-    /// <summary>Frames begin at multiples of it.</summary>
+    /// <summary>The alignment of frames.</summary>
     public int Block => form.Block;
 
-    /// <summary>Where the first frame goes: behind the block of the header.</summary>
+    /// <summary>The offset of the first frame, after the header's block.</summary>
     public int FirstFrame => form.Block;
 
-    /// <summary>Readers that use the file now, so that it must stay. Guarded by the store's gate.</summary>
+    /// <summary>
+    /// The number of active readers, which prevent removal. Guarded by the lock of <c>LogSegments</c>.
+    /// </summary>
     public int Pins { get; set; }
 
-    /// <summary>Something in it was found damaged: it leaves the log as soon as it may. Guarded by the same.</summary>
+    /// <summary>
+    /// Whether damage was found, so that it is removed as soon as possible. Guarded by the lock of <c>LogSegments</c>.
+    /// </summary>
     public bool IsDamaged { get; set; }
 
     public static string NameOf(ulong id) => $"{id:x16}{Extension}";
 
-    /// <summary>The id in a file name, or null when it is no segment's.</summary>
+    /// <summary>Parses the id from a segment's file name. Returns null for other names.</summary>
     public static ulong? IdOf(string name) =>
         name.Length == 16 + Extension.Length
         && name.EndsWith(Extension, StringComparison.Ordinal)
@@ -48,17 +52,19 @@ internal sealed class WalSegment(ulong id, IFile file, int length, SegmentForm f
     public override string ToString() => $"segment {Id}";
 }
 
-/// <summary>What the inside of a segment is like.</summary>
-/// <param name="Block">What frames begin at multiples of: by the version of the format.</param>
-/// <param name="Recycled">Whether what was never written in it holds old frames and not zeros.</param>
+/// <summary>The layout of a segment.</summary>
+/// <param name="Block">The alignment of frames, which depends on the format version.</param>
+/// <param name="Recycled">
+/// Whether the segment is reused, so that its unwritten space holds old frames instead of zeros.
+/// </param>
 internal readonly record struct SegmentForm(int Block, bool Recycled);
 
-/// <summary>The first 512 bytes of a segment, zeros behind them up to the first frame.</summary>
+/// <summary>The first 512 bytes of a segment. Zeros follow up to the first frame.</summary>
 internal static class SegmentHeader
 {
     public const int Bytes = 512;
 
-    // The versions differ in their blocks only.
+    // The two versions differ only in block size.
     private const uint SmallBlocks = 2;
     private const uint Version = 3;
     private const int ChecksumOffset = 72;
@@ -79,9 +85,9 @@ internal static class SegmentHeader
         return bytes;
     }
 
-    /// <summary>Checks the header of a file of this length, and says what the segment is like inside.</summary>
-    /// <exception cref="DamageException">It is damaged, or the file is cut.</exception>
-    /// <exception cref="IdentityException">It is another node's or of another format.</exception>
+    /// <summary>Validates a segment's header against its file length, and returns its layout.</summary>
+    /// <exception cref="DamageException">The header is damaged, or the file is truncated.</exception>
+    /// <exception cref="IdentityException">The data belongs to another node or has an unsupported format.</exception>
     public static SegmentForm Check(
         ReadOnlySpan<byte> bytes, long fileLength, string path, ulong id, LogIdentity identity)
     {
@@ -90,7 +96,7 @@ internal static class SegmentHeader
             throw new DamageException(path, 0, "invalid log segment header");
         }
 
-        // In every version the checksum stands here: a number that rot has changed is no other version.
+        // All versions have the checksum in the same place, so a corrupt version field is reported as damage.
         if (Crc32C.Of(bytes[..ChecksumOffset]) != BinaryPrimitives.ReadUInt32LittleEndian(bytes[ChecksumOffset..]))
         {
             throw new DamageException(path, 0, "segment header checksum mismatch");
