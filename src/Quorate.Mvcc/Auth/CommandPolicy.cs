@@ -66,8 +66,8 @@ internal static class CommandPolicy
         };
     }
 
-    // Such a command has no principal if its proposer had not yet seen that authentication is enabled. The kinds that
-    // the node proposes too, such as compactions and lease revokes, always have a principal if a client sent them.
+    // A client's command lacks a principal if its proposer had not yet seen that authentication is enabled. Kinds that
+    // the node also proposes, such as compactions and lease revokes, always have one if a client sent them.
     private static bool IsOnlySentByClients(byte kind) => kind is CommandFormat.Put or CommandFormat.DeleteRange
         or CommandFormat.Txn or CommandFormat.Commit or CommandFormat.Claim or CommandFormat.LeaseGrant
         or CommandFormat.Downgrade or CommandFormat.Auth;

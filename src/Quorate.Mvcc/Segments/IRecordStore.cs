@@ -58,15 +58,17 @@ internal interface ISegmentFile : IDisposable
 /// <summary>Which part of a segment file is damaged.</summary>
 internal enum SegmentDamage
 {
-    /// <summary>None is known to be.</summary>
+    /// <summary>No damage is known.</summary>
     None,
 
-    /// <summary>Only values that are compacted or have a copy in memory. The file can be rewritten.</summary>
+    /// <summary>All damaged values are compacted or have a copy in memory, so the file can be rewritten.</summary>
     Recovered,
 
-    /// <summary>Its index. A running state machine has a copy in memory, so it can rewrite the file.</summary>
+    /// <summary>
+    /// The index is damaged. A running state machine has a copy in memory, so it can rewrite the file.
+    /// </summary>
     Index,
 
-    /// <summary>A value. Only another member or a backup has a copy.</summary>
+    /// <summary>A value is damaged. Only another member or a backup has a copy.</summary>
     Value,
 }

@@ -33,7 +33,7 @@ internal sealed class HealthMonitor(
     private IReadOnlyList<Alarm> _toldAlarms = [];
     private long _nextTick;
 
-    // Writes can use up a reserve between two rounds, so news of a shortage starts an extra one.
+    // Writes can use up the disk reserve between two rounds, so a report of a shortage starts an extra round.
     private long _extraTick = long.MaxValue;
     private bool _wasShortOfRoom;
     private bool _isRepairAsked;

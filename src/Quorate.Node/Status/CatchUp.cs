@@ -3,7 +3,9 @@ namespace Quorate.Node;
 /// <summary>What a member still has to apply before clients can rely on its keys, users and roles.</summary>
 internal enum CatchUp
 {
-    /// <summary>Nothing. The state may lag, but this is final until the member restarts.</summary>
+    /// <summary>
+    /// Nothing remains. The state may still lag, but this value does not change until the member restarts.
+    /// </summary>
     Done,
 
     /// <summary>The entries that its log records as committed. This needs no other member.</summary>

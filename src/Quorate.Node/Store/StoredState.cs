@@ -69,7 +69,8 @@ internal sealed record StoredState(SnapshotMetadata Metadata, Checkpoint? Checkp
         return root;
     }
 
-    // A block of another snapshot has a valid checksum. Only the footer tells it from an unknown format.
+    // A misplaced block from another snapshot has a valid checksum, so only the footer can distinguish such damage from
+    // an unknown format.
     private static void Verified(SnapshotReader reader, Action parse)
     {
         try

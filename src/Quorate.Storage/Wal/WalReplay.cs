@@ -7,7 +7,7 @@ internal sealed class WalReplay
 {
     private readonly SortedList<GroupId, GroupReplay> _groups = [];
 
-    /// <summary>The groups met so far.</summary>
+    /// <summary>The groups seen so far.</summary>
     public IReadOnlyList<GroupReplay> Groups => [.. _groups.Values];
 
     public ulong Frames { get; private set; }
