@@ -14,7 +14,7 @@ public sealed class AlarmTests : IDisposable
     public void Dispose() => _store.Dispose();
 
     [Fact]
-    public void Puts_are_refused_until_every_alarm_is_disarmed_and_deletes_go_on()
+    public void Puts_are_rejected_until_every_alarm_is_disarmed_but_deletes_continue()
     {
         _store.Put("a", "1");
         _store.Put("b", "1");
@@ -39,7 +39,7 @@ public sealed class AlarmTests : IDisposable
     }
 
     [Fact]
-    public void Alarms_are_in_the_snapshot_by_member_and_each_once()
+    public void Snapshot_lists_each_alarm_once_in_member_order()
     {
         Raise(Ours);
         Raise(Theirs);
@@ -55,7 +55,7 @@ public sealed class AlarmTests : IDisposable
     }
 
     [Fact]
-    public void Alarms_do_not_grow_without_bound_and_broken_ones_change_nothing()
+    public void Alarm_count_is_limited_and_malformed_alarms_change_nothing()
     {
         for (var member = 1; member <= AlarmTable.AlarmsMax; member++)
         {
@@ -70,7 +70,7 @@ public sealed class AlarmTests : IDisposable
     }
 
     [Fact]
-    public void Cost_is_what_the_larger_branch_puts()
+    public void Transaction_cost_is_the_size_of_the_puts_in_its_larger_branch()
     {
         var put = new PutCommand(Bytes("key"), new byte[1000]);
         var small = new TxnOperation.Put(new PutCommand(Bytes("key"), default));
@@ -105,7 +105,7 @@ public sealed class AlarmTests : IDisposable
     }
 
     [Fact]
-    public void Cluster_ends_only_its_own_alarms_and_a_snapshot_knows_which_they_are()
+    public void Cluster_disarms_only_self_clearing_alarms_and_snapshots_keep_that_flag()
     {
         var repaired = Ours with { Kind = AlarmKind.Corrupt };
         Raise(Ours);

@@ -11,7 +11,7 @@ public sealed class AuditTests : IDisposable
     public void Dispose() => _store.Dispose();
 
     [Fact]
-    public void Marks_of_entries_do_not_depend_on_batches()
+    public void Hash_marks_do_not_depend_on_how_entries_are_batched()
     {
         using var batched = new StoreDriver();
         List<ulong> hashes = [0];
@@ -33,7 +33,7 @@ public sealed class AuditTests : IDisposable
     }
 
     [Fact]
-    public void Run_beside_writes_and_rewriting_finds_what_a_run_over_a_snapshot_finds()
+    public void Audit_during_writes_and_rewriting_matches_an_audit_of_a_snapshot()
     {
         Write(300);
         _store.Apply(new CompactCommand(150));
@@ -67,7 +67,7 @@ public sealed class AuditTests : IDisposable
     }
 
     [Fact]
-    public void Compaction_ends_a_run_and_is_no_change()
+    public void Compaction_aborts_an_audit_without_reporting_a_change()
     {
         Write(50);
         var first = Run(_store.State);

@@ -48,7 +48,7 @@ public sealed unsafe class BulkLoadTests
     }
 
     [Fact]
-    public void Keys_that_are_alike_for_very_long_take_no_stack()
+    public void Keys_with_very_long_common_prefixes_do_not_overflow_the_stack()
     {
         using var log = new RevisionLog(new MemoryRecordChunks(1 << 20, poison: false), 1 << 20);
         var positions = Enumerable.Range(0, 3_000)
@@ -63,7 +63,7 @@ public sealed unsafe class BulkLoadTests
 
     // 20,000 keys take three levels of nodes.
     [Fact]
-    public void What_was_loaded_goes_on_as_what_it_was_taken_from()
+    public void Loaded_state_behaves_like_the_original()
     {
         using var store = new StoreDriver(new StateMachineOptions());
         var random = new Random(5);

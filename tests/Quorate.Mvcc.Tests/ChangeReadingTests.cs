@@ -4,7 +4,7 @@ namespace Quorate.Mvcc.Tests;
 public sealed class ChangeReadingTests
 {
     [Fact]
-    public void Changes_begin_at_their_revision_in_old_views_and_behind_compactions()
+    public void Changes_start_at_the_requested_revision_in_old_views_and_after_compactions()
     {
         using var store = new StoreDriver();
         var random = new Random(1);

@@ -38,7 +38,7 @@ public sealed class CommandCodecTests
 
     [Theory]
     [MemberData(nameof(Layouts))]
-    public void Bytes_are_those_of_the_format(string name, string layout)
+    public void Encoding_matches_the_documented_format(string name, string layout)
     {
         Command command = name switch
         {
@@ -56,7 +56,7 @@ public sealed class CommandCodecTests
     }
 
     [Fact]
-    public void Whatever_is_written_is_read_again() =>
+    public void Any_command_round_trips() =>
         Prop.ForAll<byte[]>(program =>
         {
             var maker = new CommandMaker(program);
@@ -69,7 +69,7 @@ public sealed class CommandCodecTests
         }).Check(Config.QuickThrowOnFailure.WithMaxTest(200).WithEndSize(300));
 
     [Fact]
-    public void A_transaction_with_everything_in_it_is_read_as_it_was_written()
+    public void A_transaction_with_every_feature_round_trips()
     {
         Assert.True(CommandCodec.TryRead(CommandCodec.ToBytes(Everything).AsMemory(), out var read, out _));
 
@@ -90,7 +90,7 @@ public sealed class CommandCodecTests
     }
 
     [Fact]
-    public void A_command_cut_anywhere_is_not_read()
+    public void A_command_truncated_anywhere_is_not_read()
     {
         Command[] commands =
         [
@@ -114,7 +114,7 @@ public sealed class CommandCodecTests
     }
 
     [Fact]
-    public void Random_bytes_are_refused_or_unknown_and_nothing_worse()
+    public void Random_bytes_are_reported_only_as_malformed_or_unknown()
     {
         var random = new Random(7);
         var whole = CommandCodec.ToBytes(Everything);
@@ -134,7 +134,7 @@ public sealed class CommandCodecTests
     }
 
     [Fact]
-    public void An_unknown_version_kind_or_operation_names_itself()
+    public void An_unknown_version_kind_or_operation_is_named_in_the_error()
     {
         var version = Assert.Throws<UnknownCommandException>(() => CommandCodec.TryRead([9, 1], out _, out _));
         var kind = Assert.Throws<UnknownCommandException>(() => CommandCodec.TryRead([2, 77, 0], out _, out _));
@@ -150,7 +150,7 @@ public sealed class CommandCodecTests
     }
 
     [Fact]
-    public void Transactions_nested_deeper_than_the_format_allows_are_refused()
+    public void Transactions_nested_deeper_than_the_format_allows_are_rejected()
     {
         Assert.True(CommandCodec.TryRead(CommandCodec.ToBytes(Nested(CommandLimits.TxnDepthMax)), out _, out _));
 
@@ -161,7 +161,7 @@ public sealed class CommandCodecTests
     }
 
     [Fact]
-    public void A_text_that_is_not_utf8_is_refused()
+    public void A_text_that_is_not_utf8_is_rejected()
     {
         var bytes = CommandCodec.ToBytes(new MemberPublishCommand(1, "n", []));
         bytes[13] = 0xFF;

@@ -22,7 +22,7 @@ public sealed class CommandValidatorTests
     }
 
     [Fact]
-    public void An_empty_key_is_refused_wherever_it_stands()
+    public void An_empty_key_is_rejected_in_every_position()
     {
         Command[] commands =
         [
@@ -40,7 +40,7 @@ public sealed class CommandValidatorTests
     }
 
     [Fact]
-    public void What_is_kept_must_not_be_given()
+    public void A_put_that_ignores_the_value_or_lease_must_not_provide_one()
     {
         Refuses(
             CommandFaultCode.ValueProvided,
@@ -66,7 +66,7 @@ public sealed class CommandValidatorTests
     }
 
     [Fact]
-    public void A_nested_transaction_gets_what_its_parent_leaves()
+    public void A_nested_transaction_gets_the_remainder_of_the_operation_limit()
     {
         var nested = new TxnOperation.Txn(Txn(Puts("n", 28), []));
 
@@ -142,13 +142,13 @@ public sealed class CommandValidatorTests
     }
 
     [Fact]
-    public void All_keys_may_be_deleted_and_written_anew()
+    public void All_keys_may_be_deleted_and_rewritten()
     {
         Assert.Null(CommandValidator.Validate(Txn([Delete("\0", "\0"), Op(Put("a"))], [])));
     }
 
     [Fact]
-    public void Odds_and_ends_are_refused()
+    public void Other_invalid_commands_are_rejected()
     {
         Refuses(
             CommandFaultCode.InvalidMember,

@@ -115,7 +115,7 @@ public sealed class CompactionTests
     }
 
     [Fact]
-    public void Compaction_says_how_long_it_takes_room_back()
+    public void Store_reports_whether_a_compaction_is_still_reclaiming_space()
     {
         using var store = new StoreDriver(Small);
         Overwrite(store, keys: 100, puts: 5_000, seed: 3);
@@ -225,7 +225,7 @@ public sealed class CompactionTests
     }
 
     [Fact]
-    public void Values_larger_than_a_chunk_come_and_go()
+    public void Values_larger_than_a_chunk_are_stored_and_reclaimed()
     {
         using var store = new StoreDriver(Small);
         for (var i = 0; i < 10; i++)
@@ -269,7 +269,7 @@ public sealed class CompactionTests
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
-    public void Compaction_that_follows_at_a_distance_keeps_every_chain_whole(int seed)
+    public void Lagging_compaction_keeps_every_version_chain_intact(int seed)
     {
         using var rewritten = new StoreDriver(
             new StateMachineOptions { ChunkBytes = 1 << 13, RetiredNodesMax = 1, PoisonFreedMemory = true });

@@ -19,7 +19,7 @@ public sealed class FeatureLevelTests
     }
 
     [Fact]
-    public void A_level_above_what_this_build_knows_stops_it_and_names_both()
+    public void An_unsupported_level_stops_the_node_with_an_error_that_names_both_levels()
     {
         using var store = new StoreDriver();
         store.Gather(new FeatureLevelCommand(NextLevelTable.NextLevel));
@@ -46,7 +46,7 @@ public sealed class FeatureLevelTests
     }
 
     [Fact]
-    public void A_command_of_the_next_level_is_allowed_once_the_level_is_in_force()
+    public void A_command_of_the_next_level_is_allowed_once_the_level_is_active()
     {
         using var store = new StoreDriver(NextLevelTable.Options());
         Assert.True(store.State.Allows(CommandCodec.ToBytes(new PutCommand(Bytes("k"), default))));
@@ -74,7 +74,7 @@ public sealed class FeatureLevelTests
     }
 
     [Fact]
-    public void A_snapshot_of_the_next_level_is_refused_by_its_name_in_every_way_in()
+    public void A_snapshot_of_the_next_level_is_rejected_with_its_level_by_loader_and_inspector()
     {
         using var store = new StoreDriver(NextLevelTable.Options());
         store.Apply(new FeatureLevelCommand(NextLevelTable.NextLevel));
@@ -91,7 +91,7 @@ public sealed class FeatureLevelTests
     }
 
     [Fact]
-    public void A_table_that_is_not_known_is_refused_also_where_the_level_is()
+    public void An_unknown_table_is_rejected_even_at_a_supported_level()
     {
         using var store = new StoreDriver(NextLevelTable.Options());
         store.Apply(new FeatureLevelCommand(NextLevelTable.NextLevel));

@@ -52,7 +52,7 @@ public sealed class FixtureTests
 
     [Theory]
     [MemberData(nameof(Commands))]
-    public void Command_has_the_bytes_that_it_had(string name)
+    public void Command_encoding_matches_the_fixture(string name)
     {
         var bytes = CommandCodec.ToBytes(Examples[name]);
 
@@ -62,7 +62,7 @@ public sealed class FixtureTests
     }
 
     [Fact]
-    public void Head_with_everything_has_the_bytes_that_it_had()
+    public void Header_with_all_fields_matches_the_fixture()
     {
         var head = new CommandHead("root", AuthRevision: 3, Session: 9, Request: 4);
         var command = Examples["compact"];
@@ -74,7 +74,7 @@ public sealed class FixtureTests
     }
 
     [Fact]
-    public void Snapshot_has_the_bytes_that_it_had()
+    public void Snapshot_matches_the_fixture()
     {
         using var store = new StoreDriver();
         store.Put("color", "green");
@@ -88,7 +88,7 @@ public sealed class FixtureTests
     }
 
     [Fact]
-    public void Snapshot_with_lease_checkpoints_has_the_bytes_that_it_had()
+    public void Snapshot_with_lease_checkpoints_matches_the_fixture()
     {
         using var store = new StoreDriver();
         store.Apply(new FeatureLevelCommand(4));
@@ -105,7 +105,7 @@ public sealed class FixtureTests
     }
 
     [Fact]
-    public void Snapshot_with_users_has_the_bytes_that_it_had()
+    public void Snapshot_with_users_matches_the_fixture()
     {
         using var store = new StoreDriver();
         store.Apply(new FeatureLevelCommand(5));

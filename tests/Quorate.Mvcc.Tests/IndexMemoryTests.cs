@@ -25,7 +25,7 @@ public sealed unsafe class IndexMemoryTests
     }
 
     [Fact]
-    public void A_block_of_this_batch_goes_at_once()
+    public void A_block_created_in_the_current_batch_is_freed_immediately()
     {
         using var memory = new IndexMemory(retiredMax: 1, poison: false);
         var pins = new PinTable();
@@ -37,7 +37,7 @@ public sealed unsafe class IndexMemoryTests
     }
 
     [Fact]
-    public void Poisoned_memory_is_no_node()
+    public void Poisoned_memory_is_not_accepted_as_a_node()
     {
         using var memory = new IndexMemory(retiredMax: 1, poison: true);
         var node = memory.NewNode(BlockKind.Leaf, batch: 1);
@@ -48,7 +48,7 @@ public sealed unsafe class IndexMemoryTests
     }
 
     [Fact]
-    public void A_slot_is_used_again_and_pins_are_told_in_order()
+    public void Slots_are_reused_and_pins_are_listed_in_order()
     {
         var pins = new PinTable();
         var slots = new[] { pins.Take(9), pins.Take(4), pins.Take(6) };

@@ -35,7 +35,7 @@ public sealed unsafe class KeyIndexTests
 
     [Theory]
     [MemberData(nameof(Shapes))]
-    public void Keys_come_and_go(string shape, int count)
+    public void Keys_can_be_added_and_removed(string shape, int count)
     {
         using var twin = new Twin();
         var random = new Random(count);
@@ -56,7 +56,7 @@ public sealed unsafe class KeyIndexTests
     }
 
     [Fact]
-    public void A_pinned_root_stays_while_younger_nodes_come_back()
+    public void A_pinned_root_stays_intact_while_newer_nodes_are_freed()
     {
         using var twin = new Twin();
         for (var i = 0; i < 2_000; i++)

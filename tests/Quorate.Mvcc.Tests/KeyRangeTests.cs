@@ -9,7 +9,7 @@ public sealed class KeyRangeTests
     [InlineData("a", "b")]
     [InlineData("a\u00ff", "b")]
     [InlineData("\u00ff\u00ff", "\0")]
-    public void The_end_of_a_prefix_carries(string prefix, string expected) =>
+    public void Prefix_end_carries_over_trailing_ff_bytes(string prefix, string expected) =>
         Assert.Equal(expected, Encoding.Latin1.GetString(KeyRange.PrefixEnd(Encoding.Latin1.GetBytes(prefix))));
 
     [Theory]
@@ -20,7 +20,7 @@ public sealed class KeyRangeTests
     [InlineData("b", "d", "c", true)]
     [InlineData("b", "d", "d", false)]
     [InlineData("d", "b", "c", false)]
-    public void A_range_holds_what_it_says(string key, string rangeEnd, string candidate, bool expected) =>
+    public void A_range_contains_the_expected_keys(string key, string rangeEnd, string candidate, bool expected) =>
         Assert.Equal(expected, KeyRange.Contains(
             Encoding.Latin1.GetBytes(key), Encoding.Latin1.GetBytes(rangeEnd), Encoding.Latin1.GetBytes(candidate)));
 }

@@ -23,7 +23,7 @@ public sealed class KvHashTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void Hash_is_the_number_that_etcd_has(bool rewrites)
+    public void Hash_matches_the_value_from_etcd(bool rewrites)
     {
         using var store = new StoreDriver();
         var first = 0;
@@ -46,7 +46,7 @@ public sealed class KvHashTests
     }
 
     [Fact]
-    public void Deletes_count_until_they_are_compacted_and_what_nobody_could_read_does_not()
+    public void Hash_includes_deletes_until_compaction_and_omits_unreadable_versions()
     {
         using var store = new StoreDriver();
         store.Put("a", "1");
@@ -71,7 +71,7 @@ public sealed class KvHashTests
     }
 
     [Fact]
-    public void What_cannot_be_read_has_no_hash()
+    public void Unreadable_revision_has_no_hash()
     {
         using var store = new StoreDriver();
         store.Put("a", "1");

@@ -13,7 +13,7 @@ public sealed class LeaseTests : IDisposable
     public void Dispose() => _machine.Dispose();
 
     [Fact]
-    public void Keys_go_with_their_lease_in_one_revision()
+    public void Revoke_deletes_the_keys_of_a_lease_in_one_revision()
     {
         Apply(new LeaseGrantCommand(7, 10));
         Put("b", 7);
@@ -29,7 +29,7 @@ public sealed class LeaseTests : IDisposable
     }
 
     [Fact]
-    public void Only_keys_that_hang_on_it_at_last_go_with_it()
+    public void Revoke_deletes_only_the_keys_that_are_still_attached()
     {
         Apply(new LeaseGrantCommand(7, 10));
         Apply(new LeaseGrantCommand(8, 10));
@@ -48,7 +48,7 @@ public sealed class LeaseTests : IDisposable
     }
 
     [Fact]
-    public void Lease_without_keys_takes_no_revision()
+    public void Lease_without_keys_creates_no_revision()
     {
         var before = _machine.CurrentRevision;
 
@@ -60,7 +60,7 @@ public sealed class LeaseTests : IDisposable
     }
 
     [Fact]
-    public void End_that_does_not_know_the_last_renewal_does_nothing()
+    public void Expiry_that_predates_the_last_renewal_does_nothing()
     {
         var granted = Apply(new LeaseGrantCommand(7, 10)).Lease;
         Put("a", 7);

@@ -21,7 +21,7 @@ public sealed class PutRuleTests
 
     [Theory]
     [MemberData(nameof(Puts))]
-    public void Alone_in_a_transaction_and_with_a_head_it_comes_to_the_same(
+    public void Put_has_the_same_result_alone_in_a_transaction_and_with_a_header(
         bool exists, long lease, bool ignoreValue, bool ignoreLease, bool prevKv)
     {
         var put = new PutCommand(Bytes("k"), Bytes("new"), lease, ignoreValue, ignoreLease, prevKv);

@@ -24,7 +24,7 @@ public sealed unsafe class RangeCostTests : IDisposable
     [Theory]
     [InlineData(SortOrder.None, 5_000)]
     [InlineData(SortOrder.Descend, 5_000 - PageKeys + 1)]
-    public void Page_looks_at_its_own_keys_and_the_next_one(SortOrder order, int first)
+    public void Page_visits_only_its_own_keys_and_the_next_one(SortOrder order, int first)
     {
         using var view = _store.State.OpenView();
         var cursor = order == SortOrder.Descend ? Key(5_000) + "\0" : Key(5_000);
@@ -46,7 +46,7 @@ public sealed unsafe class RangeCostTests : IDisposable
     }
 
     [Fact]
-    public void Page_at_an_older_revision_looks_at_no_more()
+    public void Page_at_an_older_revision_visits_no_extra_keys()
     {
         var before = _store.State.CurrentRevision.Value;
         _store.Put("zz", "later");

@@ -7,13 +7,13 @@ namespace Quorate.Mvcc.Tests;
 public sealed class RangePagingTests
 {
     [Fact]
-    public void Pages_of_any_range_are_the_whole_whatever_is_written_between_them() =>
+    public void Pages_add_up_to_the_whole_range_despite_writes_between_them() =>
         Prop.ForAll<byte[]>(PagesAreTheWhole).Check(Config.QuickThrowOnFailure.WithMaxTest(300).WithEndSize(400));
 
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
-    public void Pages_are_the_whole_in_a_long_program_too(int seed)
+    public void Pages_add_up_to_the_whole_range_in_a_long_random_run(int seed)
     {
         var program = new byte[12_000];
         new Random(seed).NextBytes(program);
@@ -25,7 +25,7 @@ public sealed class RangePagingTests
     [InlineData(SortOrder.None, SortTarget.Key)]
     [InlineData(SortOrder.Descend, SortTarget.Key)]
     [InlineData(SortOrder.Descend, SortTarget.Value)]
-    public void Cursor_stays_in_its_range_whoever_made_it(SortOrder order, SortTarget target)
+    public void Arbitrary_cursor_cannot_read_outside_the_range(SortOrder order, SortTarget target)
     {
         using var store = new StoreDriver();
         foreach (var key in (string[])["a", "b1", "b2", "c"])

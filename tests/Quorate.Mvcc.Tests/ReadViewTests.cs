@@ -3,7 +3,7 @@ namespace Quorate.Mvcc.Tests;
 public sealed class ReadViewTests
 {
     [Fact]
-    public void A_view_stays_as_it_was_whatever_is_written_and_compacted_beside_it()
+    public void A_view_is_unaffected_by_later_writes_and_compactions()
     {
         using var store = new StoreDriver();
         for (var i = 0; i < 200; i++)
@@ -52,7 +52,8 @@ public sealed class ReadViewTests
     [InlineData(SortOrder.None, 2, "cb")]
     [InlineData(SortOrder.Ascend, 2, "dc")]
     [InlineData(SortOrder.None, 0, "dcba")]
-    public void Without_an_order_the_limit_and_one_more_are_sorted_and_then_cut(SortOrder order, int limit, string keys)
+    public void Without_a_sort_order_limit_plus_one_keys_are_sorted_and_then_truncated(
+        SortOrder order, int limit, string keys)
     {
         using var store = new StoreDriver();
         foreach (var (key, value) in (ReadOnlySpan<(string, string)>)[("a", "4"), ("b", "3"), ("c", "2"), ("d", "1")])
@@ -73,7 +74,7 @@ public sealed class ReadViewTests
     }
 
     [Fact]
-    public void A_closed_view_says_so()
+    public void A_disposed_view_throws_when_used()
     {
         using var store = new StoreDriver();
         var view = store.State.OpenView();
@@ -86,7 +87,7 @@ public sealed class ReadViewTests
     }
 
     [Fact]
-    public void Views_outlive_the_state_machine_and_nobody_gets_a_new_one()
+    public void Open_views_outlive_the_state_machine_but_new_ones_cannot_be_opened()
     {
         var store = new StoreDriver();
         store.Put("k", "v");
@@ -145,7 +146,7 @@ public sealed class ReadViewTests
     // Freed memory is poisoned and never used again, so that a reader that comes too late finds no node, or a wrong
     // sum. Each transaction moves one unit between accounts: every view must see the same total.
     [Fact]
-    public async Task Readers_beside_the_writer_see_whole_batches_only()
+    public async Task Concurrent_readers_see_only_whole_batches()
     {
         const int accounts = 300;
         const int transfers = 6_000;

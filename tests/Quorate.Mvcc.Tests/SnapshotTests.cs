@@ -7,7 +7,7 @@ namespace Quorate.Mvcc.Tests;
 public sealed class SnapshotTests
 {
     [Fact]
-    public void The_bytes_of_an_empty_state_are_those_of_the_format()
+    public void Empty_state_matches_the_documented_format()
     {
         using var store = new StoreDriver();
 
@@ -27,7 +27,7 @@ public sealed class SnapshotTests
     }
 
     [Fact]
-    public void The_bytes_of_a_put_and_a_delete_are_those_of_the_format()
+    public void State_with_a_put_and_a_delete_matches_the_documented_format()
     {
         using var store = new StoreDriver();
         store.Put("k", "v1");
@@ -42,7 +42,7 @@ public sealed class SnapshotTests
     }
 
     [Fact]
-    public void A_snapshot_written_beside_the_writes_is_the_state_at_its_beginning()
+    public void A_snapshot_written_during_writes_has_the_state_from_when_it_began()
     {
         using var store = Filled(300);
         var expected = StoreDriver.SnapshotOf(store.State);
@@ -77,7 +77,7 @@ public sealed class SnapshotTests
     }
 
     [Fact]
-    public void A_loaded_state_goes_on_like_the_one_it_came_from()
+    public void A_loaded_state_behaves_like_the_original()
     {
         using var store = Filled(50);
         store.Apply(new CompactCommand(store.State.CurrentRevision.Value - 10));
@@ -96,7 +96,7 @@ public sealed class SnapshotTests
     }
 
     [Fact]
-    public void A_snapshot_cut_anywhere_is_refused()
+    public void A_snapshot_truncated_anywhere_is_rejected()
     {
         using var store = Filled(3);
         var bytes = StoreDriver.SnapshotOf(store.State);
@@ -110,7 +110,7 @@ public sealed class SnapshotTests
     }
 
     [Fact]
-    public void A_snapshot_with_any_bit_flipped_is_refused()
+    public void A_snapshot_with_any_bit_flipped_is_rejected()
     {
         using var store = Filled(3);
         var bytes = StoreDriver.SnapshotOf(store.State);
@@ -123,7 +123,7 @@ public sealed class SnapshotTests
     }
 
     [Fact]
-    public void An_inspector_refuses_exactly_what_a_loader_refuses()
+    public void An_inspector_rejects_exactly_what_a_loader_rejects()
     {
         using var store = Filled(3);
         var bytes = StoreDriver.SnapshotOf(store.State);
@@ -142,7 +142,7 @@ public sealed class SnapshotTests
     }
 
     [Fact]
-    public void How_many_may_publish_is_part_of_the_state_and_not_of_the_build()
+    public void Limit_on_publishing_members_comes_from_the_state_and_not_the_build()
     {
         using var store = Filled(1);
         var bytes = StoreDriver.SnapshotOf(store.State);
@@ -165,7 +165,7 @@ public sealed class SnapshotTests
     [InlineData("\u0002kv\u0001", "\u0002xy\u0003", "table 'xy' (version 3), which this version does not support")]
     [InlineData("\u0006\0\0\0\u0005\0", "\u0006\0\0\0\u0009\0", "field 9 of table 'meta'")]
     [InlineData("\u0002kv\u0001", "\u0004meta\u0001", "'meta' is out of order")]
-    public void What_is_not_known_is_named(string text, string other, string expected)
+    public void Unknown_content_is_named_in_the_error(string text, string other, string expected)
     {
         using var store = Filled(1);
         var bytes = Encoding.Latin1.GetString(StoreDriver.SnapshotOf(store.State)).Replace(text, other);
@@ -176,7 +176,7 @@ public sealed class SnapshotTests
     }
 
     [Fact]
-    public void A_row_too_long_to_be_true_is_refused_before_it_is_waited_for()
+    public void An_oversized_row_is_rejected_before_its_bytes_arrive()
     {
         using var loader = new StateLoader(StoreDriver.Tiny);
         byte[] bytes = [.. "QRMSTATE"u8, 2, 0, 4, .. "meta"u8, 1, 0, 255, 255, 255, 127];
@@ -189,7 +189,7 @@ public sealed class SnapshotTests
     }
 
     [Fact]
-    public void A_loader_hands_over_once()
+    public void A_loader_can_be_completed_only_once()
     {
         using var store = Filled(1);
         using var loader = new StateLoader(StoreDriver.Tiny);

@@ -4,7 +4,7 @@ namespace Quorate.Mvcc.Tests;
 public sealed class StateMachineTests
 {
     [Fact]
-    public void An_empty_store_stands_at_revision_1_and_the_first_put_makes_2()
+    public void An_empty_store_is_at_revision_1_and_the_first_put_creates_revision_2()
     {
         using var store = new StoreDriver();
         Assert.Equal("applied=0@0 revision=1 compact=-1 hash=0000000000000000", store.State.ToString());
@@ -16,7 +16,7 @@ public sealed class StateMachineTests
     }
 
     [Fact]
-    public void A_life_of_a_key_begins_anew_after_a_delete()
+    public void Version_and_create_revision_restart_after_a_delete()
     {
         using var store = new StoreDriver();
         store.Put("k", "a");
@@ -30,7 +30,7 @@ public sealed class StateMachineTests
     }
 
     [Fact]
-    public void What_changes_nothing_takes_no_revision()
+    public void A_command_that_changes_nothing_creates_no_revision()
     {
         using var store = new StoreDriver();
         store.Put("k", "v");
@@ -50,7 +50,7 @@ public sealed class StateMachineTests
     }
 
     [Fact]
-    public void A_range_of_deletes_is_one_revision_and_tells_what_was_there()
+    public void A_range_delete_uses_one_revision_and_returns_the_previous_values()
     {
         using var store = new StoreDriver();
         store.Put("a", "1");
@@ -102,7 +102,7 @@ public sealed class StateMachineTests
     }
 
     [Fact]
-    public void Compacting_at_0_is_taken_once_by_a_store_that_was_never_compacted()
+    public void Compacting_at_0_is_accepted_once_by_a_store_that_was_never_compacted()
     {
         using var store = new StoreDriver();
         store.Put("k", "v");
@@ -120,7 +120,7 @@ public sealed class StateMachineTests
     }
 
     [Fact]
-    public void A_put_may_keep_the_value_and_tell_the_one_before()
+    public void A_put_can_keep_the_value_and_return_the_previous_one()
     {
         using var store = new StoreDriver();
         store.Put("k", "v");
@@ -134,7 +134,7 @@ public sealed class StateMachineTests
     }
 
     [Fact]
-    public void Bytes_that_break_the_format_are_passed_over_alike_on_every_node()
+    public void Malformed_commands_are_skipped_identically_on_every_node()
     {
         using var store = new StoreDriver();
         var put = CommandCodec.ToBytes(new PutCommand(Bytes("k"), Bytes("v")));
@@ -179,7 +179,7 @@ public sealed class StateMachineTests
     }
 
     [Fact]
-    public void Entries_are_taken_in_the_order_of_the_log_only()
+    public void Entries_must_be_applied_in_log_order()
     {
         using var store = new StoreDriver();
         var skipped = new CommittedEntry(new AppliedId(1, 2), CommittedKind.Noop, default, false);
@@ -188,7 +188,7 @@ public sealed class StateMachineTests
     }
 
     [Fact]
-    public void Results_are_told_only_to_who_waits_and_never_show_in_the_hash()
+    public void Results_are_reported_only_on_request_and_never_affect_the_hash()
     {
         using var waited = new StoreDriver();
         using var silent = new StoreDriver();
@@ -208,7 +208,7 @@ public sealed class StateMachineTests
     }
 
     [Fact]
-    public void The_hash_tells_states_apart_for_ever()
+    public void Hashes_stay_different_once_states_have_diverged()
     {
         using var left = new StoreDriver();
         using var right = new StoreDriver();
@@ -245,7 +245,7 @@ public sealed class StateMachineTests
     }
 
     [Fact]
-    public void A_full_table_of_members_refuses_more()
+    public void A_full_table_of_members_rejects_more()
     {
         var table = MemberTable.Empty;
         for (var id = 1UL; id <= MemberTable.MembersMax; id++)
@@ -260,7 +260,7 @@ public sealed class StateMachineTests
     }
 
     [Fact]
-    public void Members_that_left_make_room()
+    public void Removed_members_free_their_rows_in_the_member_table()
     {
         var table = MemberTable.Empty;
         foreach (var id in new ulong[] { 2, 5, 9 })
@@ -273,7 +273,7 @@ public sealed class StateMachineTests
     }
 
     [Fact]
-    public void Options_name_all_their_faults()
+    public void Validation_lists_all_invalid_options()
     {
         var options = new StateMachineOptions { ChunkBytes = 3000, RetiredNodesMax = 0 };
 

@@ -7,14 +7,14 @@ namespace Quorate.Mvcc.Tests;
 public sealed class StoreTwinTests
 {
     [Fact]
-    public void Any_program_leaves_the_store_as_it_leaves_the_twin() =>
+    public void Store_matches_the_model_after_any_command_sequence() =>
         Prop.ForAll<byte[]>(RunsAsTwin).Check(Config.QuickThrowOnFailure.WithMaxTest(300).WithEndSize(400));
 
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
-    public void A_long_program_leaves_the_store_as_it_leaves_the_twin(int seed)
+    public void Store_matches_the_model_after_a_long_command_sequence(int seed)
     {
         var program = new byte[12_000];
         new Random(seed).NextBytes(program);

@@ -88,7 +88,7 @@ public sealed class TxnTests : IDisposable
     }
 
     [Fact]
-    public void A_put_that_cannot_be_done_fails_only_on_the_branch_taken()
+    public void An_invalid_put_fails_only_on_the_branch_taken()
     {
         var bad = new TxnOperation.Put(new PutCommand(Bytes("x"), default, Lease: 1));
         var missing = new TxnOperation.Put(new PutCommand(Bytes("x"), default, IgnoreLease: true));
@@ -101,7 +101,7 @@ public sealed class TxnTests : IDisposable
     }
 
     [Fact]
-    public void Of_two_operations_that_cannot_be_done_the_put_is_told()
+    public void Put_error_is_reported_when_two_operations_fail()
     {
         var range = Range(9);
         var put = new TxnOperation.Put(new PutCommand(Bytes("x"), default, IgnoreValue: true));
@@ -134,7 +134,7 @@ public sealed class TxnTests : IDisposable
     }
 
     [Fact]
-    public void Nested_results_stand_in_their_place()
+    public void Nested_results_keep_their_position()
     {
         var inner = new TxnCommand(
             [Compare("k", CompareTarget.Version, CompareRelation.Greater, 0)], [], [Put("k", "v")]);
@@ -148,7 +148,7 @@ public sealed class TxnTests : IDisposable
     }
 
     [Fact]
-    public void What_the_validator_would_refuse_does_no_harm_when_it_is_committed()
+    public void An_invalid_transaction_does_no_harm_if_it_is_committed()
     {
         var result = _store.Apply(new TxnCommand(
             [],

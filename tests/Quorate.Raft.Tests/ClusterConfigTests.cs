@@ -6,7 +6,7 @@ namespace Quorate.Raft.Tests;
 public class ClusterConfigTests
 {
     [Fact]
-    public void Bytes_come_back_as_they_went() =>
+    public void Configuration_round_trips() =>
         Prop.ForAll<ushort, ushort, byte[]>((voters, outgoing, attachment) =>
         {
             var config = Make(voters, outgoing, attachment);
@@ -14,7 +14,7 @@ public class ClusterConfigTests
         }).QuickCheckThrowOnFailure();
 
     [Fact]
-    public void Bytes_cut_anywhere_are_refused()
+    public void Bytes_truncated_anywhere_are_rejected()
     {
         var whole = Make(0b1011, 0b0110, [1, 2, 3]).ToBytes();
 
@@ -28,7 +28,7 @@ public class ClusterConfigTests
     }
 
     [Fact]
-    public void Any_bytes_are_read_or_refused_and_never_throw() =>
+    public void Any_bytes_are_read_or_rejected_and_never_throw() =>
         Prop.ForAll<byte[]>(bytes =>
         {
             ClusterConfig.TryRead([1, .. bytes], out _);
@@ -36,7 +36,7 @@ public class ClusterConfigTests
         }).QuickCheckThrowOnFailure();
 
     [Fact]
-    public void A_learner_is_no_voter_and_nobody_stands_twice()
+    public void Learner_cannot_be_a_voter_and_ids_cannot_repeat()
     {
         NodeId[] one = [new(1)];
 

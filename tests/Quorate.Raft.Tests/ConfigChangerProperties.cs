@@ -7,7 +7,7 @@ namespace Quorate.Raft.Tests;
 public class ConfigChangerProperties
 {
     [Fact]
-    public void Change_is_judged_as_a_twin_says() =>
+    public void Change_validation_matches_the_model() =>
         Prop.ForAll<ushort, ushort>((now, next) =>
         {
             var (current, target) = Make(now, next);
@@ -19,7 +19,7 @@ public class ConfigChangerProperties
         }).QuickCheckThrowOnFailure();
 
     [Fact]
-    public void Nothing_follows_a_joint_configuration_but_its_end() =>
+    public void No_change_is_accepted_during_a_joint_configuration() =>
         Prop.ForAll<byte, byte, byte>((voters, outgoing, next) =>
         {
             var joint = new ClusterConfig(Chosen(voters | 1), Chosen(outgoing | 2));

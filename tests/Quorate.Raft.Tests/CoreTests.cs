@@ -35,7 +35,7 @@ public class CoreTests
     }
 
     [Fact]
-    public void Status_tells_timer_votes_and_how_long_the_term_is()
+    public void Status_reports_the_timer_votes_and_term_age()
     {
         var solo = new Solo();
         var asleep = new RaftCore(new RaftOptions { Self = N1 }, new RaftStart(), new NoJitter());
@@ -57,7 +57,7 @@ public class CoreTests
     }
 
     [Fact]
-    public void What_the_log_knows_to_be_committed_is_applied_without_a_leader_and_never_given_up()
+    public void Known_committed_entries_are_applied_without_a_leader_and_never_truncated()
     {
         var start = new RaftStart
         {
@@ -98,7 +98,7 @@ public class CoreTests
     }
 
     [Fact]
-    public void A_gap_between_snapshot_and_log_is_refused_at_start()
+    public void A_gap_between_snapshot_and_log_is_rejected_at_start()
     {
         var start = new RaftStart
         {
@@ -162,7 +162,7 @@ public class CoreTests
     }
 
     [Fact]
-    public void A_boot_is_remembered_and_the_one_unheard_for_longest_forgotten()
+    public void Forward_sequences_are_tracked_per_boot_and_the_least_recently_used_is_evicted()
     {
         var memory = new ForwardMemory();
         Assert.Equal(0, memory.CountJudgedAndNote([Proposal(boot: 1, sequence: 5)]));
@@ -178,7 +178,7 @@ public class CoreTests
     }
 
     [Fact]
-    public void A_forwarded_change_is_judged_once_whatever_was_forwarded_beside_it()
+    public void A_forwarded_change_is_processed_once_regardless_of_other_forwards()
     {
         var solo = new Solo().LeadAndCommit();
         var puts = new Message.ForwardedProposals(N2, N1, new Term(2), [Put(5), Put(7)]);

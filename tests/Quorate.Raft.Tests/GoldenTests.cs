@@ -24,7 +24,7 @@ public class GoldenTests
     }
 
     [Fact]
-    public void Every_fact_is_told_in_a_scenario()
+    public void Every_event_type_occurs_in_a_scenario()
     {
         // These three have unit tests: nothing in a scenario of correct members brings them about.
         SortedSet<string> told = new(StringComparer.Ordinal)

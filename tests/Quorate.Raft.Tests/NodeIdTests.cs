@@ -9,7 +9,7 @@ public sealed class NodeIdTests
     [InlineData("1f", 0x1f)]
     [InlineData("000000000000001F", 0x1f)]
     [InlineData("nffffffffffffffff", ulong.MaxValue)]
-    public void An_id_is_read_as_people_write_it(string text, ulong value)
+    public void Id_is_parsed_in_its_common_spellings(string text, ulong value)
     {
         Assert.True(NodeId.TryParse(text, out var id));
         Assert.Equal(new NodeId(value), id);
@@ -25,7 +25,7 @@ public sealed class NodeIdTests
     [InlineData("n1g")]
     [InlineData(" 1f")]
     [InlineData("10000000000000000")]
-    public void What_is_no_id_is_refused(string text)
+    public void Invalid_id_is_rejected(string text)
     {
         Assert.False(NodeId.TryParse(text, out _));
     }

@@ -7,7 +7,7 @@ namespace Quorate.Raft.Tests;
 public class QuorumProperties
 {
     [Fact]
-    public void Agreed_is_what_a_sort_says() =>
+    public void Agreed_index_matches_a_sort_based_model() =>
         Prop.ForAll<byte[]>(bytes =>
         {
             var values = Array.ConvertAll(bytes, value => (ulong)value);
@@ -16,7 +16,7 @@ public class QuorumProperties
         }).QuickCheckThrowOnFailure();
 
     [Fact]
-    public void Agreed_is_reached_by_a_majority_and_nothing_higher_is() =>
+    public void Agreed_index_is_the_highest_that_a_majority_has_reached() =>
         Prop.ForAll<byte[]>(bytes =>
         {
             if (bytes.Length == 0)
@@ -31,7 +31,7 @@ public class QuorumProperties
         }).QuickCheckThrowOnFailure();
 
     [Fact]
-    public void Joint_agreed_is_the_lower_of_both() =>
+    public void Joint_agreed_index_is_the_lower_of_both_majorities() =>
         Prop.ForAll<byte[], byte[]>((left, right) =>
         {
             var incoming = Array.ConvertAll(left, value => (ulong)value);
@@ -43,7 +43,7 @@ public class QuorumProperties
         }).QuickCheckThrowOnFailure();
 
     [Fact]
-    public void A_vote_is_judged_as_counting_says() =>
+    public void Vote_result_matches_a_simple_count() =>
         Prop.ForAll<bool?[]>(answers =>
         {
             var yes = answers.Count(answer => answer == true);

@@ -5,7 +5,7 @@ namespace Quorate.Raft.Tests;
 public class RaftLogTests
 {
     [Fact]
-    public void It_agrees_with_a_list_under_every_change()
+    public void Log_matches_a_list_model_under_every_change()
     {
         var random = new TestRandom(7);
         var log = new RaftLog(EntryId.Zero, new ConfigEntry(LogIndex.Zero, ClusterConfig.Empty));

@@ -37,7 +37,7 @@ public class TermGateTests
 
     [Theory]
     [MemberData(nameof(LeaderMessagesOfALowerTerm))]
-    public void A_leader_of_a_lower_term_is_told_ours(Message message)
+    public void A_leader_of_a_lower_term_gets_our_term_in_response(Message message)
     {
         var solo = new Solo(term: 5).Step(message).Persist();
 
@@ -60,7 +60,7 @@ public class TermGateTests
 
     [Theory]
     [MemberData(nameof(ResponsesOfAHigherTerm))]
-    public void A_response_of_a_higher_term_deposes(Message message)
+    public void A_response_of_a_higher_term_deposes_the_leader(Message message)
     {
         var solo = new Solo().Lead().Step(message);
 
@@ -69,7 +69,7 @@ public class TermGateTests
 
     [Theory]
     [MemberData(nameof(Impossible))]
-    public void What_cannot_be_is_rejected_and_changes_nothing(Message message)
+    public void Invalid_message_is_rejected_and_changes_nothing(Message message)
     {
         var solo = new Solo();
 
@@ -80,7 +80,7 @@ public class TermGateTests
     }
 
     [Fact]
-    public void A_granted_pre_vote_of_the_asked_term_does_not_depose()
+    public void A_granted_pre_vote_does_not_depose_a_leader()
     {
         var solo = new Solo().Lead().Step(new Message.PreVoteResponse(N3, N1, new Term(3), Granted: true));
 
@@ -98,7 +98,7 @@ public class TermGateTests
     }
 
     [Fact]
-    public void A_vote_request_of_a_lower_term_is_refused_with_ours()
+    public void A_vote_request_of_a_lower_term_is_rejected_with_ours()
     {
         var solo = new Solo(term: 4).Step(AskVote(N2, 3, Id(9, 3))).Persist();
 
@@ -108,7 +108,7 @@ public class TermGateTests
     }
 
     [Fact]
-    public void A_pre_vote_in_our_own_term_is_judged_as_a_vote()
+    public void A_pre_vote_in_our_own_term_follows_the_rules_of_a_vote()
     {
         var solo = new Solo().Step(AskVote(N2, 2, Id(1, 1))).Persist();
         solo.Sent.Clear();
@@ -121,7 +121,7 @@ public class TermGateTests
     }
 
     [Fact]
-    public void Forwards_and_reads_are_judged_by_role_and_answers_carry_the_number()
+    public void Forwards_and_reads_are_handled_by_role_and_responses_carry_the_request_number()
     {
         var solo = new Solo().Step(
             new Message.ForwardedProposals(N2, N1, new Term(9), [Proposal(N2, 1)]),
@@ -135,7 +135,7 @@ public class TermGateTests
     }
 
     [Fact]
-    public void Commit_news_counts_in_its_own_term_only()
+    public void Commit_notification_is_valid_only_in_its_own_term()
     {
         var solo = new Solo([1]).Step(Beat(N2, 2));
 

@@ -86,7 +86,7 @@ public class ThesisTests
     }
 
     [Fact]
-    public void Thesis_3_5_a_conflict_takes_everything_behind_it()
+    public void Thesis_3_5_a_conflict_truncates_all_later_entries()
     {
         var solo = new Solo([2, 2, 2]);
 
@@ -187,7 +187,7 @@ public class ThesisTests
     }
 
     [Fact]
-    public void Thesis_4_1_a_configuration_holds_from_its_place_in_the_log()
+    public void Thesis_4_1_a_configuration_takes_effect_when_it_is_appended()
     {
         var wider = new ClusterConfig([N1, N2, N3, N4]);
         var solo = new Solo();
@@ -225,7 +225,7 @@ public class ThesisTests
     }
 
     [Fact]
-    public void Thesis_4_2_3_nobody_disturbs_a_leader_that_is_heard()
+    public void Thesis_4_2_3_vote_requests_do_not_disrupt_an_active_leader()
     {
         var solo = new Solo().Step(Beat(N2, 2)).Persist().Tick(9);
 

@@ -31,7 +31,7 @@ public class WritesInFlightTests
     }
 
     [Fact]
-    public void An_acknowledgement_of_nothing_that_was_handed_out_is_a_fault()
+    public void Acknowledging_a_write_that_was_never_issued_is_an_error()
     {
         var writes = new WritesInFlight(default, LogIndex.Zero);
 
@@ -39,7 +39,7 @@ public class WritesInFlightTests
     }
 
     [Fact]
-    public void A_write_vouches_for_nothing_that_was_replaced_since()
+    public void A_write_does_not_make_replaced_entries_durable()
     {
         var writes = new WritesInFlight(default, new LogIndex(9));
         var first = writes.HandOut(State, new LogIndex(10), bytes: 10, tick: 1, installs: false);

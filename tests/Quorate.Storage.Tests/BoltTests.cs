@@ -11,7 +11,7 @@ public sealed class BoltTests
     [InlineData(3, 2000)]
     [InlineData(5, 100_000)]
     [InlineData(2000, 1000)]
-    public void What_is_written_is_read_again(int count, int valueBytes)
+    public void Written_file_round_trips(int count, int valueBytes)
     {
         var entries = Entries(count, valueBytes);
         var writer = new BoltWriter([new("z", entries), new("empty", [])]);
@@ -63,7 +63,7 @@ public sealed class BoltTests
     }
 
     [Fact]
-    public void File_that_is_cut_is_refused()
+    public void File_that_is_truncated_is_rejected()
     {
         using var file = FileOf(new BoltWriter([new("b", Entries(9, 1000))]));
 

@@ -10,7 +10,7 @@ public sealed class ClientPortFileTests
     public ClientPortFileTests() => _files.CreateDirectory(Directory);
 
     [Fact]
-    public void What_was_kept_is_read_until_it_is_replaced()
+    public void Saved_port_is_read_until_it_is_replaced()
     {
         Assert.Null(ClientPortFile.Read(_files, Directory));
 
@@ -28,7 +28,7 @@ public sealed class ClientPortFileTests
     [InlineData("65536")]
     [InlineData("-1")]
     [InlineData("7000 and more")]
-    public void What_is_no_port_counts_as_none(string text)
+    public void Invalid_port_is_treated_as_missing(string text)
     {
         using (var file = _files.Create($"{Directory}/{ClientPortFile.Name}"))
         {

@@ -8,7 +8,7 @@ public sealed class DataDirectoryTests
     private readonly CrashingFileSystem _disk = new();
 
     [Fact]
-    public void Identity_comes_back()
+    public void Identity_round_trips()
     {
         var identity = new DirectoryIdentity(42, new NodeId(7), new UInt128(1, 2), "näme")
         {
@@ -28,7 +28,7 @@ public sealed class DataDirectoryTests
     }
 
     [Fact]
-    public void Second_user_is_refused_until_the_first_has_ended()
+    public void Second_open_is_rejected_until_the_first_is_closed()
     {
         var first = Create();
 
@@ -45,7 +45,7 @@ public sealed class DataDirectoryTests
     [InlineData("n1", "made", "made", true)]
     [InlineData("n1", "made", "other", false)]
     [InlineData("n1", "", "", false)]
-    public void A_member_goes_by_its_name_and_by_the_one_it_was_made_with(
+    public void A_member_matches_both_its_current_and_its_original_name(
         string name, string alias, string asked, bool expected)
     {
         var identity = new DirectoryIdentity(42, new NodeId(7), 1, name) { Alias = alias };
@@ -54,7 +54,7 @@ public sealed class DataDirectoryTests
     }
 
     [Fact]
-    public void A_name_that_clusters_give_keeps_the_first_one_as_alias()
+    public void Renaming_keeps_the_original_name_as_an_alias()
     {
         var made = new DirectoryIdentity(1, new NodeId(1), 9, "made") { Token = "t" };
 
@@ -111,7 +111,7 @@ public sealed class DataDirectoryTests
     }
 
     [Fact]
-    public void Identity_with_any_byte_flipped_is_read_from_its_other_copy_and_written_anew()
+    public void Identity_with_any_byte_flipped_is_read_from_its_other_copy_and_rewritten()
     {
         Create().Dispose();
         var whole = _disk.Content("data/identity");
@@ -134,7 +134,7 @@ public sealed class DataDirectoryTests
     }
 
     [Fact]
-    public void Newer_format_is_refused_as_such_and_a_flipped_byte_in_both_copies_is_damage()
+    public void Newer_format_is_rejected_as_such_and_a_flipped_byte_in_both_copies_is_damage()
     {
         Create().Dispose();
         var whole = _disk.Content("data/identity");
@@ -157,7 +157,7 @@ public sealed class DataDirectoryTests
     }
 
     [Fact]
-    public void Identity_of_one_copy_as_an_earlier_build_wrote_it_is_doubled()
+    public void Single_copy_identity_from_an_earlier_build_is_rewritten_with_two_copies()
     {
         Create().Dispose();
         var whole = _disk.Content("data/identity");
@@ -175,14 +175,14 @@ public sealed class DataDirectoryTests
     }
 
     [Fact]
-    public void Directory_without_identity_is_none()
+    public void Directory_without_an_identity_is_not_a_data_directory()
     {
         Assert.False(DataDirectory.Exists(_disk, "data"));
         Assert.Throws<IdentityException>(() => DataDirectory.Open(_disk, "data"));
     }
 
     [Fact]
-    public void Lost_identity_is_damage_and_not_an_empty_place()
+    public void Lost_identity_is_damage_and_not_an_empty_directory()
     {
         Create().Dispose();
         _disk.Delete("data/identity");
@@ -193,7 +193,7 @@ public sealed class DataDirectoryTests
     }
 
     [Fact]
-    public void Making_one_twice_is_refused()
+    public void Creating_a_directory_twice_is_rejected()
     {
         Create().Dispose();
 
@@ -210,7 +210,7 @@ public sealed class DataDirectoryTests
     }
 
     [Fact]
-    public void Log_of_a_later_life_without_identity_is_damage()
+    public void Log_of_a_later_generation_without_an_identity_is_damage()
     {
         using (var directory = Create())
         {
@@ -225,7 +225,7 @@ public sealed class DataDirectoryTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void Crash_while_it_is_made_leaves_a_whole_one_or_none(bool keepsCache)
+    public void Crash_during_creation_leaves_a_complete_directory_or_none(bool keepsCache)
     {
         var (made, begun) = (0, 0);
         for (var calls = 0; ; calls++)
@@ -254,7 +254,7 @@ public sealed class DataDirectoryTests
     }
 
     [Fact]
-    public void What_a_crash_left_is_removed_and_what_is_not_ours_is_told_and_stays()
+    public void Crash_leftovers_are_removed_and_unknown_files_are_reported_and_kept()
     {
         Create().Dispose();
         string[] names = ["identity.tmp", "peers.tmp", "peers-3", "wal-2/x", "mine", "wal-02/y", "lock.tmp"];
@@ -277,7 +277,7 @@ public sealed class DataDirectoryTests
     [Theory]
     [InlineData("member/wal/0")]
     [InlineData("passwd")]
-    public void Directory_with_files_of_somebody_else_is_refused_and_left_as_it_is(string name)
+    public void Directory_with_unrelated_files_is_rejected_and_left_unchanged(string name)
     {
         _disk.Create($"data/{name}").Dispose();
 
@@ -292,7 +292,7 @@ public sealed class DataDirectoryTests
     }
 
     [Fact]
-    public void Directory_that_holds_only_what_lies_everywhere_is_taken()
+    public void Directory_with_only_system_files_is_accepted()
     {
         foreach (var name in new[] { "lost+found/x", ".snapshot", "lock", "client-port", "identity.tmp" })
         {
@@ -305,7 +305,7 @@ public sealed class DataDirectoryTests
     }
 
     [Fact]
-    public void Noted_addresses_are_read_until_the_directory_gets_another_identity()
+    public void Recorded_addresses_are_kept_until_the_identity_changes()
     {
         MemberAddress[] noted = [new("n 1", ["http://a:1", "http://b:1"]), new("n=2", ["http://c:1"])];
         using var directory = Create();
@@ -327,7 +327,7 @@ public sealed class DataDirectoryTests
     [InlineData("[1]")]
     [InlineData("{\"n1\":7}")]
     [InlineData("{\"n1\":[7]}")]
-    public void Noted_addresses_that_cannot_be_read_are_told_and_hinder_nothing(string text)
+    public void Unreadable_recorded_addresses_are_reported_and_ignored(string text)
     {
         using var directory = Create();
         using (var file = _disk.Create($"data/{AddressFile.Name}"))
@@ -340,7 +340,7 @@ public sealed class DataDirectoryTests
     }
 
     [Fact]
-    public void Peers_are_noted_durably_and_replaced_by_member()
+    public void Peer_directory_ids_are_persisted_and_replaced_per_member()
     {
         using (var directory = Create())
         {
@@ -356,7 +356,7 @@ public sealed class DataDirectoryTests
     }
 
     [Fact]
-    public void Notes_with_any_byte_flipped_are_set_aside_and_hinder_nothing()
+    public void Damaged_peers_file_is_set_aside_and_does_not_prevent_startup()
     {
         using (var directory = Create())
         {

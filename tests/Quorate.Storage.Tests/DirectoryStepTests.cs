@@ -24,7 +24,7 @@ public sealed class DirectoryStepTests
     [InlineData(Step.Reset, true)]
     [InlineData(Step.Recover, false)]
     [InlineData(Step.Recover, true)]
-    public void Crash_at_any_call_leaves_the_old_one_or_the_new_one_whole(Step step, bool keepsCache)
+    public void Crash_at_any_call_leaves_the_old_or_the_new_directory_intact(Step step, bool keepsCache)
     {
         var (old, done) = (0, 0);
         for (var calls = 0; ; calls++)
@@ -64,7 +64,7 @@ public sealed class DirectoryStepTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void Crash_at_any_call_of_beginning_again_forgets_neither_term_nor_vote_nor_what_was_held(bool keepsCache)
+    public void Crash_while_replacing_a_lost_log_keeps_the_term_vote_and_last_held_entry(bool keepsCache)
     {
         for (var (calls, hasEnded) = (0, false); !hasEnded; calls++)
         {
@@ -102,7 +102,7 @@ public sealed class DirectoryStepTests
     }
 
     [Fact]
-    public void Beginning_again_needs_both_slots()
+    public void Replacing_a_lost_log_needs_both_slots()
     {
         var disk = MakeOld();
         disk.Damage("data/wal/slots", 16, 77);
@@ -119,7 +119,7 @@ public sealed class DirectoryStepTests
     }
 
     [Fact]
-    public void Takeover_keeps_the_directory_id_and_forgets_who_was_met()
+    public void Takeover_keeps_the_directory_id_and_forgets_recorded_peers()
     {
         var disk = MakeOld();
 
@@ -138,7 +138,7 @@ public sealed class DirectoryStepTests
     }
 
     [Fact]
-    public void Every_step_begins_another_life_and_leaves_nothing_of_the_one_before()
+    public void Every_identity_change_starts_a_new_generation_and_removes_the_old_one()
     {
         var disk = MakeOld();
         for (ulong i = 1; i < 5; i++)
@@ -152,7 +152,7 @@ public sealed class DirectoryStepTests
     }
 
     [Fact]
-    public void Recovery_keeps_what_was_and_it_can_be_taken_back()
+    public void Recovery_retains_the_old_files_and_can_be_undone()
     {
         var disk = MakeOld();
         Take(disk, Step.Recover);
@@ -170,7 +170,7 @@ public sealed class DirectoryStepTests
     }
 
     [Fact]
-    public void What_a_recovery_keeps_goes_when_its_identity_is_removed()
+    public void Retained_files_are_deleted_when_their_identity_file_is_removed()
     {
         var disk = MakeOld();
         Take(disk, Step.Recover);
@@ -183,7 +183,7 @@ public sealed class DirectoryStepTests
     }
 
     [Fact]
-    public void Second_recovery_keeps_both_identities_and_tells_the_newest()
+    public void Second_recovery_keeps_both_identities_and_reports_the_newest()
     {
         var disk = MakeOld();
         Take(disk, Step.Recover);
@@ -218,7 +218,7 @@ public sealed class DirectoryStepTests
     }
 
     [Fact]
-    public void Note_of_a_recovery_comes_back()
+    public void Recovery_note_round_trips()
     {
         var disk = MakeOld();
         Take(disk, Step.Recover);
@@ -231,7 +231,7 @@ public sealed class DirectoryStepTests
     }
 
     [Fact]
-    public void Notes_that_cannot_be_read_are_told_and_hold_nothing_up()
+    public void Unreadable_recovery_notes_are_reported_and_do_not_prevent_startup()
     {
         var disk = MakeOld();
         Take(disk, Step.Recover);
@@ -244,7 +244,7 @@ public sealed class DirectoryStepTests
     }
 
     [Fact]
-    public void Leftover_that_cannot_be_removed_is_told_and_holds_nothing_up()
+    public void Leftover_that_cannot_be_removed_is_reported_and_does_not_prevent_startup()
     {
         var disk = MakeOld();
         disk.Create("data/wal-2/deep/file").Dispose();

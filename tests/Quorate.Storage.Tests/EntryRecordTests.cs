@@ -7,7 +7,7 @@ namespace Quorate.Storage.Tests;
 public sealed class EntryRecordTests
 {
     [Fact]
-    public void Record_comes_back_as_it_was_written()
+    public void Record_round_trips()
     {
         Prop.ForAll<ulong, ulong, byte[]>((term, index, payload) =>
         {
@@ -22,7 +22,7 @@ public sealed class EntryRecordTests
     }
 
     [Fact]
-    public void Record_cut_anywhere_is_not_whole()
+    public void Truncated_record_is_rejected()
     {
         var whole = Whole(EntryKind.Command, 33);
 
@@ -33,7 +33,7 @@ public sealed class EntryRecordTests
     }
 
     [Fact]
-    public void Record_with_any_bit_flipped_is_refused()
+    public void Record_with_any_bit_flipped_is_rejected()
     {
         var whole = Whole(EntryKind.ConfigChange, 20);
         for (var bit = 0; bit < whole.Length * 8; bit++)
@@ -47,7 +47,7 @@ public sealed class EntryRecordTests
     }
 
     [Fact]
-    public void Kinds_that_are_no_entries_are_refused()
+    public void Non_entry_record_kinds_are_rejected()
     {
         foreach (var kind in new byte[] { 0, 4, InstallMarker.Kind, 255 })
         {
@@ -56,7 +56,7 @@ public sealed class EntryRecordTests
     }
 
     [Fact]
-    public void Checksum_is_that_of_the_standard()
+    public void Checksum_matches_the_standard_crc32c()
     {
         // RFC 3720, B.4: 32 zeros, 32 ones, and the digits of the check value.
         Assert.Equal(0x8A9136AAu, Crc32C.Of(new byte[32]));
@@ -65,7 +65,7 @@ public sealed class EntryRecordTests
     }
 
     [Fact]
-    public void Checksum_of_a_piece_of_any_length_is_that_of_its_bytes_one_by_one()
+    public void Checksum_of_any_length_matches_the_bytewise_checksum()
     {
         var bytes = new byte[4000];
         new Random(1).NextBytes(bytes);

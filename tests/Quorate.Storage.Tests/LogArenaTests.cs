@@ -36,7 +36,7 @@ public sealed class LogArenaTests
     }
 
     [Fact]
-    public void Chunk_goes_when_write_and_apply_are_acknowledged_and_not_before()
+    public void Chunk_is_freed_only_after_its_write_and_apply_are_acknowledged()
     {
         Fill(1, 6, term: 1);
         Assert.Equal(3 * 256, _arena.Bytes);
@@ -134,7 +134,7 @@ public sealed class LogArenaTests
     }
 
     [Fact]
-    public void Random_lives_agree_with_a_dictionary_and_never_reuse_memory_in_use()
+    public void Random_operations_match_a_dictionary_and_never_reuse_memory_in_use()
     {
         for (var seed = 0; seed < 12; seed++)
         {

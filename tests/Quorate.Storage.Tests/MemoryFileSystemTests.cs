@@ -7,7 +7,7 @@ public sealed class MemoryFileSystemTests
     private readonly MemoryFileSystem _files = new();
 
     [Fact]
-    public void Directory_with_log_and_snapshots_works_in_it()
+    public void Data_directory_with_log_and_snapshots_works_in_memory()
     {
         var options = new WalOptions { SegmentBytes = 1 << 20 };
         var identity = new DirectoryIdentity(1, new NodeId(2), 3, "n1");
@@ -86,7 +86,7 @@ public sealed class MemoryFileSystemTests
     }
 
     [Fact]
-    public void Wrong_calls_are_refused_as_on_a_disk()
+    public void Wrong_calls_are_rejected_as_on_a_disk()
     {
         _files.CreateDirectory("d");
         _files.Create("d/f").Dispose();

@@ -53,7 +53,7 @@ public sealed class OverlayFileSystemTests
     }
 
     [Fact]
-    public void Damage_is_found_through_it()
+    public void Damage_is_detected_through_the_overlay()
     {
         MakeDirectory();
         _below.Flip("data/wal/slots", 20);
@@ -64,7 +64,7 @@ public sealed class OverlayFileSystemTests
     }
 
     [Fact]
-    public void Changes_are_seen_by_those_who_made_them_and_by_handles_opened_before()
+    public void Changes_are_visible_in_the_overlay_and_to_handles_opened_earlier()
     {
         Put("d/a", [1, 2, 3]);
         Put("d/b", [4]);

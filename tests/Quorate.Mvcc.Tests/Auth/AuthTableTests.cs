@@ -107,7 +107,7 @@ public sealed class AuthTableTests : IDisposable
     }
 
     [Fact]
-    public void Deleted_role_leaves_its_users_also_after_a_snapshot()
+    public void Deleted_role_is_revoked_from_its_users_even_after_a_snapshot_load()
     {
         _store.Administer(
             new AddRole("app2"), new GrantRole("root", "app"), new GrantRole("alice", "app2"),

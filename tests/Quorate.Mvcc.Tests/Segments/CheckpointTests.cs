@@ -124,7 +124,7 @@ public sealed class CheckpointTests
     }
 
     [Fact]
-    public void Without_rewriting_only_segments_that_are_all_dead_go()
+    public void Without_rewriting_only_fully_dead_segments_are_deleted()
     {
         using var store = Filled(keys: 100);
         store.Delete("key0000", "key0050");

@@ -11,7 +11,7 @@ public sealed class ClaimTableTests : IDisposable
     public void Dispose() => _store.Dispose();
 
     [Fact]
-    public void Reservation_holds_up_every_other_writer_until_its_commit_also_from_a_snapshot()
+    public void Reservation_blocks_other_writers_until_its_commit_even_after_a_snapshot_load()
     {
         _store.Apply(Claim(1, Span("b", "d")));
         using var loaded = new StoreDriver(Load(SnapshotOf(_store.State)));

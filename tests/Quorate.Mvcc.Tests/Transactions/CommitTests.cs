@@ -53,7 +53,7 @@ public sealed class CommitTests : IDisposable
     }
 
     [Fact]
-    public void Base_below_compaction_is_an_error_of_its_own_and_one_at_it_is_judged()
+    public void Base_revision_below_the_compact_revision_fails_and_one_equal_to_it_is_checked()
     {
         var older = _store.Put("a", "1").Revision;
         var oldest = _store.Put("a", "2").Revision;
@@ -96,7 +96,7 @@ public sealed class CommitTests : IDisposable
     }
 
     [Fact]
-    public void Commit_that_is_refused_writes_nothing()
+    public void Commit_that_is_rejected_writes_nothing()
     {
         var before = _store.Put("text", "abc").Revision;
         var commit = new CommitCommand { Puts = [Put("a")] };
@@ -113,7 +113,7 @@ public sealed class CommitTests : IDisposable
     }
 
     [Fact]
-    public void Command_that_is_cut_anywhere_is_malformed()
+    public void Command_truncated_anywhere_is_malformed()
     {
         Command[] commands =
         [

@@ -11,7 +11,7 @@ public sealed class SessionTableTests : IDisposable
     public void Dispose() => _store.Dispose();
 
     [Fact]
-    public void Request_that_comes_again_is_answered_as_the_first_time_also_from_a_snapshot()
+    public void Repeated_request_gets_the_original_result_even_after_a_snapshot_load()
     {
         _store.Put("a", "1");
         var first = _store.Request(1, new DeleteRangeCommand(Bytes("a")));
@@ -26,7 +26,7 @@ public sealed class SessionTableTests : IDisposable
     }
 
     [Fact]
-    public void Late_copy_of_a_request_that_was_refused_is_refused_too()
+    public void Late_copy_of_a_request_that_was_rejected_is_rejected_too()
     {
         _store.Put("n", "text");
         _store.Request(1, Add("n", 1));
@@ -36,7 +36,7 @@ public sealed class SessionTableTests : IDisposable
     }
 
     [Fact]
-    public void Oldest_request_goes_when_the_table_is_full_and_its_next_try_is_refused()
+    public void Full_table_evicts_the_oldest_request_and_rejects_its_retry()
     {
         var table = SessionTable.Empty;
         for (var id = 1UL; id <= TransactionLimits.RequestIdsMax + 1; id++)
@@ -54,7 +54,7 @@ public sealed class SessionTableTests : IDisposable
     }
 
     [Fact]
-    public void Request_id_is_not_allowed_before_every_member_remembers_it()
+    public void Request_ids_are_not_allowed_until_every_member_supports_them()
     {
         using var old = new StoreDriver();
         old.Apply(new FeatureLevelCommand(2));

@@ -35,7 +35,7 @@ public sealed class TailViewTests
     }
 
     [Fact]
-    public void Tail_of_a_later_build_gives_no_view()
+    public void Tail_with_an_unknown_command_gives_no_view()
     {
         using var store = NewStore();
         using var view = store.State.OpenView();

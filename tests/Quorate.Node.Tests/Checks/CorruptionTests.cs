@@ -15,7 +15,7 @@ public sealed class CorruptionTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void Member_whose_record_differs_serves_nobody_and_is_named_and_repaired(bool leads)
+    public void Member_with_a_diverged_record_stops_serving_and_is_reported_and_repaired(bool leads)
     {
         using var cluster = WithKeys(3);
         var victim = leads ? cluster.Leader : cluster.Follower;
@@ -41,7 +41,7 @@ public sealed class CorruptionTests
     }
 
     [Fact]
-    public void Difference_that_a_write_builds_on_is_found_within_two_seconds()
+    public void Divergence_that_affects_a_write_is_found_within_two_seconds()
     {
         using var cluster = WithKeys(3);
         var victim = cluster.Follower;
@@ -71,7 +71,7 @@ public sealed class CorruptionTests
     }
 
     [Fact]
-    public void Corrupt_member_keeps_its_log_until_a_majority_goes_on_without_it()
+    public void Corrupt_member_keeps_its_log_until_a_majority_continues_without_it()
     {
         using var cluster = WithKeys(3);
         var (victim, away) = (cluster.Leader, cluster.Follower);
@@ -87,7 +87,7 @@ public sealed class CorruptionTests
     }
 
     [Fact]
-    public void Tie_stops_writes_and_nothing_is_given_up_before_an_operator_says_so()
+    public void Tie_stops_writes_and_no_state_is_discarded_until_an_operator_decides()
     {
         using var cluster = WithKeys(3);
         var away = cluster.Follower;
@@ -110,7 +110,7 @@ public sealed class CorruptionTests
     }
 
     [Fact]
-    public void Lone_member_finds_that_its_memory_has_changed_and_a_start_mends_it()
+    public void Lone_member_detects_memory_corruption_and_a_restart_repairs_it()
     {
         using var cluster = WithKeys(1);
         var node = cluster.Leader;
@@ -128,7 +128,7 @@ public sealed class CorruptionTests
     }
 
     [Fact]
-    public void Corrupt_member_writes_no_snapshot_and_stands_for_no_election()
+    public void Corrupt_member_writes_no_snapshot_and_does_not_campaign()
     {
         using var cluster = WithKeys(1);
         var node = cluster.Leader;

@@ -17,7 +17,8 @@ public sealed class SpaceAlarmTests
     [InlineData(100, 500, ApplyError.None)]
     [InlineData(20, 500, ApplyError.NoSpace)]
     [InlineData(0, 0, ApplyError.None)]
-    public void Disk_is_short_below_a_gibibyte_and_five_percent_both(long freeMiB, long totalMiB, ApplyError put)
+    public void Disk_space_is_low_only_below_both_one_gibibyte_and_five_percent(
+        long freeMiB, long totalMiB, ApplyError put)
     {
         using var cluster = TestCluster.OfList(1);
 
@@ -27,7 +28,7 @@ public sealed class SpaceAlarmTests
     }
 
     [Fact]
-    public void Puts_stop_while_no_majority_has_room_and_go_on_by_themselves()
+    public void Puts_stop_while_no_majority_has_disk_space_and_resume_automatically()
     {
         using var cluster = TestCluster.OfList(3);
         var (leader, follower) = (cluster.UntilLed(), cluster.Follower);
@@ -68,7 +69,7 @@ public sealed class SpaceAlarmTests
     }
 
     [Fact]
-    public void Real_disk_says_how_full_it_is()
+    public void Real_disk_reports_its_free_space()
     {
         var room = Assert.NotNull(DiskRoom.Measure(AppContext.BaseDirectory));
 

@@ -13,7 +13,7 @@ public sealed class VitalsTests
     };
 
     [Fact]
-    public void Vitals_are_read_as_written_and_no_cut_of_them_is()
+    public void Vitals_round_trip_and_truncated_ones_are_rejected()
     {
         var buffer = new PeerBuffer();
 

@@ -9,7 +9,7 @@ namespace Quorate.Node.Tests.Hosting;
 public sealed class NodeHostTests
 {
     [Fact]
-    public void Node_of_no_cluster_becomes_a_cluster_of_one_under_the_name_that_is_asked_for()
+    public void Unconfigured_node_becomes_a_single_node_cluster_with_the_requested_name()
     {
         using var cluster = new TestCluster();
         var node = cluster.Add(1);
@@ -28,7 +28,7 @@ public sealed class NodeHostTests
     }
 
     [Fact]
-    public void Cluster_of_one_that_holds_nothing_becomes_a_node_of_none()
+    public void Empty_single_node_cluster_becomes_unconfigured()
     {
         using var cluster = new TestCluster();
         var node = Lone(cluster);
@@ -41,7 +41,7 @@ public sealed class NodeHostTests
     }
 
     [Fact]
-    public void What_it_is_already_is_done_without_a_step()
+    public void Requesting_the_current_identity_succeeds_without_a_change()
     {
         using var cluster = new TestCluster();
         var (alone, none) = (Lone(cluster), cluster.Add(2));
@@ -55,7 +55,7 @@ public sealed class NodeHostTests
     }
 
     [Fact]
-    public void Node_that_holds_data_stays_what_it_is()
+    public void Node_with_data_keeps_its_identity()
     {
         using var cluster = new TestCluster();
         var node = Lone(cluster);
@@ -88,7 +88,7 @@ public sealed class NodeHostTests
     }
 
     [Fact]
-    public void Of_two_that_ask_at_once_one_is_told_to_try_again()
+    public void One_of_two_concurrent_identity_changes_is_told_to_retry()
     {
         using var cluster = new TestCluster();
         var node = cluster.Add(1);
@@ -105,7 +105,7 @@ public sealed class NodeHostTests
     }
 
     [Fact]
-    public void Who_asked_for_a_step_that_is_not_taken_is_told_so_at_the_stop()
+    public void Pending_identity_change_is_rejected_at_shutdown()
     {
         using var cluster = new TestCluster { TakesSteps = false };
         var node = cluster.Add(1);
@@ -122,7 +122,7 @@ public sealed class NodeHostTests
     }
 
     [Fact]
-    public void Requests_that_the_member_before_had_taken_are_told_that_it_stops()
+    public void Requests_pending_on_the_replaced_member_fail_as_shutting_down()
     {
         using var cluster = new TestCluster { TakesSteps = false };
         var node = cluster.Add(1);
@@ -141,7 +141,7 @@ public sealed class NodeHostTests
     }
 
     [Fact]
-    public void Who_asks_while_a_step_is_taken_is_told_to_try_again()
+    public void Request_during_an_identity_change_is_told_to_retry()
     {
         using var cluster = new TestCluster { TakesSteps = false };
         var (node, seen) = Watched(cluster);
@@ -157,7 +157,7 @@ public sealed class NodeHostTests
     }
 
     [Fact]
-    public void While_a_step_is_taken_the_picture_is_that_of_the_member_before()
+    public void Status_during_an_identity_change_is_that_of_the_previous_member()
     {
         using var cluster = new TestCluster { TakesSteps = false };
         var (node, seen) = Watched(cluster);
@@ -178,7 +178,7 @@ public sealed class NodeHostTests
     }
 
     [Fact]
-    public void Node_that_failed_in_a_step_takes_no_other_one_and_tells_who_asks()
+    public void Node_rejects_further_identity_changes_after_one_has_failed()
     {
         using var cluster = new TestCluster { TakesSteps = false };
         var disk = new FailingDisk();
@@ -196,7 +196,7 @@ public sealed class NodeHostTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void Node_whose_sync_failed_takes_no_step(bool isHeard)
+    public void Node_whose_sync_failed_makes_no_identity_change(bool isHeard)
     {
         using var cluster = new TestCluster { TakesSteps = false };
         var (node, told) = Asked(cluster, new FailingDisk(), "alone");
@@ -219,7 +219,7 @@ public sealed class NodeHostTests
     }
 
     [Fact]
-    public async Task What_a_stopped_node_is_waited_for_does_not_come()
+    public async Task Wait_on_a_stopped_node_ends_without_success()
     {
         using var cluster = new TestCluster();
         var node = cluster.Add(1);
@@ -235,7 +235,7 @@ public sealed class NodeHostTests
     [InlineData("alone")]
     [InlineData("none")]
     [InlineData("member")]
-    public void Step_whose_disk_fails_leaves_the_old_directory_or_the_new_one(string becomes)
+    public void Disk_failure_during_an_identity_change_leaves_the_old_or_the_new_directory(string becomes)
     {
         var left = new SortedSet<bool>();
         for (var calls = 0; ; calls++)

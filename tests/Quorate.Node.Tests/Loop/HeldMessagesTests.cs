@@ -7,7 +7,7 @@ public sealed class HeldMessagesTests
     private static readonly NodeId One = new(1);
 
     [Fact]
-    public void While_a_disk_hangs_the_same_answer_waits_once()
+    public void Duplicate_responses_are_held_only_once_while_the_disk_is_stalled()
     {
         var held = new HeldMessages();
         var released = new List<Message>();

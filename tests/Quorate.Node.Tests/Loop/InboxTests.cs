@@ -8,7 +8,7 @@ public sealed class InboxTests
     private readonly InboxTurn _turn = new(ticksMax: 3);
 
     [Fact]
-    public void A_full_proposal_lane_refuses_and_never_blocks_acknowledgements()
+    public void A_full_proposal_queue_rejects_proposals_and_never_blocks_acknowledgements()
     {
         var waiter = new Nobody();
         Assert.True(_inbox.TryPost(new ProposalRequest(new byte[1], 1, waiter)));
@@ -23,7 +23,7 @@ public sealed class InboxTests
     }
 
     [Fact]
-    public void One_oversized_proposal_passes_alone_and_the_next_is_refused()
+    public void One_oversized_proposal_passes_alone_and_the_next_is_rejected()
     {
         var waiter = new Nobody();
         Assert.True(_inbox.TryPost(new ProposalRequest(new byte[500], 1, waiter)));
@@ -32,7 +32,7 @@ public sealed class InboxTests
     }
 
     [Fact]
-    public void Requests_of_a_crowd_wake_the_loop_once_and_later_and_a_tick_does_not_wait_for_that()
+    public void Requests_under_load_share_one_deferred_wakeup_that_does_not_delay_ticks()
     {
         var (later, signals) = (new Later(), 0);
         var inbox = new Inbox(new InboxBounds(10, 100, 100), later) { Signal = _ => signals++, IsCrowded = true };
@@ -49,7 +49,7 @@ public sealed class InboxTests
     }
 
     [Fact]
-    public void Closed_inbox_takes_no_request_and_keeps_what_is_in_it()
+    public void Closed_inbox_rejects_new_requests_and_keeps_queued_ones()
     {
         var waiter = new Nobody();
         Assert.True(_inbox.TryPost(new ProposalRequest(new byte[1], 1, waiter)));
@@ -65,7 +65,7 @@ public sealed class InboxTests
     }
 
     [Fact]
-    public void Each_peer_has_a_share_of_its_own()
+    public void Each_peer_has_its_own_byte_limit()
     {
         Assert.True(_inbox.TryPostFrame(new NodeId(1), new byte[8]));
 
@@ -74,7 +74,7 @@ public sealed class InboxTests
     }
 
     [Fact]
-    public void Forwards_have_a_lane_of_their_own_and_are_taken_to_be_refused_when_it_is_full()
+    public void Forwards_have_their_own_queue_and_are_marked_for_rejection_when_it_is_full()
     {
         var inbox = new Inbox(new InboxBounds(RequestsMax: 2, RequestBytesMax: 100, PeerBytesMax: 1000));
         var forward = Peer.Samples.Forward;
@@ -94,7 +94,7 @@ public sealed class InboxTests
     }
 
     [Fact]
-    public void A_share_is_free_again_when_its_frames_are_taken()
+    public void Dequeuing_frames_frees_the_byte_budget_of_their_peer()
     {
         Assert.True(_inbox.TryPostFrame(new NodeId(1), new byte[8]));
         Assert.True(_inbox.TryTake(_turn));

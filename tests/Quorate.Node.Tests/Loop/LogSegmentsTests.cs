@@ -42,7 +42,7 @@ public sealed class LogSegmentsTests : IDisposable
     }
 
     [Fact]
-    public void Put_that_no_segment_has_room_for_gets_one_of_its_own()
+    public void Put_larger_than_a_segment_gets_its_own_segment()
     {
         var command = new PutCommand(Encoding.UTF8.GetBytes("large"), new byte[100_000]);
 

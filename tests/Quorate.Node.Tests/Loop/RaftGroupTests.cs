@@ -80,7 +80,7 @@ public sealed class RaftGroupTests : IDisposable
     }
 
     [Fact]
-    public void Every_waiter_of_each_group_is_told_at_the_stop()
+    public void Shutdown_completes_the_waiters_of_every_group()
     {
         var first = Put(_groups[0], "a");
         var second = Put(_groups[1], "b");

@@ -4,7 +4,7 @@ namespace Quorate.Node.Tests.Loop;
 public sealed class RoundRobinTests
 {
     [Fact]
-    public void Kind_that_never_ends_leaves_every_other_one_its_turn()
+    public void Busy_task_does_not_starve_the_others()
     {
         var done = new List<string>();
         var left = 2;

@@ -39,7 +39,7 @@ public sealed class AllMovedTests
     }
 
     [Fact]
-    public void Members_that_had_not_met_yet_may_have_moved_too()
+    public void Members_that_moved_before_first_contact_find_each_other()
     {
         using var cluster = new TestCluster();
         for (var at = 1; at <= 3; at++)
@@ -62,7 +62,7 @@ public sealed class AllMovedTests
     }
 
     [Fact]
-    public void Members_find_each_other_by_what_was_noted_while_they_did_not_run()
+    public void Members_find_each_other_by_addresses_recorded_while_they_were_stopped()
     {
         using var cluster = WithData();
         foreach (var node in cluster.Running)
@@ -79,7 +79,7 @@ public sealed class AllMovedTests
     }
 
     [Fact]
-    public void A_member_without_a_leader_looks_where_it_is_told_to()
+    public void A_member_without_a_leader_dials_the_address_from_a_member_update()
     {
         using var cluster = WithData();
         var ids = cluster.Running.Select(node => node.Member.Self).ToArray();
@@ -95,7 +95,7 @@ public sealed class AllMovedTests
     }
 
     [Fact]
-    public void Who_answers_at_a_listed_address_and_is_another_is_not_taken_for_the_member()
+    public void Different_node_at_a_listed_address_is_not_mistaken_for_the_member()
     {
         using var cluster = WithData();
         var leader = cluster.Leader;

@@ -4,7 +4,7 @@ namespace Quorate.Node.Tests.Members;
 public sealed class AnnouncedAddressTests
 {
     [Fact]
-    public void Answer_from_an_address_that_was_given_up_meanwhile_takes_nobody_in()
+    public void Response_from_an_outdated_address_adds_no_member()
     {
         using var cluster = TestCluster.OfList(1);
         var leader = cluster.UntilLed();

@@ -9,7 +9,7 @@ public sealed class AttributePublisherTests
     private readonly AttributePublisher _publisher = new(new MemberAttributes(7, "n7", []), RetryTicks);
 
     [Fact]
-    public void Refused_word_is_said_again_less_and_less_often()
+    public void Rejected_publish_is_retried_with_backoff()
     {
         var full = new ApplyResult { Error = ApplyError.TooManyMembers };
 
@@ -17,7 +17,7 @@ public sealed class AttributePublisherTests
     }
 
     [Fact]
-    public void Word_that_found_no_leader_is_said_again_at_the_usual_pace() =>
+    public void Publish_that_found_no_leader_is_retried_without_backoff() =>
         Assert.Equal(100, TimesIn(1000, ProposeOutcome.NotDone(RefusalReason.NoLeader)));
 
     private int TimesIn(int ticks, ProposeOutcome outcome)

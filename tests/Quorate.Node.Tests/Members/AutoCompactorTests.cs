@@ -31,7 +31,7 @@ public sealed class AutoCompactorTests
     }
 
     [Fact]
-    public void So_many_revisions_stay_where_they_are_counted()
+    public void Revision_mode_retains_the_configured_number_of_revisions()
     {
         var compactor = new AutoCompactor(new HistoryKept(Period: null, Revisions: 1000), Ticks);
 
@@ -43,7 +43,7 @@ public sealed class AutoCompactorTests
     }
 
     [Fact]
-    public void A_new_leader_knows_what_stood_a_period_ago()
+    public void A_new_leader_knows_the_revision_from_one_period_ago()
     {
         var compactor = new AutoCompactor(new HistoryKept(TimeSpan.FromSeconds(100)), Ticks);
         for (var tick = 0; tick <= 200; tick += 10)

@@ -126,7 +126,7 @@ public sealed class DamageTests
     [Theory]
     [InlineData("identity")]
     [InlineData("peers")]
-    public void Flipped_byte_in_a_small_file_is_told_and_hinders_nothing(string name)
+    public void Flipped_byte_in_a_small_file_is_reported_and_does_no_harm(string name)
     {
         using var cluster = TestCluster.OfList(3);
         cluster.Write(cluster.UntilLed(), "before");
@@ -150,7 +150,7 @@ public sealed class DamageTests
     [Theory]
     [InlineData(".snap.")]
     [InlineData(".seg")]
-    public void Received_snapshot_that_the_disk_has_not_kept_is_asked_for_again(string file)
+    public void Received_snapshot_that_was_stored_incorrectly_is_requested_again(string file)
     {
         using var cluster = TestCluster.OfList(3, snapshotCount: 5);
         cluster.UntilLed();
@@ -172,7 +172,7 @@ public sealed class DamageTests
     [Theory]
     [InlineData(".wal")]
     [InlineData(".snap")]
-    public void Member_whose_files_cannot_be_read_at_its_start_gives_up_nothing(string extension)
+    public void Member_discards_nothing_if_its_files_are_unreadable_at_startup(string extension)
     {
         using var cluster = TestCluster.OfList(3, snapshotCount: 5);
         cluster.UntilLed();
@@ -191,7 +191,7 @@ public sealed class DamageTests
     }
 
     [Fact]
-    public void Entry_that_only_the_damaged_member_and_one_that_is_away_had_is_not_given_up()
+    public void Entry_held_only_by_the_damaged_member_and_an_offline_one_is_not_lost()
     {
         using var cluster = TestCluster.OfList(3);
         var leader = cluster.UntilLed();
@@ -213,7 +213,7 @@ public sealed class DamageTests
     }
 
     [Fact]
-    public void Lone_member_loses_nothing_with_its_newest_snapshot()
+    public void Lone_member_loses_no_data_when_its_newest_snapshot_is_damaged()
     {
         using var cluster = TestCluster.OfList(1, snapshotCount: 100);
         var node = cluster.UntilLed();

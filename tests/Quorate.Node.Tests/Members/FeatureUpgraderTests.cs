@@ -18,7 +18,7 @@ public sealed class FeatureUpgraderTests
     [InlineData(3, 3, 2, 2)]
     [InlineData(3, 3, 1, 0)]
     [InlineData(3, 0, 3, 0)]
-    public void Level_rises_to_what_every_voter_and_learner_shows(uint own, uint voter, uint learner, uint raised)
+    public void Level_rises_to_what_every_voter_and_learner_supports(uint own, uint voter, uint learner, uint raised)
     {
         _levels[new NodeId(2)] = voter;
         _levels[new NodeId(3)] = learner;
@@ -27,7 +27,7 @@ public sealed class FeatureUpgraderTests
     }
 
     [Fact]
-    public void Voter_that_is_on_its_way_out_counts_until_it_is_gone()
+    public void Outgoing_voter_counts_until_it_is_removed()
     {
         var joint = new ClusterConfig([Self, new NodeId(2)], outgoingVoters: [Self, new NodeId(9)]);
 
@@ -38,7 +38,7 @@ public sealed class FeatureUpgraderTests
     }
 
     [Fact]
-    public void Only_a_leader_proposes_and_only_what_is_above_the_level_in_force()
+    public void Only_a_leader_proposes_and_only_a_level_above_the_current_one()
     {
         Assert.Null(Keeper(3).Next(Three, levelInForce: 1, leads: false, tick: 1));
         Assert.Null(Keeper(3).Next(Three, levelInForce: 3, leads: true, tick: 1));
@@ -46,7 +46,7 @@ public sealed class FeatureUpgraderTests
     }
 
     [Fact]
-    public void One_proposal_is_under_way_and_is_tried_again_after_an_election_timeout()
+    public void One_proposal_is_in_progress_and_is_tried_again_after_an_election_timeout()
     {
         var keeper = Keeper(3);
         Assert.NotNull(keeper.Next(Three, levelInForce: 1, leads: true, tick: 1));

@@ -6,7 +6,7 @@ public sealed class ForcedUpdateTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void Address_stays_if_the_member_is_restarted_there_and_is_taken_back_if_not(bool isRestarted)
+    public void Forced_address_is_kept_if_the_member_restarts_there_and_reverted_otherwise(bool isRestarted)
     {
         using var cluster = TestCluster.OfList(3);
         var leader = cluster.UntilSettled();

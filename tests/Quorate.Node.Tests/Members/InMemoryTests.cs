@@ -7,7 +7,7 @@ public sealed class InMemoryTests
     private readonly StartMember _self = new("n1", [TestCluster.UrlOf(1)]);
 
     [Fact]
-    public void Trimmed_segments_and_older_snapshots_are_given_back()
+    public void Trimmed_segments_and_older_snapshots_are_freed()
     {
         var (inMemory, snapshots) = Run(inMemory: true);
         var (onDisk, _) = Run(inMemory: false);
@@ -18,7 +18,7 @@ public sealed class InMemoryTests
     }
 
     [Fact]
-    public void Status_says_so()
+    public void Status_reports_in_memory_mode()
     {
         using var cluster = new TestCluster();
         var node = cluster.Add(1, _self);

@@ -23,7 +23,7 @@ public sealed class JoiningTests
     }
 
     [Fact]
-    public void Clusters_of_several_never_merge_empty_or_not()
+    public void Multi_member_clusters_never_merge_even_if_empty()
     {
         using var cluster = TestCluster.OfList(2);
         cluster.UntilLed();
@@ -53,7 +53,7 @@ public sealed class JoiningTests
     }
 
     [Fact]
-    public void Lone_node_is_taken_in_also_before_it_has_elected_itself()
+    public void Lone_node_can_be_added_before_it_has_elected_itself()
     {
         using var cluster = new TestCluster();
         var ours = Lone(cluster, 1);
@@ -72,7 +72,7 @@ public sealed class JoiningTests
     }
 
     [Fact]
-    public void Empty_clusters_of_one_that_ask_for_each_other_become_one_at_most()
+    public void Empty_lone_nodes_that_add_each_other_merge_in_at_most_one_direction()
     {
         using var cluster = new TestCluster();
         var (one, two) = (Lone(cluster, 1), Lone(cluster, 2));
@@ -91,7 +91,7 @@ public sealed class JoiningTests
     }
 
     [Fact]
-    public void Node_that_is_asking_another_in_is_not_taken_in_itself_before_that_has_ended()
+    public void Node_cannot_join_a_cluster_while_it_is_adding_a_member()
     {
         using var cluster = new TestCluster();
         var (one, two) = (Lone(cluster, 1), Lone(cluster, 2));
@@ -115,7 +115,7 @@ public sealed class JoiningTests
     }
 
     [Fact]
-    public void Lone_node_that_gets_data_after_it_was_met_keeps_it()
+    public void Lone_node_that_gets_data_after_it_was_probed_keeps_the_data()
     {
         using var cluster = new TestCluster();
         var (ours, lone) = (Lone(cluster, 1), Lone(cluster, 2));
@@ -138,7 +138,7 @@ public sealed class JoiningTests
     }
 
     [Fact]
-    public void Lone_node_that_holds_nothing_is_taken_in_and_gives_up_its_own_cluster()
+    public void Empty_lone_node_joins_and_abandons_its_own_cluster()
     {
         using var cluster = new TestCluster();
         var (ours, lone) = (Lone(cluster, 1), Lone(cluster, 2));
@@ -158,7 +158,7 @@ public sealed class JoiningTests
     }
 
     [Fact]
-    public void Newcomer_that_stops_at_any_step_of_its_way_in_gets_in_when_it_is_back()
+    public void New_member_that_stops_at_any_step_of_joining_completes_the_join_after_a_restart()
     {
         var steps = 0;
         using (var cluster = TestCluster.OfList(3))
@@ -194,7 +194,7 @@ public sealed class JoiningTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void Member_that_has_moved_is_one_entry_and_no_quorum_smaller(bool isAsked)
+    public void Address_change_takes_one_entry_and_does_not_shrink_the_quorum(bool isAsked)
     {
         using var cluster = TestCluster.OfList(3);
         cluster.UntilLed();
@@ -228,7 +228,7 @@ public sealed class JoiningTests
     }
 
     [Fact]
-    public void Members_at_swapped_addresses_are_each_told_apart()
+    public void Members_with_swapped_addresses_are_identified_correctly()
     {
         using var cluster = TestCluster.OfList(3);
         var leader = cluster.UntilLed();

@@ -8,7 +8,7 @@ public sealed class LaggardTests
     // The leader's background loop syncs a snapshot while its node loop asks for old entries, and reads these before
     // the node loop has heard of either.
     [Fact]
-    public void Entries_read_for_a_laggard_are_passed_over_when_a_snapshot_took_them_from_the_log_meanwhile()
+    public void Entries_read_for_a_laggard_are_skipped_when_a_snapshot_took_them_from_the_log_meanwhile()
     {
         using var cluster = TestCluster.OfList(3);
         var laggard = cluster[3];
@@ -96,7 +96,7 @@ public sealed class LaggardTests
     // Started again, it is told at once that all of its log is committed, and applies it from the disk, while its
     // leader has nothing left that follows and sends a snapshot.
     [Fact]
-    public void Entries_that_wait_to_be_applied_are_passed_over_when_a_snapshot_has_voided_the_log_that_holds_them()
+    public void Queued_entries_are_skipped_when_a_snapshot_has_replaced_their_log()
     {
         using var cluster = TestCluster.OfList(3, snapshotCount: 9);
         cluster.UntilLed();

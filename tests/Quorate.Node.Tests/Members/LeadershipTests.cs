@@ -27,7 +27,7 @@ public sealed class LeadershipTests
     }
 
     [Fact]
-    public void Target_that_lags_costs_an_election_timeout_and_then_all_is_as_before()
+    public void Transfer_to_a_lagging_target_is_aborted_after_an_election_timeout()
     {
         using var cluster = TestCluster.OfList(3);
         var leader = cluster.UntilLed();
@@ -89,7 +89,7 @@ public sealed class LeadershipTests
     }
 
     [Fact]
-    public void Second_transfer_and_a_change_wait_or_are_refused_while_one_is_under_way()
+    public void Second_transfer_and_a_change_wait_or_are_rejected_while_one_is_in_progress()
     {
         using var cluster = TestCluster.OfList(3);
         var leader = cluster.UntilLed();
@@ -112,7 +112,7 @@ public sealed class LeadershipTests
     }
 
     [Fact]
-    public void Leader_that_steps_down_hands_over_to_whom_it_hears()
+    public void Leader_that_steps_down_transfers_to_a_connected_voter()
     {
         using var cluster = TestCluster.OfList(3);
         var leader = cluster.UntilLed();
@@ -129,7 +129,7 @@ public sealed class LeadershipTests
     }
 
     [Fact]
-    public void Who_cannot_hand_over_or_lead_says_why()
+    public void Rejected_transfer_or_election_reports_the_reason()
     {
         using var cluster = TestCluster.OfList(1);
         var leader = cluster.UntilLed();
@@ -152,7 +152,7 @@ public sealed class LeadershipTests
     }
 
     [Fact]
-    public void Voter_that_is_told_to_run_is_handed_leadership_by_the_leader()
+    public void Forced_election_on_a_voter_makes_the_leader_transfer_to_it()
     {
         using var cluster = TestCluster.OfList(3);
         var leader = cluster.UntilLed();
@@ -170,7 +170,7 @@ public sealed class LeadershipTests
     }
 
     [Fact]
-    public void Log_says_why_a_member_asks_to_be_elected()
+    public void Log_reports_why_a_member_starts_an_election()
     {
         using var cluster = TestCluster.OfList(3);
         foreach (var node in cluster.Running.ToArray())
@@ -197,7 +197,7 @@ public sealed class LeadershipTests
     }
 
     [Fact]
-    public void Transfer_that_is_under_way_is_told_by_a_stop()
+    public void Shutdown_completes_a_pending_transfer()
     {
         using var cluster = TestCluster.OfList(3);
         var leader = cluster.UntilLed();

@@ -6,7 +6,7 @@ namespace Quorate.Node.Tests.Members;
 public sealed class LostDirectoryTests
 {
     [Fact]
-    public void Member_without_its_directory_knows_it_and_comes_back_by_one_change()
+    public void Member_that_lost_its_directory_detects_it_and_rejoins_with_one_change()
     {
         using var cluster = TestCluster.OfList(3);
         var leader = cluster.UntilLed();
@@ -34,7 +34,7 @@ public sealed class LostDirectoryTests
     }
 
     [Fact]
-    public void Node_that_left_at_its_first_start_does_not_begin_when_those_it_waited_for_come()
+    public void Node_that_left_during_bootstrap_stays_inactive_when_the_missing_members_connect()
     {
         using var cluster = new TestCluster { TakesSteps = false };
         StartMember[] list = [new("n1", [TestCluster.UrlOf(1)]), new("n2", [TestCluster.UrlOf(2)])];
@@ -54,7 +54,7 @@ public sealed class LostDirectoryTests
     }
 
     [Fact]
-    public void Members_that_are_gone_or_refuse_are_told_apart()
+    public void Unreachable_members_are_distinguished_from_rejecting_ones()
     {
         using var cluster = TestCluster.OfList(3);
         var leader = cluster.UntilLed();

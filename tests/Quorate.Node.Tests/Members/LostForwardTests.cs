@@ -3,7 +3,7 @@ namespace Quorate.Node.Tests.Members;
 public sealed class LostForwardTests
 {
     [Fact]
-    public void Put_that_went_to_a_dead_leader_is_told_a_heartbeat_after_the_next_one_has_written()
+    public void Put_forwarded_to_a_dead_leader_completes_one_heartbeat_after_the_new_leader_writes()
     {
         using var cluster = TestCluster.OfList(3);
         var (leader, asked) = (cluster.UntilLed(), cluster.Follower);

@@ -6,7 +6,7 @@ namespace Quorate.Node.Tests.Members;
 public sealed class MemberChangeTests
 {
     [Fact]
-    public void Follower_that_is_asked_has_the_change_done_by_its_leader()
+    public void Follower_forwards_a_change_to_its_leader()
     {
         using var cluster = TestCluster.OfList(3);
         cluster.UntilLed();
@@ -24,7 +24,7 @@ public sealed class MemberChangeTests
     }
 
     [Fact]
-    public void Log_says_whom_an_addition_made_when_the_answer_of_the_leader_is_lost()
+    public void New_member_id_is_taken_from_the_log_if_the_response_of_the_leader_is_lost()
     {
         using var cluster = TestCluster.OfList(3);
         var leader = cluster.UntilLed();
@@ -56,7 +56,7 @@ public sealed class MemberChangeTests
     }
 
     [Fact]
-    public void Puts_that_a_follower_forwards_before_a_change_are_done_beside_it()
+    public void Puts_forwarded_before_a_change_succeed_along_with_it()
     {
         using var cluster = TestCluster.OfList(3);
         cluster.UntilLed();
@@ -77,7 +77,7 @@ public sealed class MemberChangeTests
     }
 
     [Fact]
-    public void Leader_that_hears_nobody_does_not_say_that_there_is_nothing_to_do()
+    public void Isolated_leader_does_not_report_a_change_as_a_no_op()
     {
         using var cluster = TestCluster.OfList(3);
         var leader = cluster.UntilLed();
@@ -98,7 +98,7 @@ public sealed class MemberChangeTests
     }
 
     [Fact]
-    public void Nothing_is_called_done_while_the_change_before_it_is_not_committed()
+    public void No_change_is_reported_done_while_the_previous_one_is_uncommitted()
     {
         using var cluster = TestCluster.OfList(3);
         var leader = cluster.UntilLed();
@@ -124,7 +124,7 @@ public sealed class MemberChangeTests
     }
 
     [Fact]
-    public void Nobody_joins_by_a_configuration_that_is_not_committed()
+    public void Uncommitted_configuration_makes_no_node_join()
     {
         using var cluster = TestCluster.OfList(3);
         var leader = cluster.UntilLed();
@@ -146,7 +146,7 @@ public sealed class MemberChangeTests
     }
 
     [Fact]
-    public void What_was_told_or_taken_is_not_told_again_by_a_stop()
+    public void Shutdown_does_not_complete_a_request_twice()
     {
         using var cluster = TestCluster.OfList(1);
         var leader = cluster.UntilLed();
@@ -163,7 +163,7 @@ public sealed class MemberChangeTests
     }
 
     [Fact]
-    public void Read_that_is_to_be_asked_again_is_refused_by_a_stop()
+    public void Shutdown_rejects_a_read_that_is_pending_on_a_new_leader()
     {
         using var cluster = TestCluster.OfList(3);
         var leader = cluster.UntilElected();

@@ -10,7 +10,7 @@ public sealed class MemberChangerTests
     private static readonly NodeId NewId = new(99);
 
     [Fact]
-    public void Node_that_holds_nothing_enters_as_a_learner()
+    public void Empty_node_joins_as_a_learner()
     {
         var plan = Changer().Plan(Add("n4"), Found(), NewId);
 
@@ -22,7 +22,7 @@ public sealed class MemberChangerTests
     }
 
     [Fact]
-    public void Node_without_a_wanted_name_keeps_its_own()
+    public void Node_keeps_its_name_if_none_is_requested()
     {
         var plan = Changer().Plan(Add(""), Found(name: "itself"), NewId);
 
@@ -41,7 +41,7 @@ public sealed class MemberChangerTests
 
     [Theory]
     [MemberData(nameof(Newcomers))]
-    public void Node_that_may_not_be_taken_is_refused(string kind, ChangeRefusal why, string words)
+    public void Ineligible_node_is_rejected(string kind, ChangeRefusal why, string words)
     {
         var found = kind switch
         {
@@ -61,7 +61,7 @@ public sealed class MemberChangerTests
     }
 
     [Fact]
-    public void Member_that_is_found_again_is_nothing_to_do()
+    public void Adding_an_existing_member_is_a_no_op()
     {
         var found = Found(NodeState.Member, Cluster, member: 3, directory: 300);
 
@@ -82,7 +82,7 @@ public sealed class MemberChangerTests
     }
 
     [Fact]
-    public void Members_that_change_places_are_each_noted_where_they_are()
+    public void Members_that_swap_addresses_are_both_updated()
     {
         var found = Found(NodeState.Member, Cluster, member: 2, directory: 200);
         var move = new MemberChange.Update(new NodeId(2), ["http://127.0.0.1:3"]);
@@ -94,7 +94,7 @@ public sealed class MemberChangerTests
     }
 
     [Fact]
-    public void Address_of_a_member_is_not_taken_from_it_without_a_proof()
+    public void Address_of_a_member_is_not_reassigned_unless_the_probe_proves_the_move()
     {
         var found = Found(NodeState.Member, Cluster, member: 2, directory: 200);
 
@@ -108,7 +108,7 @@ public sealed class MemberChangerTests
     }
 
     [Fact]
-    public void Name_and_url_are_each_somebodys()
+    public void Names_and_urls_must_be_unique()
     {
         Assert.Equal(ChangeRefusal.NameTaken, Changer().Plan(Add("n3"), Found(), NewId).Refused);
         var twice = new MemberChange.Add("n4", ["http://127.0.0.1:3"], false);
@@ -121,7 +121,7 @@ public sealed class MemberChangerTests
 
     // A machine that was wiped comes back at its address, under its name or a new one.
     [Fact]
-    public void Node_in_the_place_of_a_member_is_refused_with_the_way_to_replace_that()
+    public void Node_that_conflicts_with_a_member_is_rejected_with_the_replace_command()
     {
         const string Url = "http://127.0.0.1:3";
         var byName = Changer().Plan(new MemberChange.Add("n3", [Url], false), Found(), NewId);
@@ -135,7 +135,7 @@ public sealed class MemberChangerTests
     }
 
     [Fact]
-    public void Member_that_waits_at_its_first_start_again_can_take_its_own_place()
+    public void Member_that_is_bootstrapping_again_can_replace_itself()
     {
         var found = Found(NodeState.FirstStart, Cluster, member: 3);
         var replace = new MemberChange.Replace(new NodeId(3), "", ["http://127.0.0.1:3"]);
@@ -146,7 +146,7 @@ public sealed class MemberChangerTests
     }
 
     [Fact]
-    public void Node_that_is_not_the_one_that_was_looked_at_is_not_taken()
+    public void Node_with_an_unexpected_directory_id_is_rejected()
     {
         var meant = new MemberChange.Add("n4", [Url4], false) { Directory = 401 };
 
@@ -155,7 +155,7 @@ public sealed class MemberChangerTests
     }
 
     [Fact]
-    public void Announced_member_takes_what_is_wanted_of_it_now()
+    public void Announced_member_gets_the_newly_requested_settings()
     {
         var announced = Changer().Plan(new MemberChange.Announce([Url4], false), null, NewId).Target!;
         var replace = new MemberChange.Replace(new NodeId(3), "heir", [Url4]);
@@ -168,7 +168,7 @@ public sealed class MemberChangerTests
     }
 
     [Fact]
-    public void Announced_member_counts_nowhere_until_it_answers()
+    public void Announced_member_is_in_no_quorum_until_it_responds()
     {
         var announced = Changer().Plan(new MemberChange.Announce([Url4], false), null, NewId).Target!;
 
@@ -183,7 +183,7 @@ public sealed class MemberChangerTests
     }
 
     [Fact]
-    public void Second_heir_of_a_member_is_refused()
+    public void Second_replacement_for_a_member_is_rejected()
     {
         var replace = new MemberChange.Replace(new NodeId(3), "n4", [Url4]);
         var first = Changer().Plan(replace, Found(), NewId).Target!;
@@ -196,7 +196,7 @@ public sealed class MemberChangerTests
     }
 
     [Fact]
-    public void Heir_may_have_the_name_and_the_address_of_the_member_whose_place_it_takes()
+    public void Replacement_may_reuse_the_name_and_address_of_the_old_member()
     {
         var replace = new MemberChange.Replace(new NodeId(3), "n3", ["http://127.0.0.1:3"]);
 
@@ -212,7 +212,7 @@ public sealed class MemberChangerTests
     }
 
     [Fact]
-    public void Heir_that_was_announced_may_have_the_name_of_the_member_whose_place_it_takes()
+    public void Announced_replacement_may_reuse_the_name_of_the_old_member()
     {
         var announced = Changer().Plan(new MemberChange.Announce([Url4], false), null, NewId).Target!;
         var replace = new MemberChange.Replace(new NodeId(3), "n3", [Url4]);
@@ -223,7 +223,7 @@ public sealed class MemberChangerTests
     }
 
     [Fact]
-    public void Announced_member_that_is_replaced_at_its_own_address_is_taken_in_and_nobodys_heir()
+    public void Announced_member_that_is_replaced_at_its_own_address_simply_joins()
     {
         var announced = Changer().Plan(new MemberChange.Announce([Url4], false), null, NewId).Target!;
         var replace = new MemberChange.Replace(NewId, "n4", [Url4]);
@@ -237,7 +237,7 @@ public sealed class MemberChangerTests
     }
 
     [Fact]
-    public void Announced_member_that_is_replaced_at_another_address_leaves_when_its_heir_votes()
+    public void Announced_member_that_is_replaced_at_another_address_leaves_when_its_replacement_votes()
     {
         var announced = Changer().Plan(new MemberChange.Announce(["http://127.0.0.1:9"], false), null, NewId).Target!;
         var (replace, heir) = (new MemberChange.Replace(NewId, "n4", [Url4]), new NodeId(100));
@@ -251,7 +251,7 @@ public sealed class MemberChangerTests
     }
 
     [Fact]
-    public void Member_is_nobodys_heir()
+    public void Existing_member_cannot_replace_another()
     {
         foreach (var directory in new uint[] { 200, 300 })
         {
@@ -266,7 +266,7 @@ public sealed class MemberChangerTests
     }
 
     [Fact]
-    public void Heir_and_member_change_places_in_one_step()
+    public void Replacement_is_promoted_and_the_old_member_removed_in_one_step()
     {
         var replace = new MemberChange.Replace(new NodeId(3), "n4", [Url4]);
         var learning = Changer().Plan(replace, Found(), NewId).Target!;
@@ -291,7 +291,7 @@ public sealed class MemberChangerTests
     }
 
     [Fact]
-    public void Removed_id_is_known_as_such()
+    public void Removed_id_is_reported_as_removed()
     {
         var removed = Changer().Plan(new MemberChange.Remove(new NodeId(3)), null, default).Target!;
 
@@ -329,7 +329,7 @@ public sealed class MemberChangerTests
     [InlineData("http://שרת1.invalid:2380", "is not a valid peer URL")]
     [InlineData("http://127.0.0.1:1/#:1", "is not a valid peer URL")]
     [InlineData("\nhttp://127.0.0.1:1", "is not a valid peer URL")]
-    public void Url_that_cannot_be_is_named(string url, string words)
+    public void Invalid_url_is_named_in_the_error(string url, string words)
     {
         var fault = new MemberChange.Announce([url], false).FindFault();
 
@@ -337,7 +337,7 @@ public sealed class MemberChangerTests
     }
 
     [Fact]
-    public void Voter_that_leaves_is_reached_until_it_has_left()
+    public void Outgoing_voter_keeps_its_address_until_it_has_left()
     {
         var removed = Changer().Plan(new MemberChange.Remove(new NodeId(3)), null, default).Target!;
         var joint = new ClusterConfig(

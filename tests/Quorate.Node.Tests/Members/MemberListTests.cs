@@ -12,7 +12,7 @@ public sealed class MemberListTests
     ];
 
     [Fact]
-    public void The_order_of_a_start_list_changes_nothing()
+    public void The_order_of_the_initial_members_does_not_affect_the_ids()
     {
         var forth = MemberList.FromStartList("token", List);
         var back = MemberList.FromStartList("token", [.. List.Reverse()]);
@@ -32,7 +32,7 @@ public sealed class MemberListTests
     }
 
     [Fact]
-    public void A_first_start_is_over_when_everybody_was_met()
+    public void Bootstrap_ends_when_all_members_have_been_contacted()
     {
         var (_, members) = MemberList.FromStartList("token", List);
         var meeting = new BootstrapBarrier(members.Skip(1), missingAllowed: 0);

@@ -41,7 +41,7 @@ public sealed class MemberScenarioTests
     }
 
     [Fact]
-    public void Announced_member_is_taken_in_when_it_answers_and_becomes_a_voter()
+    public void Announced_member_joins_when_it_answers_and_becomes_a_voter()
     {
         using var cluster = TestCluster.OfList(3);
         cluster.UntilLed();
@@ -65,7 +65,7 @@ public sealed class MemberScenarioTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void Learner_that_is_to_stay_one_is_promoted_when_it_is_asked_for_only(bool isAnnounced)
+    public void Permanent_learner_is_promoted_only_on_request(bool isAnnounced)
     {
         using var cluster = TestCluster.OfList(3);
         cluster.UntilLed();
@@ -87,7 +87,7 @@ public sealed class MemberScenarioTests
     }
 
     [Fact]
-    public void Heir_takes_a_members_place_and_the_quorum_is_never_smaller()
+    public void Replacing_a_member_never_shrinks_the_quorum()
     {
         using var cluster = TestCluster.OfList(3);
         cluster.UntilLed();
@@ -161,7 +161,7 @@ public sealed class MemberScenarioTests
     }
 
     [Fact]
-    public void Member_does_not_take_another_members_place()
+    public void Existing_member_cannot_replace_another()
     {
         using var cluster = TestCluster.OfList(3);
         cluster.UntilLed();
@@ -178,7 +178,7 @@ public sealed class MemberScenarioTests
     }
 
     [Fact]
-    public void Member_on_a_lost_disk_gets_in_nowhere_and_counts_nowhere()
+    public void Member_with_a_wiped_disk_is_rejected_and_counts_toward_no_quorum()
     {
         using var cluster = TestCluster.OfList(3);
         cluster.UntilLed();
@@ -243,7 +243,7 @@ public sealed class MemberScenarioTests
     }
 
     [Fact]
-    public void Removal_that_would_cost_the_quorum_is_refused_and_taken_with_force()
+    public void Removal_that_would_lose_quorum_is_rejected_unless_forced()
     {
         using var cluster = TestCluster.OfList(3);
         var leader = cluster.UntilLed();
@@ -387,7 +387,7 @@ public sealed class MemberScenarioTests
     }
 
     [Fact]
-    public void Newcomer_that_was_removed_before_it_got_anything_says_how_it_can_come_back()
+    public void New_member_that_was_removed_before_it_got_entries_logs_how_to_rejoin()
     {
         using var cluster = TestCluster.OfList(3);
         cluster.UntilLed();

@@ -52,7 +52,7 @@ public sealed class MixedLevelTests
     }
 
     [Fact]
-    public void Member_that_is_down_might_come_back_older_and_holds_the_rise_up()
+    public void Offline_member_blocks_the_level_upgrade()
     {
         using var cluster = Mixed(1, 2);
         cluster[3].Stop();
@@ -67,7 +67,7 @@ public sealed class MixedLevelTests
     }
 
     [Fact]
-    public void Older_build_is_refused_by_name_after_the_rise_and_comes_back_when_upgraded()
+    public void Older_build_is_rejected_after_the_level_rises_and_rejoins_when_upgraded()
     {
         using var cluster = Mixed(1, 2, 3);
         cluster.Until(() => cluster.Running.All(node => node.Member.Machine.FeatureLevel == Next.FeatureLevel));
@@ -90,7 +90,7 @@ public sealed class MixedLevelTests
     }
 
     [Fact]
-    public void Node_of_an_older_build_is_not_added_and_stays_what_it_is()
+    public void Node_of_an_older_build_is_not_added_and_keeps_its_identity()
     {
         using var cluster = Mixed(1, 2, 3);
         cluster.Until(() => cluster.Running.All(node => node.Member.Machine.FeatureLevel == Next.FeatureLevel));
@@ -112,7 +112,7 @@ public sealed class MixedLevelTests
     }
 
     [Fact]
-    public void Lone_node_is_empty_also_at_a_higher_level_and_takes_that_of_the_cluster_it_joins()
+    public void Lone_node_at_a_higher_level_is_still_empty_and_adopts_the_level_of_the_cluster_it_joins()
     {
         using var cluster = TestCluster.OfList(1);
         var ours = cluster.UntilLed();

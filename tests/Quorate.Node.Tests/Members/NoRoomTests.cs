@@ -8,7 +8,7 @@ public sealed class NoRoomTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void Cluster_goes_on_without_a_member_that_has_no_room_and_takes_it_back(bool isLeader)
+    public void Cluster_continues_while_a_member_has_a_full_disk_and_the_member_later_catches_up(bool isLeader)
     {
         using var cluster = TestCluster.OfList(3, snapshotCount: 50);
         var disks = GiveDisks(cluster);
@@ -39,7 +39,7 @@ public sealed class NoRoomTests
     }
 
     [Fact]
-    public void Whoever_waits_at_a_member_without_room_hears_of_it_soon()
+    public void Requests_on_a_member_with_a_full_disk_fail_promptly()
     {
         using var cluster = TestCluster.OfList(3);
         var disks = GiveDisks(cluster);
@@ -66,7 +66,7 @@ public sealed class NoRoomTests
     }
 
     [Fact]
-    public void Snapshot_that_found_no_room_is_taken_when_there_is_without_another_entry()
+    public void Snapshot_that_did_not_fit_is_retried_without_new_entries_once_there_is_space()
     {
         using var cluster = TestCluster.OfList(1, snapshotCount: 20);
         var disk = GiveDisks(cluster)[0];
@@ -91,7 +91,7 @@ public sealed class NoRoomTests
 
     // It would else end at each start, for as long as there is no room.
     [Fact]
-    public void Member_starts_without_room_and_notes_whom_it_meets_once_there_is()
+    public void Member_starts_on_a_full_disk_and_records_its_peers_once_there_is_space()
     {
         using var cluster = TestCluster.OfList(2);
         cluster.UntilLed();

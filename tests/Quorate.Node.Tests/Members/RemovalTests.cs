@@ -42,7 +42,7 @@ public sealed class RemovalTests
     }
 
     [Fact]
-    public void What_a_removed_member_had_published_goes_with_it()
+    public void Published_attributes_are_deleted_with_their_member()
     {
         using var cluster = TestCluster.OfList(3);
         var leader = cluster.UntilLed();
@@ -60,7 +60,7 @@ public sealed class RemovalTests
     [Theory]
     [InlineData(5000)]
     [InlineData(1)]
-    public void Node_that_was_removed_says_so_also_when_a_snapshot_took_the_place_of_what_named_it(int snapshotCount)
+    public void Removed_node_still_reports_its_removal_after_a_snapshot_replaces_the_log(int snapshotCount)
     {
         using var cluster = TestCluster.OfList(3);
         foreach (var node in Enumerable.Range(1, 3).Select(id => cluster[id]))
@@ -87,7 +87,7 @@ public sealed class RemovalTests
 
     // Its own log names it a voter, and will for ever.
     [Fact]
-    public void Member_that_was_removed_while_it_was_away_learns_it_and_stands_for_no_election()
+    public void Member_that_was_removed_while_offline_learns_of_it_and_does_not_campaign()
     {
         using var cluster = TestCluster.OfList(3);
         var leader = cluster.UntilLed();
@@ -111,7 +111,7 @@ public sealed class RemovalTests
 
     // Nobody will ever tell it what has become of them.
     [Fact]
-    public void Leader_that_is_removed_answers_the_writes_behind_its_removal_at_once()
+    public void Removed_leader_immediately_completes_the_writes_after_its_removal()
     {
         using var cluster = TestCluster.OfList(3);
         var leader = cluster.UntilLed();

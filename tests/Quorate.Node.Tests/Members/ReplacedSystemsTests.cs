@@ -6,7 +6,7 @@ public sealed class ReplacedSystemsTests
     // EASC raft: servers ran under one name and were added under another; once the leader had died, none of them found
     // itself among the members, and none was ever elected again.
     [Fact]
-    public void Nodes_that_are_added_under_other_names_than_they_run_with_elect_a_leader_when_theirs_is_gone()
+    public void Nodes_added_under_different_names_elect_a_new_leader_when_theirs_is_gone()
     {
         using var cluster = TestCluster.OfList(1);
         var leader = cluster.UntilLed();

@@ -28,7 +28,7 @@ public sealed class RosterTests
     }
 
     [Fact]
-    public void A_roster_cut_anywhere_is_refused()
+    public void A_roster_truncated_anywhere_is_rejected()
     {
         var bytes = Three.ToBytes();
 
@@ -41,7 +41,7 @@ public sealed class RosterTests
     }
 
     [Fact]
-    public void Who_left_with_a_joint_configuration_is_no_member_and_was_removed()
+    public void Member_that_left_with_a_joint_configuration_is_listed_as_removed()
     {
         var roster = Three.Without(new NodeId(1)).ToBytes();
         var joint = new ClusterConfig([new NodeId(3)], [new NodeId(3), new NodeId(1)], attachment: Three.ToBytes());
@@ -54,7 +54,7 @@ public sealed class RosterTests
     }
 
     [Fact]
-    public void Member_that_is_new_or_otherwise_is_found()
+    public void New_or_changed_member_is_found()
     {
         var one = Three.Find(new NodeId(1))!;
         var moved = Three.With(one with { PeerUrls = ["http://127.0.0.1:42380"] });

@@ -8,7 +8,7 @@ public sealed class WentBackTests
     private readonly LineLogger[] _logs = [new(), new(), new(), new()];
 
     [Fact]
-    public void Member_whose_directory_went_back_counts_no_more_and_everybody_says_so_once()
+    public void Rolled_back_member_is_excluded_and_each_member_logs_it_once()
     {
         using var cluster = ThreeWithLogs();
         var leader = cluster.UntilLed();
@@ -51,7 +51,7 @@ public sealed class WentBackTests
     }
 
     [Fact]
-    public void Vote_of_a_member_that_went_back_elects_nobody()
+    public void Vote_of_a_rolled_back_member_does_not_count()
     {
         using var cluster = ThreeWithLogs();
         var leader = cluster.UntilLed();
@@ -79,7 +79,7 @@ public sealed class WentBackTests
     }
 
     [Fact]
-    public void Member_that_restarts_with_all_that_it_had_is_no_news()
+    public void Normal_restart_is_not_reported_as_a_rollback()
     {
         using var cluster = ThreeWithLogs();
         var leader = cluster.UntilLed();

@@ -24,7 +24,7 @@ public sealed class FeatureLevelLinkTests
     }
 
     [Fact]
-    public void Older_process_that_came_after_a_newer_one_counts_while_the_link_with_that_seems_up()
+    public void Lower_level_of_a_restarted_peer_counts_while_its_old_link_still_seems_up()
     {
         var one = new HubMember(_network, 1);
         var before = new HubMember(_network, 2, options => Knowing(options, 4));
@@ -40,7 +40,7 @@ public sealed class FeatureLevelLinkTests
     }
 
     [Fact]
-    public void Link_with_who_knows_less_ends_when_a_level_comes_in_force_and_the_next_is_refused_by_name()
+    public void Link_to_an_older_peer_closes_when_the_level_rises_and_its_next_handshake_is_rejected()
     {
         var level = 1u;
         var one = new HubMember(_network, 1, options => Knowing(options, 2, () => level));

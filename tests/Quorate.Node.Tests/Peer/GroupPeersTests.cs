@@ -30,7 +30,7 @@ public sealed class GroupPeersTests
     }
 
     [Fact]
-    public void Member_that_one_group_has_removed_and_another_names_is_linked()
+    public void Member_removed_by_one_group_stays_connected_if_another_lists_it()
     {
         _one.Link.SetStanding(invited: [], removed: [_two.Info.Id]);
         _second.SetPeers([_two.Info]);
@@ -44,7 +44,7 @@ public sealed class GroupPeersTests
     }
 
     [Fact]
-    public void Links_have_the_time_of_the_first_group_alone()
+    public void Only_ticks_of_the_first_group_drive_the_links()
     {
         _one.Link.SetPeers([_two.Info]);
 

@@ -8,7 +8,7 @@ public sealed class HandshakeTests
     private static readonly PeerHello Good = Samples.Hello(2) with { ProtocolMin = 4, ProtocolMax = 6 };
 
     [Fact]
-    public void Hello_comes_back_as_it_was()
+    public void Hello_round_trips()
     {
         var hello = Good with
         {
@@ -23,7 +23,7 @@ public sealed class HandshakeTests
     }
 
     [Fact]
-    public void Hello_of_a_later_version_may_say_more()
+    public void Hello_of_a_later_version_may_have_extra_fields()
     {
         byte[] body = [.. Samples.BodyOf(Samples.Written(Good.Write)), 1, 2, 3];
 
@@ -33,7 +33,7 @@ public sealed class HandshakeTests
     [Theory]
     [InlineData("")]
     [InlineData("a\nb")]
-    public void Name_that_does_not_fit_a_log_line_is_refused(string name)
+    public void Name_that_does_not_fit_a_log_line_is_rejected(string name)
     {
         var body = Samples.BodyOf(Samples.Written((Good with { Name = name }).Write));
 
@@ -64,7 +64,7 @@ public sealed class HandshakeTests
 
     [Theory]
     [MemberData(nameof(Refused))]
-    public void Hello_is_refused_with_both_sides_named(string why, PeerHello other, RefusedBecause because)
+    public void Hello_is_rejected_with_both_sides_named(string why, PeerHello other, RefusedBecause because)
     {
         var refusal = HandshakeValidator.Check(Own, other, Good.DirectoryId);
 
@@ -75,7 +75,7 @@ public sealed class HandshakeTests
     }
 
     [Fact]
-    public void Dialer_that_reaches_another_member_refuses()
+    public void Dialer_that_reaches_another_member_rejects()
     {
         var refusal = HandshakeValidator.Check(Own with { Expected = new NodeId(3) }, Good, knownDirectory: null);
 
@@ -103,7 +103,7 @@ public sealed class HandshakeTests
     }
 
     [Fact]
-    public void Member_is_refused_that_expects_a_directory_we_had_before()
+    public void Peer_that_expects_our_previous_directory_id_is_rejected()
     {
         var refusal = HandshakeValidator.Check(Own, Good with { ExpectedDirectory = 0xBAD }, knownDirectory: null);
 
@@ -113,7 +113,7 @@ public sealed class HandshakeTests
     }
 
     [Fact]
-    public void Who_knows_less_than_what_is_in_force_is_refused_whichever_of_the_two_it_is()
+    public void Handshake_fails_if_either_side_does_not_support_the_feature_level()
     {
         var used = Own with { FeatureLevel = 3, LevelInForce = 3 };
         var old = Good with { FeatureLevel = 2, LevelInForce = 1 };
@@ -143,7 +143,7 @@ public sealed class HandshakeTests
     }
 
     [Fact]
-    public void Node_of_an_older_build_does_not_follow_an_invitation_and_keeps_what_it_is()
+    public void Node_of_an_older_build_declines_an_invitation_and_keeps_its_identity()
     {
         var invitation = Invitation() with { FeatureLevel = 3, LevelInForce = 3 };
 
@@ -174,7 +174,8 @@ public sealed class HandshakeTests
 
     [Theory]
     [MemberData(nameof(Invited))]
-    public void Invitation_is_for_who_holds_nothing_or_does_not_know_yet(NodeState state, RefusedBecause because)
+    public void Invitation_applies_only_to_a_node_that_is_empty_or_still_starting(
+        NodeState state, RefusedBecause because)
     {
         var refusal = HandshakeValidator.Check(Newcomer(state), Invitation(), knownDirectory: null);
 
@@ -183,7 +184,7 @@ public sealed class HandshakeTests
 
     // Who lost its directory says that it is who it was; its cluster wants it as a new member.
     [Fact]
-    public void Node_at_its_first_start_follows_its_own_cluster_under_another_id_only()
+    public void Bootstrapping_node_rejoins_its_own_cluster_only_under_a_new_id()
     {
         var waiting = Own with { State = NodeState.FirstStart };
         var asAnother = Invitation() with { Expected = new NodeId(9) };
@@ -196,7 +197,7 @@ public sealed class HandshakeTests
     }
 
     [Fact]
-    public void Member_that_lost_its_directory_is_told_first_what_to_type()
+    public void Rejection_for_a_lost_directory_starts_with_the_command_to_run()
     {
         var wiped = Good with { DirectoryId = 0xBAD, PeerUrls = ["http://b:2380"] };
 
@@ -218,7 +219,7 @@ public sealed class HandshakeTests
 
     [Theory]
     [MemberData(nameof(InvitedElsewhere))]
-    public void Invitation_for_another_directory_takes_nobody_in(NodeState state, RefusedBecause because)
+    public void Invitation_for_another_directory_is_not_accepted(NodeState state, RefusedBecause because)
     {
         var invitation = Invitation() with { ExpectedDirectory = 0xBAD };
 
@@ -231,7 +232,7 @@ public sealed class HandshakeTests
     [InlineData(NodeState.Unconfigured, RefusedBecause.Unconfigured)]
     [InlineData(NodeState.Alone, RefusedBecause.Unconfigured)]
     [InlineData(NodeState.AloneWithData, RefusedBecause.ForeignCluster)]
-    public void Member_of_a_cluster_that_does_not_invite_takes_nobody_in(NodeState state, RefusedBecause because)
+    public void Hello_without_an_invitation_makes_no_node_join(NodeState state, RefusedBecause because)
     {
         var caller = Invitation() with { IsInvitation = false };
 
@@ -251,7 +252,7 @@ public sealed class HandshakeTests
     }
 
     [Fact]
-    public void Two_that_belong_to_no_cluster_are_no_cluster_and_neither_can_invite()
+    public void Two_unconfigured_nodes_cannot_connect_or_invite_each_other()
     {
         var newcomer = Newcomer(NodeState.Unconfigured);
         var other = Good with { ClusterId = UInt128.Zero, State = NodeState.Unconfigured };
@@ -262,7 +263,7 @@ public sealed class HandshakeTests
     }
 
     [Fact]
-    public void Node_that_belongs_to_no_cluster_is_a_stranger_to_a_member()
+    public void Member_rejects_an_unconfigured_node()
     {
         var refusal = HandshakeValidator.Check(Own, Newcomer(NodeState.Unconfigured), knownDirectory: null);
 
@@ -270,7 +271,7 @@ public sealed class HandshakeTests
     }
 
     [Fact]
-    public void Member_that_invites_accepts_who_was_taken_in()
+    public void Inviting_member_accepts_the_node_after_it_has_joined()
     {
         var joined = Own with { Member = new NodeId(1), Name = "came" };
         var invitation = Invitation() with { ExpectedDirectory = joined.DirectoryId };
@@ -284,7 +285,7 @@ public sealed class HandshakeTests
     [InlineData(true, false)]
     [InlineData(false, true)]
     [InlineData(true, true)]
-    public void Inquiry_and_invitation_are_flags_of_a_hello_that_come_back(bool isInquiry, bool isInvitation)
+    public void Inquiry_and_invitation_flags_round_trip(bool isInquiry, bool isInvitation)
     {
         var hello = Samples.LongHello() with
         {
@@ -297,7 +298,7 @@ public sealed class HandshakeTests
     }
 
     [Fact]
-    public void Every_cut_of_a_hello_is_refused()
+    public void Every_truncation_of_a_hello_is_rejected()
     {
         var body = Samples.BodyOf(Samples.Written(Samples.LongHello().Write));
 
@@ -308,7 +309,7 @@ public sealed class HandshakeTests
     }
 
     [Fact]
-    public void Refusal_comes_back_as_it_was_and_long_words_are_cut()
+    public void Rejection_round_trips_and_a_long_message_is_truncated()
     {
         var body = Samples.BodyOf(Samples.Written(
             new HandshakeRejection(RefusedBecause.TooMany, new string('é', 5000)).Write));

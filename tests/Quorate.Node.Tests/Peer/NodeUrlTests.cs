@@ -70,7 +70,8 @@ public sealed class NodeUrlTests
     [InlineData("http://127.0.0.1:2380/path")]
     [InlineData("http://user@127.0.0.1:2380")]
     [InlineData("http://שרת1.invalid:2380")]
-    public void Url_without_port_or_with_more_is_rejected(string text) => Assert.False(NodeUrl.TryParse(text, out _));
+    public void Url_without_a_port_or_with_extra_parts_is_rejected(string text) =>
+        Assert.False(NodeUrl.TryParse(text, out _));
 
     [Fact]
     public void Any_text_parses_without_an_exception_and_a_valid_peer_url_has_an_ascii_host()

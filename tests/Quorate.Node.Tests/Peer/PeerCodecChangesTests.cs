@@ -25,7 +25,7 @@ public sealed class PeerCodecChangesTests
 
     [Theory]
     [MemberData(nameof(Changes))]
-    public void Change_comes_back_as_it_was(MemberChange change)
+    public void Change_round_trips(MemberChange change)
     {
         foreach (var (force, timeoutMs) in new[] { (true, 0u), (false, 5000u), (true, uint.MaxValue) })
         {
@@ -41,7 +41,7 @@ public sealed class PeerCodecChangesTests
     }
 
     [Fact]
-    public void Every_answer_comes_back_as_it_was()
+    public void Every_answer_round_trips()
     {
         foreach (var answer in Answers())
         {
@@ -54,7 +54,7 @@ public sealed class PeerCodecChangesTests
     }
 
     [Fact]
-    public void Words_are_cut_to_their_bytes_and_keep_no_control_characters()
+    public void Message_is_truncated_to_its_byte_limit_without_control_characters()
     {
         var answer = Samples.Answer with { Words = "a\nb\0" + string.Concat(Enumerable.Repeat("🌳", 1000)) };
 
@@ -66,7 +66,7 @@ public sealed class PeerCodecChangesTests
 
     // A rejection may list 31 members with 8 URLs each, and the leader encodes it on its node loop.
     [Fact]
-    public void Long_words_are_cut_without_a_copy_for_each_character()
+    public void Long_message_is_truncated_without_a_copy_per_character()
     {
         var answer = Samples.Answer with { Words = new string('x', 20_000) };
         var before = GC.GetAllocatedBytesForCurrentThread();
@@ -78,7 +78,7 @@ public sealed class PeerCodecChangesTests
 
     [Theory]
     [MemberData(nameof(Changes))]
-    public void Every_cut_of_a_change_and_every_byte_too_many_is_refused(MemberChange change)
+    public void Truncated_or_padded_change_is_rejected(MemberChange change)
     {
         var body = BodyOf(new ChangeRequest(Samples.Proposal(9), change, Force: true, 5000));
 
@@ -92,7 +92,7 @@ public sealed class PeerCodecChangesTests
     }
 
     [Fact]
-    public void Directory_that_is_meant_comes_whole_or_not_at_all()
+    public void Expected_directory_id_must_be_complete_or_absent()
     {
         var any = new MemberChange.Add("n5", ["http://n5:2380"], StaysLearner: false);
         var one = any with { Directory = (UInt128.One << 77) + 5 };
@@ -109,7 +109,7 @@ public sealed class PeerCodecChangesTests
     }
 
     [Fact]
-    public void Every_cut_of_an_answer_and_every_byte_too_many_is_refused()
+    public void Truncated_or_padded_response_is_rejected()
     {
         foreach (var answer in Answers())
         {
@@ -125,7 +125,7 @@ public sealed class PeerCodecChangesTests
     }
 
     [Fact]
-    public void Changed_bytes_are_refused_or_read_as_what_can_be_written_and_nothing_throws()
+    public void Mutated_bytes_are_rejected_or_decode_to_a_valid_message_without_throwing()
     {
         var random = new TestRandom(10);
         var bodies = Samples.Changes
@@ -148,7 +148,7 @@ public sealed class PeerCodecChangesTests
     }
 
     [Fact]
-    public void Random_bytes_are_refused_and_nothing_throws()
+    public void Random_bytes_are_rejected_and_nothing_throws()
     {
         var random = new TestRandom(11);
         for (var round = 0; round < 50_000; round++)
@@ -172,7 +172,7 @@ public sealed class PeerCodecChangesTests
     }
 
     [Fact]
-    public void Change_in_the_name_of_another_member_is_refused()
+    public void Change_in_the_name_of_another_member_is_rejected()
     {
         var body = BodyOf(new ChangeRequest(
             Samples.Proposal(9) with { Member = new NodeId(7) }, Samples.Changes[0], Force: false, 1));
@@ -184,7 +184,7 @@ public sealed class PeerCodecChangesTests
     [InlineData(KindAt, 0)]
     [InlineData(KindAt, 7)]
     [InlineData(ForceAt, 2)]
-    public void Change_that_cannot_be_is_refused(int at, byte value)
+    public void Invalid_change_is_rejected(int at, byte value)
     {
         var body = BodyOf(new ChangeRequest(Samples.Proposal(9), Samples.Changes[0], Force: true, 5000));
         Assert.Equal(1, body[at]);
@@ -199,7 +199,7 @@ public sealed class PeerCodecChangesTests
     [InlineData(ChangeVerdict.Taken, 3)] // taken, and a reason why not
     [InlineData((ChangeVerdict)4, 0)]
     [InlineData((ChangeVerdict)0, 0)]
-    public void Answer_that_cannot_be_is_refused(ChangeVerdict verdict, byte why)
+    public void Invalid_response_is_rejected(ChangeVerdict verdict, byte why)
     {
         var body = BodyOf(Samples.Answer);
         body[VerdictAt] = (byte)verdict;

@@ -6,7 +6,7 @@ namespace Quorate.Node.Tests.Peer;
 public sealed class PeerCodecTests
 {
     [Fact]
-    public void Every_plain_message_comes_back_as_it_was()
+    public void Every_plain_message_round_trips()
     {
         foreach (var message in Samples.Plain)
         {
@@ -68,7 +68,7 @@ public sealed class PeerCodecTests
     [InlineData(8, 41, 7, 42)] // a falling term
     [InlineData(3, 41, 8, 42)] // a term below that of the entry before
     [InlineData(8, 41, 10, 42)] // a term above the leader's
-    public void Entries_that_cannot_be_a_log_are_refused(ulong term1, ulong index1, ulong term2, ulong index2)
+    public void Entries_that_do_not_form_a_valid_log_are_rejected(ulong term1, ulong index1, ulong term2, ulong index2)
     {
         ReadOnlyMemory<byte>[] records =
         [
@@ -82,7 +82,7 @@ public sealed class PeerCodecTests
     }
 
     [Fact]
-    public void Configuration_that_cannot_be_read_is_refused()
+    public void Configuration_that_cannot_be_read_is_rejected()
     {
         ReadOnlyMemory<byte>[] records = [Samples.Record(8, 41, EntryKind.ConfigChange, [1, 2, 3])];
         var body = Samples.BodyOf(Samples.Written(
@@ -106,7 +106,7 @@ public sealed class PeerCodecTests
     }
 
     [Fact]
-    public void Chunk_and_acknowledgement_come_back_as_they_were()
+    public void Chunk_and_acknowledgement_round_trip()
     {
         var chunkBody = Samples.BodyOf(Samples.Written(
             buffer => PeerCodec.TryWriteChunk(buffer, Samples.Other, Samples.Self, Samples.Chunk())));
@@ -125,7 +125,7 @@ public sealed class PeerCodecTests
     }
 
     [Fact]
-    public void Chunk_beyond_the_end_of_its_snapshot_is_refused()
+    public void Chunk_beyond_the_end_of_its_snapshot_is_rejected()
     {
         var body = Samples.BodyOf(Samples.Written(buffer => PeerCodec.TryWriteChunk(
             buffer, Samples.Other, Samples.Self,
@@ -135,7 +135,7 @@ public sealed class PeerCodecTests
     }
 
     [Fact]
-    public void Every_cut_of_a_frame_waits_for_more()
+    public void Every_prefix_of_a_frame_is_reported_as_incomplete()
     {
         foreach (var frame in Samples.Frames())
         {
@@ -171,7 +171,7 @@ public sealed class PeerCodecTests
     }
 
     [Fact]
-    public void An_http_answer_is_told_as_one()
+    public void An_http_response_is_recognized()
     {
         var fault = PeerFrame.Read("HTTP/1.1 400 Bad Request\r\n"u8, PeerFrame.BodyBytesMax, out _, out _);
 
@@ -179,7 +179,7 @@ public sealed class PeerCodecTests
     }
 
     [Fact]
-    public void Every_cut_of_a_body_is_refused()
+    public void Every_truncation_of_a_body_is_rejected()
     {
         foreach (var frame in Samples.Frames())
         {
@@ -194,7 +194,7 @@ public sealed class PeerCodecTests
     }
 
     [Fact]
-    public void Any_bytes_with_a_good_checksum_are_read_or_refused_and_nothing_throws()
+    public void Any_bytes_with_a_good_checksum_are_read_or_rejected_and_nothing_throws()
     {
         var random = new TestRandom(4711);
         var frames = Samples.Frames();
@@ -213,7 +213,7 @@ public sealed class PeerCodecTests
     }
 
     [Fact]
-    public void What_is_read_is_written_again_as_it_was()
+    public void Decoded_message_encodes_to_the_same_bytes()
     {
         foreach (var frame in Samples.Frames())
         {

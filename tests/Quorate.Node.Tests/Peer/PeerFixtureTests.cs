@@ -12,7 +12,7 @@ public sealed class PeerFixtureTests
 
     [Theory]
     [MemberData(nameof(Names))]
-    public void Frame_has_the_bytes_that_it_had_and_is_read_as_it_was_written(string name)
+    public void Frame_matches_its_fixture_and_round_trips(string name)
     {
         var frame = Examples()[name];
 
@@ -23,7 +23,7 @@ public sealed class PeerFixtureTests
     }
 
     [Fact]
-    public void Every_kind_of_frame_is_kept()
+    public void Every_frame_kind_has_a_fixture()
     {
         var kept = Examples().Keys.Select(name => PeerFrame.KindOf(BodyOf(HexFile.Read($"peer-{name}"))));
 

@@ -9,7 +9,7 @@ public sealed class PeerHubAddressTests
     private readonly MemoryNetwork _network = new();
 
     [Fact]
-    public void Peer_that_starts_a_little_later_is_waited_for_in_silence()
+    public void Peer_that_starts_slightly_later_is_not_logged_as_unreachable()
     {
         var one = new HubMember(_network, 1);
         one.Link.SetPeers([InfoOf(2, HubMember.UrlOf(2))]);
@@ -23,7 +23,7 @@ public sealed class PeerHubAddressTests
     }
 
     [Fact]
-    public void Peer_that_stays_away_is_told_once_with_where_it_was_looked_for()
+    public void Unreachable_peer_is_logged_once_with_the_addresses_tried()
     {
         var one = new HubMember(_network, 1, options => With(options, new StartMember("n2", [Elsewhere])));
         one.Link.SetPeers([InfoOf(2, HubMember.UrlOf(2))]);
@@ -36,7 +36,7 @@ public sealed class PeerHubAddressTests
     }
 
     [Fact]
-    public void Peer_is_dialed_where_the_start_says_that_it_is_when_it_is_not_where_it_was()
+    public void Moved_peer_is_dialed_at_its_address_from_the_initial_cluster()
     {
         var one = new HubMember(_network, 1, options => With(options, new StartMember("n2", [Elsewhere])));
         var two = new HubMember(_network, 2, url: Elsewhere);
@@ -48,7 +48,7 @@ public sealed class PeerHubAddressTests
     }
 
     [Fact]
-    public void Peer_is_dialed_where_somebody_says_that_it_is()
+    public void Peer_is_dialed_at_a_hinted_address()
     {
         var one = new HubMember(_network, 1);
         var two = new HubMember(_network, 2, url: Elsewhere);
@@ -110,7 +110,7 @@ public sealed class PeerHubAddressTests
     }
 
     [Fact]
-    public void Peer_that_is_reached_is_not_looked_for_where_others_say_that_it_is()
+    public void Connected_peer_is_not_dialed_at_hinted_addresses()
     {
         var (one, two) = (new HubMember(_network, 1), new HubMember(_network, 2));
         one.Link.SetPeers([two.Info]);
@@ -125,7 +125,7 @@ public sealed class PeerHubAddressTests
     }
 
     [Fact]
-    public void Another_member_at_the_address_is_as_nobody_and_told_by_the_one_that_looks()
+    public void Wrong_member_at_an_address_is_logged_by_the_dialer_as_unreachable()
     {
         var one = new HubMember(_network, 1);
         var three = new HubMember(_network, 3);
@@ -142,7 +142,7 @@ public sealed class PeerHubAddressTests
     }
 
     [Fact]
-    public void Nobody_at_an_address_that_is_only_said_does_not_mean_that_a_lost_peer_is_gone()
+    public void Refused_connection_at_a_hinted_address_does_not_mark_the_peer_as_gone()
     {
         var one = new HubMember(_network, 1, options => With(options, new StartMember("n2", [Elsewhere])));
         var two = new HubMember(_network, 2);

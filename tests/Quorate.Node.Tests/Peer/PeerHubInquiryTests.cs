@@ -8,7 +8,7 @@ public sealed class PeerHubInquiryTests
     private readonly MemoryNetwork _network = new();
 
     [Fact]
-    public void Inquiry_finds_who_is_there_and_leaves_no_link()
+    public void Inquiry_identifies_the_node_and_leaves_no_link()
     {
         var one = new HubMember(_network, 1);
         var two = new HubMember(_network, 2, options => As(options, NodeState.Unconfigured, cluster: 0));
@@ -45,7 +45,7 @@ public sealed class PeerHubInquiryTests
     }
 
     [Fact]
-    public void Inquiry_at_nobody_is_told_once()
+    public void Inquiry_at_an_unused_address_fails_once()
     {
         var one = new HubMember(_network, 1);
 
@@ -56,7 +56,7 @@ public sealed class PeerHubInquiryTests
     }
 
     [Fact]
-    public void Inquiry_that_nobody_answers_is_told_when_its_time_is_over()
+    public void Inquiry_without_a_response_times_out()
     {
         var one = new HubMember(_network, 1);
         _network.IsCut = true;
@@ -70,7 +70,7 @@ public sealed class PeerHubInquiryTests
     }
 
     [Fact]
-    public void Inquiry_at_what_speaks_another_language_is_told_once()
+    public void Inquiry_that_gets_an_invalid_response_fails_once()
     {
         var one = new HubMember(_network, 1);
         _network.TransportOf("http://web:80").Listen(static connection =>
@@ -86,7 +86,7 @@ public sealed class PeerHubInquiryTests
     }
 
     [Fact]
-    public void Inquiry_at_who_speaks_another_protocol_says_which()
+    public void Inquiry_reports_an_incompatible_protocol_version()
     {
         var one = new HubMember(_network, 1);
         var newer = new HubMember(_network, 2, options => new PeerHubOptions
@@ -104,7 +104,7 @@ public sealed class PeerHubInquiryTests
     }
 
     [Fact]
-    public void Inquiries_that_are_out_are_told_by_a_close()
+    public void Close_completes_pending_inquiries()
     {
         var one = new HubMember(_network, 1);
         _network.IsCut = true;
@@ -124,7 +124,7 @@ public sealed class PeerHubInquiryTests
 
     [Theory]
     [MemberData(nameof(Empty))]
-    public void Node_that_holds_nothing_learns_that_it_is_invited_and_nobody_logs_it(NodeState state, UInt128 cluster)
+    public void Empty_node_receives_an_invitation_without_a_logged_rejection(NodeState state, UInt128 cluster)
     {
         var one = new HubMember(_network, 1);
         var two = new HubMember(_network, 2, options => As(options, state, cluster));
@@ -141,7 +141,7 @@ public sealed class PeerHubInquiryTests
     }
 
     [Fact]
-    public void Nobody_is_invited_by_a_configuration_that_is_not_committed()
+    public void Uncommitted_configuration_invites_no_node()
     {
         var one = new HubMember(_network, 1);
         var two = new HubMember(_network, 2, options => As(options, NodeState.Unconfigured, cluster: 0));
@@ -155,7 +155,7 @@ public sealed class PeerHubInquiryTests
     }
 
     [Fact]
-    public void Node_on_another_disk_than_the_invited_one_is_not_taken_in()
+    public void Node_with_a_different_directory_than_the_invited_one_does_not_join()
     {
         var one = new HubMember(_network, 1);
         var two = new HubMember(_network, 2, options => As(options, NodeState.Unconfigured, cluster: 0));
@@ -169,7 +169,7 @@ public sealed class PeerHubInquiryTests
     }
 
     [Fact]
-    public void Node_that_got_data_after_it_was_met_is_not_taken_in()
+    public void Node_that_got_data_after_it_was_probed_does_not_join()
     {
         var one = new HubMember(_network, 1);
         var two = new HubMember(_network, 2, options => As(options, NodeState.AloneWithData, cluster: 0xC9));
@@ -183,7 +183,7 @@ public sealed class PeerHubInquiryTests
     }
 
     [Fact]
-    public void Member_that_was_removed_is_told_and_does_not_get_in()
+    public void Removed_member_is_notified_and_rejected()
     {
         var one = new HubMember(_network, 1);
         var two = new HubMember(_network, 2);
@@ -200,7 +200,7 @@ public sealed class PeerHubInquiryTests
     }
 
     [Fact]
-    public void Link_of_a_removed_member_stays_for_a_farewell_and_then_ends()
+    public void Link_of_a_removed_member_closes_after_a_grace_period()
     {
         var one = new HubMember(_network, 1);
         var two = new HubMember(_network, 2);

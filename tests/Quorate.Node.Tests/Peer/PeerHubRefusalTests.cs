@@ -15,7 +15,7 @@ public sealed class PeerHubRefusalTests
 
     [Theory]
     [MemberData(nameof(Strangers))]
-    public void Stranger_is_refused_counted_and_logged_once_by_each_side(RefusedBecause because, string what)
+    public void Stranger_is_rejected_counted_and_logged_once_by_each_side(RefusedBecause because, string what)
     {
         var one = new HubMember(_network, 1, static options => Known(options));
         var two = new HubMember(_network, 2, options => Stranger(options, what));
@@ -35,7 +35,7 @@ public sealed class PeerHubRefusalTests
     }
 
     [Fact]
-    public void Member_that_dials_itself_is_refused()
+    public void Member_that_dials_itself_is_rejected()
     {
         var one = new HubMember(_network, 1);
         one.Link.SetPeers([new MemberInfo(new NodeId(2), "n2", [one.Url])]);
@@ -49,7 +49,7 @@ public sealed class PeerHubRefusalTests
     }
 
     [Fact]
-    public void Wrong_address_is_refused_as_misdirected()
+    public void Wrong_address_is_rejected_as_misdirected()
     {
         var one = new HubMember(_network, 1);
         var two = new HubMember(_network, 2);
@@ -63,7 +63,7 @@ public sealed class PeerHubRefusalTests
     }
 
     [Fact]
-    public void Directory_that_was_met_is_remembered()
+    public void Directory_id_from_the_first_contact_is_remembered()
     {
         var one = new HubMember(_network, 1);
         var two = new HubMember(_network, 2);
@@ -80,7 +80,7 @@ public sealed class PeerHubRefusalTests
     }
 
     [Fact]
-    public void Refused_member_that_comes_right_is_news_again()
+    public void Rejected_member_connects_and_is_logged_once_its_cluster_id_is_corrected()
     {
         var one = new HubMember(_network, 1);
         var foreign = new HubMember(_network, 2, static options => Stranger(options, "cluster"));
@@ -98,7 +98,7 @@ public sealed class PeerHubRefusalTests
     }
 
     [Fact]
-    public void Different_timing_is_said_once()
+    public void Timing_mismatch_is_logged_once()
     {
         var one = new HubMember(_network, 1);
         var two = new HubMember(_network, 2, static options => Stranger(options, "timing"));
@@ -112,7 +112,7 @@ public sealed class PeerHubRefusalTests
     }
 
     [Fact]
-    public void Garbage_ends_a_connection_with_a_line_and_a_flood_of_it_with_few()
+    public void Invalid_data_closes_the_connection_and_its_logging_is_rate_limited()
     {
         var one = new HubMember(_network, 1);
         for (var i = 0; i < 100; i++)
@@ -131,7 +131,7 @@ public sealed class PeerHubRefusalTests
     }
 
     [Fact]
-    public void Client_is_answered_before_it_closes_and_told_of_once_a_minute()
+    public void Http_client_gets_a_response_and_is_logged_once_a_minute()
     {
         var one = new HubMember(_network, 1, static options => new PeerHubOptions
         {
@@ -165,7 +165,7 @@ public sealed class PeerHubRefusalTests
     }
 
     [Fact]
-    public void Stranger_that_refuses_before_it_says_who_it_is_is_garbage()
+    public void Rejection_before_a_hello_counts_as_invalid_data()
     {
         var one = new HubMember(_network, 1);
         var stranger = Call(one);
@@ -178,7 +178,7 @@ public sealed class PeerHubRefusalTests
     }
 
     [Fact]
-    public void Any_bytes_at_any_time_end_a_connection_or_wait()
+    public void Arbitrary_bytes_either_close_the_connection_or_wait_for_more()
     {
         var random = new TestRandom(99);
         var one = new HubMember(_network, 1);
@@ -205,7 +205,7 @@ public sealed class PeerHubRefusalTests
     }
 
     [Fact]
-    public void Silent_connection_is_closed_and_only_so_many_wait()
+    public void Silent_connection_is_closed_and_pending_handshakes_are_limited()
     {
         var one = new HubMember(_network, 1);
         var strangers = Enumerable.Range(0, 100).Select(_ => Call(one)).ToList();

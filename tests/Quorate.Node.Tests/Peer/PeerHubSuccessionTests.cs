@@ -8,7 +8,7 @@ public sealed class PeerHubSuccessionTests
     private readonly MemoryNetwork _network = new();
 
     [Fact]
-    public void Process_that_restarted_takes_the_place_of_one_that_ended_without_a_word()
+    public void Restarted_process_replaces_one_that_exited_silently()
     {
         var one = new HubMember(_network, 1);
         var before = Process(boot: 10, one);
@@ -27,7 +27,7 @@ public sealed class PeerHubSuccessionTests
     }
 
     [Fact]
-    public void Process_that_began_later_is_refused_until_the_other_is_gone()
+    public void Process_that_began_later_is_rejected_until_the_other_is_gone()
     {
         var one = new HubMember(_network, 1);
         var older = Process(boot: 10, one);

@@ -7,7 +7,7 @@ public sealed class PeerHubTests
     private readonly MemoryNetwork _network = new();
 
     [Fact]
-    public void Two_members_meet_once_and_talk_in_order()
+    public void Two_members_connect_once_and_exchange_messages_in_order()
     {
         var (one, two) = Pair();
         _network.Tick(3, one, two);
@@ -28,7 +28,7 @@ public sealed class PeerHubTests
     }
 
     [Fact]
-    public void Turn_leaves_in_one_send_per_peer()
+    public void Messages_of_a_turn_are_sent_in_one_write_per_peer()
     {
         var (one, two) = Pair();
         _network.Tick(3, one, two);
@@ -85,7 +85,7 @@ public sealed class PeerHubTests
     }
 
     [Fact]
-    public void Loss_of_one_of_two_connections_is_no_news_and_the_other_carries_on()
+    public void Loss_of_one_of_two_connections_is_not_reported_and_the_other_takes_over()
     {
         var (one, two) = Pair();
         _network.Tick(3, one, two);
@@ -104,7 +104,7 @@ public sealed class PeerHubTests
     }
 
     [Fact]
-    public void Process_that_is_gone_is_told_once_and_its_return_too()
+    public void Exit_and_return_of_a_peer_process_are_each_reported_once()
     {
         var (one, two) = Pair();
         _network.Tick(200, one, two);
@@ -156,7 +156,7 @@ public sealed class PeerHubTests
     }
 
     [Fact]
-    public void Dial_without_an_answer_is_given_up()
+    public void Dial_without_a_response_times_out()
     {
         var (one, two) = Pair();
         _network.IsCut = true;
@@ -171,7 +171,7 @@ public sealed class PeerHubTests
     }
 
     [Fact]
-    public void Cut_link_is_noticed_by_its_silence_and_comes_back()
+    public void Broken_link_times_out_and_reconnects()
     {
         var (one, two) = Pair();
         _network.Tick(1000, one, two);
@@ -188,7 +188,7 @@ public sealed class PeerHubTests
     }
 
     [Fact]
-    public void What_finds_no_link_or_no_room_is_dropped_and_counted()
+    public void Frames_are_dropped_and_counted_if_the_link_is_down_or_full()
     {
         var (one, two) = Pair();
         Assert.False(one.Link.Send(Beat(1, 2, 1)));
@@ -212,7 +212,7 @@ public sealed class PeerHubTests
     }
 
     [Fact]
-    public void Turn_has_a_bound()
+    public void Bytes_buffered_per_turn_are_limited()
     {
         var one = new HubMember(_network, 1, static options => Bounded(options));
         var two = new HubMember(_network, 2);
@@ -240,7 +240,7 @@ public sealed class PeerHubTests
     }
 
     [Fact]
-    public void Frames_of_a_lost_link_die_with_it()
+    public void Buffered_frames_are_dropped_with_their_link()
     {
         var (one, two) = Pair();
         _network.Tick(3, one, two);
@@ -257,7 +257,7 @@ public sealed class PeerHubTests
     }
 
     [Fact]
-    public void Frame_from_somebody_else_ends_the_link()
+    public void Frame_with_the_wrong_sender_closes_the_link()
     {
         var (one, two) = Pair();
         _network.Tick(3, one, two);

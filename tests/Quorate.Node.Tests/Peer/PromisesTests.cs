@@ -9,7 +9,7 @@ public sealed class PromisesTests
     private static readonly NodeId Two = new(2);
 
     [Fact]
-    public void Later_term_or_more_of_the_same_term_keeps_a_promise()
+    public void Later_term_or_higher_index_is_not_a_rollback()
     {
         Assert.Null(Promises.FindBroken([At(0, 4, 60)], [At(0, 4, 60)]));
         Assert.Null(Promises.FindBroken([At(0, 4, 60)], [At(0, 5, 10)]));
@@ -19,7 +19,7 @@ public sealed class PromisesTests
     }
 
     [Fact]
-    public void What_is_kept_never_falls()
+    public void Recorded_durable_position_never_decreases()
     {
         var promises = new Promises();
         promises.Note(At(0, 4, 60));
@@ -31,7 +31,7 @@ public sealed class PromisesTests
     }
 
     [Fact]
-    public void Only_what_waits_for_the_disk_promises_anything_and_bytes_say_the_same()
+    public void Only_messages_that_wait_for_fsync_report_durability_whether_encoded_or_not()
     {
         foreach (var message in Samples.Plain)
         {

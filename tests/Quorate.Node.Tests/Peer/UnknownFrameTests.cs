@@ -32,7 +32,7 @@ public sealed class UnknownFrameTests
     }
 
     [Fact]
-    public void Frame_for_an_unknown_group_is_answered_whatever_it_says_of_its_ends()
+    public void Frame_for_an_unknown_group_is_answered_whatever_its_sender_and_receiver()
     {
         var (one, two) = Linked();
         var connection = _network.Connections.Single(pair => pair.Dialer.Remote == two.Url);
@@ -45,7 +45,7 @@ public sealed class UnknownFrameTests
     }
 
     [Fact]
-    public void Refusal_is_never_answered()
+    public void Rejection_is_never_answered()
     {
         var (one, two) = Linked();
         var connection = _network.Connections.Single(pair => pair.Dialer.Remote == two.Url);

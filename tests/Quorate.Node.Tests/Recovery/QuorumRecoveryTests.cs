@@ -14,7 +14,7 @@ public sealed class QuorumRecoveryTests
     private static readonly DateTimeOffset At = new(2026, 1, 31, 12, 30, 15, TimeSpan.Zero);
 
     [Fact]
-    public void Survivor_goes_on_alone_with_all_its_data()
+    public void Survivor_continues_alone_with_all_its_data()
     {
         using var cluster = TestCluster.OfList(3);
         cluster.UntilLed();
@@ -53,7 +53,7 @@ public sealed class QuorumRecoveryTests
     }
 
     [Fact]
-    public void Old_members_are_refused_and_a_reset_one_comes_back_as_a_new_member()
+    public void Old_members_are_rejected_and_a_reset_one_comes_back_as_a_new_member()
     {
         using var cluster = TestCluster.OfList(3);
         cluster.UntilLed();
@@ -90,7 +90,7 @@ public sealed class QuorumRecoveryTests
     [InlineData(0)]
     [InlineData(3)]
     [InlineData(5)]
-    public void Snapshot_and_tail_are_both_taken(int snapshotAt)
+    public void Recovery_includes_both_the_snapshot_and_the_log_tail(int snapshotAt)
     {
         var files = new MemoryFileSystem();
         var left = new LeftDirectory(2) { SnapshotAt = snapshotAt, Term = 9 }.Puts(2, 2, 3, 3).On(files);
@@ -105,7 +105,7 @@ public sealed class QuorumRecoveryTests
     }
 
     [Fact]
-    public void New_configuration_is_of_this_member_alone_and_remembers_who_was_there()
+    public void New_configuration_has_only_this_member_and_lists_the_old_ids_as_removed()
     {
         var files = new MemoryFileSystem();
         var left = new LeftDirectory(2).Config(2, LeftDirectory.ConfigOf([1, 2], [3], removed: [8, 9])).On(files);
@@ -123,7 +123,7 @@ public sealed class QuorumRecoveryTests
     }
 
     [Fact]
-    public void Member_that_was_removed_can_go_on_too()
+    public void Removed_member_can_be_recovered_too()
     {
         var files = new MemoryFileSystem();
         var left = new LeftDirectory(1).Puts(2).Config(2, LeftDirectory.ConfigOf([2, 3], [], removed: [1])).On(files);
@@ -135,7 +135,7 @@ public sealed class QuorumRecoveryTests
     }
 
     [Fact]
-    public void Alias_stays_and_the_token_goes_with_the_old_cluster()
+    public void Alias_is_kept_and_the_bootstrap_token_is_dropped()
     {
         var files = new MemoryFileSystem();
         var identity = new DirectoryIdentity(LeftDirectory.Cluster, new NodeId(1), 5, "n1")
@@ -151,7 +151,7 @@ public sealed class QuorumRecoveryTests
     }
 
     [Fact]
-    public void Log_of_a_newer_program_is_refused_and_stays_as_it_was()
+    public void Log_of_a_newer_program_is_rejected_and_stays_as_it_was()
     {
         var files = new MemoryFileSystem();
         var left = new LeftDirectory(1).Puts(2).FromTheFuture(2).On(files);

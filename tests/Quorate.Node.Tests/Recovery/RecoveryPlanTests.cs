@@ -10,7 +10,7 @@ public sealed class RecoveryPlanTests
     private readonly MemoryFileSystem _files = new();
 
     [Fact]
-    public void Furthest_log_goes_on_by_term_and_then_by_index()
+    public void Most_up_to_date_log_is_chosen_by_term_and_then_index()
     {
         var longer = new LeftDirectory(1).Puts(2, 2, 2, 2);
         var newer = new LeftDirectory(2).Puts(2, 3);
@@ -26,14 +26,14 @@ public sealed class RecoveryPlanTests
     }
 
     [Fact]
-    public void Equal_logs_go_on_where_one_is_told_to()
+    public void Any_of_several_equal_logs_can_be_recovered()
     {
         Assert.Equal("n2", Judge(new LeftDirectory(2).Puts(2), new LeftDirectory(1).Puts(2)).Name);
     }
 
     // Figure 3.7 of the thesis: a leader of term 3 wrote alone, then others committed entry 2 of term 2 in term 4.
     [Fact]
-    public void Newer_log_that_lacks_a_committed_entry_does_not_go_on()
+    public void Newer_log_that_lacks_a_committed_entry_is_rejected()
     {
         var newer = new LeftDirectory(1).Puts(3);
         var committed = new LeftDirectory(2) { Commit = 2, Term = 4 }.Puts(2);
@@ -59,7 +59,7 @@ public sealed class RecoveryPlanTests
     }
 
     [Fact]
-    public void Snapshot_is_known_to_be_committed_and_holds_what_stood_before()
+    public void Snapshot_counts_as_committed_and_covers_earlier_entries()
     {
         var own = new LeftDirectory(1) { SnapshotAt = 4 }.Puts(2, 2, 2);
         var other = new LeftDirectory(2) { Commit = 3 }.Puts(2, 2);
@@ -99,7 +99,7 @@ public sealed class RecoveryPlanTests
     }
 
     [Fact]
-    public void Doubts_say_what_may_be_lost_and_what_could_not_be_known()
+    public void Plan_lists_possible_losses_and_uncertainties()
     {
         var own = new LeftDirectory(1) { Commit = 2 }.Puts(2).Config(2, LeftDirectory.Voters(1, 2, 3, 4)).Puts(2, 2);
 
@@ -129,7 +129,7 @@ public sealed class RecoveryPlanTests
     }
 
     [Fact]
-    public void Both_majorities_of_a_joint_configuration_are_wanted()
+    public void Both_majorities_of_a_joint_configuration_are_required()
     {
         var roster = Roster.Of(LeftDirectory.Voters(1, 2, 3, 4, 5));
         var joint = new ClusterConfig(
@@ -142,7 +142,7 @@ public sealed class RecoveryPlanTests
     }
 
     [Fact]
-    public void Emptied_directory_under_the_old_ids_is_nobodys_memory()
+    public void Wiped_directory_with_the_old_ids_does_not_count()
     {
         var own = new LeftDirectory(1)
         {
@@ -163,7 +163,7 @@ public sealed class RecoveryPlanTests
     }
 
     [Fact]
-    public void Own_directory_that_was_emptied_is_found_out_by_what_others_have_met()
+    public void Wiped_own_directory_is_detected_from_the_ids_that_peers_recorded()
     {
         var emptied = new LeftDirectory(1)
         {
@@ -219,7 +219,7 @@ public sealed class RecoveryPlanTests
     }
 
     [Fact]
-    public void Last_write_that_is_cut_may_have_been_acknowledged_and_a_survey_keeps_the_evidence()
+    public void Last_write_that_is_truncated_may_have_been_acknowledged_and_a_survey_keeps_the_evidence()
     {
         var own = new LeftDirectory(1).Puts(2).On(_files);
         using (var segment = _files.Open($"/data/n1/wal/{_files.List("/data/n1/wal")[0]}", writable: true))
@@ -286,7 +286,7 @@ public sealed class RecoveryPlanTests
     }
 
     [Fact]
-    public void Directories_that_cannot_be_compared_are_refused()
+    public void Directories_that_cannot_be_compared_are_rejected()
     {
         var own = new LeftDirectory(1).Puts(2);
         var foreign = new LeftDirectory(2) { Identity = new DirectoryIdentity(7, new NodeId(2), 2, "n2") };
@@ -304,7 +304,7 @@ public sealed class RecoveryPlanTests
     }
 
     [Fact]
-    public void Member_that_has_its_quorum_and_one_without_entries_are_refused()
+    public void Member_that_has_its_quorum_and_one_without_entries_are_rejected()
     {
         var lone = new LeftDirectory(1).Config(2, LeftDirectory.Voters(1));
         var empty = new LeftDirectory(2);

@@ -8,7 +8,7 @@ public sealed class CompletionsTests
     private readonly List<string> _told = [];
 
     [Fact]
-    public void Rare_answers_are_told_when_all_are_and_not_before()
+    public void Callbacks_run_with_the_other_completions_and_not_earlier()
     {
         _completions.Add(refused => _told.Add($"transfer {refused}"), (TransferRefusal?)TransferRefusal.UnderWay);
         _completions.Add(left => _told.Add($"leave {left}"), true);
@@ -21,7 +21,7 @@ public sealed class CompletionsTests
     }
 
     [Fact]
-    public void Each_is_told_once()
+    public void Each_waiter_is_completed_once()
     {
         _completions.Add(left => _told.Add($"leave {left}"), false);
 

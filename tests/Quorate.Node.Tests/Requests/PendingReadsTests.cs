@@ -24,7 +24,7 @@ public sealed class PendingReadsTests
     }
 
     [Fact]
-    public void A_read_whose_index_is_applied_already_is_told_at_once()
+    public void A_read_whose_index_is_already_applied_completes_immediately()
     {
         var waiter = new Waiter();
         _reads.Applied(new LogIndex(9), _completions);
@@ -36,7 +36,7 @@ public sealed class PendingReadsTests
     }
 
     [Fact]
-    public void What_was_applied_before_the_start_is_told_by_nobody_again()
+    public void A_read_at_an_index_applied_before_startup_needs_no_further_apply()
     {
         var waiter = new Waiter();
 
@@ -47,7 +47,7 @@ public sealed class PendingReadsTests
     }
 
     [Fact]
-    public void Refused_reads_are_told_why()
+    public void Rejected_reads_get_the_reason()
     {
         var waiter = new Waiter();
 
@@ -58,7 +58,7 @@ public sealed class PendingReadsTests
     }
 
     [Fact]
-    public void No_more_wait_than_there_is_room_for()
+    public void Pending_reads_are_limited()
     {
         ReadRequest[] two = [new ReadRequest(5, new Waiter()), new ReadRequest(50, new Waiter())];
         Begin(two);
@@ -72,7 +72,7 @@ public sealed class PendingReadsTests
     }
 
     [Fact]
-    public void A_deadline_tells_only_those_whose_time_is_over()
+    public void Only_reads_past_their_deadline_time_out()
     {
         var hasty = new Waiter();
         var patient = new Waiter();

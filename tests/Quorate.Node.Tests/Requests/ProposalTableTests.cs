@@ -10,7 +10,7 @@ public sealed class ProposalTableTests
     private readonly ProposalTable _table = new(Self, bootNonce: 7);
 
     [Fact]
-    public void Apply_of_our_entry_is_done()
+    public void Proposal_is_done_when_its_entry_is_applied()
     {
         var waiter = new Waiter();
         var id = _table.Add(waiter, deadlineTick: 100);
@@ -22,7 +22,7 @@ public sealed class ProposalTableTests
     }
 
     [Fact]
-    public void Another_terms_entry_at_our_place_is_not_done()
+    public void Proposal_is_not_done_if_an_entry_of_another_term_takes_its_index()
     {
         var waiter = new Waiter();
         _table.Placed(_table.Add(waiter, deadlineTick: 100), At(10, 5));
@@ -33,7 +33,7 @@ public sealed class ProposalTableTests
     }
 
     [Fact]
-    public void Two_of_ours_at_one_index_are_both_decided_by_what_is_applied_there()
+    public void Two_proposals_at_one_index_are_both_decided_by_the_applied_entry()
     {
         var first = new Waiter();
         var second = new Waiter();
@@ -48,7 +48,7 @@ public sealed class ProposalTableTests
     }
 
     [Fact]
-    public void An_entry_of_an_earlier_process_answers_nobody()
+    public void An_entry_of_an_earlier_process_completes_no_waiter()
     {
         var waiter = new Waiter();
         var id = _table.Add(waiter, deadlineTick: 100);
@@ -59,7 +59,7 @@ public sealed class ProposalTableTests
     }
 
     [Fact]
-    public void A_deadline_is_unknown_even_for_what_was_never_placed()
+    public void Timeout_gives_an_unknown_outcome_even_if_the_proposal_was_never_appended()
     {
         var waiter = new Waiter();
         _table.Add(waiter, deadlineTick: 5);
@@ -74,7 +74,7 @@ public sealed class ProposalTableTests
     }
 
     [Fact]
-    public void A_snapshot_over_our_place_is_unknown_and_leaves_later_places_alone()
+    public void Snapshot_makes_covered_proposals_unknown_and_leaves_later_ones_pending()
     {
         var below = new Waiter();
         var above = new Waiter();
@@ -109,7 +109,7 @@ public sealed class ProposalTableTests
     }
 
     [Fact]
-    public void A_refusal_is_not_done_with_its_reason_and_told_once()
+    public void Rejected_proposal_completes_once_as_not_done_with_its_reason()
     {
         var waiter = new Waiter();
         var id = _table.Add(waiter, deadlineTick: 1);
@@ -125,7 +125,7 @@ public sealed class ProposalTableTests
     }
 
     [Fact]
-    public void What_was_taken_out_is_not_told_and_cannot_be_taken_again()
+    public void Removed_waiter_is_not_completed_and_cannot_be_removed_again()
     {
         var waiter = new Waiter();
         var id = _table.Add(waiter, deadlineTick: 1);
@@ -140,7 +140,7 @@ public sealed class ProposalTableTests
     }
 
     [Fact]
-    public void What_was_told_cannot_be_taken()
+    public void Completed_waiter_cannot_be_removed()
     {
         var waiter = new Waiter();
         var id = _table.Add(waiter, deadlineTick: 1);

@@ -5,7 +5,7 @@ public sealed class BurstTests
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
 
     [Fact]
-    public void Deferred_work_is_done_in_order_at_the_end_of_the_outermost()
+    public void Deferred_work_runs_in_order_at_the_end_of_the_outermost_burst()
     {
         var done = new List<string>();
         using (Burst.Begin())
@@ -69,7 +69,7 @@ public sealed class BurstTests
     [Theory]
     [InlineData(5)]
     [InlineData(1000)]
-    public async Task Only_who_has_asked_within_a_burst_is_told_within_one(int count)
+    public async Task Only_requests_started_in_a_burst_are_completed_in_a_burst(int count)
     {
         var pool = new WaiterPool<ReadOutcome>();
         var (completions, told) = (new List<ReadCompletion>(), new List<Task<bool>>());

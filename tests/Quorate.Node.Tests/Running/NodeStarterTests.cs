@@ -13,7 +13,7 @@ public sealed class NodeStarterTests
     private readonly TestRandom _random = new(1);
 
     [Fact]
-    public void New_directory_belongs_to_the_cluster_of_the_list_or_to_one_of_its_own_or_to_none()
+    public void New_directory_joins_the_initial_cluster_or_starts_alone_or_stays_unconfigured()
     {
         var listed = Open(new Start());
         var lone = Open(new Start { List = ["n1"], At = "/lone" });
@@ -27,7 +27,7 @@ public sealed class NodeStarterTests
     }
 
     [Fact]
-    public void Restart_resumes_what_the_directory_says_whatever_the_line_says()
+    public void Restart_uses_the_stored_identity_regardless_of_bootstrap_flags()
     {
         var first = Open(new Start { List = [], StartsUnconfigured = true });
 
@@ -36,7 +36,7 @@ public sealed class NodeStarterTests
     }
 
     [Fact]
-    public void List_that_differs_is_told_and_not_followed()
+    public void Different_initial_cluster_is_logged_and_ignored()
     {
         var first = Open(new Start());
         MeetPeer();
@@ -52,7 +52,7 @@ public sealed class NodeStarterTests
     }
 
     [Fact]
-    public void Name_and_token_that_differ_are_refused_with_the_ones_to_give()
+    public void Wrong_name_or_token_is_rejected_with_the_expected_value()
     {
         Open(new Start());
         MeetPeer();
@@ -69,7 +69,7 @@ public sealed class NodeStarterTests
     }
 
     [Fact]
-    public void Name_that_a_cluster_gave_and_the_one_before_are_both_its_own()
+    public void Both_the_assigned_name_and_the_original_name_are_accepted()
     {
         Open(new Start { List = [], StartsUnconfigured = true });
         using (var directory = DataDirectory.Open(_files, Path))
@@ -84,7 +84,7 @@ public sealed class NodeStarterTests
     }
 
     [Fact]
-    public void List_for_a_directory_that_no_list_made_is_told_and_not_followed_and_its_token_not_looked_at()
+    public void Initial_cluster_and_token_are_ignored_with_a_warning_if_the_node_was_bootstrapped_without_them()
     {
         var first = Open(new Start { List = ["n1"] });
         Open(new Start { List = ["n1"], Token = "other" });
@@ -99,7 +99,7 @@ public sealed class NodeStarterTests
     }
 
     [Fact]
-    public void A_name_that_nobody_has_said_gives_way_to_the_one_of_the_directory()
+    public void Default_name_yields_to_the_name_in_the_directory()
     {
         Open(new Start());
 

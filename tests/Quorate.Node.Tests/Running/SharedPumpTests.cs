@@ -5,7 +5,7 @@ public sealed class SharedPumpTests
     private static readonly TimeSpan _patience = TimeSpan.FromSeconds(30);
 
     [Fact]
-    public void Who_signals_an_idle_pump_does_the_work_itself()
+    public void Thread_that_signals_an_idle_pump_runs_it_inline()
     {
         var worked = new List<int>();
         var work = 1;
@@ -28,7 +28,7 @@ public sealed class SharedPumpTests
     }
 
     [Fact]
-    public void A_caller_with_better_things_to_do_only_wakes_the_thread()
+    public void Caller_that_must_not_pump_only_wakes_the_thread()
     {
         using var pumped = new ManualResetEventSlim();
         var by = 0;
@@ -52,7 +52,7 @@ public sealed class SharedPumpTests
     }
 
     [Fact]
-    public void One_is_inside_at_a_time_and_nothing_is_left_undone()
+    public void One_thread_pumps_at_a_time_and_no_work_is_lost()
     {
         const int Callers = 4;
         const int Each = 20_000;
@@ -88,7 +88,7 @@ public sealed class SharedPumpTests
     }
 
     [Fact]
-    public void Stop_waits_for_who_is_inside_and_nobody_pumps_after_it()
+    public void Stop_waits_for_the_running_pump_and_prevents_further_runs()
     {
         using var entered = new ManualResetEventSlim();
         using var go = new ManualResetEventSlim();
@@ -118,7 +118,7 @@ public sealed class SharedPumpTests
     }
 
     [Fact]
-    public void A_fault_on_a_callers_thread_is_told_and_not_thrown()
+    public void Exception_during_an_inline_run_is_reported_and_not_thrown()
     {
         var told = new List<Exception>();
         var fault = new InvalidOperationException("broken");

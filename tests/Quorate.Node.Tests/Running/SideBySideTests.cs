@@ -18,7 +18,7 @@ public sealed class SideBySideTests
         Assert.Throws<FormatException>(() => SideBySide.Run(() => { }, () => throw new FormatException()));
 
     [Fact]
-    public void Fault_of_the_first_goes_before_that_of_the_second_and_waits_for_its_end()
+    public void First_exception_takes_precedence_and_is_thrown_after_both_actions_end()
     {
         using var firstFails = new ManualResetEventSlim();
         var hasEnded = false;

@@ -7,7 +7,7 @@ namespace Quorate.Node.Tests;
 public sealed class StartAloneTests
 {
     [Fact]
-    public void Member_without_a_quorum_shows_what_it_knew_to_be_committed_and_nothing_before_that()
+    public void Member_without_a_quorum_serves_its_known_committed_state_and_nothing_older()
     {
         using var cluster = TestCluster.OfList(3);
         var leader = cluster.UntilLed();

@@ -12,7 +12,7 @@ public sealed partial class UsualLogTests
     private readonly LineLogger[] _logs = [new(), new(), new()];
 
     [Fact]
-    public void First_start_of_three_that_are_started_one_after_the_other()
+    public void Three_members_that_bootstrap_one_after_another_log_the_expected_messages()
     {
         using var cluster = new TestCluster();
         StartMember[] list =
@@ -44,7 +44,7 @@ public sealed partial class UsualLogTests
     }
 
     [Fact]
-    public void Leader_that_is_gone_is_told_by_its_name()
+    public void Lost_leader_is_logged_by_name()
     {
         using var cluster = WithLogs();
         var leader = cluster.UntilLed();
@@ -64,7 +64,7 @@ public sealed partial class UsualLogTests
     }
 
     [Fact]
-    public void What_the_core_says_is_put_into_words_with_names()
+    public void Core_messages_are_logged_with_member_names()
     {
         var log = new LineLogger();
         var one = new MemberInfo(new NodeId(0x8e9e05c5), "n1", ["http://127.0.0.1:2380"]);
@@ -87,7 +87,7 @@ public sealed partial class UsualLogTests
     }
 
     [Fact]
-    public void Members_are_told_when_they_change_and_one_that_moves_by_itself()
+    public void Membership_changes_and_address_changes_are_logged()
     {
         var log = new LineLogger();
         var teller = new GroupLogger(log, new NodeMetrics(null), []);
@@ -109,7 +109,7 @@ public sealed partial class UsualLogTests
     }
 
     [Fact]
-    public void What_happened_to_files_is_put_into_sentences()
+    public void Storage_events_are_logged_as_sentences()
     {
         var log = new LineLogger();
 

@@ -15,7 +15,7 @@ public sealed class SnapshotReceiverTests
     private readonly Acks _acks = new();
 
     [Fact]
-    public void Snapshot_of_a_later_feature_level_is_refused_before_the_core_hears_of_it()
+    public void Snapshot_of_a_later_feature_level_is_rejected_before_the_core_hears_of_it()
     {
         var files = new MemoryFileSystem();
         using var directory = NewDirectory(files);
@@ -30,7 +30,7 @@ public sealed class SnapshotReceiverTests
     }
 
     [Fact]
-    public void Snapshot_that_is_known_is_taken()
+    public void Snapshot_of_a_supported_level_is_accepted()
     {
         using var directory = NewDirectory(new MemoryFileSystem());
         var receiver = NewReceiver(directory);

@@ -13,14 +13,14 @@ public sealed class SnapshotScheduleTests
         new LogIndex(50));
 
     [Fact]
-    public void Due_after_so_many_entries()
+    public void Snapshot_is_due_after_the_configured_entry_count()
     {
         Assert.False(_schedule.IsDue(new LogIndex(149), snapshotBytes: 900));
         Assert.True(_schedule.IsDue(new LogIndex(150), snapshotBytes: 900));
     }
 
     [Fact]
-    public void Due_after_so_many_bytes_of_few_entries()
+    public void Snapshot_is_due_after_the_configured_bytes_even_with_few_entries()
     {
         _schedule.Applied(1000);
         Assert.False(_schedule.IsDue(new LogIndex(51), snapshotBytes: 0));
@@ -33,7 +33,7 @@ public sealed class SnapshotScheduleTests
     }
 
     [Fact]
-    public void Large_state_waits_for_as_much_log_and_with_many_entries_for_an_eighth_of_it()
+    public void Large_state_waits_for_its_size_in_log_bytes_or_an_eighth_of_it_with_many_entries()
     {
         _schedule.Applied(1001);
         Assert.False(_schedule.IsDue(new LogIndex(51), snapshotBytes: 80_000));

@@ -168,7 +168,7 @@ public sealed class ValueRepairTests
     }
 
     [Fact]
-    public void A_lone_member_gives_up_nothing_while_a_whole_file_is_unreadable()
+    public void A_lone_member_discards_nothing_while_a_whole_file_is_unreadable()
     {
         using var cluster = Filled(1);
         var disk = new FullDisk();

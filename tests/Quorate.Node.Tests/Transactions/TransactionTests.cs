@@ -13,7 +13,7 @@ public sealed class TransactionTests
         new CommitCommand { Adjusts = [new Adjustment(Key, 1)] }, new CommandHead(Session: 1, Request: 1));
 
     [Fact]
-    public void Commit_whose_leader_ends_before_it_answers_is_applied_once_under_the_next()
+    public void Commit_whose_leader_dies_before_responding_is_applied_once_under_the_next_leader()
     {
         using var cluster = TestCluster.OfList(3);
         var leader = UntilReady(cluster);
@@ -66,7 +66,7 @@ public sealed class TransactionTests
     }
 
     [Fact]
-    public void Abandoned_claim_ends_in_its_time_although_the_leader_changes()
+    public void Abandoned_claim_expires_on_time_despite_a_leader_change()
     {
         using var cluster = TestCluster.OfList(3);
         var leader = UntilReady(cluster);
@@ -82,7 +82,7 @@ public sealed class TransactionTests
     }
 
     [Fact]
-    public void Own_compaction_stops_at_a_pin()
+    public void Automatic_compaction_stops_at_a_pin()
     {
         using var cluster = TestCluster.OfList(1);
         var node = UntilReady(cluster);
@@ -96,7 +96,7 @@ public sealed class TransactionTests
     }
 
     [Fact]
-    public void Book_of_conflicts_is_bounded_and_loses_no_count()
+    public void Conflict_history_is_bounded_and_loses_no_count()
     {
         var book = new ConflictBook();
         for (var i = 0; i < 1500; i++)

@@ -15,7 +15,7 @@ public sealed class WatchHubTests : IDisposable
     public void Dispose() => _machine.Dispose();
 
     [Fact]
-    public void Watcher_hears_of_what_comes_after_it()
+    public void Watcher_receives_changes_made_after_its_creation()
     {
         Put("a", "1");
         Watch("a");
@@ -40,7 +40,7 @@ public sealed class WatchHubTests : IDisposable
     }
 
     [Fact]
-    public void Before_a_change_is_what_stood_before_its_revision()
+    public void Previous_value_is_the_one_from_before_the_whole_revision()
     {
         Put("a", "1");
         Watch("a", withBefore: true);
@@ -56,7 +56,7 @@ public sealed class WatchHubTests : IDisposable
     }
 
     [Fact]
-    public void Watcher_may_begin_in_the_past_and_then_goes_on_with_the_others()
+    public void Watcher_may_begin_in_the_past_and_then_continues_with_the_others()
     {
         Put("a", "1");
         Put("a", "2");
@@ -71,7 +71,7 @@ public sealed class WatchHubTests : IDisposable
     }
 
     [Fact]
-    public void Watcher_of_the_future_hears_of_nothing_older()
+    public void Watcher_of_a_future_revision_receives_nothing_older()
     {
         Watch("a", from: 4);
         Put("a", "1");
@@ -98,7 +98,7 @@ public sealed class WatchHubTests : IDisposable
     }
 
     [Fact]
-    public void Slow_owner_is_offered_the_same_again_and_holds_up_nobody()
+    public void Slow_owner_is_offered_the_same_events_again_and_delays_no_other()
     {
         var quick = new Owner();
         Watch("a");
@@ -118,7 +118,7 @@ public sealed class WatchHubTests : IDisposable
     }
 
     [Fact]
-    public void Watcher_whose_history_is_given_up_is_told_where_it_begins()
+    public void Watcher_of_compacted_history_gets_the_oldest_available_revision()
     {
         Put("a", "1");
         Put("a", "2");
@@ -150,7 +150,7 @@ public sealed class WatchHubTests : IDisposable
     }
 
     [Fact]
-    public void Progress_is_told_when_nobody_is_behind_and_only_then()
+    public void Progress_is_reported_only_when_no_watcher_is_behind()
     {
         var watcher = Watch("a");
         Put("a", "1");
@@ -167,7 +167,7 @@ public sealed class WatchHubTests : IDisposable
     }
 
     [Fact]
-    public void Progress_of_all_is_not_told_over_one_that_came_after_the_question()
+    public void Progress_for_all_watchers_does_not_overtake_one_added_after_the_request()
     {
         Put("a", "1");
         _hub.Ask(_owner, [Watch("b")], about: null);
@@ -180,7 +180,7 @@ public sealed class WatchHubTests : IDisposable
     }
 
     [Fact]
-    public void Removed_watcher_hears_of_nothing()
+    public void Removed_watcher_receives_nothing()
     {
         var watcher = Watch("a");
         Put("a", "1");
@@ -214,7 +214,7 @@ public sealed class WatchHubTests : IDisposable
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
-    public void Random_histories_are_told_whole(int seed)
+    public void Random_histories_are_delivered_completely(int seed)
     {
         var random = new Random(seed);
         var owners = new List<Owner>();

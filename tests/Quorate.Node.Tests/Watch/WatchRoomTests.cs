@@ -5,7 +5,7 @@ public sealed class WatchRoomTests
     private readonly WatchRoom _room = new(max: 10);
 
     [Fact]
-    public void Full_room_has_room_again_when_half_is_read()
+    public void Full_buffer_accepts_events_again_when_half_is_read()
     {
         _room.Take(6);
         Assert.False(_room.IsFull());
@@ -19,7 +19,7 @@ public sealed class WatchRoomTests
 
     // One watcher is refused, something is read, and then another one asks.
     [Fact]
-    public void Who_was_refused_is_not_forgotten_for_another_that_asks_later()
+    public void Later_check_does_not_clear_the_full_state()
     {
         _room.Take(6);
         _room.Take(6);
@@ -32,7 +32,7 @@ public sealed class WatchRoomTests
     }
 
     [Fact]
-    public void Nobody_is_told_of_room_who_was_not_refused()
+    public void Resume_is_signaled_only_after_a_rejection()
     {
         _room.Take(12);
 
@@ -40,7 +40,7 @@ public sealed class WatchRoomTests
     }
 
     [Fact]
-    public void Scarce_room_is_full_at_a_sixteenth_until_half_of_that_is_read()
+    public void Under_memory_pressure_the_buffer_is_full_at_a_sixteenth_until_half_of_that_is_read()
     {
         var room = new WatchRoom(max: 160);
         room.Take(10);

@@ -20,13 +20,13 @@ public sealed class PathRulesTests
     [InlineData(SystemKind.Windows, "con", false)]
     [InlineData(SystemKind.Windows, "LPT1.txt", false)]
     [InlineData(SystemKind.Windows, "LPT10", true)]
-    public void Names_that_each_system_allows(SystemKind system, string name, bool allowed)
+    public void Names_are_validated_by_the_rules_of_each_system(SystemKind system, string name, bool allowed)
     {
         Assert.Equal(allowed, PathRules.NameFault(system, name) is null);
     }
 
     [Fact]
-    public void Names_longer_than_the_file_system_takes_are_refused()
+    public void Names_longer_than_the_file_system_takes_are_rejected()
     {
         Assert.Null(PathRules.NameFault(SystemKind.Unix, new string('a', 255)));
         Assert.NotNull(PathRules.NameFault(SystemKind.Unix, new string('ä', 128)));
@@ -36,7 +36,7 @@ public sealed class PathRulesTests
     [InlineData(SystemKind.Unix, false)]
     [InlineData(SystemKind.MacOS, true)]
     [InlineData(SystemKind.Windows, true)]
-    public void Case_tells_names_apart_on_unix_only(SystemKind system, bool same)
+    public void Names_are_case_sensitive_only_on_unix(SystemKind system, bool same)
     {
         Assert.Equal(same, PathRules.SameName(system, "Data", "data"));
         Assert.False(PathRules.SameName(system, "data", "date"));
@@ -65,7 +65,7 @@ public sealed class PathRulesTests
     [InlineData(SystemKind.MacOS, 122, false)]
     [InlineData(SystemKind.Windows, unchecked((int)0x80070070), true)]
     [InlineData(SystemKind.Windows, unchecked((int)0x80070020), false)]
-    public void Only_lack_of_room_counts_as_a_full_disk(SystemKind system, int code, bool full)
+    public void Only_out_of_space_errors_count_as_a_full_disk(SystemKind system, int code, bool full)
     {
         Assert.Equal(full, SystemFault.IsDiskFull(new IOException("", code), system));
     }
@@ -75,7 +75,7 @@ public sealed class PathRulesTests
     [InlineData(SystemKind.Unix, 13, false)]
     [InlineData(SystemKind.MacOS, 35, true)]
     [InlineData(SystemKind.Windows, unchecked((int)0x80070020), true)]
-    public void Only_a_lock_counts_as_taken(SystemKind system, int code, bool taken)
+    public void Only_lock_errors_count_as_a_file_in_use(SystemKind system, int code, bool taken)
     {
         Assert.Equal(taken, SystemFault.IsTaken(new IOException("", code), system));
     }

@@ -50,7 +50,7 @@ public sealed class RealFileSystemTests : IDisposable
     }
 
     [Fact]
-    public void Name_of_a_directory_that_was_there_is_made_durable_too()
+    public void Name_of_an_existing_directory_is_made_durable_too()
     {
         var synced = new List<string>();
         var files = new RealFileSystem(synced.Add);
@@ -62,7 +62,7 @@ public sealed class RealFileSystemTests : IDisposable
     }
 
     [Fact]
-    public void Directory_in_one_that_may_not_be_read_is_synced_itself()
+    public void Directory_is_synced_itself_if_its_parent_is_unreadable()
     {
         var synced = new List<string>();
         var files = new RealFileSystem(path =>
@@ -117,7 +117,7 @@ public sealed class RealFileSystemTests : IDisposable
     }
 
     [Fact]
-    public void Log_snapshots_and_directory_work_on_it()
+    public void Log_snapshots_and_data_directory_work_on_the_real_file_system()
     {
         var path = PathOf("n1.quorate");
         var identity = new DirectoryIdentity(1, new NodeId(2), new UInt128(4, 4), "n1");

@@ -15,7 +15,7 @@ public sealed class SnapshotTests
     [InlineData(65_536)]
     [InlineData(65_537)]
     [InlineData(200_000)]
-    public void Content_comes_back(int length)
+    public void Content_round_trips(int length)
     {
         var content = Content(length);
         Take(Open(), WalHarness.Snapshot(10, 2), content);
@@ -105,7 +105,7 @@ public sealed class SnapshotTests
     }
 
     [Fact]
-    public void Snapshot_cut_at_any_byte_is_passed_over_for_the_older_one()
+    public void Snapshot_truncated_at_any_byte_is_skipped_for_the_older_one()
     {
         var name = Path + "/" + SnapshotFormat.NameOf(WalHarness.Id(9, 1));
         Take(Open(), WalHarness.Snapshot(5, 1), Content(10));
@@ -126,7 +126,7 @@ public sealed class SnapshotTests
     }
 
     [Fact]
-    public void Damaged_snapshots_stay_until_they_are_known_not_to_be_needed_and_the_last_two_of_them_then()
+    public void Damaged_snapshots_stay_until_they_are_not_needed_and_then_only_the_last_two_are_kept()
     {
         for (ulong index = 1; index <= 4; index++)
         {
@@ -147,7 +147,7 @@ public sealed class SnapshotTests
     }
 
     [Fact]
-    public void Snapshot_with_any_byte_flipped_is_passed_over_for_the_older_one()
+    public void Snapshot_with_any_byte_flipped_is_skipped_for_the_older_one()
     {
         var name = Path + "/" + SnapshotFormat.NameOf(WalHarness.Id(9, 1));
         Take(Open(), WalHarness.Snapshot(5, 1), Content(10));
@@ -164,7 +164,7 @@ public sealed class SnapshotTests
     }
 
     [Fact]
-    public void Version_that_rot_has_changed_is_damage_and_no_other_format()
+    public void Corrupt_version_field_is_reported_as_damage_and_not_as_another_format()
     {
         var snapshots = Open();
         Take(snapshots, WalHarness.Snapshot(9, 1), Content(300));
@@ -175,7 +175,7 @@ public sealed class SnapshotTests
     }
 
     [Fact]
-    public void Damaged_block_is_told_when_it_is_read()
+    public void Damaged_block_is_reported_when_it_is_read()
     {
         var snapshots = Open();
         Take(snapshots, WalHarness.Snapshot(9, 1), Content(200_000));
@@ -206,7 +206,7 @@ public sealed class SnapshotTests
     }
 
     [Fact]
-    public void Later_ones_than_the_state_are_neither_counted_nor_removed()
+    public void Snapshots_newer_than_the_state_are_neither_counted_nor_removed()
     {
         var snapshots = Open();
         for (ulong index = 1; index <= 5; index++)
@@ -221,7 +221,7 @@ public sealed class SnapshotTests
     }
 
     [Fact]
-    public void Full_disk_is_told_and_leaves_nothing()
+    public void Full_disk_is_reported_and_leaves_nothing()
     {
         var snapshots = Open();
         _disk.Room = 100_000;
@@ -235,7 +235,7 @@ public sealed class SnapshotTests
     }
 
     [Fact]
-    public void Snapshot_of_another_directory_is_passed_over()
+    public void Snapshot_of_another_directory_is_skipped()
     {
         Take(Open(), WalHarness.Snapshot(5, 1), Content(10));
         var other = SnapshotDirectory.Open(_disk, Path, WalHarness.Identity with { Member = new NodeId(9) });

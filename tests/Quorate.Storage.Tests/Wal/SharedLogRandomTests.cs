@@ -9,7 +9,7 @@ namespace Quorate.Storage.Tests;
 public sealed class SharedLogRandomTests
 {
     [Fact]
-    public void Whatever_happened_each_group_has_what_was_acknowledged_or_that_and_the_frame_under_way()
+    public void Each_group_recovers_its_acknowledged_writes_and_at_most_the_frame_in_flight()
     {
         for (var seed = 1; seed <= 15; seed++)
         {

@@ -32,7 +32,7 @@ public sealed class SharedLogRecoveryTests
     }
 
     [Fact]
-    public void Frame_is_doubled_when_one_of_its_groups_changes_the_vote_and_either_copy_serves()
+    public void Frame_is_written_twice_when_a_group_changes_its_vote_and_either_copy_is_enough()
     {
         foreach (var offset in new[] { 0, 200, 512, 712 })
         {
@@ -85,7 +85,7 @@ public sealed class SharedLogRecoveryTests
     }
 
     [Fact]
-    public void Slot_says_where_every_group_stands_also_one_that_the_frame_does_not_name()
+    public void Slot_records_every_group_even_if_it_is_not_in_the_frame()
     {
         var log = Started();
         log.Begin(A, 1).Add(A, 2, 1).Write();
@@ -103,7 +103,7 @@ public sealed class SharedLogRecoveryTests
     }
 
     [Fact]
-    public void Slot_of_a_frame_of_two_groups_makes_its_loss_damage()
+    public void Losing_a_frame_of_two_groups_is_damage_once_a_slot_records_it()
     {
         var log = Started();
         var write = log.Begin(A, 1).Add(A, 2, 1).Begin(B, 2, vote: 3).Write();

@@ -71,7 +71,7 @@ public sealed class SharedLogTests
     }
 
     [Fact]
-    public void Group_that_nobody_opens_keeps_what_it_has()
+    public void Unopened_group_keeps_its_data()
     {
         var log = new SharedLog();
         log.Begin(B, 4, vote: 3).Add(B, 1, 4).Write();
@@ -86,7 +86,7 @@ public sealed class SharedLogTests
     }
 
     [Fact]
-    public void Seal_says_where_every_group_stands()
+    public void Seal_records_the_state_of_every_group()
     {
         var log = new SharedLog();
         log.Begin(A, 1).Begin(B, 1).Write();
@@ -116,7 +116,7 @@ public sealed class SharedLogTests
     }
 
     [Fact]
-    public void Frame_of_a_group_that_was_not_opened_is_a_mistake()
+    public void Frame_for_an_unopened_group_is_an_error()
     {
         var options = new WalOptions { SegmentBytes = 16_384 };
         var wal = Wal.Open(options, new CrashingFileSystem(), WalHarness.Directory, WalHarness.Identity);
@@ -127,7 +127,7 @@ public sealed class SharedLogTests
     }
 
     [Fact]
-    public void Group_that_was_never_there_begins_empty_and_moves_nobody()
+    public void New_group_starts_empty_and_does_not_affect_the_others()
     {
         var log = new SharedLog();
         log.Begin(A, 1).Add(A, 1, 1).Write();
@@ -139,7 +139,7 @@ public sealed class SharedLogTests
     }
 
     [Fact]
-    public void Log_holds_so_many_groups_and_no_more()
+    public void Number_of_groups_per_log_is_limited()
     {
         var files = new CrashingFileSystem();
         var options = new WalOptions { SegmentBytes = 65536 };
@@ -165,7 +165,7 @@ public sealed class SharedLogTests
     }
 
     [Fact]
-    public void Second_batch_of_a_group_in_one_frame_is_a_mistake_and_never_dropped()
+    public void Second_batch_of_a_group_in_one_frame_is_an_error_and_not_silently_dropped()
     {
         var log = new SharedLog();
         var first = new WalBatch(A);

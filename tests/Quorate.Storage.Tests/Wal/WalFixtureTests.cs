@@ -14,7 +14,7 @@ public sealed class WalFixtureTests
     private static readonly GroupId B = SharedLog.Other;
 
     [Fact]
-    public void Log_of_one_group_has_the_bytes_that_it_had()
+    public void Log_of_one_group_matches_the_fixture()
     {
         var log = new WalHarness();
         log.Begin(term: 1, vote: 2).Add(1, 1, payloadLength: 8).Write();
@@ -25,7 +25,7 @@ public sealed class WalFixtureTests
     }
 
     [Fact]
-    public void Log_of_one_group_is_read_from_the_kept_bytes()
+    public void Log_of_one_group_is_read_from_the_fixture()
     {
         var log = new WalHarness();
         log.Disk.Damage(First, 0, HexFile.Read("wal-one-group-segment"));
@@ -35,7 +35,7 @@ public sealed class WalFixtureTests
     }
 
     [Fact]
-    public void Log_of_two_groups_has_the_bytes_that_it_had()
+    public void Log_of_two_groups_matches_the_fixture()
     {
         var log = new SharedLog();
         log.Begin(A, 1).Add(A, 1, 1, payloadLength: 8).Begin(B, 5, vote: 2).Add(B, 1, 5, payloadLength: 8).Write();
@@ -46,7 +46,7 @@ public sealed class WalFixtureTests
     }
 
     [Fact]
-    public void Log_of_two_groups_is_read_from_the_kept_bytes()
+    public void Log_of_two_groups_is_read_from_the_fixture()
     {
         var log = new SharedLog();
         log.Disk.Damage(First, 0, HexFile.Read("wal-segment"));
@@ -71,7 +71,7 @@ public sealed class WalFixtureTests
     }
 
     [Fact]
-    public void Log_of_format_1_is_refused_by_name()
+    public void Log_of_format_1_is_rejected_with_a_specific_error()
     {
         var fault = Assert.Throws<IdentityException>(() => new WalHarness(disk: FormatOne()));
 

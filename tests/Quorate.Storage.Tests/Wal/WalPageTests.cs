@@ -8,7 +8,7 @@ public sealed class WalPageTests
     private const string First = "data/wal/0000000000000001.wal";
 
     [Fact]
-    public void Frame_fills_whole_pages_behind_the_page_of_the_header()
+    public void Frame_fills_whole_pages_after_the_header_page()
     {
         var log = new WalHarness(segmentBytes: 65_536, wholePages: true);
 
@@ -21,7 +21,7 @@ public sealed class WalPageTests
     }
 
     [Fact]
-    public void Torn_pages_hold_nothing_acknowledged_at_whatever_call_the_power_went()
+    public void Power_loss_at_any_call_tears_no_page_with_acknowledged_data()
     {
         var crashed = true;
         for (var calls = 0; crashed; calls++)
@@ -37,7 +37,7 @@ public sealed class WalPageTests
     }
 
     [Fact]
-    public void Recovery_that_loses_power_gives_up_nothing_acknowledged()
+    public void Power_loss_during_recovery_loses_nothing_acknowledged()
     {
         var killed = true;
         for (var life = 0; killed; life++)
@@ -60,7 +60,7 @@ public sealed class WalPageTests
     }
 
     [Fact]
-    public void Last_frame_is_doubled_by_recovery_and_either_copy_serves()
+    public void Recovery_duplicates_the_last_frame_and_either_copy_is_enough()
     {
         foreach (var copy in new[] { 12_288, 16_384 })
         {
@@ -78,7 +78,7 @@ public sealed class WalPageTests
     }
 
     [Fact]
-    public void Log_of_small_blocks_is_written_on_and_goes_over_to_pages()
+    public void Log_with_small_blocks_stays_writable_and_switches_to_pages()
     {
         var small = new WalHarness(segmentBytes: 16_384);
         for (ulong index = 1; index <= 20; index++)

@@ -6,7 +6,7 @@ namespace Quorate.Storage.Tests;
 public sealed class WalRandomTests
 {
     [Fact]
-    public void Whatever_happened_the_log_is_what_was_acknowledged_or_that_and_the_frame_under_way()
+    public void Log_recovers_its_acknowledged_writes_and_at_most_the_frame_in_flight()
     {
         for (var seed = 1; seed <= 15; seed++)
         {

@@ -34,7 +34,7 @@ public sealed class WalRecoveryTests
     }
 
     [Fact]
-    public void Either_copy_of_a_doubled_frame_serves()
+    public void Either_copy_of_a_duplicated_frame_is_enough()
     {
         foreach (var offset in new[] { 512, 600, 1024, 1100 })
         {
@@ -91,7 +91,7 @@ public sealed class WalRecoveryTests
     }
 
     [Fact]
-    public void Any_flipped_byte_of_a_segment_header_is_told()
+    public void Any_flipped_byte_of_a_segment_header_is_reported()
     {
         var log = new WalHarness();
         log.WriteOne(1, 1);
@@ -104,7 +104,7 @@ public sealed class WalRecoveryTests
     }
 
     [Fact]
-    public void Last_frame_is_damage_too_once_a_slot_names_it()
+    public void Corrupt_last_frame_is_damage_once_a_slot_records_it()
     {
         var log = new WalHarness();
         log.WriteOne(1, 1);
@@ -120,7 +120,7 @@ public sealed class WalRecoveryTests
     }
 
     [Fact]
-    public void Last_plain_frame_that_no_slot_names_looks_torn_and_is_cut_with_a_fact()
+    public void Corrupt_last_frame_without_a_slot_is_treated_as_torn_and_reported()
     {
         var log = new WalHarness();
         log.WriteOne(1, 1);
@@ -309,7 +309,7 @@ public sealed class WalRecoveryTests
     }
 
     [Fact]
-    public void Full_disk_while_segments_leave_never_makes_a_gap()
+    public void Full_disk_during_segment_removal_never_leaves_a_gap()
     {
         for (var calls = 0; calls < 20; calls++)
         {
@@ -349,7 +349,7 @@ public sealed class WalRecoveryTests
     }
 
     [Fact]
-    public void Segment_of_another_directory_is_refused_by_name()
+    public void Segment_of_another_directory_is_rejected_with_a_specific_error()
     {
         var log = new WalHarness();
         log.WriteOne(1, 1);
@@ -364,7 +364,7 @@ public sealed class WalRecoveryTests
     [Theory]
     [InlineData(4, "but this version reads format 3: upgrade Quorate.")]
     [InlineData(1, "but this version reads format 3: the file is older than the rest of the data directory;")]
-    public void Other_format_is_refused_by_name(byte version, string words)
+    public void Other_format_is_rejected_with_a_specific_error(byte version, string words)
     {
         var log = new WalHarness();
         log.Disk.Damage(First, 8, version);
@@ -378,7 +378,7 @@ public sealed class WalRecoveryTests
     }
 
     [Fact]
-    public void Version_that_rot_has_changed_is_damage_and_no_other_format()
+    public void Corrupt_version_field_is_reported_as_damage_and_not_as_another_format()
     {
         var log = new WalHarness();
         log.Disk.Flip(First, 8);
@@ -420,7 +420,7 @@ public sealed class WalRecoveryTests
     }
 
     [Fact]
-    public void Damaged_record_is_told_by_a_read_and_never_given_out()
+    public void Read_reports_a_damaged_record_and_never_returns_it()
     {
         var log = new WalHarness();
         log.WriteOne(1, 1);

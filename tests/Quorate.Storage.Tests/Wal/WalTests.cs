@@ -18,7 +18,7 @@ public sealed class WalTests
     }
 
     [Fact]
-    public void Entries_term_and_vote_come_back()
+    public void Entries_term_and_vote_survive_a_restart()
     {
         var log = new WalHarness();
         log.Begin(term: 2, vote: 9).Add(1, 1).Add(2, 2).Write();
@@ -42,7 +42,7 @@ public sealed class WalTests
     }
 
     [Fact]
-    public void Merged_handovers_are_written_as_their_outcome()
+    public void Merged_writes_are_stored_as_their_net_result()
     {
         var log = new WalHarness();
         log.Begin(term: 1).Add(1, 1).Add(2, 1).Add(3, 1);
@@ -100,7 +100,7 @@ public sealed class WalTests
     }
 
     [Fact]
-    public void Log_goes_on_in_the_next_segment_and_makes_a_larger_one_for_a_larger_frame()
+    public void Log_continues_in_the_next_segment_and_makes_a_larger_one_for_a_larger_frame()
     {
         var log = new WalHarness();
         log.WriteOne(1, 1, payloadLength: 3000);
@@ -169,7 +169,7 @@ public sealed class WalTests
     }
 
     [Fact]
-    public void Suffix_of_older_frames_goes_when_the_batch_had_replaced_it()
+    public void Suffix_of_older_frames_is_dropped_if_the_batch_had_replaced_it()
     {
         var log = new WalHarness();
         log.Begin(term: 1).Add(1, 1).Add(2, 1).Add(3, 1).Add(4, 1).Add(5, 1).Write();
@@ -182,7 +182,7 @@ public sealed class WalTests
     }
 
     [Fact]
-    public void Configurations_come_back_with_their_place()
+    public void Configurations_are_recovered_with_their_indexes()
     {
         var log = new WalHarness();
         var first = new ClusterConfig([new NodeId(1)]);
@@ -201,7 +201,7 @@ public sealed class WalTests
     }
 
     [Fact]
-    public void Commit_hint_rides_along_and_is_bounded_by_the_log()
+    public void Commit_hint_is_stored_with_the_frame_and_bounded_by_the_log()
     {
         var log = new WalHarness();
         log.Begin(term: 1).Add(1, 1).Add(2, 1);
@@ -212,7 +212,7 @@ public sealed class WalTests
     }
 
     [Fact]
-    public void Commit_hint_of_a_seal_counts_and_a_later_frame_without_one_takes_nothing_back()
+    public void Commit_hint_of_a_seal_counts_and_a_later_frame_does_not_lower_it()
     {
         var log = new WalHarness();
         log.WriteOne(1, 1);
@@ -297,7 +297,7 @@ public sealed class WalTests
     }
 
     [Fact]
-    public void Full_disk_is_remembered_and_passes()
+    public void Full_disk_is_reported_until_there_is_space_again()
     {
         var log = new WalHarness();
         log.WriteOne(1, 1, payloadLength: 1000);
