@@ -42,7 +42,7 @@ internal sealed class ReplicatedTables
     /// <summary>The replicated write ids: the ninth.</summary>
     public WriteSlots WriteSlots => (WriteSlots)_tables[8];
 
-    /// <summary>All of them, empty, and those that a test adds as a later build would.</summary>
+    /// <summary>Creates the empty tables, including any that a test adds to simulate a later build.</summary>
     public static ReplicatedTables Empty(StateMachineOptions options) => new([.. All, .. options.LaterTables]);
 
     /// <summary>The index of the table of that name, or -1.</summary>

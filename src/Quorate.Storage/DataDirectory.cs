@@ -7,8 +7,8 @@ namespace Quorate.Storage;
 /// against a second process while it is open.
 /// </summary>
 /// <remarks>
-/// Laws: the file <c>identity</c> is replaced whole, and is the last to be written: what it names is there and durable.
-/// The directory is made, and changes its identity, by that one replacement; files that belong to another identity are
+/// Invariants: the <c>identity</c> file is replaced atomically and written last, so the files that it names exist and
+/// are durable. That one replacement creates the directory or changes its identity. Files of any other identity are
 /// ignored.
 /// </remarks>
 public sealed class DataDirectory : IDisposable
@@ -30,10 +30,10 @@ public sealed class DataDirectory : IDisposable
         Path = path;
     }
 
-    /// <summary>Where it is.</summary>
+    /// <summary>The directory's path.</summary>
     public string Path { get; }
 
-    /// <summary>Whose it is.</summary>
+    /// <summary>The cluster and member that the directory belongs to.</summary>
     public DirectoryIdentity Identity => _content.Identity;
 
     /// <summary>
@@ -41,16 +41,16 @@ public sealed class DataDirectory : IDisposable
     /// </summary>
     public EntryId LastHeld => _content.LastHeld;
 
-    /// <summary>Where its log is.</summary>
+    /// <summary>The path of the WAL folder.</summary>
     public string WalPath => PathOf(_content.Life.Wal);
 
-    /// <summary>Where its snapshots are.</summary>
+    /// <summary>The path of the snapshot folder.</summary>
     public string SnapshotPath => PathOf(_content.Life.Snapshots);
 
     /// <summary>The recovery that made this cluster, or null. Reads a file.</summary>
     public RecoveryNote? Recovery => ReadRecoveries().LastOrDefault(note => note.Cluster == Identity.Cluster);
 
-    /// <summary>Where members are reached now, as somebody has noted it; see <see cref="AddressFile"/>.</summary>
+    /// <summary>The peer addresses that an operator has recorded; see <see cref="AddressFile"/>.</summary>
     public IReadOnlyList<MemberAddress> Addresses
     {
         get
@@ -67,7 +67,7 @@ public sealed class DataDirectory : IDisposable
         }
     }
 
-    /// <summary>The directories of members met, by member id.</summary>
+    /// <summary>The recorded directory ids of the peers, sorted by member id.</summary>
     public IReadOnlyList<PeerNote> Peers
     {
         get
@@ -95,7 +95,9 @@ public sealed class DataDirectory : IDisposable
     }
 
     /// <summary>Opens and locks a directory that has an identity, and removes what a crash has left in it.</summary>
-    /// <exception cref="IdentityException">It has none, is of a newer format, or another process uses it.</exception>
+    /// <exception cref="IdentityException">
+    /// The directory has no identity, has a newer format, or is in use by another process.
+    /// </exception>
     /// <exception cref="DamageException">Its identity cannot be read, or is lost.</exception>
     public static DataDirectory Open(IFileSystem files, string path)
     {
@@ -106,7 +108,7 @@ public sealed class DataDirectory : IDisposable
 
         return Locked(files, path, directoryLock =>
         {
-            // A name may have been given and not synced when the process was killed.
+            // The process may have been killed before it synced a rename.
             files.SyncDirectory(path);
             var identityPath = System.IO.Path.Join(path, IdentityFile.Name);
             var content = IdentityFile.Read(identityPath, ReadAll(files, identityPath));
@@ -122,7 +124,7 @@ public sealed class DataDirectory : IDisposable
 
     /// <summary>Makes and locks a directory.</summary>
     /// <exception cref="IdentityException">
-    /// There is an identity already, somebody else has files there, or another process uses it.
+    /// The directory already has an identity, contains unrelated files, or is in use by another process.
     /// </exception>
     /// <exception cref="DamageException">There is a log, but its identity is lost.</exception>
     public static DataDirectory Create(IFileSystem files, string path, DirectoryIdentity identity, DirectoryStart start)
@@ -132,7 +134,7 @@ public sealed class DataDirectory : IDisposable
         ArgumentNullException.ThrowIfNull(start);
         files.CreateDirectory(path);
 
-        // Before the lock: nothing is written where somebody else's files are.
+        // Check before locking, so that no lock file is created among unrelated files.
         RefuseForeign(files, path);
         return Locked(files, path, directoryLock =>
         {
@@ -150,11 +152,12 @@ public sealed class DataDirectory : IDisposable
     }
 
     /// <summary>
-    /// Gives the directory another identity, with the log and the snapshots to begin with: one durable step, after a
-    /// crash all of it or nothing. What it held is removed, unless a recovery keeps it. Nothing may use the log any
-    /// more.
+    /// Atomically gives the directory a new identity, log and snapshots. The old contents are removed unless a recovery
+    /// retains them. The log must no longer be in use.
     /// </summary>
-    /// <exception cref="StorageException">Opened again, the directory is the old one or the new one, whole.</exception>
+    /// <exception cref="StorageException">
+    /// The change failed. When reopened, the directory has either its old or its new state, intact.
+    /// </exception>
     public void Begin(DirectoryIdentity identity, DirectoryStart start)
     {
         ArgumentNullException.ThrowIfNull(identity);
@@ -164,10 +167,10 @@ public sealed class DataDirectory : IDisposable
     }
 
     /// <summary>
-    /// Begins again as the same member with an empty log, when the log or the state before it is lost: one durable
-    /// step, as <see cref="Begin"/>. What the directory held is kept for whoever looks into it.
+    /// Restarts the same member with an empty log, after the log or the state before it was lost. It is atomic, like
+    /// <see cref="Begin"/>. The old files are kept for inspection.
     /// </summary>
-    /// <param name="left">What is certain of the member still.</param>
+    /// <param name="left">What is still known for certain about the member.</param>
     /// <param name="damage">What was lost.</param>
     /// <param name="log">Settings of the log.</param>
     public void BeginAgain(LogRemains left, DamageException damage, WalOptions log)
@@ -175,7 +178,7 @@ public sealed class DataDirectory : IDisposable
         ArgumentNullException.ThrowIfNull(left);
         ArgumentNullException.ThrowIfNull(damage);
 
-        // In the next term, so that no leader goes on counting on what was acknowledged to it in this one.
+        // Use the next term, so that the current leader stops counting this member's earlier acknowledgements.
         var first = new WalBatch(GroupId.First);
         first.Begin(new WriteId(1), new HardState(left.HardState.Term.Next, NodeId.None));
         var lastHeld = left.LastHeld > LastHeld ? left.LastHeld : LastHeld;
@@ -190,15 +193,13 @@ public sealed class DataDirectory : IDisposable
     /// <summary>Deletes what <see cref="BeginAgain"/> has kept. Returns whether there was anything.</summary>
     internal bool RemoveDamaged() => Inventory.RemoveDamaged(_content.Life);
 
-    /// <summary>
-    /// Takes the node into a cluster under a new id and name, with an empty log; see <see cref="Begin"/>.
-    /// </summary>
+    /// <summary>Joins a cluster under a new id and name, with an empty log; see <see cref="Begin"/>.</summary>
     public void TakeOver(UInt128 cluster, NodeId member, string name, WalOptions log) =>
         Begin(Identity.TakenOver(cluster, member, name), new DirectoryStart { Log = log });
 
     /// <summary>
-    /// Makes it a new directory of the same name that belongs to no cluster; see <see cref="Begin"/>. What recoveries
-    /// have kept goes too.
+    /// Resets the directory so that it keeps its member name but belongs to no cluster; see <see cref="Begin"/>. Files
+    /// retained by recoveries are removed too.
     /// </summary>
     public void Reset(IRandomSource random, WalOptions log)
     {
@@ -226,13 +227,13 @@ public sealed class DataDirectory : IDisposable
         return SnapshotDirectory.Open(_files, SnapshotPath, Identity.Log);
     }
 
-    /// <summary>Bytes of the files of log and snapshots, those that were zeroed ahead included.</summary>
+    /// <summary>The total size of the WAL and snapshot files, including preallocated segments.</summary>
     public long MeasureBytes() => new[] { WalPath, SnapshotPath }.Sum(MeasureBytes);
 
-    /// <summary>What has happened since the last call.</summary>
+    /// <summary>Returns the storage events since the last call.</summary>
     public IReadOnlyList<StorageFact> TakeFacts() => _facts.Take();
 
-    /// <summary>Notes durably which directory a member has shown; replaces an earlier note.</summary>
+    /// <summary>Persists a peer's directory id, replacing any earlier one.</summary>
     public void NotePeer(PeerNote note)
     {
         lock (_gate)
@@ -484,7 +485,7 @@ public sealed class DataDirectory : IDisposable
         }
         catch (DiskFullException full)
         {
-            // One copy is enough to go on with. The next start tries again.
+            // One copy is enough to continue. The next startup tries again.
             _facts.Add(new StorageFact.WriteWaits(full.Path));
         }
 
@@ -494,7 +495,8 @@ public sealed class DataDirectory : IDisposable
         }
     }
 
-    // The notes say who was met while the log did not say it yet. Without them members are met anew.
+    // The file has the peers' directory ids from before the log recorded them. If it is lost, they are recorded again
+    // at the next contact.
     private void ReadPeers()
     {
         var name = _content.Life.Peers;
@@ -519,8 +521,8 @@ public sealed class DataDirectory : IDisposable
         return DamageCheck.ReadAll(file);
     }
 
-    // If a crash comes before the step that follows, neither the note nor the kept identity is used: the identity in
-    // force has not changed.
+    // If a crash comes before the step that follows, neither the note nor the kept identity is used: the current
+    // identity has not changed.
     private void NoteRecovery(RecoveryNote recovery)
     {
         var notes = RecoveryNotes.ToBytes([.. ReadRecoveries(), recovery]);

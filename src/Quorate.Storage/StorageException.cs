@@ -1,34 +1,34 @@
 namespace Quorate.Storage;
 
-/// <summary>A disk did not do as asked. The message names the path and says what to do.</summary>
+/// <summary>A storage operation failed. The message names the path and says what to do.</summary>
 public class StorageException : Exception
 {
-    /// <summary>Makes one.</summary>
-    /// <param name="path">The file or directory it is about.</param>
+    /// <summary>Creates the exception.</summary>
+    /// <param name="path">The affected file or directory.</param>
     /// <param name="message">A sentence: what is wrong, where, what to do.</param>
-    /// <param name="inner">What the system said, or null.</param>
+    /// <param name="inner">The underlying I/O error, or null.</param>
     public StorageException(string path, string message, Exception? inner)
         : base(message, inner) => Path = path;
 
-    /// <summary>The file or directory it is about.</summary>
+    /// <summary>The affected file or directory.</summary>
     public string Path { get; }
 }
 
-/// <summary>The disk, or the quota, has no room. The only fault after which going on is right.</summary>
+/// <summary>The disk or its quota is full. This is the only write error after which it is safe to continue.</summary>
 public sealed class DiskFullException(string path, Exception? inner)
     : StorageException(path, $"No space left on the disk for {path}: free some space.", inner);
 
 /// <summary>
-/// Data that was acknowledged is damaged, or cannot be read. Going on as if it had never been there could lose
-/// what the cluster promised, so the node stops.
+/// Acknowledged data is damaged or unreadable. Continuing as if it had never existed could lose committed writes, so
+/// the node stops.
 /// </summary>
 public sealed class DamageException : StorageException
 {
-    /// <summary>Makes one.</summary>
+    /// <summary>Creates the exception.</summary>
     /// <param name="path">The damaged file.</param>
     /// <param name="offset">Where the damage begins, in bytes.</param>
     /// <param name="what">What is wrong there, as the end of a sentence.</param>
-    /// <param name="inner">What the system said, or null.</param>
+    /// <param name="inner">The underlying I/O error, or null.</param>
     public DamageException(string path, long offset, string what, Exception? inner = null)
         : base(path, $"{path} is damaged at offset {offset}: {what}. {Advice}", inner) =>
         (Offset, What) = (offset, what);
@@ -37,7 +37,7 @@ public sealed class DamageException : StorageException
     public long Offset { get; }
 
     /// <summary>
-    /// The system could not read it. That may pass, so nothing is given up for it: not a file, and not a log.
+    /// Whether the cause is an I/O error. That may be transient, so no file or log is discarded because of it.
     /// </summary>
     public bool MayPass => InnerException is not null;
 
@@ -52,13 +52,13 @@ public sealed class DamageException : StorageException
 }
 
 /// <summary>
-/// The directory is another node's, somebody else's, of a newer format, or in use by another process.
+/// The directory belongs to another node, has unrelated files or a newer format, or is in use by another process.
 /// </summary>
 public sealed class IdentityException(string path, string message) : StorageException(path, message, inner: null)
 {
     /// <summary>Whether another process uses the directory.</summary>
     public bool IsInUse { get; init; }
 
-    /// <summary>Whether it holds files that are not of Quorate's.</summary>
+    /// <summary>Whether the directory contains files that do not belong to Quorate.</summary>
     public bool IsForeign { get; init; }
 }

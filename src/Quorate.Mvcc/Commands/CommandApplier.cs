@@ -11,7 +11,7 @@ internal sealed class CommandApplier(WriteBatch batch)
 {
     private readonly WriteTrace _trace = new();
 
-    /// <summary>The compaction that the entry brought, or none.</summary>
+    /// <summary>The revision that the last entry compacted to, or none.</summary>
     public Revision Compacted { get; private set; }
 
     /// <summary>The transaction's label if the last entry was a commit; otherwise null.</summary>

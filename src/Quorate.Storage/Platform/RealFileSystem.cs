@@ -1,17 +1,17 @@
 namespace Quorate.Storage;
 
-/// <summary>The disk of the machine.</summary>
+/// <summary>The operating system's file system.</summary>
 public sealed class RealFileSystem : IFileSystem
 {
     private readonly Action<string> _syncDirectory;
 
-    /// <summary>The disk as it is.</summary>
+    /// <summary>Creates the file system.</summary>
     public RealFileSystem()
         : this(DiskSync.Directory)
     {
     }
 
-    /// <summary>The disk, with another way to make the names in a directory durable.</summary>
+    /// <summary>Creates the file system with a custom way to sync a directory.</summary>
     internal RealFileSystem(Action<string> syncDirectory) => _syncDirectory = syncDirectory;
 
     private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
@@ -34,7 +34,7 @@ public sealed class RealFileSystem : IFileSystem
             OnCreated(path);
         }
 
-        // Also for one that was there: whoever has made it may not have made its name durable.
+        // Sync even if the directory existed, because its creator may not have made its name durable.
         if (parent is not null)
         {
             SyncName(path, parent);
@@ -99,8 +99,8 @@ public sealed class RealFileSystem : IFileSystem
         }
     }
 
-    // A parent that may not be read cannot be synced. The directory itself then takes its name along, where the file
-    // system does that.
+    // An unreadable parent cannot be synced. Sync the directory itself instead, which on some file systems also makes
+    // its name durable.
     private void SyncName(string path, string parent)
     {
         try
