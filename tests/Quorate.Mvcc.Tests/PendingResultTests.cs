@@ -10,7 +10,7 @@ public sealed class PendingResultTests
     [InlineData(2)]
     [InlineData(3)]
     [Trait("Tier", "Simulator")]
-    public void Late_reads_equal_the_twin_despite_later_writes_and_compactions(int seed)
+    public void Deferred_reads_match_the_model_despite_later_writes_and_compactions(int seed)
     {
         var random = new Random(seed);
         var program = new byte[20_000];
