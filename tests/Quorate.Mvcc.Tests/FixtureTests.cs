@@ -143,7 +143,7 @@ public sealed class FixtureTests
     }
 
     [Fact]
-    public void What_the_next_level_writes_is_refused_by_its_name()
+    public void Data_of_the_next_feature_level_is_rejected_with_a_specific_error()
     {
         using var next = new StoreDriver(NextLevelTable.Options());
         next.Apply(new FeatureLevelCommand(NextLevelTable.NextLevel));

@@ -58,7 +58,7 @@ internal sealed class DiskSpace(
     /// <summary>The last measurement; null if there is none. Any thread.</summary>
     public DiskUsage? Usage => _usage;
 
-    /// <summary>How much the member should give up.</summary>
+    /// <summary>How aggressively the member should free disk space.</summary>
     public DiskPressure Pressure { get; private set; }
 
     /// <summary>The free space, including the ballast.</summary>

@@ -156,7 +156,7 @@ public sealed partial class PeerHub
         }
     }
 
-    /// <summary>The members that are dialed in vain, and why.</summary>
+    /// <summary>Returns the peers that this member cannot connect to, with the reasons.</summary>
     public IReadOnlyList<PeerAway> FindAway()
     {
         List<PeerAway>? found = null;
