@@ -6,10 +6,10 @@ using Quorate.Server.Transport.Http2;
 
 namespace Quorate.Server;
 
-/// <summary>Connects the APIs to a listener, which does not know them.</summary>
+/// <summary>Connects the APIs to a listener, so that the transport does not depend on them.</summary>
 internal static class ApiHandlers
 {
-    /// <summary>The handlers of a listener.</summary>
+    /// <summary>Creates the handlers for a listener.</summary>
     /// <param name="serve">Handles any request.</param>
     /// <param name="findDirect">Finds the direct handler of a request; null if there are none.</param>
     /// <param name="strays">Responds to members that use this port for the peer protocol.</param>

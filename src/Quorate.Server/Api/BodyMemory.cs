@@ -8,7 +8,7 @@ namespace Quorate.Server;
 /// <summary>Charges request bodies that Kestrel has received to the memory budget.</summary>
 internal static class BodyMemory
 {
-    // As received, in one piece, and as the command that is proposed.
+    // A body is in memory three times: as received, as one contiguous buffer, and as the proposed command.
     private const int Copies = 3;
 
     /// <summary>A reservation for a body; null for our own HTTP/2 listener, which charges bodies itself.</summary>

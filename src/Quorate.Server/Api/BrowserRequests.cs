@@ -42,7 +42,8 @@ internal static class BrowserRequests
             return site is not ("same-origin" or "none");
         }
 
-        // The GET of an image or a link has no Origin. PowerShell calls itself Mozilla too, but names no language.
+        // A GET for an image or a link has no Origin. PowerShell's User-Agent also starts with Mozilla, but it sends no
+        // Accept-Language.
         var headers = request.Headers;
         return headers.UserAgent.ToString().StartsWith("Mozilla/", StringComparison.Ordinal)
             && (headers.Origin.Count > 0 ? !IsSameOrigin(request) : headers.ContainsKey("Accept-Language"));

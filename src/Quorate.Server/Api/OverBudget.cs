@@ -28,7 +28,7 @@ internal static class OverBudget
         return (headers, HttpMethods.IsHead(head.Method) ? [] : BodyFor(head.Target, rejection));
     }
 
-    /// <summary>Sends it through ASP.NET Core.</summary>
+    /// <summary>Sends the error through ASP.NET Core.</summary>
     public static Task SendAsync(HttpContext http, Failure rejection)
     {
         var response = http.Response;

@@ -2,10 +2,9 @@ using Microsoft.AspNetCore.Http;
 
 namespace Quorate.Server;
 
-/// <summary>Failures that come before any API has taken a request: a line of text, as etcd has them.</summary>
+/// <summary>Errors that occur before a request reaches an API. As in etcd, the body is one line of text.</summary>
 internal static class PlainText
 {
-    /// <summary>Sends a status and a line.</summary>
     public static Task SendAsync(HttpResponse response, int status, string line)
     {
         response.StatusCode = status;

@@ -7,17 +7,17 @@ using static Quorate.Server.BrowserRequests;
 
 namespace Quorate.Server;
 
-/// <summary>Leads a request to its door, after the rules for browsers: host names and origins.</summary>
+/// <summary>Checks a request's host and origin, then dispatches it to the right API.</summary>
 internal sealed class Router(WebAccess access, HttpApi api, GrpcApi grpc)
 {
     private readonly bool _takesAnyHost = access.Hosts.Contains(WebAccess.Any);
     private readonly bool _takesAnyOrigin = access.Origins.Contains(WebAccess.Any);
 
-    /// <summary>Where the paths of all doors begin, for a host that routes by itself.</summary>
+    /// <summary>The path prefixes of all APIs, for a host that does its own routing.</summary>
     public static IEnumerable<string> Beginnings =>
         [.. RouteTable.Beginnings, .. GrpcServices.Beginnings, .. JsonGateway.Beginnings];
 
-    /// <summary>Answers a request of a client.</summary>
+    /// <summary>Handles a client request.</summary>
     public Task HandleAsync(HttpContext http)
     {
         var request = http.Request;
@@ -38,7 +38,7 @@ internal sealed class Router(WebAccess access, HttpApi api, GrpcApi grpc)
         var isForGateway = access.HasGateway && JsonGateway.IsMeantBy(request);
         if ((isOriginAllowed || isForGateway) && HttpMethods.IsOptions(request.Method))
         {
-            // The headers are the whole answer to a preflight.
+            // The response to a CORS preflight has only headers.
             return Task.CompletedTask;
         }
 
@@ -66,7 +66,7 @@ internal sealed class Router(WebAccess access, HttpApi api, GrpcApi grpc)
             : HandleAsync(http));
     }
 
-    /// <summary>Answers a request at a listener for monitoring, where no data can be reached.</summary>
+    /// <summary>Handles a request on a monitoring listener, which gives no access to data.</summary>
     public Task HandleMonitoringAsync(HttpContext http) =>
         IsMonitoring(http)
             ? api.HandleAsync(http)

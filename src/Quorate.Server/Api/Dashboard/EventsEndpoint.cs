@@ -74,7 +74,7 @@ internal sealed class EventsEndpoint(
         }
         catch (OperationCanceledException) when (closing.IsCancellationRequested)
         {
-            // The stream has ended.
+            // Cancellation is how a stream normally ends.
         }
         catch
         {

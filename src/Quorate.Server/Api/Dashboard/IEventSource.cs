@@ -9,6 +9,6 @@ internal interface IEventSource
     IEnumerable<string> ParameterNames { get; }
 
     /// <summary>Sends events until it is cancelled. If it returns earlier, the other sources continue.</summary>
-    /// <remarks>The caller is a user. Any further permission is for the source to check.</remarks>
+    /// <remarks>The caller is already authenticated. The source must check any further permissions itself.</remarks>
     Task RunAsync(EventStream stream, Parameters parameters, CancellationToken cancellationToken);
 }

@@ -26,7 +26,7 @@ internal sealed class OtherMembers
     private readonly Lock _gate = new();
     private readonly Dictionary<NodeId, Peer> _peers = [];
 
-    /// <summary>Creates it without connections. Those that it opens are closed when the node stops.</summary>
+    /// <summary>Connections are opened on demand, and closed when the node stops.</summary>
     public OtherMembers(ServiceLayer services, TimeProvider time)
     {
         (_services, _time) = (services, time);

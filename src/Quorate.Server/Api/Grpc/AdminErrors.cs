@@ -3,10 +3,10 @@ using static Quorate.Server.Services.AdminReasons;
 
 namespace Quorate.Server.Api.Grpc;
 
-/// <summary>etcd's codes and sentences for what its services Cluster and Maintenance refuse.</summary>
+/// <summary>etcd's status codes and error messages for the Cluster and Maintenance services.</summary>
 internal static class AdminErrors
 {
-    /// <summary>Code and sentence, without its prefix; null where the reason has none of its own.</summary>
+    /// <summary>Returns the code and unprefixed message for a failure reason, or null if etcd has none.</summary>
     public static (StatusCode Code, string Text)? Of(string? reason) => reason switch
     {
         Invalid => (StatusCode.InvalidArgument, "given member URLs are invalid"),
@@ -26,7 +26,7 @@ internal static class AdminErrors
         NoDowngrade => (StatusCode.FailedPrecondition, "no inflight downgrade job"),
         NotCapable => (StatusCode.FailedPrecondition, "not capable"),
 
-        // etcd's own table gives no code for these sentences.
+        // etcd does not map these errors to a status code, so they are UNKNOWN.
         TooFewStarted or LastVoter => (StatusCode.Unknown, "re-configuration failed due to not enough started members"),
         UnderWay => (StatusCode.Unknown, "request timed out, leader transfer took too long"),
         _ => null,

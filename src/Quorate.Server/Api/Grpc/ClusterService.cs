@@ -7,10 +7,10 @@ using MemberStatus = Quorate.Node.MemberStatus;
 
 namespace Quorate.Server.Api.Grpc;
 
-/// <summary>etcd's service Cluster.</summary>
+/// <summary>etcd's Cluster service.</summary>
 internal sealed class ClusterService(ServiceLayer services, GrpcCalls calls) : Cluster.ClusterBase
 {
-    // etcd's answers about members name no revision.
+    // etcd's membership responses carry no revision.
     private ResponseHeader Header => calls.HeaderAt(Revision.None);
 
     /// <inheritdoc/>

@@ -6,10 +6,10 @@ using Quorate.Server.Services;
 
 namespace Quorate.Server.Api.Grpc;
 
-/// <summary>Counts the messages of calls, and their bytes as protobuf.</summary>
+/// <summary>Counts the messages of gRPC calls and their encoded size, for metrics.</summary>
 internal static class CountedMessages
 {
-    /// <summary>The size of a request or an answer.</summary>
+    /// <summary>The encoded size of a request or response.</summary>
     public static int SizeOf(object message) => message switch
     {
         EncodedRange range => range.MessageLength,
@@ -17,7 +17,7 @@ internal static class CountedMessages
         _ => ((IMessage)message).CalculateSize(),
     };
 
-    /// <summary>The requests of a stream.</summary>
+    /// <summary>Counts the requests of a stream.</summary>
     public sealed class Reader<T>(IAsyncStreamReader<T> inner, MethodStats tally) : IAsyncStreamReader<T>
         where T : class
     {
@@ -37,7 +37,7 @@ internal static class CountedMessages
         }
     }
 
-    /// <summary>The responses of a stream. Large ones are charged to the memory budget.</summary>
+    /// <summary>Counts the responses of a stream, and charges large ones to the memory budget.</summary>
     public sealed class Writer<T>(IServerStreamWriter<T> inner, MethodStats tally, MemoryReservation? memory)
         : IServerStreamWriter<T>
         where T : class

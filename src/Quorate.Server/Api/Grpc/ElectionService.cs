@@ -7,7 +7,7 @@ using Quorate.Server.Services;
 
 namespace Quorate.Server.Api.Grpc;
 
-/// <summary>etcd's service Election.</summary>
+/// <summary>etcd's Election service.</summary>
 internal sealed class ElectionService(ServiceLayer services, GrpcCalls calls) : Election.ElectionBase
 {
     /// <inheritdoc/>

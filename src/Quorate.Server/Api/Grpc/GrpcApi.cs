@@ -12,8 +12,8 @@ namespace Quorate.Server.Api.Grpc;
 /// <summary>etcd's v3 API: over gRPC, as JSON, and for callers in this process.</summary>
 internal sealed class GrpcApi : IAsyncDisposable
 {
-    // As etcd: a request that is larger than a command may be, but not by more than this, is refused in words; a larger
-    // one by the transport.
+    // As in etcd, a request that exceeds the size limit by at most this much gets an explicit error from the service.
+    // The transport rejects larger ones.
     private const int OverheadBytes = 512 << 10;
 
     // Both are built on first use, because building them would delay startup by about a tenth of a second.
@@ -22,12 +22,12 @@ internal sealed class GrpcApi : IAsyncDisposable
     private readonly LeaderRelay _relay;
 
     /// <summary>Builds the services over the service layer.</summary>
-    /// <param name="services">What can be asked.</param>
-    /// <param name="options">The bounds.</param>
+    /// <param name="services">The service layer.</param>
+    /// <param name="options">The node's options, including its limits.</param>
     /// <param name="time">The clock for time limits.</param>
-    /// <param name="metrics">What is counted.</param>
-    /// <param name="mustStop">Told when an invariant is broken: the node must stop.</param>
-    /// <param name="loggers">Where faults are logged.</param>
+    /// <param name="metrics">Records calls.</param>
+    /// <param name="mustStop">Stops the node when an invariant is violated.</param>
+    /// <param name="loggers">Logs unexpected exceptions.</param>
     public GrpcApi(
         ServiceLayer services, ServerOptions options, TimeProvider time, ServerMetrics metrics,
         Action<Exception> mustStop, ILoggerFactory loggers)
@@ -47,29 +47,29 @@ internal sealed class GrpcApi : IAsyncDisposable
         _pipeline = new(() => new GrpcPipeline(new WireMethods(all, edge), messageBytesMax, loggers));
     }
 
-    /// <summary>The same services for callers in this process.</summary>
+    /// <summary>Calls the services from within this process.</summary>
     public CallInvoker InProcess { get; }
 
-    /// <summary>The most frequent calls, for a listener of our own.</summary>
+    /// <summary>The fast path for the most frequent calls, used by our own HTTP/2 listener.</summary>
     public DirectMethods Direct { get; }
 
-    /// <summary>The same services in JSON; made for the first caller.</summary>
+    /// <summary>The JSON gateway, which is created on first use.</summary>
     public JsonGateway Gateway => _gateway.Value;
 
     /// <summary>Every method that is served.</summary>
     public IReadOnlyList<IMethod> Methods => _pipeline.Value.Methods;
 
-    /// <summary>Whether a request speaks gRPC.</summary>
+    /// <summary>Whether a request has a gRPC content type.</summary>
     public static bool IsSpokenBy(HttpRequest request) =>
         request.ContentType?.StartsWith("application/grpc", StringComparison.OrdinalIgnoreCase) == true;
 
-    /// <summary>Answers one call.</summary>
+    /// <summary>Handles one call.</summary>
     public Task HandleAsync(HttpContext http) => _pipeline.Value.HandleAsync(http);
 
-    /// <summary>Answers one call out of the pipeline of a host.</summary>
+    /// <summary>Handles a call that arrives through the host application's pipeline.</summary>
     public async Task HandleForHostAsync(HttpContext http)
     {
-        // It has services of its own, and has already routed the call to here.
+        // The host has set its own service provider and endpoint, which are restored after the call.
         var (container, endpoint) = (http.RequestServices, http.GetEndpoint());
         http.SetEndpoint(null);
         try

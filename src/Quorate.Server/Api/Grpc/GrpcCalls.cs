@@ -9,16 +9,16 @@ using CallOptions = Quorate.Server.Services.CallOptions;
 
 namespace Quorate.Server.Api.Grpc;
 
-/// <summary>What all services share: how a caller wants a call, and the header of an answer.</summary>
+/// <summary>Code shared by all gRPC services: call options, stream lifetimes and response headers.</summary>
 internal sealed class GrpcCalls(ServiceLayer services, TimeProvider time)
 {
-    // The packages answer for a caller whose own time is over. What waits for it here may end a little later.
+    // The gRPC library enforces the client's deadline itself, so the server's timeout may expire slightly later.
     private static readonly TimeSpan Margin = TimeSpan.FromMilliseconds(100);
 
-    // The ids of a node change together, when it becomes another member.
+    // The member id and cluster id change together when the node gets a new identity.
     private volatile Identity _identity = new(NodeId.None, 0);
 
-    /// <summary>Where streams count what they hold.</summary>
+    /// <summary>Collects the statistics of requests and streams.</summary>
     public RequestMonitor Monitor => services.Monitor;
 
     /// <inheritdoc cref="OwnContext.Unsent"/>
@@ -29,10 +29,12 @@ internal sealed class GrpcCalls(ServiceLayer services, TimeProvider time)
     public static MemoryReservation? MemoryOf(ServerCallContext context) =>
         context is OwnContext own ? own.Memory : context.GetHttpContext().Features.Get<MemoryReservation>();
 
-    /// <summary>How the caller wants it. What was certainly not done is tried again until its time is over.</summary>
+    /// <summary>
+    /// Builds a call's options. Requests that definitely had no effect are retried until the deadline.
+    /// </summary>
     /// <param name="context">The call.</param>
     /// <param name="level">How fresh a read must be.</param>
-    /// <param name="behind">The answers behind which a large read waits.</param>
+    /// <param name="behind">The unsent responses that a large read must wait for.</param>
     public CallOptions OptionsOf(
         ServerCallContext context, ReadLevel level = ReadLevel.Default, SendBacklog? behind = null)
     {
@@ -49,7 +51,7 @@ internal sealed class GrpcCalls(ServiceLayer services, TimeProvider time)
 
     /// <summary>Serves a stream until its caller is gone or this member can no longer serve it.</summary>
     /// <param name="context">The call.</param>
-    /// <param name="needs">What the stream needs. The needs for a leader apply only with <c>hasleader</c>.</param>
+    /// <param name="needs">The conditions for keeping it open. A leader is required only with <c>hasleader</c>.</param>
     /// <param name="serve">Serves it until its token is cancelled.</param>
     public async Task StreamAsync(ServerCallContext context, StreamNeeds needs, Func<CancellationToken, Task> serve)
     {
@@ -109,10 +111,10 @@ internal sealed class GrpcCalls(ServiceLayer services, TimeProvider time)
         return GrpcErrors.Of(WantsLeader(context) ? explained : explained with { Code = FailureCode.ShuttingDown });
     }
 
-    /// <summary>Who answers, and where the store stands.</summary>
+    /// <summary>A response header with the store's current revision.</summary>
     public ResponseHeader HeaderNow() => HeaderAt(services.Cluster.Status.Revision);
 
-    /// <summary>Who has answered, and at which revision.</summary>
+    /// <summary>A response header with this member's identity and the given revision.</summary>
     public ResponseHeader HeaderAt(Revision revision)
     {
         var raft = services.Cluster.Raft;
@@ -132,7 +134,7 @@ internal sealed class GrpcCalls(ServiceLayer services, TimeProvider time)
         };
     }
 
-    /// <summary>The value of a call, or its refusal thrown, with what this node knows about the reason.</summary>
+    /// <summary>Returns an outcome's value, or throws its failure with this node's diagnosis added.</summary>
     public T Settle<T>(in Outcome<T> outcome) => outcome.TryGet(out var value, out var refused)
         ? value
         : throw GrpcErrors.Of(services.Cluster.Explain(refused));

@@ -14,13 +14,13 @@ namespace Quorate.Server.Api.Grpc;
 internal sealed class GrpcEdge(
     ServiceLayer services, LeaderRelay relay, TimeProvider time, ServerMetrics metrics, Action<Exception> mustStop)
 {
-    /// <summary>The header by which a caller wants an answer only from a member that knows a leader.</summary>
+    /// <summary>The header with which a client requires the member to have a leader.</summary>
     public const string WantsLeader = "hasleader";
 
     /// <summary>The header with the version of the caller's library.</summary>
     public const string ClientVersion = "client-api-version";
 
-    /// <summary>Wraps the handler of a method with one request and one answer.</summary>
+    /// <summary>Wraps a unary handler.</summary>
     public UnaryServerMethod<TRequest, TResponse> Around<TRequest, TResponse>(
         Method<TRequest, TResponse> method, UnaryServerMethod<TRequest, TResponse> handler)
         where TRequest : class
@@ -30,7 +30,7 @@ internal sealed class GrpcEdge(
         return (request, context) => AnswerAsync(method, rpc, request, context, handler);
     }
 
-    /// <summary>The same for a stream of answers.</summary>
+    /// <summary>Wraps a server-streaming handler.</summary>
     public ServerStreamingServerMethod<TRequest, TResponse> Around<TRequest, TResponse>(
         IMethod method, ServerStreamingServerMethod<TRequest, TResponse> handler)
         where TRequest : class
@@ -42,7 +42,7 @@ internal sealed class GrpcEdge(
             new CountedMessages.Writer<TResponse>(responses, rpc.Stats, GrpcCalls.MemoryOf(context)), context));
     }
 
-    /// <summary>The same for a stream each way.</summary>
+    /// <summary>Wraps a bidirectional streaming handler.</summary>
     public DuplexStreamingServerMethod<TRequest, TResponse> Around<TRequest, TResponse>(
         IMethod method, DuplexStreamingServerMethod<TRequest, TResponse> handler)
         where TRequest : class
@@ -167,7 +167,7 @@ internal sealed class GrpcEdge(
         _ => true,
     };
 
-    // Our listener puts this character in place of bytes that are no UTF-8.
+    // Our listener replaces invalid UTF-8 with U+FFFD.
     private static bool IsUtf8(string? text) => text?.Contains('\uFFFD') != true;
 
     private async Task StreamAsync(ServerCallContext context, Rpc rpc, object? request, Func<Task> serve)
@@ -244,7 +244,8 @@ internal sealed class GrpcEdge(
         return elapsed;
     }
 
-    // Never catches: the packages log what was not foreseen, and answer for it.
+    // An exception filter that records the failure and never catches. The gRPC library logs unexpected exceptions and
+    // sends the error.
     private bool IsOnlySeen(in Call call, Exception exception)
     {
         Fail(call, exception);

@@ -6,8 +6,8 @@ using Quorate.Server.Services;
 namespace Quorate.Server.Api.Grpc;
 
 /// <summary>
-/// Failures as etcd says them. Its clients decide by the code, and by the sentence to the letter, so there is no room
-/// for ours: it goes along in the trailer <c>quorate-message-bin</c>.
+/// Converts failures to etcd's gRPC errors. etcd clients match the code and the exact message, so our own explanation
+/// goes in the <c>quorate-message-bin</c> trailer.
 /// </summary>
 internal static class GrpcErrors
 {
@@ -23,7 +23,7 @@ internal static class GrpcErrors
     private const string TimedOut = Prefix + "request timed out";
     private const string Ellipsis = "...";
 
-    /// <summary>A refusal of the service layer, to be thrown.</summary>
+    /// <summary>Converts a service layer failure to an exception.</summary>
     public static RpcException Of(Failure refusal)
     {
         var (code, text) = refusal.Code switch
@@ -45,13 +45,13 @@ internal static class GrpcErrors
             FailureCode.Corrupt => (StatusCode.DataLoss, ErrorTexts.Of(ApplyError.Corrupt)),
             FailureCode.Unreadable => (StatusCode.Unavailable, "quorate: this member cannot read a stored value"),
 
-            // etcd has no transactions of our kind; these are the words of transactions.proto.
+            // etcd has no equivalent of these errors; transactions.proto defines their messages.
             FailureCode.Reserved => (StatusCode.Unavailable, ErrorTexts.Of(ApplyError.Reserved)),
             FailureCode.Behind => (StatusCode.Unavailable, "quorate: member behind"),
             FailureCode.BasisLost => (StatusCode.Aborted, "quorate: basis lost"),
             _ when refusal.Result is { } result => (StatusCode.FailedPrecondition, ErrorTexts.Of(result.Error)),
 
-            // etcd's own table gives no code for these sentences.
+            // etcd does not map these errors to a status code, so they are UNKNOWN.
             FailureCode.NotHeld => (StatusCode.Unknown, refusal.Message),
             FailureCode.TooManyRequests when refusal.Reason == Backlog.Reason =>
                 (StatusCode.Unknown, Prefix + "too many requests"),
@@ -71,7 +71,7 @@ internal static class GrpcErrors
             : new RpcException(status, trailers);
     }
 
-    /// <summary>Cuts a message to <see cref="MessageBytesMax"/>, between two characters.</summary>
+    /// <summary>Truncates a message to <see cref="MessageBytesMax"/> at a character boundary.</summary>
     public static string Shorten(string message)
     {
         if (Encoding.UTF8.GetByteCount(message) <= MessageBytesMax)
@@ -124,6 +124,6 @@ internal static class GrpcErrors
         _ => "",
     };
 
-    // Names that users have given may stand in it, and plain trailers are ASCII.
+    // Sent as a binary trailer, because the message may contain user-supplied names and text trailers must be ASCII.
     private static byte[] Utf8(Failure refusal) => Encoding.UTF8.GetBytes(Shorten(refusal.Message));
 }

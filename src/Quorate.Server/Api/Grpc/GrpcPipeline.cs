@@ -19,9 +19,9 @@ internal sealed class GrpcPipeline : IAsyncDisposable
     private readonly Dictionary<string, RequestDelegate> _methods = new(StringComparer.Ordinal);
     private readonly List<IMethod> _served = [];
 
-    /// <param name="wire">The methods. One instance serves all calls, or the package would make one for each.</param>
+    /// <param name="wire">The methods. Registered as a singleton, so that no instance is created per call.</param>
     /// <param name="messageBytesMax">The size of the largest request.</param>
-    /// <param name="loggers">Where faults are logged.</param>
+    /// <param name="loggers">Logs unexpected exceptions.</param>
     public GrpcPipeline(WireMethods wire, int messageBytesMax, ILoggerFactory loggers)
     {
         var container = new ServiceCollection();
@@ -31,7 +31,7 @@ internal sealed class GrpcPipeline : IAsyncDisposable
         container.AddRouting();
         container.AddGrpc(grpc => (grpc.MaxReceiveMessageSize, grpc.MaxSendMessageSize) = (messageBytesMax, null));
 
-        // After the package has added its own providers, which do not bound what they decompress.
+        // Replaces the default providers, which do not limit the decompressed size.
         container.PostConfigure<GrpcServiceOptions>(
             grpc => grpc.CompressionProviders = [new GzipRequests(messageBytesMax)]);
         _container = container.AddSingleton(wire).AddSingleton<IServiceMethodProvider<WireMethods>>(wire)
@@ -45,13 +45,13 @@ internal sealed class GrpcPipeline : IAsyncDisposable
     /// <summary>Every method that is served.</summary>
     public IReadOnlyList<IMethod> Methods => _served;
 
-    /// <summary>Answers one call.</summary>
+    /// <summary>Handles one call.</summary>
     public Task HandleAsync(HttpContext http)
     {
-        // All of them are there once: no call needs a scope of its own.
+        // All services are singletons, so calls need no scope.
         http.RequestServices = _container;
 
-        // Routing is left what is not simply a call of one of our methods.
+        // A POST to a known method skips routing.
         var request = http.Request;
         var serve = HttpMethods.IsPost(request.Method) && _methods.TryGetValue(request.Path.Value ?? "", out var method)
             ? method

@@ -11,20 +11,17 @@ namespace Quorate.Server.Api.Grpc;
 internal sealed class GrpcServices(
     ServiceLayer services, GrpcCalls calls, LeaderRelay relay, TimeProvider time, ClientLimits limits)
 {
-    /// <summary>Where their paths begin, for a host that routes by itself.</summary>
+    /// <summary>The path prefixes of the services, for a host that does its own routing.</summary>
     public static IEnumerable<string> Beginnings => new[]
     {
         KV.Descriptor, Protocol.Watch.Descriptor, Lease.Descriptor, Protocol.Lock.Descriptor, Election.Descriptor,
         Cluster.Descriptor, Maintenance.Descriptor, Auth.Descriptor, Transactions.Descriptor, Health.Descriptor,
     }.Select(static service => $"/{service.FullName}/");
 
-    /// <summary>Keys and values.</summary>
     public KvService Kv { get; } = new(services, calls);
 
-    /// <summary>Leases.</summary>
     public LeaseService Leases { get; } = new(services, calls, relay);
 
-    /// <summary>Watches.</summary>
     public WatchService Watch { get; } = new(services, calls, time, limits);
 
     /// <summary>Passes every method to a binder. All state is in the service layer, not in these services.</summary>
@@ -44,7 +41,7 @@ internal sealed class GrpcServices(
         return binder;
     }
 
-    // etcd says so as long as it answers at all.
+    // Like etcd, reports SERVING whenever the server can respond.
     private static HealthServiceImpl NewHealth()
     {
         var health = new HealthServiceImpl();

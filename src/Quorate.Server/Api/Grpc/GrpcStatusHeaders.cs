@@ -10,11 +10,11 @@ internal static class GrpcStatusHeaders
     public static byte[] Encode(Status status, Metadata trailers) => HeaderEncoder.Encode(
         [new(":status", "200"), new("content-type", "application/grpc"), .. FieldsOf(status, trailers)]);
 
-    /// <summary>The same after the headers of the response were sent.</summary>
+    /// <summary>The trailers that end a call whose response headers were already sent.</summary>
     public static byte[] EncodeTrailers(Status status, Metadata trailers) =>
         HeaderEncoder.Encode(FieldsOf(status, trailers));
 
-    /// <summary>Bounds a percent-encoded <c>grpc-message</c>, which may quote the request.</summary>
+    /// <summary>Truncates a percent-encoded <c>grpc-message</c>, which may quote the request.</summary>
     public static HeaderField Bound(HeaderField header) =>
         header.Name == "grpc-message" ? new HeaderField(header.Name, Shorten(header.Value)) : header;
 

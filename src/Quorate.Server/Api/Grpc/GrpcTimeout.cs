@@ -2,16 +2,16 @@ using System.Globalization;
 
 namespace Quorate.Server.Api.Grpc;
 
-/// <summary>The header <c>grpc-timeout</c>.</summary>
+/// <summary>Parses the <c>grpc-timeout</c> header.</summary>
 internal static class GrpcTimeout
 {
-    // A timer cannot be set for much longer; a longer limit is none.
+    // Close to the maximum of a timer. A longer timeout is treated as none.
     private static readonly TimeSpan TimeoutMax = TimeSpan.FromDays(24);
 
-    /// <summary>When the time of a call that begins now is over; null for never.</summary>
+    /// <summary>The deadline of a call that starts now; null if it has none.</summary>
     public static DateTime? DeadlineOf(string? header) => Read(header) is { } limit ? DateTime.UtcNow + limit : null;
 
-    // Digits and a unit, as in 500m. What is not of this form is ignored, as the gRPC package does.
+    // The format is digits and a unit, as in 500m. Like Grpc.AspNetCore, this ignores malformed values.
     private static TimeSpan? Read(ReadOnlySpan<char> text)
     {
         if (text.IsEmpty || !uint.TryParse(text[..^1], NumberStyles.None, CultureInfo.InvariantCulture, out var count))

@@ -17,7 +17,7 @@ internal sealed class GzipRequests(int bytesMax) : ICompressionProvider
     // RFC 1952: ten bytes of header, then a CRC and the uncompressed size at the end.
     private const int FramingBytes = 18;
 
-    // The package does not tell a provider which call a message belongs to.
+    // Grpc.AspNetCore does not tell a provider which call a message belongs to.
     private static readonly AsyncLocal<MemoryReservation?> CallMemory = new();
 
     /// <inheritdoc/>
@@ -48,7 +48,7 @@ internal sealed class GzipRequests(int bytesMax) : ICompressionProvider
             return packed.Length == 0 ? packed : throw Invalid();
         }
 
-        // The declared size decides before anything is inflated, and must then prove true.
+        // Check the declared size before decompressing, and verify it afterwards.
         var trailer = packed.GetBuffer().AsSpan((int)packed.Length - sizeof(uint));
         var size = BinaryPrimitives.ReadUInt32LittleEndian(trailer);
         if (size > bytesMax)

@@ -9,12 +9,11 @@ using Union = Quorate.Protocol.Compare.TargetUnionOneofCase;
 namespace Quorate.Server.Api.Grpc;
 
 /// <summary>
-/// Requests of the service KV as commands and queries. Their bytes stay those of the message. Enums have the same
-/// numbers, and one that does not exist is refused by the rules for commands.
+/// Converts KV requests to commands and queries without copying their bytes. Enums have the same numeric values on both
+/// sides; command validation rejects undefined ones.
 /// </summary>
 internal static class KvRequests
 {
-    /// <summary>A read.</summary>
     public static RangeQuery ToQuery(RangeRequest request) => new(request.Key.Memory, request.RangeEnd.Memory)
     {
         Revision = request.Revision,
@@ -29,27 +28,23 @@ internal static class KvRequests
         MaxCreateRevision = request.MaxCreateRevision,
     };
 
-    /// <summary>A put.</summary>
     public static PutCommand ToCommand(PutRequest request) => new(
         request.Key.Memory, request.Value.Memory, request.Lease, request.IgnoreValue, request.IgnoreLease,
         request.PrevKv);
 
-    /// <summary>A delete.</summary>
     public static DeleteRangeCommand ToCommand(DeleteRangeRequest request) =>
         new(request.Key.Memory, request.RangeEnd.Memory, request.PrevKv);
 
-    /// <summary>A transaction.</summary>
     public static TxnCommand ToCommand(TxnRequest request) => new(
         [.. request.Compare.Select(ToCompare)], ToOperations(request.Success), ToOperations(request.Failure));
 
     /// <summary>
-    /// Whether every operation is a read that may be stale: then the transaction needs no majority, as long as it does
-    /// nothing but read.
+    /// Whether every operation is a serializable read, in which case the transaction needs no quorum.
     /// </summary>
     public static bool AreAllSerializable(TxnRequest request) =>
         request.Success.All(IsSerializable) && request.Failure.All(IsSerializable);
 
-    /// <summary>Why a range cannot be read as a stream, in etcd's words; null when it can.</summary>
+    /// <summary>Returns etcd's error message if the range cannot be streamed, or null if it can.</summary>
     public static string? FindUnstreamable(RangeRequest request)
     {
         if (request.SortOrder == Order.Descend || request.SortTarget != Sort.Key)
@@ -78,7 +73,7 @@ internal static class KvRequests
         _ => new TxnOperation.Nothing(),
     };
 
-    /// <summary>A compare. What is given for another target than its own counts as nothing.</summary>
+    /// <summary>Converts a comparison. An operand that does not match the target is ignored.</summary>
     public static TxnCompare ToCompare(Compare compare)
     {
         var given = compare.TargetUnionCase;

@@ -4,10 +4,10 @@ using Quorate.Protocol;
 
 namespace Quorate.Server.Api.Grpc;
 
-/// <summary>Answers of the service KV.</summary>
+/// <summary>Builds the responses of the KV service.</summary>
 internal static class KvResponses
 {
-    /// <summary>A copy of a version where it lies in the store.</summary>
+    /// <summary>Copies a stored key-value into a message.</summary>
     public static Protocol.KeyValue Of(in StoredKeyValue kv) => new()
     {
         Key = ByteString.CopyFrom(kv.Key),
@@ -18,20 +18,20 @@ internal static class KvResponses
         Lease = kv.Lease,
     };
 
-    /// <summary>A put.</summary>
     public static PutResponse OfPut(IReadOnlyList<Mvcc.KeyValue> before, ResponseHeader header) =>
         new() { Header = header, PrevKv = before is [var kv] ? Of(kv) : null };
 
-    /// <summary>A delete.</summary>
     public static DeleteRangeResponse OfDelete(
         long deleted, IReadOnlyList<Mvcc.KeyValue> before, ResponseHeader header) =>
         new() { Header = header, Deleted = deleted, PrevKvs = { before.Select(static kv => Of(kv)) } };
 
-    /// <summary>A transaction that has left the store at a revision.</summary>
+    /// <summary>
+    /// Builds a transaction's response. <paramref name="revision"/> is the store's revision after it.
+    /// </summary>
     public static TxnResponse OfTxn(TxnResult result, Revision revision, ResponseHeader header) =>
         Of(result, header, new TxnRevisions(Changes(result) ? revision.Value - 1 : revision.Value));
 
-    /// <summary>A version as a message. Its bytes are a copy already, and nobody changes them.</summary>
+    /// <summary>Wraps a key-value without copying, which is safe because its bytes are an immutable copy.</summary>
     public static Protocol.KeyValue Of(in Mvcc.KeyValue kv) => new()
     {
         Key = UnsafeByteOperations.UnsafeWrap(kv.Key),
@@ -73,7 +73,7 @@ internal static class KvResponses
             case RangeOperationResult { Range: var range }:
                 return new ResponseOp { ResponseRange = OfRange(range, revisions.After(changes: false)) };
             default:
-                // etcd leaves this one empty.
+                // etcd leaves the header of a nested transaction empty.
                 return new ResponseOp { ResponseTxn = Of((TxnResult)result, new ResponseHeader(), revisions) };
         }
     }
@@ -86,7 +86,7 @@ internal static class KvResponses
         Count = range.Count,
     };
 
-    /// <summary>The header of each operation names the revision behind it, and nothing else.</summary>
+    /// <summary>Creates each operation's header, which holds only the revision after that operation.</summary>
     private sealed class TxnRevisions(long before)
     {
         private bool _hasChanged;

@@ -9,7 +9,7 @@ namespace Quorate.Server.Api.Grpc;
 /// <summary>etcd's Lease service.</summary>
 internal sealed class LeaseService(ServiceLayer services, GrpcCalls calls, LeaderRelay relay) : Lease.LeaseBase
 {
-    // Clients renew all their leases on one stream. One at a time, a slow disk would let the last expire.
+    // Clients renew all their leases on one stream. If renewals ran serially, a slow disk would let leases expire.
     private const int RenewalsMax = 1024;
 
     // What one renewal in progress is charged to the memory budget.

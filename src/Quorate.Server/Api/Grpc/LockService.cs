@@ -5,7 +5,7 @@ using Quorate.Server.Services;
 
 namespace Quorate.Server.Api.Grpc;
 
-/// <summary>etcd's service Lock.</summary>
+/// <summary>etcd's Lock service.</summary>
 internal sealed class LockService(ServiceLayer services, GrpcCalls calls) : Protocol.Lock.LockBase
 {
     /// <inheritdoc/>

@@ -10,7 +10,7 @@ using NodeId = Quorate.Raft.NodeId;
 
 namespace Quorate.Server.Api.Grpc;
 
-/// <summary>etcd's service Maintenance.</summary>
+/// <summary>etcd's Maintenance service.</summary>
 internal sealed class MaintenanceService(ServiceLayer services, GrpcCalls calls) : Maintenance.MaintenanceBase
 {
     // etcd's file is never empty, and etcdctl divides by its size.

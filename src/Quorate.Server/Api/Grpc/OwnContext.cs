@@ -6,7 +6,7 @@ namespace Quorate.Server.Api.Grpc;
 /// <summary>A call that has not come through the gRPC package, and so has no <c>HttpContext</c>.</summary>
 internal abstract class OwnContext : ServerCallContext
 {
-    /// <summary>The end of a call whose caller's time is over.</summary>
+    /// <summary>The status of a call whose deadline has expired.</summary>
     public static readonly Status TooLate = new(StatusCode.DeadlineExceeded, "context deadline exceeded");
 
     private static readonly AuthContext NoCredentials = new(null, []);
@@ -17,7 +17,9 @@ internal abstract class OwnContext : ServerCallContext
     /// <summary>The caller, once <see cref="GrpcEdge"/> has authenticated it.</summary>
     public Caller? Caller { get; set; }
 
-    /// <summary>What it has not taken yet; null where a connection is for one call, or there is none.</summary>
+    /// <summary>
+    /// The connection's unsent responses; null if there is no connection or it carries only one call.
+    /// </summary>
     public abstract SendBacklog? Unsent { get; }
 
     /// <inheritdoc cref="Services.CallOptions.Memory"/>

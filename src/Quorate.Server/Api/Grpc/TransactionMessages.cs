@@ -6,7 +6,7 @@ using Wire = Quorate.Protocol.V1;
 
 namespace Quorate.Server.Api.Grpc;
 
-/// <summary>The messages of the service Transactions, to and from what the service layer speaks.</summary>
+/// <summary>Converts between the messages of the Transactions service and the types of the service layer.</summary>
 internal static class TransactionMessages
 {
     public static CommitCommand ToCommand(Wire.CommitRequest request) => new()

@@ -65,7 +65,7 @@ internal sealed class WatchService(ServiceLayer services, GrpcCalls calls, TimeP
             await over.CancelAsync();
             await Task.WhenAll(reading, cancelling).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
-            // Only now: a request that was still being read may have added a watcher.
+            // This must come last: a request that was still being read may have added a watcher.
             stream.End();
         }
     });

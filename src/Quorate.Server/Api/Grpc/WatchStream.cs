@@ -285,7 +285,7 @@ internal sealed class WatchStream(
         Fail(GrpcErrors.Of(reason));
     }
 
-    // Not before the first request, so that an idle stream costs nothing.
+    // Deferred until the first request, so that an idle stream uses no memory budget.
     private void OpenMemory() => _memory ??= reservation is null ? null : new WatchMemory(reservation, session.Resume);
 
     private void Create(WatchCreateRequest request)
@@ -450,7 +450,7 @@ internal sealed class WatchStream(
         return true;
     }
 
-    /// <summary>A watcher as its client knows it.</summary>
+    /// <summary>A watcher with its client-visible id and the request that created it.</summary>
     private sealed class Entry(long id, WatchCreateRequest request, Watcher watcher)
     {
         public long Id => id;

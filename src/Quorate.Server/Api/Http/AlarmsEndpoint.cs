@@ -8,18 +8,18 @@ using Quorate.Server.Services;
 
 namespace Quorate.Server.Api.Http;
 
-/// <summary><c>/alarms</c>: what stops puts, and its end.</summary>
+/// <summary><c>/alarms</c>: lists and disarms the alarms that block puts.</summary>
 internal sealed class AlarmsEndpoint(AlarmCalls alarms, ClusterCalls cluster, Responder responder)
 {
     /// <summary>Lists the alarms that are raised.</summary>
     public async Task ListAsync(ClusterRequest request) =>
         await AnswerAsync(request.Http, await alarms.ListAsync(request.Options));
 
-    /// <summary>Disarms all of them, and lists them.</summary>
+    /// <summary>Disarms all alarms and returns them.</summary>
     public async Task DisarmAsync(ClusterRequest request) =>
         await AnswerAsync(request.Http, await alarms.DisarmAsync(request.Options));
 
-    /// <summary>An alarm as etcd calls it.</summary>
+    /// <summary>etcd's name for an alarm.</summary>
     public static string NameOf(AlarmKind kind) => kind.ToString().ToUpperInvariant();
 
     /// <summary>Writes the <c>alarms</c> property.</summary>

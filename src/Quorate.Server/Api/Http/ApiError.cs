@@ -3,28 +3,28 @@ using Quorate.Server.Services;
 
 namespace Quorate.Server.Api.Http;
 
-/// <summary>A refusal as HTTP says it; see docs/operations/http-api.md for the fields of its body.</summary>
+/// <summary>An error response of the HTTP API; see docs/operations/http-api.md for its fields.</summary>
 /// <param name="Status">The HTTP status.</param>
-/// <param name="Code">The word for programs.</param>
+/// <param name="Code">The machine-readable error code.</param>
 /// <param name="Message">What is wrong, or what to do.</param>
 internal sealed record ApiError(int Status, string Code, string Message)
 {
     /// <summary>Whether the same request may be sent again.</summary>
     public bool Retryable { get; init; }
 
-    /// <summary>Whether it may have been done: <c>not_done</c>, <c>unknown</c>; null for reads.</summary>
+    /// <summary>Whether the request may have taken effect: <c>not_done</c> or <c>unknown</c>; null for reads.</summary>
     public string? Outcome { get; init; } = "not_done";
 
-    /// <summary>Why the cluster would not be changed, or a transaction not done, as a word for programs.</summary>
+    /// <summary>The machine-readable reason why a cluster change or a transaction was rejected.</summary>
     public string? Reason { get; init; }
 
-    /// <summary>The methods allowed, where another one came.</summary>
+    /// <summary>The <c>Allow</c> header of a 405 response.</summary>
     public string? Allow { get; init; }
 
-    /// <summary>Whether the answer carries <c>Retry-After</c>.</summary>
+    /// <summary>Whether the response has a <c>Retry-After</c> header.</summary>
     public bool SaysWhen => Status is 429 or 503;
 
-    /// <summary>A refusal of the service layer.</summary>
+    /// <summary>Converts a service layer failure.</summary>
     public static ApiError Of(Failure refusal)
     {
         var (status, code) = NumberOf(refusal.Code);
@@ -41,21 +41,21 @@ internal sealed record ApiError(int Status, string Code, string Message)
         };
     }
 
-    /// <summary>The request is wrong in the way that <paramref name="message"/> says.</summary>
+    /// <summary>The error for an invalid request.</summary>
     public static ApiError Invalid(string message) => Of(Failure.Invalid(message));
 
     /// <summary>The request did not arrive in time; nothing was done, and it may be sent again.</summary>
     public static ApiError TooSlow(string message) =>
         new(408, "invalid_argument", message) { Retryable = true };
 
-    /// <summary>What the request names does not exist.</summary>
+    /// <summary>The error for a resource that does not exist.</summary>
     public static ApiError NotFound(string message) => Of(new Failure(FailureCode.NotFound, message));
 
-    /// <summary>The path exists, the method does not.</summary>
+    /// <summary>The error for a method that the path does not support.</summary>
     public static ApiError WrongMethod(string message, string allowed) =>
         new(405, "method_not_allowed", message) { Allow = allowed };
 
-    /// <summary>The answer cannot be said in the form that was asked for.</summary>
+    /// <summary>The error for a response that cannot be represented in the requested format.</summary>
     public static ApiError NotAcceptable(string message) => new(406, "not_acceptable", message) { Outcome = null };
 
     /// <summary>The error as JSON, without a leader.</summary>

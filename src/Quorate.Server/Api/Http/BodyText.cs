@@ -5,16 +5,13 @@ using System.Text.Unicode;
 
 namespace Quorate.Server.Api.Http;
 
-/// <summary>
-/// Bodies that are text, as tools of all kinds write them: those of Windows begin with a byte order mark, and may be
-/// UTF-16.
-/// </summary>
+/// <summary>Decodes text bodies. Windows tools may add a byte order mark, and may use UTF-16.</summary>
 internal static class BodyText
 {
-    /// <summary>The text as UTF-8 and without a mark. What cannot be read by its mark is left as it is.</summary>
+    /// <summary>Converts a body to UTF-8 without a byte order mark. Invalid UTF-16 is returned unchanged.</summary>
     /// <remarks>
-    /// All texts that are taken begin with a letter of ASCII. So a mark of UTF-16 without a zero byte behind it is one
-    /// that was left over: curl takes zero bytes out of files that it sends as text.
+    /// Every valid body starts with an ASCII character, which has a zero byte in UTF-16. If a UTF-16 mark is not
+    /// followed by one, only the mark is dropped: curl strips zero bytes from files that it sends as text.
     /// </remarks>
     public static ReadOnlyMemory<byte> ToUtf8(ReadOnlyMemory<byte> body) => body.Span switch
     {
@@ -33,7 +30,7 @@ internal static class BodyText
             BinaryPrimitives.ReverseEndianness(units, units);
         }
 
-        // A unit of UTF-16 takes three bytes of UTF-8 at most.
+        // A UTF-16 code unit takes at most three bytes in UTF-8.
         var text = new byte[3 * units.Length];
         var done = Utf8.FromUtf16(
             MemoryMarshal.Cast<ushort, char>(units), text, out _, out var length, replaceInvalidSequences: false);

@@ -3,18 +3,18 @@ using Quorate.Server.Services;
 
 namespace Quorate.Server.Api.Http;
 
-/// <summary>A request about the cluster, its common parameters checked.</summary>
+/// <summary>A cluster request whose common parameters have been validated.</summary>
 /// <param name="Http">The request.</param>
-/// <param name="Rest">What stands behind the route's path, as it came.</param>
-/// <param name="Force">Takes a change although it may cost the quorum.</param>
-/// <param name="Options">How the caller wants it.</param>
+/// <param name="Rest">The part of the path that matched the route's wildcard, still percent-encoded.</param>
+/// <param name="Force">Allows a change even if the cluster may lose its quorum.</param>
+/// <param name="Options">The caller and the deadline.</param>
 internal sealed record ClusterRequest(HttpContext Http, string Rest, bool Force, CallOptions Options);
 
 /// <summary>Reads what all requests about the cluster have in common: <c>?timeout=</c> and <c>?force=</c>.</summary>
 internal sealed class ClusterRequests(
     Responder responder, TimeProvider time, TimeSpan usualTimeout, TimeSpan timeoutMax)
 {
-    /// <summary>A handler that gets its request checked.</summary>
+    /// <summary>Wraps a handler so that the common parameters are parsed and validated first.</summary>
     public RouteHandler Timed(Func<ClusterRequest, Task> handler) => (http, rest, query) =>
     {
         var parameters = Parameters.Of(query.ToString(), "timeout", "force");
@@ -25,7 +25,7 @@ internal sealed class ClusterRequests(
             : handler(new ClusterRequest(http, rest.ToString(), force, OptionsOf(http, timeout)));
     };
 
-    /// <summary>How a caller that says nothing about it wants a call.</summary>
+    /// <summary>The call options with the default timeout.</summary>
     public CallOptions OptionsOf(HttpContext http) => OptionsOf(http, usualTimeout);
 
     private CallOptions OptionsOf(HttpContext http, TimeSpan timeout) =>

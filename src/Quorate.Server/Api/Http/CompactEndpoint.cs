@@ -4,7 +4,7 @@ using Quorate.Mvcc;
 
 namespace Quorate.Server.Api.Http;
 
-/// <summary><c>POST /compact</c>: gives up the history below a revision.</summary>
+/// <summary><c>POST /compact</c>: discards the history before a revision.</summary>
 internal sealed class CompactEndpoint(
     ServerOptions options, TimeProvider time, TimeSpan usualTimeout, Responder responder, Writes writes)
 {
@@ -13,7 +13,6 @@ internal sealed class CompactEndpoint(
     private static readonly ApiError BadBody = ApiError.Invalid(
         "the body must be {\"revision\":n}, where n is a positive integer, or empty for the current revision");
 
-    /// <summary>Answers the request.</summary>
     public Task PostAsync(HttpContext http, ReadOnlySpan<char> rest, ReadOnlySpan<char> text) =>
         KeyQuery.Parse(text, options.RequestTimeoutMax, out var query) is { } fault
             ? responder.SendErrorAsync(http, ApiError.Invalid(fault))

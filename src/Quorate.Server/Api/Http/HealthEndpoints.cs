@@ -4,10 +4,7 @@ using Quorate.Server.Services;
 
 namespace Quorate.Server.Api.Http;
 
-/// <summary>
-/// <c>/health</c>, <c>/readyz</c>, <c>/livez</c> and <c>/version</c>, in the forms that health checks made for etcd
-/// know.
-/// </summary>
+/// <summary><c>/health</c>, <c>/readyz</c>, <c>/livez</c> and <c>/version</c>, in etcd's formats.</summary>
 internal sealed class HealthEndpoints(HealthCalls health, Responder responder, ServerMetrics metrics)
 {
     private static readonly (string Name, HealthCheck Check)[] ReadyChecks =
@@ -45,15 +42,15 @@ internal sealed class HealthEndpoints(HealthCalls health, Responder responder, S
         }
     }
 
-    /// <summary><c>GET /health</c>: may this member serve linearizable requests?</summary>
+    /// <summary><c>GET /health</c>: whether this member can serve linearizable requests.</summary>
     public Task HealthAsync(HttpContext http, ReadOnlySpan<char> rest, ReadOnlySpan<char> query) =>
         SendHealthAsync(http, HealthQuery.Parse(query));
 
-    /// <summary><c>GET /readyz</c>: should traffic come here?</summary>
+    /// <summary><c>GET /readyz</c>: whether this member is ready for traffic.</summary>
     public Task ReadyAsync(HttpContext http, ReadOnlySpan<char> rest, ReadOnlySpan<char> query) =>
         CheckAsync(http, rest.ToString(), HealthQuery.Parse(query), ReadyChecks);
 
-    /// <summary><c>GET /livez</c>: should this process be left alone?</summary>
+    /// <summary><c>GET /livez</c>: fails if the process should be restarted.</summary>
     public Task LiveAsync(HttpContext http, ReadOnlySpan<char> rest, ReadOnlySpan<char> query) =>
         CheckAsync(http, rest.ToString(), HealthQuery.Parse(query), LiveChecks);
 
@@ -82,7 +79,7 @@ internal sealed class HealthEndpoints(HealthCalls health, Responder responder, S
         var buffer = responder.Rent();
         buffer.Json.WriteStartObject();
 
-        // A string and no boolean: so it is in etcd, and its clients compare it as such.
+        // etcd returns a string here, not a boolean, and its clients depend on that.
         buffer.Json.WriteString("health"u8, illness is null ? "true"u8 : "false"u8);
         buffer.Json.WriteString("reason"u8, ReasonOf(illness));
         buffer.Json.WriteEndObject();

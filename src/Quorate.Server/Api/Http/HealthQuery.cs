@@ -1,6 +1,6 @@
 namespace Quorate.Server.Api.Http;
 
-/// <summary>The query parameters of the health checks, as etcd has them; others are skipped, as etcd does.</summary>
+/// <summary>etcd's query parameters for health checks. As in etcd, unknown ones are ignored.</summary>
 internal sealed class HealthQuery
 {
     private readonly HashSet<string> _excluded = new(StringComparer.Ordinal);
@@ -8,10 +8,9 @@ internal sealed class HealthQuery
     /// <summary>List every check.</summary>
     public bool Verbose { get; private set; }
 
-    /// <summary>Do without a read that needs a majority.</summary>
+    /// <summary>Skip the read that needs a quorum.</summary>
     public bool Serializable { get; private set; }
 
-    /// <summary>Reads a query.</summary>
     public static HealthQuery Parse(ReadOnlySpan<char> query)
     {
         var parsed = new HealthQuery();
@@ -37,6 +36,6 @@ internal sealed class HealthQuery
         return parsed;
     }
 
-    /// <summary>Whether the caller does not want this check.</summary>
+    /// <summary>Whether the caller has excluded a check.</summary>
     public bool Excludes(string check) => _excluded.Contains(check);
 }

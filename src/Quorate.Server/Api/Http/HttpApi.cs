@@ -11,8 +11,8 @@ using Quorate.Server.Services;
 namespace Quorate.Server.Api.Http;
 
 /// <summary>
-/// The simple HTTP API; see docs/operations/http-api.md. Takes every request, finds its resource by the raw target
-/// and has it answered, whatever happens: a fault of ours is a 500 that says so.
+/// The simple HTTP API; see docs/operations/http-api.md. Routes each request by its raw target. An unexpected exception
+/// results in a 500 response.
 /// </summary>
 internal sealed class HttpApi
 {
@@ -30,11 +30,11 @@ internal sealed class HttpApi
     private readonly Action<Exception> _mustStop;
 
     /// <summary>Builds the API over the service layer.</summary>
-    /// <param name="services">What can be asked.</param>
-    /// <param name="options">The bounds.</param>
+    /// <param name="services">The service layer.</param>
+    /// <param name="options">The node's options, including its limits.</param>
     /// <param name="settings">The member's settings, for status.</param>
-    /// <param name="tools">Time, metrics, log.</param>
-    /// <param name="mustStop">Told when an invariant is broken: the node must stop.</param>
+    /// <param name="tools">The clock, the metrics and the logger.</param>
+    /// <param name="mustStop">Stops the node when an invariant is violated.</param>
     public HttpApi(
         ServiceLayer services,
         ServerOptions options,
@@ -81,13 +81,12 @@ internal sealed class HttpApi
             : []);
     }
 
-    /// <summary>What it answers.</summary>
     public RouteTable Routes { get; }
 
     /// <inheritdoc cref="ServiceLayer.Audit"/>
     public AuditLog? Audit => _services.Audit;
 
-    /// <summary>Answers one request.</summary>
+    /// <summary>Handles one request.</summary>
     public async Task HandleAsync(HttpContext http)
     {
         var startedAt = _time.GetTimestamp();
@@ -100,7 +99,7 @@ internal sealed class HttpApi
         }
         catch (BadHttpRequestException exception)
         {
-            // The body broke off, came too slowly or was framed wrongly.
+            // The body was truncated, too slow or incorrectly framed.
             await SendLateErrorAsync(http, ErrorOf(exception));
         }
         catch (OverBudgetException exception)
@@ -114,7 +113,7 @@ internal sealed class HttpApi
         }
         catch (Exception exception)
         {
-            // The edge: whatever was not foreseen is told to the caller and to the log, once.
+            // This is the only place where unexpected exceptions are logged and reported to the client.
             _logger.RequestFailed(exception, http.Request.Method, RawTarget.Of(http));
             if (exception is InvariantViolationException)
             {
@@ -219,7 +218,7 @@ internal sealed class HttpApi
         _ => new KvCompat(),
     };
 
-    // An answer under way cannot be taken back: the caller sees it break off.
+    // A response that has already started cannot be replaced with an error, so it is aborted.
     private async Task SendLateErrorAsync(HttpContext http, ApiError error)
     {
         if (http.Response.HasStarted)
@@ -250,10 +249,7 @@ internal sealed class HttpApi
             $"method {method} is not allowed for this path; allowed methods: {route.Allowed}", route.Allowed);
 }
 
-/// <summary>What every part of the API may use.</summary>
-/// <param name="Time">The clock for time limits.</param>
-/// <param name="Metrics">The counters.</param>
-/// <param name="Logger">The log.</param>
+/// <summary>Dependencies shared by all parts of the HTTP API.</summary>
 internal sealed record HttpApiServices(TimeProvider Time, ServerMetrics Metrics, ILogger Logger)
 {
     /// <summary>The certificates and warnings for status and metrics; null if there are no real listeners.</summary>

@@ -3,22 +3,22 @@ using System.Text.Json;
 
 namespace Quorate.Server.Api.Http;
 
-/// <summary>What is wrong with a JSON text, said to the person who typed it.</summary>
+/// <summary>Explains JSON syntax errors in readable messages.</summary>
 internal static class JsonFault
 {
     private const int DepthMax = 64;
     private const int WordCharsMax = 40;
 
-    /// <summary>A sentence that names the fault and its place.</summary>
+    /// <summary>Returns a message with the error and its position.</summary>
     /// <param name="text">The text, in UTF-8.</param>
-    /// <param name="fault">Where the parser stopped.</param>
+    /// <param name="fault">The parser's exception.</param>
     public static string Explain(ReadOnlySpan<byte> text, JsonException fault)
     {
         var at = StartOfWord(text, OffsetOf(text, fault));
         return $"the body is not valid JSON: {What(text, at)} ({Place(text, at)})";
     }
 
-    /// <summary>A place as editors count it: <c>line 1, column 6</c>.</summary>
+    /// <summary>Formats a byte offset as an editor position: <c>line 1, column 6</c>.</summary>
     public static string Place(ReadOnlySpan<byte> text, int at)
     {
         var before = text[..Math.Min(at, text.Length)];
@@ -26,7 +26,7 @@ internal static class JsonFault
         return $"line {before.Count((byte)'\n') + 1}, column {column}";
     }
 
-    // The bytes behind the first of a character count nothing.
+    // UTF-8 continuation bytes are not counted.
     private static int CharsIn(ReadOnlySpan<byte> text)
     {
         var chars = 0;
@@ -91,7 +91,7 @@ internal static class JsonFault
         };
     }
 
-    // What stands there: a whole word, or one character.
+    // Returns the word at an offset, or a single character if no word starts there.
     private static string Word(ReadOnlySpan<byte> text, int at)
     {
         var end = at;
@@ -111,7 +111,7 @@ internal static class JsonFault
 
     private static bool IsOfWord(byte one) => char.IsAsciiLetterOrDigit((char)one) || one is (byte)'_' or (byte)'-';
 
-    // What comes before the fault is valid, so that a few marks tell where in it the fault is.
+    // The text before the error is valid JSON, so tracking quotes and brackets is enough to find the context.
     private static Before Walk(ReadOnlySpan<byte> text)
     {
         var before = default(Before);

@@ -6,8 +6,8 @@ using Microsoft.AspNetCore.Http;
 namespace Quorate.Server.Api.Http;
 
 /// <summary>
-/// The fields of a small JSON object in a body. The first thing that is wrong is kept for the caller; a field that
-/// nobody asks for is wrong too, since it might be a misspelt one.
+/// The fields of a small JSON request body. Only the first error is kept. A field that is never read is an error too,
+/// since it may be a misspelling.
 /// </summary>
 internal sealed class JsonFields
 {
@@ -21,9 +21,7 @@ internal sealed class JsonFields
     /// <summary>Whether there is no field at all, as in an empty body.</summary>
     public bool IsEmpty => _fields.Count == 0 && _fault is null;
 
-    /// <summary>
-    /// What is wrong, a sentence; null when nothing is. Complete only when all fields have been read.
-    /// </summary>
+    /// <summary>The first error message, or null. Check it only after reading all fields.</summary>
     public string? Fault => _fault
         ?? (_fields.Keys.FirstOrDefault(name => !_asked.Contains(name)) is { } unknown
             ? $"unknown field \"{unknown}\"; valid fields: {string.Join(", ", _asked)}"
@@ -40,7 +38,7 @@ internal sealed class JsonFields
         return fields;
     }
 
-    /// <summary>Reads a text that is at hand.</summary>
+    /// <summary>Parses a body that is already in memory.</summary>
     public static JsonFields Parse(ReadOnlyMemory<byte> body)
     {
         if (body.IsEmpty)
@@ -59,15 +57,15 @@ internal sealed class JsonFields
         }
         catch (InvalidOperationException)
         {
-            // Bytes that are no UTF-8, or an escape that names half of a surrogate pair.
+            // Invalid UTF-8, or an escaped unpaired surrogate.
             return new JsonFields("a string in the body is not valid UTF-8 or contains an unpaired surrogate");
         }
     }
 
-    /// <summary>A text, or null where there is none.</summary>
+    /// <summary>Reads a string field; null if it is absent.</summary>
     public string? Text(string name) => Find(name, JsonValueKind.String, "a string")?.GetString();
 
-    /// <summary>A text that must be there and say something.</summary>
+    /// <summary>Reads a string field that must be present and not empty.</summary>
     public string Required(string name)
     {
         var text = Text(name);
@@ -79,7 +77,7 @@ internal sealed class JsonFields
         return text ?? "";
     }
 
-    /// <summary>A list of texts, or null where there is none.</summary>
+    /// <summary>Reads an array of strings; null if it is absent.</summary>
     public IReadOnlyList<string>? Texts(string name)
     {
         if (Find(name, JsonValueKind.Array, "an array of strings") is not { } list)
@@ -96,7 +94,7 @@ internal sealed class JsonFields
         return [.. list.EnumerateArray().Select(item => item.GetString()!)];
     }
 
-    /// <summary>A whole number, or null where there is none.</summary>
+    /// <summary>Reads an integer field; null if it is absent.</summary>
     public long? Number(string name)
     {
         if (Find(name, JsonValueKind.Number, "an integer") is not { } value)
@@ -112,7 +110,7 @@ internal sealed class JsonFields
         return number;
     }
 
-    /// <summary>A list of objects, each read by its fields; empty where there is none.</summary>
+    /// <summary>Reads an array of objects; empty if it is absent.</summary>
     public IReadOnlyList<T> Objects<T>(string name, Func<JsonFields, T> read)
     {
         List<T> items = [];
@@ -134,10 +132,10 @@ internal sealed class JsonFields
         return items;
     }
 
-    /// <summary>Notes what else is wrong, unless something was wrong before.</summary>
+    /// <summary>Records an error, unless there is an earlier one.</summary>
     public void Refuse(string fault) => _fault ??= fault;
 
-    /// <summary>True or false; false where there is none.</summary>
+    /// <summary>Reads a boolean field; false if it is absent.</summary>
     public bool Flag(string name)
     {
         _asked.Add(name);
@@ -174,7 +172,7 @@ internal sealed class JsonFields
         return read;
     }
 
-    // Texts are decoded only when they are asked for, which is too late to refuse them.
+    // Strings are decoded lazily, so decode them all now, while invalid ones can still be rejected.
     private static void DemandLetters(JsonElement value)
     {
         if (value.ValueKind == JsonValueKind.String)

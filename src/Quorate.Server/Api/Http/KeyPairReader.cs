@@ -8,8 +8,8 @@ namespace Quorate.Server.Api.Http;
 
 /// <summary>Reads the body of <c>POST /key</c>: one JSON object whose values are strings.</summary>
 /// <remarks>
-/// What needs no unescaping is a slice of the body, so the body must outlive the pairs. Every fault is a sentence
-/// that names it and its place.
+/// Strings without escapes are slices of the body, so the body must outlive the pairs. Every error message includes the
+/// position.
 /// </remarks>
 internal ref struct KeyPairReader
 {
@@ -29,8 +29,8 @@ internal ref struct KeyPairReader
     /// <summary>Appends the pairs of <paramref name="body"/> to <paramref name="pairs"/>.</summary>
     /// <param name="body">The whole body.</param>
     /// <param name="base64">Whether values are base64.</param>
-    /// <param name="pairs">Where the pairs go; of no use when there is a fault.</param>
-    /// <returns>Null, or a sentence that names the fault and where it is.</returns>
+    /// <param name="pairs">Receives the pairs. Discard them if an error is returned.</param>
+    /// <returns>An error message with its position, or null on success.</returns>
     public static string? Read(ReadOnlyMemory<byte> body, bool base64, List<KeyPair> pairs)
     {
         if (body.IsEmpty)
@@ -65,7 +65,7 @@ internal ref struct KeyPairReader
             }
         }
 
-        // Reads to the end, so that anything behind the object is a fault.
+        // Read to the end, so that trailing content is an error.
         _reader.Read();
         return _pairs.Count == 0 ? "the body contains no keys" : null;
     }
@@ -130,12 +130,12 @@ internal ref struct KeyPairReader
         }
         catch (InvalidOperationException)
         {
-            // An escape names half of a surrogate pair.
+            // The string contains an escaped unpaired surrogate.
             return false;
         }
     }
 
-    /// <summary>Decodes base64, the alphabet and padding of RFC 4648, section 4.</summary>
+    /// <summary>Decodes standard padded base64 (RFC 4648, section 4).</summary>
     public static bool TryBase64(ReadOnlySpan<byte> text, out ReadOnlyMemory<byte> bytes)
     {
         var decoded = new byte[Base64.GetMaxDecodedFromUtf8Length(text.Length)];

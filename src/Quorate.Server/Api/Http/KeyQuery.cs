@@ -5,40 +5,38 @@ using Quorate.Server.Services;
 
 namespace Quorate.Server.Api.Http;
 
-/// <summary>The query parameters of <c>/key</c> and <c>/compact</c>, checked.</summary>
+/// <summary>The validated query parameters of <c>/key</c> and <c>/compact</c>.</summary>
 /// <remarks>
-/// A parameter that is unknown or stands twice is refused, not skipped: a misspelt <c>redirect</c> or one that
-/// a newer server would know (and a retry might rely on) must not quietly do something else.
+/// Unknown and duplicate parameters are rejected. Ignoring a misspelt <c>redirect</c>, or a newer server's parameter
+/// that a retry relies on, would silently change what the request does.
 /// </remarks>
 internal sealed class KeyQuery
 {
-    /// <summary>Nothing said.</summary>
+    /// <summary>The defaults, for a request without a query.</summary>
     public static readonly KeyQuery Empty = new();
 
     /// <summary>How fresh a read must be.</summary>
     public ReadLevel Level { get; private set; }
 
-    /// <summary>Values travel as base64.</summary>
+    /// <summary>Whether values are base64-encoded.</summary>
     public bool Base64 { get; private set; }
 
-    /// <summary>The answer tells more than its status.</summary>
+    /// <summary>Whether the response includes details.</summary>
     public bool Verbose { get; private set; }
 
-    /// <summary>A follower answers with a redirect to its leader.</summary>
+    /// <summary>Whether a follower redirects the request to the leader.</summary>
     public bool Redirect { get; private set; }
 
     /// <summary>How long to wait for a leader before the request starts; zero for not at all.</summary>
     public TimeSpan Wait { get; private set; }
 
-    /// <summary>When the caller wants an answer at the latest; null for the server's default.</summary>
+    /// <summary>The request's timeout; null for the server's default.</summary>
     public TimeSpan? Timeout { get; private set; }
 
     /// <summary>The key, when it was given as <c>?key=</c>.</summary>
     public byte[]? Key { get; private set; }
 
-    /// <summary>
-    /// How the caller wants the call. One that waits for a leader and names no limit gets the usual one on top.
-    /// </summary>
+    /// <summary>Builds the call options. The default timeout is extended by <see cref="Wait"/>.</summary>
     public CallOptions ToOptions(HttpContext http, TimeProvider time, TimeSpan usualTimeout)
     {
         var unsent = HttpProtocol.IsHttp2(http.Request.Protocol) ? http.Features.Get<SendBacklog>() : null;
@@ -52,11 +50,11 @@ internal sealed class KeyQuery
         };
     }
 
-    /// <summary>Reads a query.</summary>
+    /// <summary>Parses a query string.</summary>
     /// <param name="query">The query without its question mark.</param>
     /// <param name="timeoutMax">The longest wait and timeout that are allowed.</param>
-    /// <param name="parsed">What it says; only to be used when the result is null.</param>
-    /// <returns>Null, or a sentence that names the fault.</returns>
+    /// <param name="parsed">The parameters, which are valid only on success.</param>
+    /// <returns>An error message, or null on success.</returns>
     public static string? Parse(ReadOnlySpan<char> query, TimeSpan timeoutMax, out KeyQuery parsed)
     {
         parsed = Empty;
@@ -171,7 +169,7 @@ internal sealed class KeyQuery
 
     private string? SetKey(string value)
     {
-        // The other alphabet too, so that a key can be taken over from an answer in base64.
+        // Accept standard base64 too, so that a key can be copied from a response.
         value = value.Replace('+', '-').Replace('/', '_');
         if (!Base64Url.IsValid(value))
         {
@@ -182,7 +180,7 @@ internal sealed class KeyQuery
         return null;
     }
 
-    /// <summary>Reads a flag: there, or there and true.</summary>
+    /// <summary>Parses a boolean parameter. A name without a value means true.</summary>
     internal static string? ParseFlag(string value, string name, out bool flag)
     {
         flag = value.Length == 0 || value.Equals("true", StringComparison.OrdinalIgnoreCase);

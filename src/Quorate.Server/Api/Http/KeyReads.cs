@@ -6,7 +6,7 @@ using Quorate.Server.Services;
 
 namespace Quorate.Server.Api.Http;
 
-/// <summary>Prints one key: as JSON, or its bytes.</summary>
+/// <summary>Serves the read of one key, as JSON or as raw bytes.</summary>
 internal sealed class KeyReads(
     KvCalls kv, ClusterCalls cluster, Responder responder, Redirects redirects, KvCompat mode)
 {
@@ -17,7 +17,7 @@ internal sealed class KeyReads(
         "the key is not UTF-8 and cannot be returned as JSON; use /key?key=<base64url>&encoding=base64 or Accept: "
         + "application/octet-stream");
 
-    /// <summary>Reads <paramref name="key"/> and answers the request.</summary>
+    /// <summary>Reads <paramref name="key"/> and sends the response.</summary>
     public async Task AnswerAsync(HttpContext http, byte[] key, KeyQuery query, CallOptions options)
     {
         if (query.Redirect && options.Level != ReadLevel.Stale && await redirects.AnsweredAsync(http, options))

@@ -4,12 +4,12 @@ using System.Text.Unicode;
 
 namespace Quorate.Server.Api.Http;
 
-/// <summary>Keys in sentences.</summary>
+/// <summary>Formats keys for error messages.</summary>
 internal static class KeyText
 {
     private const int BytesMax = 200;
 
-    /// <summary>A key as people read it; base64url when it is no text, cut when it is long.</summary>
+    /// <summary>Formats a key as text, or as base64url if it is not UTF-8. Long keys are truncated.</summary>
     public static string Shown(ReadOnlySpan<byte> key)
     {
         if (!Utf8.IsValid(key))

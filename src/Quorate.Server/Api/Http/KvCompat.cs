@@ -2,15 +2,15 @@ using Microsoft.AspNetCore.Http;
 
 namespace Quorate.Server.Api.Http;
 
-/// <summary>Where the HTTP API of keys may behave as another system's does. Its own habits: none of these.</summary>
+/// <summary>Hooks that let the key API imitate another system. This base class is the native behavior.</summary>
 internal class KvCompat
 {
-    /// <summary>Whether a write at a follower is answered by <see cref="AnswerAtFollowerAsync"/>.</summary>
+    /// <summary>Whether <see cref="AnswerAtFollowerAsync"/> handles writes that arrive at a follower.</summary>
     public virtual bool AnswersAtFollower => false;
 
-    /// <summary>Answers a write at a member that does not lead, instead of passing it on.</summary>
+    /// <summary>Responds to a write at a follower, instead of forwarding it to the leader.</summary>
     public virtual Task AnswerAtFollowerAsync(HttpContext http) => Task.CompletedTask;
 
-    /// <summary>Whether a key that is not there reads as one without a value.</summary>
+    /// <summary>Whether a missing key reads as an empty value.</summary>
     public virtual bool ReadsMissingAsEmpty => false;
 }

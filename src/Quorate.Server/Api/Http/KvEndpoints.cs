@@ -4,10 +4,10 @@ using Quorate.Server.Services;
 
 namespace Quorate.Server.Api.Http;
 
-/// <summary>Answers a request about one key.</summary>
+/// <summary>Handles a request for one key.</summary>
 internal delegate Task KeyHandler(HttpContext http, byte[] key, KeyQuery query, CallOptions options);
 
-/// <summary><c>/key</c>: from a request to a command or a read.</summary>
+/// <summary><c>/key</c>: translates requests into commands and reads.</summary>
 internal sealed class KvEndpoints(
     ServerOptions options, TimeProvider time, TimeSpan usualTimeout, Responder responder, Writes writes,
     KeyReads reads)
@@ -21,7 +21,7 @@ internal sealed class KvEndpoints(
 
     private static readonly ApiError TwoKeys = ApiError.Invalid("the key is given twice: in the path and as ?key=");
 
-    /// <summary>A handler for the key that stands in the path, percent-encoded.</summary>
+    /// <summary>Wraps a handler whose key is percent-encoded in the path.</summary>
     public RouteHandler InPath(KeyHandler handler) => (http, rest, text) =>
     {
         if (KeyQuery.Parse(text, options.RequestTimeoutMax, out var query) is { } fault)
@@ -39,7 +39,7 @@ internal sealed class KvEndpoints(
             : OneKeyAsync(http, key, query, handler);
     };
 
-    /// <summary>A handler for the key that the query names.</summary>
+    /// <summary>Wraps a handler whose key is in the query.</summary>
     public RouteHandler InQuery(KeyHandler handler) => (http, _, text) =>
         KeyQuery.Parse(text, options.RequestTimeoutMax, out var query) is { } fault
             ? responder.SendErrorAsync(http, ApiError.Invalid(fault))
@@ -115,7 +115,7 @@ internal sealed class KvEndpoints(
         ? responder.SendErrorAsync(http, NoKey)
         : handler(http, key, query, query.ToOptions(http, time, usualTimeout));
 
-    // A transaction of one operation would do the same and cost more, in the log too.
+    // A single put is cheaper than a transaction with one operation, and smaller in the log.
     private static Command CommandOf(List<KeyPair> pairs) => pairs is [var only]
         ? new PutCommand(only.Key, only.Value)
         : new TxnCommand(

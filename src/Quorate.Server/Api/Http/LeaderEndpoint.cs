@@ -5,13 +5,13 @@ using Quorate.Server.Services;
 
 namespace Quorate.Server.Api.Http;
 
-/// <summary><c>/leader</c> and <c>/election</c>: who leads, and who is to.</summary>
+/// <summary><c>/leader</c> and <c>/election</c>: shows or changes the leader.</summary>
 internal sealed class LeaderEndpoint(ClusterCalls cluster, Responder responder, Redirects redirects, TimeSpan tick)
 {
-    /// <summary>Says who leads.</summary>
+    /// <summary>Returns the current leader.</summary>
     public Task GetAsync(ClusterRequest request) => SendAsync(request.Http, cluster.Status);
 
-    /// <summary>Hands leadership to the member that the body names.</summary>
+    /// <summary>Transfers leadership to the member that the body names.</summary>
     public async Task TransferAsync(ClusterRequest request)
     {
         var fields = await JsonFields.ReadAsync(request.Http);
@@ -27,7 +27,7 @@ internal sealed class LeaderEndpoint(ClusterCalls cluster, Responder responder, 
             : responder.SendErrorAsync(request.Http, refused));
     }
 
-    /// <summary>Hands leadership to whoever is most advanced.</summary>
+    /// <summary>Transfers leadership to the most up-to-date member.</summary>
     public Task StepDownAsync(ClusterRequest request) => HandOverAsync(request, NodeId.None);
 
     /// <summary>Begins an election at this member.</summary>

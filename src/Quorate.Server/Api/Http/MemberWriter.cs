@@ -6,10 +6,10 @@ using Quorate.Server.Services;
 
 namespace Quorate.Server.Api.Http;
 
-/// <summary>Members as JSON.</summary>
+/// <summary>Writes members as JSON.</summary>
 internal static class MemberWriter
 {
-    /// <summary>Writes a member as an object; how far it is only where this member leads, and so knows it.</summary>
+    /// <summary>Writes a member as an object. Replication progress is included only on the leader.</summary>
     public static void Write(Utf8JsonWriter json, MemberStatus status, MemberInfo member, TimeSpan tick)
     {
         json.WriteStartObject();
@@ -41,7 +41,7 @@ internal static class MemberWriter
         json.WriteEndObject();
     }
 
-    /// <summary>What a member counts for: <c>voter</c>, <c>learner</c>, <c>announced</c>, <c>leaving</c>.</summary>
+    /// <summary>The membership state: <c>voter</c>, <c>learner</c>, <c>announced</c> or <c>leaving</c>.</summary>
     private static string StateOf(ClusterConfig config, MemberInfo member)
     {
         if (member.IsAnnounced)

@@ -4,31 +4,29 @@ using Quorate.Server.Services;
 
 namespace Quorate.Server.Api.Http;
 
-/// <summary>
-/// <c>/members</c>: who belongs to the cluster, on any member; behind <c>/members/</c> stands the one that is meant.
-/// </summary>
+/// <summary><c>/members</c> and <c>/members/{member}</c>: lists and changes the membership, at any member.</summary>
 internal sealed class MembersEndpoint(ClusterCalls cluster, Responder responder, TimeSpan tick)
 {
     private const string NoUrls =
         "the peer address is missing: set \"address\":\"host:port\" or \"peerUrls\":[\"http://host:port\"]";
 
-    /// <summary>Tells of one member.</summary>
+    /// <summary>Returns one member.</summary>
     public Task GetAsync(ClusterRequest request) =>
         WithMemberAsync(request, member => SendAsync(request.Http, member));
 
-    /// <summary>Makes a learner that has caught up a voter.</summary>
+    /// <summary>Promotes a learner that has caught up.</summary>
     public Task PromoteAsync(ClusterRequest request) => WithMemberAsync(
         request, member => ChangeAsync(request, new MemberChange.Promote(member.Id), request.Force));
 
-    /// <summary>Puts a node in a member's place.</summary>
+    /// <summary>Replaces a member with another node.</summary>
     public Task ReplaceAsync(ClusterRequest request) =>
         WithMemberAsync(request, member => ReplaceAsync(request, member));
 
-    /// <summary>Changes where a member is reached.</summary>
+    /// <summary>Changes a member's peer URLs.</summary>
     public Task UpdateAsync(ClusterRequest request) =>
         WithMemberAsync(request, member => UpdateAsync(request, member));
 
-    /// <summary>Removes a member for ever.</summary>
+    /// <summary>Removes a member permanently.</summary>
     public Task RemoveAsync(ClusterRequest request) =>
         WithMemberAsync(request, member => RemoveAsync(request, member));
 

@@ -2,7 +2,7 @@ using Microsoft.AspNetCore.Http;
 
 namespace Quorate.Server.Api.Http;
 
-/// <summary>Named values of a query, and of a form: each of a list that is known, each at most once.</summary>
+/// <summary>Query and form parameters. Unknown and duplicate names are errors.</summary>
 internal sealed class Parameters
 {
     private const string FormType = "application/x-www-form-urlencoded";
@@ -12,10 +12,10 @@ internal sealed class Parameters
 
     private Parameters(string[] known) => _known = known;
 
-    /// <summary>What is wrong with them, a sentence; null when nothing is.</summary>
+    /// <summary>The first error message, or null.</summary>
     public string? Fault { get; private set; }
 
-    /// <summary>Reads a query.</summary>
+    /// <summary>Parses a query string.</summary>
     public static Parameters Of(string query, params string[] known)
     {
         var parsed = new Parameters(known);
@@ -23,7 +23,7 @@ internal sealed class Parameters
         return parsed;
     }
 
-    /// <summary>Reads a query, and the body where it is a form.</summary>
+    /// <summary>Parses a query string, and also the body if it is a form.</summary>
     public static async ValueTask<Parameters> OfAsync(HttpContext http, string query, params string[] known)
     {
         var parsed = Of(query, known);
@@ -36,10 +36,10 @@ internal sealed class Parameters
         return parsed;
     }
 
-    /// <summary>One of them, or null.</summary>
+    /// <summary>A parameter's value; null if it is absent.</summary>
     public string? Text(string name) => _values.GetValueOrDefault(name);
 
-    /// <summary>A flag: there, or there and true.</summary>
+    /// <summary>Parses a boolean parameter. A name without a value means true.</summary>
     public bool Flag(string name)
     {
         var text = Text(name);
@@ -56,7 +56,7 @@ internal sealed class Parameters
         return true;
     }
 
-    /// <summary>A duration, or null.</summary>
+    /// <summary>Parses a duration parameter; null if it is absent.</summary>
     public TimeSpan? Time(string name, TimeSpan longest)
     {
         if (Text(name) is not { } text)

@@ -6,24 +6,24 @@ internal enum PercentFault
     /// <summary>Nothing is wrong.</summary>
     None,
 
-    /// <summary>A percent sign without two hexadecimal digits behind it.</summary>
+    /// <summary>A percent sign that is not followed by two hexadecimal digits.</summary>
     BadEscape,
 
     /// <summary>A character outside ASCII that should have been encoded.</summary>
     NotAscii,
 
-    /// <summary>A zero byte. Many a proxy and server refuses it in a path, this one's HTTP parser too.</summary>
+    /// <summary>A zero byte. Many proxies and servers reject it in a path, and so does our HTTP parser.</summary>
     Zero,
 }
 
 /// <summary>Decodes percent-encoded text to bytes, once: <c>%2F</c> becomes a slash, a plus stays a plus.</summary>
 internal static class PercentDecoder
 {
-    /// <summary>Decodes <paramref name="text"/>; the bytes are at most as many as the characters.</summary>
-    /// <param name="text">What came over the wire.</param>
-    /// <param name="bytes">The decoded bytes; empty when there is a fault.</param>
-    /// <param name="faultAt">Where in the text the fault is.</param>
-    /// <param name="takesZeros">Whether an encoded zero byte may stand there, as in a query.</param>
+    /// <summary>Decodes <paramref name="text"/> into at most one byte per character.</summary>
+    /// <param name="text">The percent-encoded text.</param>
+    /// <param name="bytes">The decoded bytes; empty on error.</param>
+    /// <param name="faultAt">The offset of the error in the text.</param>
+    /// <param name="takesZeros">Whether <c>%00</c> is allowed, as it is in a query.</param>
     public static PercentFault Decode(
         ReadOnlySpan<char> text, out byte[] bytes, out int faultAt, bool takesZeros = false)
     {

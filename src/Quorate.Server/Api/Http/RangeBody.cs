@@ -4,11 +4,13 @@ using Quorate.Server.Services;
 
 namespace Quorate.Server.Api.Http;
 
-/// <summary>Prints keys as JSON while they are read, as many as fit into one piece; always one at least.</summary>
-/// <param name="buffer">Where the answer is made.</param>
-/// <param name="how">How keys and values are told.</param>
-/// <param name="query">What is read.</param>
-/// <param name="bytesMax">The length of the whole answer at which it ends.</param>
+/// <summary>
+/// Writes keys as JSON while they are read, one piece of the response at a time, with at least one key each.
+/// </summary>
+/// <param name="buffer">The response buffer.</param>
+/// <param name="how">The output format of keys and values.</param>
+/// <param name="query">The range to read.</param>
+/// <param name="bytesMax">The size at which the whole response is cut off.</param>
 /// <param name="memory">Where pieces are reserved; null for no limit.</param>
 internal sealed class RangeBody(
     AnswerBuffer buffer, KeyQuery how, RangeQuery query, long bytesMax, MemoryReservation? memory = null) : IRangeSink
@@ -18,19 +20,19 @@ internal sealed class RangeBody(
 
     private const int PieceBytes = 64 * 1024;
 
-    // Out of key order each piece costs a look at the whole range.
+    // Unless the range is sorted by key, each piece scans the whole range, so pieces are larger.
     private const int SortedPieceBytes = 2 * 1024 * 1024;
 
     private readonly int _pieceBytes = query.OrderBy == SortTarget.Key ? PieceBytes : SortedPieceBytes;
     private long _sentBytes;
 
-    /// <summary>Whether any key is in the answer yet.</summary>
+    /// <summary>Whether the response contains a key yet.</summary>
     public bool HasKeys { get; private set; }
 
-    /// <summary>Whether the answer is as long as it may be.</summary>
+    /// <summary>Whether the response has reached its size limit.</summary>
     public bool IsFull { get; private set; }
 
-    /// <summary>Why the next key cannot be told; null while none stands in the way.</summary>
+    /// <summary>Why the next key cannot be written, or null.</summary>
     public ApiError? Fault { get; private set; }
 
     /// <summary>Whether the current piece has a key.</summary>
@@ -39,7 +41,7 @@ internal sealed class RangeBody(
     /// <summary>What must be reserved before the next key can be printed; 0 if memory did not stop it.</summary>
     public long NeededBytes { get; private set; }
 
-    /// <summary>Begins the next piece: what there was has been sent.</summary>
+    /// <summary>Starts a new piece after the previous one was sent.</summary>
     public void BeginPiece() => (_sentBytes, HasPiece) = (buffer.Length, false);
 
     /// <inheritdoc/>

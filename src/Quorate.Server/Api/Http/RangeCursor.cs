@@ -6,15 +6,14 @@ using Quorate.Mvcc;
 namespace Quorate.Server.Api.Http;
 
 /// <summary>
-/// Where a range goes on, as one word for a query: the revision, a check that it is the same range in the same order,
-/// and the store's own cursor. It says nothing to callers.
-/// <code>| revision (8) | check (4) | cursor ... |  big endian, base64url</code>
+/// An opaque continuation token for a range. It is the base64url encoding of the revision (8 bytes, big-endian), a
+/// checksum of the range and its order (4 bytes, big-endian), and the store's own cursor.
 /// </summary>
 internal static class RangeCursor
 {
     private const int HeadBytes = 12;
 
-    /// <summary>The word that leads on behind an answer to <paramref name="query"/>.</summary>
+    /// <summary>Creates the token for the next page of <paramref name="query"/>.</summary>
     public static string Write(in RangeQuery query, long revision, ReadOnlySpan<byte> cursor)
     {
         var bytes = new byte[HeadBytes + cursor.Length];
@@ -24,7 +23,7 @@ internal static class RangeCursor
         return Base64Url.EncodeToString(bytes);
     }
 
-    /// <summary>The query that goes on. False when the word was given for another one.</summary>
+    /// <summary>Applies a token to the query. Returns false if it is malformed or belongs to another query.</summary>
     public static bool TryGoOn(ref RangeQuery query, ReadOnlySpan<char> word)
     {
         if (!Base64Url.IsValid(word))

@@ -4,7 +4,7 @@ using Quorate.Server.Services;
 
 namespace Quorate.Server.Api.Http;
 
-/// <summary><c>/range</c>: many keys, read or deleted.</summary>
+/// <summary><c>/range</c>: reads or deletes a range of keys.</summary>
 internal sealed class RangeEndpoint(
     ServerOptions options,
     TimeProvider time,
@@ -22,7 +22,7 @@ internal sealed class RangeEndpoint(
             : reads.AnswerAsync(http, asked, query, OptionsOf(http, asked));
     }
 
-    /// <summary><c>DELETE</c>: all keys of the range in one step, and how many there were.</summary>
+    /// <summary><c>DELETE</c>: deletes the range atomically and returns the number of keys deleted.</summary>
     public Task DeleteAsync(HttpContext http, ReadOnlySpan<char> rest, ReadOnlySpan<char> text)
     {
         var asked = RangeParameters.OfDeletion(text, options.RequestTimeoutMax, out var command);

@@ -6,8 +6,8 @@ using Quorate.Node;
 namespace Quorate.Server.Api.Http;
 
 /// <summary>
-/// The query parameters of <c>/range</c>, checked: which keys, and how they are told. Keys are percent-encoded bytes,
-/// zero bytes included. What <c>/key</c> takes as well is in <see cref="Common"/>.
+/// The validated query parameters of <c>/range</c>. Keys are percent-encoded and may contain zero bytes. Parameters
+/// shared with <c>/key</c> are in <see cref="Common"/>.
 /// </summary>
 internal sealed class RangeParameters
 {
@@ -21,7 +21,7 @@ internal sealed class RangeParameters
 
     private static readonly string[] OfWatches = ["prefix", "start", "end", "revision"];
 
-    // The first is meant where none is given.
+    // The first entry is the default.
     private static readonly (string Word, SortOrder Order)[] Orders =
         [("ascend", SortOrder.Ascend), ("descend", SortOrder.Descend)];
 
@@ -37,13 +37,13 @@ internal sealed class RangeParameters
     {
     }
 
-    /// <summary>What is wrong with them, a sentence; null when nothing is.</summary>
+    /// <summary>The first error message, or null.</summary>
     public string? Fault { get; private set; }
 
-    /// <summary>How the caller wants the call and the answer.</summary>
+    /// <summary>The parameters shared with <c>/key</c>.</summary>
     public KeyQuery Common { get; private set; } = KeyQuery.Empty;
 
-    /// <summary>The length at which an answer ends; its last key may go beyond it.</summary>
+    /// <summary>The size at which the response is cut off. Its last key may exceed the limit.</summary>
     public long BytesMax { get; private set; } = long.MaxValue;
 
     /// <summary>Reads the query of a <c>GET</c>.</summary>
@@ -130,7 +130,7 @@ internal sealed class RangeParameters
         return query;
     }
 
-    // A variable that is empty by mistake must not widen what is deleted.
+    // Reject empty bounds, so that an unset shell variable cannot widen the deletion.
     private DeleteRangeCommand ToDeletion()
     {
         var all = Flag("all");
@@ -167,7 +167,7 @@ internal sealed class RangeParameters
             Fault ??= "prefix= cannot be combined with start= or end=";
         }
 
-        // The least key is one zero byte; etcd says "from there on" with the same byte as the end.
+        // A single zero byte is the lowest key. As a range end, it is etcd's notation for "no upper bound".
         return prefix.Length > 0
             ? (prefix, KeyRange.PrefixEnd(prefix))
             : (start.Length > 0 ? start : KeyRange.FromKey, end.Length > 0 ? end : KeyRange.FromKey);

@@ -4,10 +4,10 @@ using Quorate.Server.Services;
 
 namespace Quorate.Server.Api.Http;
 
-/// <summary>Prints a range while it is read, however long it is.</summary>
+/// <summary>Streams a range of any size to the client while it is read.</summary>
 internal sealed class RangeReads(KvCalls kv, ClusterCalls cluster, Responder responder, Redirects redirects)
 {
-    /// <summary>Reads the range and answers the request.</summary>
+    /// <summary>Reads the range and sends the response.</summary>
     public async Task AnswerAsync(HttpContext http, RangeParameters asked, RangeQuery query, CallOptions options)
     {
         if (asked.Common.Redirect && options.Level != ReadLevel.Stale && await redirects.AnsweredAsync(http, options))
@@ -26,8 +26,8 @@ internal sealed class RangeReads(KvCalls kv, ClusterCalls cluster, Responder res
         await SendAsync(http, asked, query, range, options.Memory);
     }
 
-    // What goes wrong before anything is sent is an error. Later the answer ends early, as it does when it is full, and
-    // says why.
+    // A failure before anything is sent becomes an error response. A later one ends the response early, as the size
+    // limit does, and the body gives the reason.
     private async Task SendAsync(
         HttpContext http, RangeParameters asked, RangeQuery query, RangeReading range, MemoryReservation? memory)
     {
@@ -39,7 +39,7 @@ internal sealed class RangeReads(KvCalls kv, ClusterCalls cluster, Responder res
         {
             if (body.HasKeys && HttpMethods.IsHead(http.Request.Method))
             {
-                // Nobody sees the body, and its length may be left out (RFC 9110, 9.3.2).
+                // A HEAD response has no body, and may omit Content-Length (RFC 9110, 9.3.2).
                 responder.Return(buffer);
                 return;
             }

@@ -6,7 +6,7 @@ namespace Quorate.Server.Api.Http;
 /// <summary>The request target as the client sent it.</summary>
 internal static class RawTarget
 {
-    /// <summary>The target; empty where the host has none.</summary>
+    /// <summary>The raw target; empty if the host does not provide it.</summary>
     public static string Of(HttpContext http) => http.Features.Get<IHttpRequestFeature>()?.RawTarget ?? "";
 
     /// <summary>Path and query of the target, unchanged.</summary>

@@ -3,10 +3,10 @@ using Quorate.Server.Services;
 
 namespace Quorate.Server.Api.Http;
 
-/// <summary>Sends callers to the leader.</summary>
+/// <summary>Redirects clients to the leader.</summary>
 internal sealed class Redirects(ClusterCalls cluster, Responder responder)
 {
-    /// <summary>Sends the caller to the leader, or says that there is none.</summary>
+    /// <summary>Redirects to the leader, or sends an error if there is none.</summary>
     public Task ToLeaderAsync(HttpContext http)
     {
         if (!cluster.FindLeaderUrl(http.Request.Scheme, http.Request.PathBase).TryGet(out var url, out var refused))
@@ -18,17 +18,15 @@ internal sealed class Redirects(ClusterCalls cluster, Responder responder)
         return responder.RedirectAsync(http.Response, url + RawTarget.PathAndQuery(http));
     }
 
-    /// <summary>
-    /// Says why a call brought no success; but where only this member has no room, the leader is asked instead.
-    /// </summary>
+    /// <summary>Sends an error, except that a follower that is out of space redirects to the leader.</summary>
     public Task RefuseAsync(HttpContext http, Failure refused) =>
         refused.Code == FailureCode.NoSpace && cluster.FollowsAnother
         && cluster.FindLeaderUrl(http.Request.Scheme).Refused is null
             ? ToLeaderAsync(http)
             : responder.SendErrorAsync(http, refused);
 
-    /// <summary>Waits if the caller wants to, then sends it to the leader if that is another member.</summary>
-    /// <returns>Whether the request has been answered.</returns>
+    /// <summary>Waits for a leader if the client asked to, then redirects unless this member is the leader.</summary>
+    /// <returns>Whether a response has been sent.</returns>
     public async ValueTask<bool> AnsweredAsync(HttpContext http, CallOptions options)
     {
         await cluster.WaitForLeaderAsync(options);

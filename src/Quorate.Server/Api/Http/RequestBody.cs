@@ -5,8 +5,8 @@ using Quorate.Server.Services;
 
 namespace Quorate.Server.Api.Http;
 
-/// <summary>A whole request body in one piece. Disposing it gives its memory back.</summary>
-/// <remarks>A body that came in one read, as most do, is looked at where the socket left it.</remarks>
+/// <summary>A whole request body in contiguous memory, which is released on disposal.</summary>
+/// <remarks>Most bodies arrive in one read, and are used in the receive buffer without a copy.</remarks>
 internal sealed class RequestBody : IDisposable
 {
     private readonly PipeReader _reader;
@@ -30,14 +30,14 @@ internal sealed class RequestBody : IDisposable
         Bytes = _rented.AsMemory(0, length);
     }
 
-    /// <summary>The bytes; to be used until the body is disposed.</summary>
+    /// <summary>The bytes, which are valid until the body is disposed.</summary>
     public ReadOnlyMemory<byte> Bytes { get; }
 
-    /// <summary>The same for a body that is text: in UTF-8, without a byte order mark.</summary>
+    /// <summary>The body as UTF-8 text without a byte order mark.</summary>
     public ReadOnlyMemory<byte> Text => BodyText.ToUtf8(Bytes);
 
     /// <summary>Reads the body, at most <paramref name="bytesMax"/> bytes of it.</summary>
-    /// <returns>Null when it is larger; no more of it than that was held.</returns>
+    /// <returns>Null if the body exceeds the limit. Reading stops as soon as it does.</returns>
     /// <exception cref="OverBudgetException">It does not fit in the memory budget.</exception>
     public static async ValueTask<RequestBody?> ReadAsync(
         HttpRequest request, int bytesMax, CancellationToken cancellationToken)
@@ -96,8 +96,8 @@ internal sealed class RequestBody : IDisposable
         }
     }
 
-    /// <summary>The same; a larger one ends the request with 413.</summary>
-    /// <exception cref="BadHttpRequestException">It is larger.</exception>
+    /// <summary>Reads the body, and fails the request with 413 if it is too large.</summary>
+    /// <exception cref="BadHttpRequestException">The body exceeds the limit.</exception>
     public static async ValueTask<RequestBody> RequireAsync(
         HttpRequest request, int bytesMax, CancellationToken cancellationToken) =>
         await ReadAsync(request, bytesMax, cancellationToken)

@@ -1,9 +1,9 @@
 namespace Quorate.Server.Api.Http;
 
-/// <summary>Path and query of a request line as they came over the wire: nothing decoded, no dots taken out.</summary>
+/// <summary>The raw path and query of a request, without decoding or removal of dot segments.</summary>
 /// <remarks>
-/// The decoded path of ASP.NET is no use for keys: it keeps <c>%2F</c> but decodes all else, and it folds
-/// <c>/a/../b</c>, so different keys would meet in one.
+/// ASP.NET's decoded path is unsuitable for keys. It decodes everything except <c>%2F</c> and normalizes
+/// <c>/a/../b</c>, so different keys would collide.
 /// </remarks>
 internal readonly ref struct RequestTarget
 {
@@ -19,7 +19,7 @@ internal readonly ref struct RequestTarget
     /// <summary>The query without its question mark; may be empty.</summary>
     public ReadOnlySpan<char> Query { get; }
 
-    /// <summary>Takes a request target apart (RFC 9112, 3.2: origin form and absolute form).</summary>
+    /// <summary>Parses a request target in origin form or absolute form (RFC 9112, 3.2).</summary>
     /// <returns>False for the forms that name no resource: <c>*</c> and <c>host:port</c>.</returns>
     public static bool TryParse(ReadOnlySpan<char> target, out RequestTarget parsed)
     {

@@ -8,7 +8,7 @@ using Quorate.Server.Services;
 
 namespace Quorate.Server.Api.Http;
 
-/// <summary>Writes answers: headers, JSON, errors. Nothing here waits for more than the socket.</summary>
+/// <summary>Writes response headers, JSON bodies and errors. Its methods wait only for the socket.</summary>
 internal sealed class Responder(ClusterCalls cluster)
 {
     private const string Json = "application/json";
@@ -17,13 +17,13 @@ internal sealed class Responder(ClusterCalls cluster)
     private readonly ResponseBuffers _buffers = new();
     private Stamp _stamp = new(default, default, "", "");
 
-    /// <summary>A buffer for a JSON answer; <see cref="SendAsync"/> takes it back.</summary>
+    /// <summary>Rents a buffer for a JSON response. <see cref="SendAsync"/> returns it to the pool.</summary>
     public AnswerBuffer Rent() => _buffers.Rent();
 
-    /// <summary>Says which member answers, and in which term.</summary>
+    /// <summary>Sets the headers with this member's id and term.</summary>
     public void StampMember(HttpResponse response, RaftStatus raft)
     {
-        // Needed for every request, so it is made once a term. Two requests that make it at once cost one string.
+        // Every response needs these strings, so they are cached per term. A race only costs an extra allocation.
         var stamp = _stamp;
         if (stamp.Term != raft.HardState.Term.Value || stamp.Self != raft.Self.Value)
         {
@@ -36,11 +36,11 @@ internal sealed class Responder(ClusterCalls cluster)
         response.Headers["Quorate-Member"] = stamp.SelfText;
     }
 
-    /// <summary>Says which revision was written or read.</summary>
+    /// <summary>Sets the header with the revision that was written or read.</summary>
     public void StampRevision(HttpResponse response, Revision revision) =>
         response.Headers["Quorate-Revision"] = revision.Value.ToString(CultureInfo.InvariantCulture);
 
-    /// <summary>Says who answers a read, at which revision, and how old a stale one may be.</summary>
+    /// <summary>Sets a read's headers: the member, the revision and, for a stale read, the index and age.</summary>
     public void StampRead(HttpResponse response, RaftStatus raft, in ReadPoint at)
     {
         StampMember(response, raft);
@@ -57,14 +57,14 @@ internal sealed class Responder(ClusterCalls cluster)
         }
     }
 
-    /// <summary>200 and nothing else.</summary>
+    /// <summary>Sends a response with an empty body.</summary>
     public Task SendNothingAsync(HttpResponse response)
     {
         response.ContentLength = 0;
         return Task.CompletedTask;
     }
 
-    /// <summary>Says which methods there are; they, and no body, are the whole answer.</summary>
+    /// <summary>Responds to OPTIONS with the allowed methods and no body.</summary>
     public static Task SendMethodsAsync(HttpResponse response, string allowed)
     {
         response.StatusCode = StatusCodes.Status204NoContent;
@@ -72,7 +72,7 @@ internal sealed class Responder(ClusterCalls cluster)
         return Task.CompletedTask;
     }
 
-    /// <summary>Sends a JSON answer and takes its buffer back.</summary>
+    /// <summary>Sends a JSON response and returns its buffer to the pool.</summary>
     public async Task SendAsync(HttpResponse response, AnswerBuffer buffer)
     {
         await WriteAsync(response, buffer.Finish(), Json, buffer.Capacity);
@@ -80,12 +80,11 @@ internal sealed class Responder(ClusterCalls cluster)
     }
 
     /// <summary>
-    /// Sends what there is of a long JSON answer and empties the buffer for the rest, as soon as the caller has room
-    /// for it.
+    /// Sends the buffered part of a long JSON response and clears the buffer. Waits if the client is slow.
     /// </summary>
     public async Task SendPieceAsync(HttpContext http, AnswerBuffer buffer)
     {
-        // Kestrel takes whatever is written for a caller that is gone.
+        // Kestrel silently accepts writes after the client has disconnected.
         http.RequestAborted.ThrowIfCancellationRequested();
         if (!http.Response.HasStarted)
         {
@@ -96,7 +95,7 @@ internal sealed class Responder(ClusterCalls cluster)
         buffer.Clear();
     }
 
-    /// <summary>Sends the end of such an answer and takes its buffer back. A short one is sent whole.</summary>
+    /// <summary>Sends the last or only part of a JSON response, and returns its buffer to the pool.</summary>
     public async Task SendLastAsync(HttpContext http, AnswerBuffer buffer)
     {
         if (!http.Response.HasStarted)
@@ -109,10 +108,10 @@ internal sealed class Responder(ClusterCalls cluster)
         _buffers.Return(buffer);
     }
 
-    /// <summary>Takes a buffer back whose answer is not sent.</summary>
+    /// <summary>Returns a buffer to the pool without sending it.</summary>
     public void Return(AnswerBuffer buffer) => _buffers.Return(buffer);
 
-    /// <summary>Sends a value as it is.</summary>
+    /// <summary>Sends a value as raw bytes.</summary>
     public Task SendBytesAsync(HttpResponse response, ReadOnlyMemory<byte> value) =>
         WriteAsync(response, value, Bytes);
 
@@ -120,7 +119,7 @@ internal sealed class Responder(ClusterCalls cluster)
     public Task SendTextAsync(HttpResponse response, string text) =>
         WriteAsync(response, System.Text.Encoding.UTF8.GetBytes(text), Text);
 
-    /// <summary>Sends the caller to the leader.</summary>
+    /// <summary>Sends a 307 redirect.</summary>
     public Task RedirectAsync(HttpResponse response, string location)
     {
         response.StatusCode = StatusCodes.Status307TemporaryRedirect;
@@ -128,17 +127,17 @@ internal sealed class Responder(ClusterCalls cluster)
         return SendNothingAsync(response);
     }
 
-    /// <summary>Sends a refusal of the service layer.</summary>
+    /// <summary>Sends a service layer failure as an error response.</summary>
     public Task SendErrorAsync(HttpContext http, Failure refusal) => SendErrorAsync(http, refusal, static _ => { });
 
-    /// <summary>The same with more fields of its own.</summary>
+    /// <summary>Sends a service layer failure with additional JSON fields.</summary>
     public Task SendErrorAsync(HttpContext http, Failure refusal, Action<Utf8JsonWriter> writeMore) =>
         SendErrorAsync(http, ApiError.Of(cluster.Explain(refusal)), writeMore);
 
-    /// <summary>Sends a refusal; see docs/operations/http-api.md for its fields.</summary>
+    /// <summary>Sends an error response; see docs/operations/http-api.md for its fields.</summary>
     public Task SendErrorAsync(HttpContext http, ApiError error) => SendErrorAsync(http, error, static _ => { });
 
-    /// <summary>Sends a refusal with more fields of its own.</summary>
+    /// <summary>Sends an error response with additional JSON fields.</summary>
     public Task SendErrorAsync(HttpContext http, ApiError error, Action<Utf8JsonWriter> writeMore)
     {
         var status = cluster.Status;
@@ -205,7 +204,7 @@ internal sealed class Responder(ClusterCalls cluster)
         response.ContentType = contentType;
         response.ContentLength = body.Length;
 
-        // The answer to HEAD has the length of the body that GET would get, and no body.
+        // A HEAD response has the Content-Length of the GET response, but no body.
         if (!HttpMethods.IsHead(response.HttpContext.Request.Method))
         {
             await ResponseWrites.WriteAsync(response.HttpContext, body, Math.Max(capacity, body.Length));

@@ -3,19 +3,19 @@ using Quorate.Node;
 
 namespace Quorate.Server.Api.Http;
 
-/// <summary>Answers a request of one route and method.</summary>
+/// <summary>Handles the requests for one route and method.</summary>
 /// <param name="http">The request.</param>
-/// <param name="rest">What the path has where the route's has its star, as it came; empty without one.</param>
+/// <param name="rest">The raw part of the path that matched the route's wildcard; empty if it has none.</param>
 /// <param name="query">The query without its question mark.</param>
 internal delegate Task RouteHandler(HttpContext http, ReadOnlySpan<char> rest, ReadOnlySpan<char> query);
 
 /// <summary>One method of a route.</summary>
 internal sealed record Verb(string Method, Access Access, RouteHandler Handler);
 
-/// <summary>One resource of the HTTP API: its name in metrics, its path, and what can be done with it.</summary>
+/// <summary>One resource of the HTTP API, with its path, its methods and its name in metrics.</summary>
 /// <remarks>
-/// <c>*</c> in a path stands for one segment, which may be empty; <c>**</c> for all that follows. Where there is GET,
-/// there is HEAD, which answers the same without a body (RFC 9110, 9.3.2), and everywhere there is OPTIONS.
+/// In a path, <c>*</c> matches one segment, which may be empty, and <c>**</c> matches the rest. Every route supports
+/// OPTIONS, and every route with GET supports HEAD (RFC 9110, 9.3.2).
 /// </remarks>
 internal sealed class Route
 {
@@ -24,7 +24,6 @@ internal sealed class Route
     private readonly string _tail;
     private readonly bool _isDeep;
 
-    /// <summary>Makes a route.</summary>
     public Route(string name, string path, params Verb[] verbs)
     {
         var star = path.IndexOf('*', StringComparison.Ordinal);
@@ -36,25 +35,23 @@ internal sealed class Route
         Allowed = string.Join(", ", [.. verbs.SelectMany(MethodsOf), HttpMethods.Options]);
     }
 
-    /// <summary>Its methods.</summary>
     public IReadOnlyList<Verb> Verbs => _verbs;
 
-    /// <summary>Its name in metrics.</summary>
+    /// <summary>The route's name in metrics.</summary>
     public string Name { get; }
 
-    /// <summary>What its requests took.</summary>
+    /// <summary>The latency histogram of the route's requests.</summary>
     public Durations Answered { get; } = new();
 
-    /// <summary>Its path.</summary>
     public string Path { get; }
 
-    /// <summary>Whether the path stands for many.</summary>
+    /// <summary>Whether the path contains a wildcard.</summary>
     public bool HasStar { get; }
 
-    /// <summary>The methods it takes, as the <c>Allow</c> header lists them.</summary>
+    /// <summary>The supported methods, formatted for the <c>Allow</c> header.</summary>
     public string Allowed { get; }
 
-    /// <summary>Whether a path is one of those that this one with its star stands for.</summary>
+    /// <summary>Matches a path against this route's wildcard pattern.</summary>
     public bool Matches(ReadOnlySpan<char> path, out ReadOnlySpan<char> rest)
     {
         rest = [];
@@ -75,7 +72,7 @@ internal sealed class Route
         return true;
     }
 
-    /// <summary>What a method does; null when it is not possible here.</summary>
+    /// <summary>Finds the handler of a method; null if the route does not support it.</summary>
     public Verb? Find(string method)
     {
         var wanted = HttpMethods.IsHead(method) ? HttpMethods.Get : method;

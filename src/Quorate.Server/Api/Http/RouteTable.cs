@@ -7,7 +7,7 @@ namespace Quorate.Server.Api.Http;
 /// <summary>Every route of the HTTP API, each written once: method, path, access, handler.</summary>
 internal sealed class RouteTable
 {
-    // Each row: name in metrics, path, and what the endpoints do with its methods.
+    // Each row has the route's name in metrics, its path, and the handlers of its methods.
     private static readonly (string Name, string Path, Func<Endpoints, Verb[]> Verbs)[] Rows =
     [
         ("key", "/key/**", to => [Keys("GET", to.Kv.InPath(to.Kv.GetAsync)), Keys("PUT", to.Kv.InPath(to.Kv.PutAsync)),
@@ -46,12 +46,12 @@ internal sealed class RouteTable
         // raftdb, hraftd and balsa. A browser sends no Origin with a GET, so only POST can be open to other hosts.
         ("join", "/join", to => [Admin("GET", to.Join.AnswerAsync), new("POST", Access.Join, to.Join.AnswerAsync)]),
 
-        // balsa.
+        // balsa's routes.
         ("set", "/set", to => [Keys("GET", to.PlainKv.SetAsync), Keys("POST", to.PlainKv.SetAsync)]),
         ("get", "/get", to => [Keys("GET", to.PlainKv.GetAsync), Keys("POST", to.PlainKv.GetAsync)]),
         ("remove", "/remove", to => [Keys("GET", to.PlainKv.RemoveAsync), Keys("POST", to.PlainKv.RemoveAsync)]),
 
-        // EASC.
+        // EASC's routes.
         ("setup", "/setup", to => [new("POST", Access.Setup, to.Cluster.Timed(to.Setup.PostAsync))]),
         ("shutdown", "/shutdown", to => [new("POST", Access.Setup, to.Cluster.Timed(to.Process.ShutdownAsync))]),
         ("kill", "/kill", to => [Admin("POST", to.Cluster.Timed(to.Process.KillAsync))]),
@@ -63,7 +63,7 @@ internal sealed class RouteTable
     private readonly FrozenDictionary<string, Route>.AlternateLookup<ReadOnlySpan<char>> _exact;
     private readonly Route[] _patterns;
 
-    /// <summary>The table over the endpoints that answer.</summary>
+    /// <summary>Binds the routes to their endpoints.</summary>
     /// <param name="endpoints">The endpoints of the API.</param>
     /// <param name="dashboard">The routes of the dashboard; none if it is off.</param>
     public RouteTable(Endpoints endpoints, IEnumerable<Route> dashboard)
@@ -77,23 +77,21 @@ internal sealed class RouteTable
     }
 
     /// <summary>
-    /// Where paths of the API begin, for a host that routes by itself; behind one that ends with a slash anything may
-    /// stand.
+    /// The API's paths, for a host that does its own routing. Those that end with a slash are prefixes.
     /// </summary>
     public static IEnumerable<string> Beginnings { get; } =
     [
         .. Rows.Select(static row => row.Path.Split('*')[0]).Distinct(),
     ];
 
-    /// <summary>Every route.</summary>
     public IReadOnlyList<Route> All { get; }
 
-    /// <summary>Every method that some route takes, for <c>OPTIONS *</c>.</summary>
+    /// <summary>Every method that any route supports, for <c>OPTIONS *</c>.</summary>
     public string Allowed { get; }
 
     /// <summary>
-    /// Finds the resource of a raw path, and what the path has in place of its star. A path that only begins alike is
-    /// no match: <c>/keys/foo</c> has no route.
+    /// Finds the route for a raw path, and the part that matches its wildcard. A common prefix is not enough:
+    /// <c>/keys/foo</c> has no route.
     /// </summary>
     public Route? Match(ReadOnlySpan<char> path, out ReadOnlySpan<char> rest)
     {
@@ -126,7 +124,7 @@ internal sealed class RouteTable
         [User("GET", to.Cluster.Timed(to.Members.ListAsync)), Admin("POST", to.Cluster.Timed(to.Members.AddAsync))];
 }
 
-/// <summary>Who answers the routes.</summary>
+/// <summary>The endpoints that handle the routes.</summary>
 internal sealed record Endpoints(
     KvEndpoints Kv,
     RangeEndpoint Ranges,

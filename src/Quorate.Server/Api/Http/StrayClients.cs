@@ -4,12 +4,12 @@ using Quorate.Node;
 
 namespace Quorate.Server.Api.Http;
 
-/// <summary>Clients that take the Raft listener for the port where they are served.</summary>
+/// <summary>Handles HTTP clients that connect to the peer port by mistake.</summary>
 internal static class StrayClients
 {
     private const string Reason = "Misdirected Request";
 
-    /// <summary>What they are answered: a whole response, which says where to go.</summary>
+    /// <summary>Builds a complete HTTP response that points to the client URLs.</summary>
     public static byte[] AnswerAtPeerPort(MemberOptions settings)
     {
         var urls = settings.AdvertiseClientUrls;

@@ -5,8 +5,8 @@ using Quorate.Node;
 namespace Quorate.Server.Api.Http;
 
 /// <summary>
-/// Members that take the port of clients for the Raft listener: they are answered in their own language, and the log
-/// says who does it, once a minute at most.
+/// Handles members that connect to the client port by mistake. They are rejected in the peer protocol, and logged at
+/// most once a minute.
 /// </summary>
 internal sealed class StrayMembers(MemberOptions settings, TimeProvider time, ILogger logger)
 {
@@ -15,9 +15,7 @@ internal sealed class StrayMembers(MemberOptions settings, TimeProvider time, IL
     private readonly string _peerUrls = string.Join(", ", settings.AdvertisePeerUrls);
     private long? _toldAt;
 
-    /// <summary>Looks at the first bytes of a connection.</summary>
-    /// <param name="bytes">The bytes.</param>
-    /// <param name="remote">Where they come from.</param>
+    /// <summary>Checks whether a connection starts with the peer protocol's handshake.</summary>
     /// <returns>The response; null if the sender is not a member.</returns>
     public byte[]? Judge(ReadOnlySpan<byte> bytes, EndPoint? remote)
     {

@@ -4,17 +4,17 @@ using Quorate.Server.Services;
 
 namespace Quorate.Server.Api.Http;
 
-/// <summary>Gives commands to the store, and prints what became of them.</summary>
+/// <summary>Submits write commands and sends their outcomes as HTTP responses.</summary>
 internal sealed class Writes(
     KvCalls kv, TransactionCalls transactions, ClusterCalls cluster, Responder responder, Redirects redirects,
     KvCompat mode)
 {
-    /// <summary>Has <paramref name="command"/> done and answers the request.</summary>
+    /// <summary>Executes <paramref name="command"/> and sends the response.</summary>
     /// <param name="http">The request.</param>
-    /// <param name="command">What to do; it must stay as it is until the task has ended.</param>
-    /// <param name="query">How the caller wants the answer.</param>
-    /// <param name="options">How the caller wants the call.</param>
-    /// <param name="print">Writes the body of the answer, where <paramref name="query"/> does not say it all.</param>
+    /// <param name="command">The command, which must not change until the task completes.</param>
+    /// <param name="query">The parameters that control the response.</param>
+    /// <param name="options">The caller and the deadline.</param>
+    /// <param name="print">Writes a custom response body; null for the default one.</param>
     public async Task AnswerAsync(
         HttpContext http,
         Command command,
@@ -67,7 +67,7 @@ internal sealed class Writes(
                 TransactionJson.WriteConflict(json, transactions.Conflicts.Label(conflict, label: ""), query.Base64))
             : redirects.RefuseAsync(http, refused);
 
-    // A write that can never be done is not sent anywhere.
+    // Validates first, so that an invalid write is rejected instead of redirected.
     private async ValueTask<bool> AnsweredElsewhereAsync(
         HttpContext http, Command command, KeyQuery query, CallOptions options)
     {

@@ -35,7 +35,7 @@ internal sealed class BrowseQuery(Parameters parameters)
 
     public bool Flag(string name) => parameters.Flag(name);
 
-    /// <summary>Empty if the parameter is absent.</summary>
+    /// <summary>Decodes a base64url parameter; empty if it is absent.</summary>
     public byte[] Bytes(string name) => (parameters.Text(name) ?? "") is var text && Base64Url.IsValid(text)
         ? Base64Url.DecodeFromChars(text)
         : Reject<byte[]>($"{name} must be base64url (letters, digits, '-' and '_')") ?? [];
@@ -43,7 +43,7 @@ internal sealed class BrowseQuery(Parameters parameters)
     /// <summary>The page size.</summary>
     public int Limit(int max) => (int)Number("limit", otherwise: max, max);
 
-    /// <summary>A positive number.</summary>
+    /// <summary>Parses a parameter as a positive number.</summary>
     public long Number(string name, long otherwise, long max = long.MaxValue - 1) =>
         parameters.Text(name) is not { } text ? otherwise
         : long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number)

@@ -6,7 +6,7 @@ using Quorate.Server.Transport.Http2;
 
 namespace Quorate.Server.Api.Grpc.Direct;
 
-/// <summary>One direct call as its handler sees it, and its end on the wire.</summary>
+/// <summary>The context of a call that bypasses Grpc.AspNetCore. It also writes the response.</summary>
 internal sealed class DirectContext(Http2Client client, Http2Stream stream) : OwnContext
 {
     private static readonly byte[] Headers =
@@ -15,10 +15,10 @@ internal sealed class DirectContext(Http2Client client, Http2Stream stream) : Ow
     private static readonly byte[] Ok = HeaderEncoder.Encode(new HeaderField("grpc-status", "0"));
     private static readonly SearchValues<char> InKeys = SearchValues.Create("abcdefghijklmnopqrstuvwxyz0123456789_-.");
 
-    /// <summary>Whether nobody can be answered any more.</summary>
+    /// <summary>Whether the stream is closed, so that no response can be sent.</summary>
     public bool IsGivenUp => stream.IsClosed;
 
-    /// <summary>Whether its deadline has passed.</summary>
+    /// <summary>Whether the call's deadline has passed.</summary>
     public bool IsExpired => Deadline != DateTime.MaxValue && DateTime.UtcNow >= Deadline;
 
     /// <inheritdoc/>
@@ -68,7 +68,7 @@ internal sealed class DirectContext(Http2Client client, Http2Stream stream) : Ow
         Refuse(fault as RpcException ?? new(new Status(StatusCode.Unknown, "internal server error")));
     }
 
-    /// <summary>Ends it without one.</summary>
+    /// <summary>Ends the call with an error status.</summary>
     public void Refuse(RpcException refusal)
     {
         var status = IsExpired ? TooLate : refusal.Status;

@@ -7,12 +7,12 @@ using Quorate.Server.Transport.Http2;
 
 namespace Quorate.Server.Api.Grpc.Direct;
 
-/// <summary>One request and one answer, by gRPC's "PROTOCOL-HTTP2".</summary>
+/// <summary>Serves a unary call directly on an HTTP/2 stream, following gRPC's PROTOCOL-HTTP2 specification.</summary>
 /// <param name="parser">Reads requests.</param>
-/// <param name="isBrief">Whether one costs so little, whatever the store holds, that any thread may serve it.</param>
-/// <param name="handler">Answers them.</param>
-/// <param name="marshaller">Writes answers, each behind its length.</param>
-/// <param name="logger">Where faults of the handler are logged.</param>
+/// <param name="isBrief">Whether a request is cheap enough for an I/O thread, regardless of the stored data.</param>
+/// <param name="handler">Handles requests.</param>
+/// <param name="marshaller">Serializes responses, each of which is sent with a length prefix.</param>
+/// <param name="logger">Logs the handler's exceptions.</param>
 internal class DirectMethod<TRequest, TResponse>(
     MessageParser<TRequest> parser, Func<TRequest, bool> isBrief, UnaryServerMethod<TRequest, TResponse> handler,
     Marshaller<TResponse> marshaller, ILogger logger) : IDirectMethod
@@ -63,7 +63,7 @@ internal class DirectMethod<TRequest, TResponse>(
     /// <summary>Serves a call that the client still waits for, and sends the response or the error.</summary>
     protected virtual Task ServeAsync(TRequest request, DirectContext call) => ServeAsync(request, call, handler);
 
-    /// <summary>The same with the given handler.</summary>
+    /// <summary>Serves a call with the given handler.</summary>
     protected async Task ServeAsync(TRequest request, DirectContext call, UnaryServerMethod<TRequest, TResponse> serve)
     {
         var answer = new Answer();

@@ -9,8 +9,9 @@ using Quorate.Server.Transport.Http2;
 namespace Quorate.Server.Api.Grpc.Direct;
 
 /// <summary>
-/// Put, Range, Txn, LeaseGrant and LeaseKeepAlive without the gRPC package, where a call is small and nothing about it
-/// is unusual. They use the same handlers and the same edge. The package serves all other calls, and broken unary ones.
+/// The fast path for small, ordinary Put, Range, Txn, LeaseGrant and LeaseKeepAlive calls. It bypasses Grpc.AspNetCore
+/// but uses the same handlers and <see cref="GrpcEdge"/>. Grpc.AspNetCore serves all other calls, including malformed
+/// unary ones.
 /// </summary>
 internal sealed class DirectMethods(
     KvService kv, LeaseService leases, KvCalls store, GrpcCalls calls, GrpcEdge edge, ILogger logger)
@@ -20,7 +21,7 @@ internal sealed class DirectMethods(
 
     private readonly Dictionary<string, IDirectMethod> _byPath = new(StringComparer.Ordinal);
 
-    /// <summary>The method that a request is for; null if it is none of these.</summary>
+    /// <summary>Returns the fast-path handler for a request, or null if it has none.</summary>
     public IDirectMethod? Find(RequestHead head) =>
         head.Method == "POST" && head.Find("content-type") is "application/grpc" or "application/grpc+proto"
         && head.Find("grpc-encoding") is null or "identity"
@@ -48,7 +49,7 @@ internal sealed class DirectMethods(
         }
     }
 
-    /// <summary>The package serves RangeStream.</summary>
+    /// <summary>Does nothing: Grpc.AspNetCore serves RangeStream.</summary>
     public override void AddMethod<TRequest, TResponse>(
         Method<TRequest, TResponse> method, ServerStreamingServerMethod<TRequest, TResponse>? handler)
     {

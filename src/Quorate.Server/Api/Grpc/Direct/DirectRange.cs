@@ -79,7 +79,7 @@ internal sealed class DirectRange(
         context.Answer(response);
     }
 
-    // An error passes through the edge too, which may relay the call to the leader.
+    // Errors also pass through GrpcEdge, which may relay the call to the leader.
     private Task ContinueAsync(
         RangeRequest request, DirectContext context, GrpcEdge.Call call, Failure? error, CallOptions options)
     {

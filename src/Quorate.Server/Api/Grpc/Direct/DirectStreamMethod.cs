@@ -6,7 +6,7 @@ using Quorate.Server.Transport.Http2;
 
 namespace Quorate.Server.Api.Grpc.Direct;
 
-/// <summary>A bidirectional stream of small messages, whose handler is brief enough for the I/O threads.</summary>
+/// <summary>A bidirectional stream of small messages, whose handler is fast enough for the I/O threads.</summary>
 /// <param name="parser">Reads requests.</param>
 /// <param name="handler">Serves the stream.</param>
 /// <param name="logger">Where failures of the handler are logged.</param>
@@ -16,10 +16,10 @@ internal sealed class DirectStreamMethod<TRequest, TResponse>(
     where TRequest : class, IMessage<TRequest>
     where TResponse : class, IMessage<TResponse>
 {
-    // Whether a message is compressed, and its length.
+    // The message prefix: a compression flag and the length.
     private const int HeadBytes = 5;
 
-    // The start of a message is kept outside the memory budget.
+    // Kept small, because a partially received message is not charged to the memory budget.
     private const int RequestBytesMax = 4 << 10;
 
     /// <inheritdoc/>

@@ -4,27 +4,27 @@ using Quorate.Server.Api.Grpc.InProcess;
 
 namespace Quorate.Server.Api.Grpc.Gateway;
 
-/// <summary>Sends one JSON text to the caller, at once.</summary>
-/// <param name="json">An answer or an error.</param>
-/// <param name="code">OK for an answer.</param>
-/// <param name="cancellationToken">Gives up on a caller that does not read.</param>
+/// <summary>Sends one JSON message to the client without buffering.</summary>
+/// <param name="json">A response or an error.</param>
+/// <param name="code">The error's status code, or OK for a response.</param>
+/// <param name="cancellationToken">Cancels a send to a client that is not reading.</param>
 internal delegate ValueTask JsonSender(ReadOnlyMemory<byte> json, StatusCode code, CancellationToken cancellationToken);
 
-/// <summary>One call in JSON from its first request to its last answer, over HTTP or a WebSocket.</summary>
+/// <summary>One JSON gateway call, over HTTP or a WebSocket.</summary>
 internal sealed class GatewayCall(GatewayMethod method, InProcessContext context, JsonValues input, JsonSender send)
     : IServerStreamWriter<object>
 {
     private volatile RpcException? _badInput;
 
-    /// <summary>The call as its handler sees it.</summary>
+    /// <summary>The context that is passed to the handler.</summary>
     public ServerCallContext Context => context;
 
     /// <inheritdoc/>
     public WriteOptions? WriteOptions { get; set; }
 
-    /// <summary>Runs the handler, and tells the caller if it fails.</summary>
-    /// <param name="unforeseen">Told of a fault of ours.</param>
-    /// <param name="callerGone">Says that there is nobody to tell.</param>
+    /// <summary>Runs the handler, and sends an error to the client if it fails.</summary>
+    /// <param name="unforeseen">Called for an unexpected exception.</param>
+    /// <param name="callerGone">Cancelled when the client disconnects.</param>
     public async Task RunAsync(Action<Exception> unforeseen, CancellationToken callerGone)
     {
         try
@@ -38,7 +38,7 @@ internal sealed class GatewayCall(GatewayMethod method, InProcessContext context
                 unforeseen(exception);
             }
 
-            // With good input and a caller that is still there, only its deadline cancels a call.
+            // If the input was valid and the client is still connected, cancellation means that the deadline expired.
             var isLate = context.CancellationToken.IsCancellationRequested;
             var status = (_badInput ?? context.Fail(isLate ? new TimeoutException() : exception)).Status;
             if (!callerGone.IsCancellationRequested)
@@ -52,7 +52,7 @@ internal sealed class GatewayCall(GatewayMethod method, InProcessContext context
         }
     }
 
-    /// <summary>Fills an empty message with the next request; false when no more come.</summary>
+    /// <summary>Reads the next request into an empty message. Returns false at the end of the input.</summary>
     public async Task<bool> TryReadAsync(IMessage request, CancellationToken cancellationToken)
     {
         try
@@ -67,7 +67,7 @@ internal sealed class GatewayCall(GatewayMethod method, InProcessContext context
         }
         catch (RpcException refused)
         {
-            // A stream of watchers outlives its requests, and its caller would wait without ever learning why.
+            // End the call: a watch stream outlives its requests, so the client would otherwise never see the error.
             _badInput = refused;
             context.End();
             throw;

@@ -7,10 +7,10 @@ using CallOptions = Grpc.Core.CallOptions;
 
 namespace Quorate.Server.Api.Grpc.Gateway;
 
-/// <summary>Makes of the headers of a request what a call over gRPC has: caller, metadata and deadline.</summary>
+/// <summary>Converts HTTP request headers to the credentials, metadata and deadline of a gRPC call.</summary>
 internal static class GatewayHeaders
 {
-    /// <summary>A page cannot set headers on a WebSocket: it offers this protocol, and then its token.</summary>
+    /// <summary>Browsers cannot set WebSocket headers, so they offer this subprotocol followed by the token.</summary>
     public const string Bearer = "Bearer";
 
     // A response exists as encoded bytes, as a message, and as base64 in a buffer that grows by doubling.
@@ -22,7 +22,7 @@ internal static class GatewayHeaders
         ($"Grpc-Metadata-{GrpcEdge.WantsLeader}", GrpcEdge.WantsLeader),
     ];
 
-    /// <summary>The call that a request begins.</summary>
+    /// <summary>Creates the call context for a request.</summary>
     public static InProcessContext ContextOf(HttpContext http, string method, CancellationToken callerGone)
     {
         var headers = http.Request.Headers;
@@ -35,7 +35,7 @@ internal static class GatewayHeaders
             }
         }
 
-        // As in etcd, a certificate does not name the user of a gateway request.
+        // As in etcd, a client certificate does not authenticate the user of a gateway request.
         var token = headers.GetCommaSeparatedValues(HeaderNames.SecWebSocketProtocol) is [Bearer, var offered]
             ? offered
             : (string?)headers[$"Grpc-Metadata-{GrpcCallers.Token}"];

@@ -5,17 +5,17 @@ using Quorate.Server.Api.Grpc.InProcess;
 
 namespace Quorate.Server.Api.Grpc.Gateway;
 
-/// <summary>One method as the gateway calls it, whatever its messages are.</summary>
-/// <param name="IsStream">Whether it answers with a stream.</param>
-/// <param name="ServeAsync">Reads the requests of a call, and writes its answers.</param>
+/// <summary>A gRPC method that the gateway can call without knowing its message types.</summary>
+/// <param name="IsStream">Whether the response is a stream.</param>
+/// <param name="ServeAsync">Reads the requests of a call and writes its responses.</param>
 internal sealed record GatewayMethod(bool IsStream, Func<GatewayCall, Task> ServeAsync);
 
-/// <summary>Connects calls in JSON with the handlers of the services. The gateway has no handler of its own.</summary>
+/// <summary>Dispatches JSON calls to the gRPC handlers. The gateway has no handlers of its own.</summary>
 internal sealed class GatewayMethods(InProcessHandlers handlers) : ServiceBinderBase
 {
     private readonly Dictionary<string, GatewayMethod> _all = new(StringComparer.Ordinal);
 
-    /// <summary>A method by its full name. One that no service has answers UNIMPLEMENTED.</summary>
+    /// <summary>Finds a method by its full name. Calling an unknown method fails with UNIMPLEMENTED.</summary>
     public GatewayMethod Find(string name) => _all.GetValueOrDefault(name)
         ?? new GatewayMethod(IsStream: false, _ => throw InProcessHandlers.Missing(name));
 
@@ -69,7 +69,7 @@ internal sealed class GatewayMethods(InProcessHandlers handlers) : ServiceBinder
         }
     }
 
-    // A marshaller makes an empty message of it.
+    // An empty payload, which a marshaller deserializes to an empty message.
     private sealed class NoBytes : DeserializationContext
     {
         public static readonly NoBytes Instance = new();

@@ -1,6 +1,6 @@
 namespace Quorate.Server.Api.Grpc.Gateway;
 
-/// <summary>Which method of which service a path of the gateway stands for.</summary>
+/// <summary>Maps the gateway's URL paths to gRPC methods.</summary>
 internal static class GatewayPaths
 {
     private static readonly Dictionary<string, string> Methods = new(

@@ -12,12 +12,12 @@ using WebSocketOptions = Microsoft.AspNetCore.Builder.WebSocketOptions;
 namespace Quorate.Server.Api.Grpc.Gateway;
 
 /// <summary>
-/// etcd's API as JSON, by POST or over a WebSocket; see docs/operations/gateway.md. It parses and prints, and the
-/// handlers of gRPC do the rest.
+/// Serves etcd's API as JSON, by POST or over a WebSocket; see docs/operations/gateway.md. It only converts messages,
+/// and calls the gRPC handlers.
 /// </summary>
 internal sealed class JsonGateway
 {
-    // For the other side to answer the close of a WebSocket.
+    // How long to wait for the client to complete the WebSocket close handshake.
     private static readonly TimeSpan Farewell = TimeSpan.FromSeconds(1);
 
     private readonly GatewayMethods _methods;
@@ -25,30 +25,30 @@ internal sealed class JsonGateway
     private readonly ILogger _logger;
     private readonly WebSocketMiddleware _upgrades;
 
-    /// <param name="methods">Who answers.</param>
-    /// <param name="messageBytesMax">The largest request that gRPC takes.</param>
-    /// <param name="loggers">Where faults are logged.</param>
+    /// <param name="methods">The methods to serve.</param>
+    /// <param name="messageBytesMax">The size limit of a gRPC request.</param>
+    /// <param name="loggers">Logs unexpected exceptions.</param>
     public JsonGateway(GatewayMethods methods, int messageBytesMax, ILoggerFactory loggers)
     {
         _methods = methods;
 
-        // Base64 takes four bytes for three.
+        // Base64 encodes three bytes as four.
         _bytesMax = messageBytesMax / 3 * 4;
         _logger = loggers.CreateLogger("Quorate.Server");
         _upgrades = new WebSocketMiddleware(RouteAsync, Options.Create(new WebSocketOptions()), loggers);
     }
 
-    /// <summary>Where its paths begin. Some clients still ask for those of etcd 3.2 and 3.3 by default.</summary>
+    /// <summary>The gateway's path prefixes. Some clients still default to those of etcd 3.2 and 3.3.</summary>
     public static IReadOnlyList<string> Beginnings { get; } = ["/v3/", "/v3beta/", "/v3alpha/"];
 
     /// <summary>Whether a request is for the gateway.</summary>
     public static bool IsMeantBy(HttpRequest request) =>
         request.Path.Value is ['/', 'v', '3', ..] path && Beginnings.Contains(path[..(path.IndexOf('/', 1) + 1)]);
 
-    /// <summary>Whether a fault says that nothing more can be told to the caller.</summary>
+    /// <summary>Whether an exception means that the connection to the client is broken.</summary>
     public static bool IsBrokenLine(Exception fault) => fault is IOException or WebSocketException;
 
-    /// <summary>Answers one request.</summary>
+    /// <summary>Handles one request.</summary>
     public async Task HandleAsync(HttpContext http)
     {
         try
@@ -71,7 +71,7 @@ internal sealed class JsonGateway
     private static Task RefuseAsync(HttpResponse response, int status) =>
         PlainText.SendAsync(response, status, ReasonPhrases.GetReasonPhrase(status));
 
-    // Reads on while the call lasts, also where it takes no more requests: only so is a close seen.
+    // Keeps reading for the whole call, even if no more requests are expected, in order to see the close frame.
     private static async Task ReceiveAsync(WebSocket socket, PipeWriter requests, CancellationTokenSource gone)
     {
         try
@@ -116,7 +116,7 @@ internal sealed class JsonGateway
         var (response, isStream) = (http.Response, _methods.Find(name).IsStream);
         if (isStream)
         {
-            // Either side of a stream may pause for as long as it likes.
+            // Either side of a stream may be idle indefinitely.
             http.Features.Get<IHttpMinRequestBodyDataRateFeature>()?.MinDataRate = null;
             http.Features.Get<IHttpMinResponseDataRateFeature>()?.MinDataRate = null;
         }
@@ -130,7 +130,7 @@ internal sealed class JsonGateway
                 response.ContentLength = isStream ? null : json.Length;
             }
 
-            // One write is one chunk, and some clients take a chunk for a message.
+            // Each write becomes one HTTP chunk, and some clients expect exactly one message per chunk.
             return isStream
                 ? response.Body.WriteAsync(json, cancellationToken)
                 : ResponseWrites.WriteAsync(http, json, heldBytes: 0, cancellationToken);

@@ -10,13 +10,13 @@ namespace Quorate.Server.Api.Grpc.Gateway;
 
 /// <summary>Reads a request from proto3's JSON. Unknown fields and nulls are skipped.</summary>
 /// <remarks>
-/// Protobuf's own parser reads a bare number as a double, which turns the id of a lease or a member into another one,
-/// and it takes only one of the four forms of base64.
+/// Protobuf's own parser reads unquoted numbers as doubles, which corrupts lease and member ids, and it accepts only
+/// one of the four base64 variants.
 /// </remarks>
 internal static class JsonRequests
 {
     /// <summary>Sets the fields of an empty message, and returns it.</summary>
-    /// <exception cref="RpcException">A field holds what it cannot; the message names it.</exception>
+    /// <exception cref="RpcException">A field has an invalid value. The message names the field.</exception>
     public static IMessage Fill(IMessage message, JsonElement json)
     {
         if (json.ValueKind == JsonValueKind.Null)
@@ -83,11 +83,11 @@ internal static class JsonRequests
         _ => throw new NotSupportedException($"{field.FullName} has a type that the etcd API does not use"),
     };
 
-    // With quotes or without; 30.0 and 3e1 are whole numbers too.
+    // Accepts quoted and unquoted numbers. 30.0 and 3e1 count as integers.
     private static T ReadNumber<T>(JsonElement value)
         where T : INumber<T> => T.Parse(value.ToString(), NumberStyles.Float, CultureInfo.InvariantCulture);
 
-    // In the standard alphabet or the one for URLs, padded or not.
+    // Accepts standard and URL-safe base64, with or without padding.
     private static byte[] ReadBytes(JsonElement value)
     {
         if (value.TryGetBytesFromBase64(out var bytes))

@@ -8,7 +8,7 @@ using Microsoft.AspNetCore.WebUtilities;
 
 namespace Quorate.Server.Api.Grpc.Gateway;
 
-/// <summary>Answers and errors as etcd's gateway prints them. In a stream each is a line, with its line feed.</summary>
+/// <summary>Formats responses and errors like etcd's gateway. In a stream, each ends with a line feed.</summary>
 internal static class JsonResponses
 {
     private const int BufferChars = 256;
@@ -18,7 +18,7 @@ internal static class JsonResponses
 
     private static readonly JsonWriterOptions Form = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
-    /// <summary>An answer.</summary>
+    /// <summary>Formats a response.</summary>
     public static ReadOnlyMemory<byte> Of(IMessage answer, bool isStream)
     {
         using var bytes = new MemoryStream();
@@ -30,7 +30,7 @@ internal static class JsonResponses
         return bytes.GetBuffer().AsMemory(0, DropSpaces(bytes.GetBuffer().AsSpan(0, (int)bytes.Length)));
     }
 
-    /// <summary>An error, with the fields of etcd 3.6 and also those of the versions before it.</summary>
+    /// <summary>Formats an error with the fields of both etcd 3.6 and earlier versions.</summary>
     public static ReadOnlyMemory<byte> OfError(Status status, bool isStream)
     {
         var bytes = new ArrayBufferWriter<byte>();
@@ -60,7 +60,7 @@ internal static class JsonResponses
         return bytes.WrittenMemory;
     }
 
-    /// <summary>The status of HTTP for a code of gRPC, as google.rpc.Code has them.</summary>
+    /// <summary>Maps a gRPC status code to an HTTP status, as google.rpc.Code specifies.</summary>
     public static int HttpStatusOf(StatusCode code) => code switch
     {
         StatusCode.OK => StatusCodes.Status200OK,

@@ -6,24 +6,24 @@ using Quorate.Server.Services;
 
 namespace Quorate.Server.Api.Grpc.Gateway;
 
-/// <summary>Cuts a stream of bytes into JSON values, each as soon as its last byte is there.</summary>
-/// <param name="input">The bytes.</param>
-/// <param name="bytesMax">Of one value.</param>
+/// <summary>Splits a byte stream into JSON values, and returns each as soon as it is complete.</summary>
+/// <param name="input">The stream to read.</param>
+/// <param name="bytesMax">The size limit of one value.</param>
 /// <param name="memory">Where the latest value is charged; null if the transport does that.</param>
 internal sealed class JsonValues(PipeReader input, int bytesMax, MemoryReservation? memory = null)
 {
-    // As deep as the 100 messages that protobuf's own parser takes: two messages of a transaction are three levels.
+    // Matches protobuf's limit of 100 nested messages: in a transaction, two messages take three JSON levels.
     private const int DepthMax = 150;
 
     private static readonly JsonReaderOptions Form = new() { MaxDepth = DepthMax, AllowMultipleValues = true };
 
-    // How far the next value was scanned, so that one that comes in many pieces is not scanned again with each.
+    // The scan position in the current value, so that a value that arrives in pieces is scanned only once.
     private JsonReaderState _state = new(Form);
     private long _scanned;
     private bool _isCopy;
 
     /// <summary>The next value; null at the end.</summary>
-    /// <exception cref="RpcException">It is not JSON, or too large.</exception>
+    /// <exception cref="RpcException">The input is not valid JSON, or the value is too large.</exception>
     public async ValueTask<JsonDocument?> ReadAsync(CancellationToken cancellationToken)
     {
         while (true)

@@ -4,7 +4,7 @@ using CallOptions = Grpc.Core.CallOptions;
 
 namespace Quorate.Server.Api.Grpc.InProcess;
 
-/// <summary>Calls to a node that starts with its host. Until then there is no leader.</summary>
+/// <summary>Calls an embedded node. Until its host has started it, calls fail with "no leader".</summary>
 internal sealed class EmbeddedCalls(Func<CallInvoker?> find) : CallInvoker
 {
     public const string NotStarted = "the embedded node is not running, because its host has not started yet";

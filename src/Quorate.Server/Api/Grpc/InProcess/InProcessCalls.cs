@@ -3,10 +3,9 @@ using Grpc.Core;
 namespace Quorate.Server.Api.Grpc.InProcess;
 
 /// <summary>
-/// The gRPC door for the program that the node is a part of: the same handlers, without a socket and without bytes.
-/// Messages are handed over as they are, so they are those of <c>Quorate.Protocol</c>.
+/// Lets the host application call the gRPC handlers without a socket or serialization. Messages are passed by
+/// reference, so they must be the types from <c>Quorate.Protocol</c>.
 /// </summary>
-/// <param name="handlers">Those of the services.</param>
 internal sealed class InProcessCalls(InProcessHandlers handlers) : CallInvoker
 {
     /// <inheritdoc/>
@@ -63,7 +62,7 @@ internal sealed class InProcessCalls(InProcessHandlers handlers) : CallInvoker
         }
         catch (Exception exception)
         {
-            // As over HTTP: a caller of gRPC knows no other exception.
+            // As over the network, callers expect only RpcException.
             throw context.Fail(exception);
         }
     }

@@ -4,19 +4,19 @@ using CallOptions = Grpc.Core.CallOptions;
 
 namespace Quorate.Server.Api.Grpc.InProcess;
 
-/// <summary>One call from the same process, as its handler sees it.</summary>
+/// <summary>The server-side context of an in-process call.</summary>
 internal sealed class InProcessContext : OwnContext
 {
     private readonly string _method;
     private readonly CallOptions _options;
     private readonly CancellationTokenSource? _ends;
 
-    /// <summary>A call that begins.</summary>
-    /// <param name="method">The service and its method.</param>
-    /// <param name="options">How the caller wants it.</param>
+    /// <summary>Creates the context for a new call.</summary>
+    /// <param name="method">The full method name.</param>
+    /// <param name="options">The caller's headers, deadline and cancellation token.</param>
     /// <param name="isStream">Whether it lasts until its caller ends it.</param>
-    /// <param name="credentials">Those of a gateway request; null for the host application.</param>
-    /// <param name="unsent">What that caller has not taken yet.</param>
+    /// <param name="credentials">The credentials of a gateway request; null for the host application.</param>
+    /// <param name="unsent">The responses that the gateway client has not read yet.</param>
     /// <param name="memory">Where its responses are reserved.</param>
     public InProcessContext(
         string method, CallOptions options, bool isStream, Credentials? credentials = null,
@@ -46,7 +46,7 @@ internal sealed class InProcessContext : OwnContext
     /// <inheritdoc/>
     public override MemoryReservation? Memory { get; }
 
-    /// <summary>How much time the caller gives it.</summary>
+    /// <summary>The time left until the call's deadline.</summary>
     public TimeSpan Left => _options.Deadline is not { } deadline || deadline == DateTime.MaxValue
         ? Timeout.InfiniteTimeSpan
         : TimeSpan.FromTicks(Math.Max(0, (deadline - DateTime.UtcNow).Ticks));
@@ -63,7 +63,7 @@ internal sealed class InProcessContext : OwnContext
     /// <inheritdoc/>
     protected override CancellationToken CancellationTokenCore { get; }
 
-    /// <summary>The call has failed: as its caller is told.</summary>
+    /// <summary>Sets the call's status from an exception, and returns the error for the caller.</summary>
     public RpcException Fail(Exception exception)
     {
         var told = exception switch
@@ -77,7 +77,7 @@ internal sealed class InProcessContext : OwnContext
         return told;
     }
 
-    /// <summary>The caller wants no more of it.</summary>
+    /// <summary>Cancels the call and releases its resources.</summary>
     public void End()
     {
         if (_ends is { IsCancellationRequested: false })

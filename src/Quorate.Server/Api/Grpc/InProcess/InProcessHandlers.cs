@@ -2,12 +2,12 @@ using Grpc.Core;
 
 namespace Quorate.Server.Api.Grpc.InProcess;
 
-/// <summary>The handlers of the services by the names of their methods, each with the edge around it.</summary>
+/// <summary>The service handlers by method name, each wrapped by <see cref="GrpcEdge"/>.</summary>
 internal sealed class InProcessHandlers(GrpcEdge edge) : ServiceBinderBase
 {
     private readonly Dictionary<string, Delegate> _all = new(StringComparer.Ordinal);
 
-    /// <summary>What a caller of a method that no service has is told.</summary>
+    /// <summary>The error for an unknown method.</summary>
     public static RpcException Missing(string method) =>
         new(new Status(StatusCode.Unimplemented, $"unknown method {method}"));
 

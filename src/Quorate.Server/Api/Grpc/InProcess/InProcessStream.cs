@@ -3,7 +3,7 @@ using Grpc.Core;
 
 namespace Quorate.Server.Api.Grpc.InProcess;
 
-/// <summary>The messages of one direction. A writer waits when too many are unread.</summary>
+/// <summary>One direction of an in-process stream. The writer waits while too many messages are unread.</summary>
 internal sealed class InProcessStream<T> : IAsyncStreamReader<T>, IServerStreamWriter<T>, IClientStreamWriter<T>
     where T : class
 {
@@ -18,7 +18,7 @@ internal sealed class InProcessStream<T> : IAsyncStreamReader<T>, IServerStreamW
     /// <inheritdoc/>
     public WriteOptions? WriteOptions { get; set; }
 
-    /// <summary>No more will come; what was written can still be read.</summary>
+    /// <summary>Completes the stream. Messages that were already written can still be read.</summary>
     public void End(RpcException? fault) => _messages.Writer.TryComplete(fault);
 
     /// <inheritdoc/>

@@ -4,30 +4,29 @@ using Quorate.Protocol;
 
 namespace Quorate.Server.Api.Grpc.Marshalling;
 
-/// <summary>An answer to a watcher. The bytes of its events are shared with all others who are told of them.</summary>
-/// <param name="rest">All of the answer but its events.</param>
+/// <summary>A watch response whose encoded events are shared with all other watchers that receive them.</summary>
+/// <param name="rest">The response without its events.</param>
 /// <param name="capacity">How many events are expected.</param>
 internal sealed class EncodedEvents(WatchResponse rest, int capacity = 0)
 {
-    // Each is a WatchResponse with one event: messages that follow one another are read as one.
+    // Each item is a WatchResponse with one event. Protobuf parses concatenated messages as one merged message.
     private readonly List<byte[]> _events = new(capacity);
 
-    /// <summary>All of the answer but its events.</summary>
+    /// <summary>The response without its events.</summary>
     public WatchResponse Rest => rest;
 
-    /// <summary>How many events it has.</summary>
     public int Count => _events.Count;
 
-    /// <summary>What its events take.</summary>
+    /// <summary>The encoded size of the events.</summary>
     public long EventBytes { get; private set; }
 
-    /// <summary>What all of it takes; a message has at most 2 GiB.</summary>
+    /// <summary>The encoded size of the whole response, which protobuf limits to 2 GiB.</summary>
     public int MessageLength => checked((int)(rest.CalculateSize() + EventBytes));
 
-    /// <summary>An event as <see cref="Add"/> takes it.</summary>
+    /// <summary>Encodes an event for <see cref="Add"/>.</summary>
     public static byte[] Encode(Event change) => new WatchResponse { Events = { change } }.ToByteArray();
 
-    /// <summary>Sends it as a WatchResponse.</summary>
+    /// <summary>Serializes the response as a WatchResponse.</summary>
     public static void Serialize(EncodedEvents answer, SerializationContext context)
     {
         context.SetPayloadLength(answer.MessageLength);
@@ -43,14 +42,14 @@ internal sealed class EncodedEvents(WatchResponse rest, int capacity = 0)
         context.Complete();
     }
 
-    /// <summary>Takes the next event.</summary>
+    /// <summary>Appends an encoded event.</summary>
     public void Add(byte[] encoded)
     {
         _events.Add(encoded);
         EventBytes += encoded.Length;
     }
 
-    /// <summary>The answer as an object, for a caller in this process. Called once.</summary>
+    /// <summary>Decodes the response for an in-process caller. Call it only once.</summary>
     public WatchResponse ToMessage()
     {
         _events.ForEach(encoded => rest.MergeFrom(encoded.AsSpan()));

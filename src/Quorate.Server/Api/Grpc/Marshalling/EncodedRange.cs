@@ -10,11 +10,11 @@ using Quorate.Server.Transport.Http2;
 namespace Quorate.Server.Api.Grpc.Marshalling;
 
 /// <summary>
-/// An answer to a range, or one piece of it. Keys become bytes where they are found, so that a range of any length
-/// costs no object for each of them.
+/// A range response, or one piece of it. Key-values are encoded as they are read, so that no object is allocated per
+/// key.
 /// </summary>
-/// <param name="bytesMax">After so many bytes it takes no more keys.</param>
-/// <param name="memory">Where it reserves what it holds; null for no limit.</param>
+/// <param name="bytesMax">The size at which it stops accepting keys.</param>
+/// <param name="memory">The reservation that its buffers are charged to; null for no limit.</param>
 internal sealed class EncodedRange(long bytesMax, MemoryReservation? memory = null) : IResponseSink
 {
     /// <summary>The most bytes of keys and values in one message, which has at most 2 GiB.</summary>
@@ -26,37 +26,37 @@ internal sealed class EncodedRange(long bytesMax, MemoryReservation? memory = nu
     // Beyond this, large values get arrays of their own: the pool would round them up, and keep them afterwards.
     private const int PooledBytesMax = 4 << 20;
 
-    // Before the weight: the gateway makes objects and field names for each key.
+    // The gateway's objects and field names per key, before the reservation's weight is applied.
     private const int JsonBytesPerKey = 48;
 
-    // The field of RangeStreamResponse that holds it.
+    // The tag of the RangeStreamResponse field that holds the range.
     private const byte StreamedTag = (1 << 3) | 2;
 
-    // Whole keys in each, so each is a message by itself.
+    // No key-value spans two pieces, so each piece can be parsed as a message.
     private readonly List<(byte[] Rented, int Length, bool IsPooled)> _pieces = [];
     private int _free = -1;
     private long _length;
     private long _charge;
 
     /// <summary>
-    /// 0 if it took all keys that it should. Otherwise they did not fit in the memory budget, it is empty, and the read
-    /// can be repeated once so many bytes are reserved.
+    /// If not 0, the keys did not fit in the memory budget and the range is empty. The read can be repeated after
+    /// reserving this many bytes.
     /// </summary>
     public long NeededBytes { get; private set; }
 
     /// <summary>Whether it has declined a key.</summary>
     public bool IsFull { get; private set; }
 
-    /// <summary>If not 0, it stands for a message of this length that has been sent already.</summary>
+    /// <summary>If not 0, this object is a placeholder for an already sent message of this length.</summary>
     public int SentBytes { get; init; }
 
-    /// <summary>All of the answer but its keys.</summary>
+    /// <summary>The response without its key-values.</summary>
     public RangeResponse Rest { get; } = new();
 
     /// <summary>Its size as a RangeResponse.</summary>
     public int MessageLength => checked((int)(Rest.CalculateSize() + _length + SentBytes));
 
-    /// <summary>Sends it as a RangeResponse. It is empty afterwards.</summary>
+    /// <summary>Serializes the range as a RangeResponse and releases its buffers.</summary>
     public static void Serialize(EncodedRange range, SerializationContext context)
     {
         if (range.SentBytes == 0)
@@ -68,7 +68,7 @@ internal sealed class EncodedRange(long bytesMax, MemoryReservation? memory = nu
         context.Complete();
     }
 
-    /// <summary>Takes the RangeResponse of another member, to pass it on.</summary>
+    /// <summary>Wraps another member's encoded RangeResponse, to relay it.</summary>
     public static EncodedRange Deserialize(DeserializationContext context)
     {
         var range = new EncodedRange(long.MaxValue);
@@ -76,7 +76,7 @@ internal sealed class EncodedRange(long bytesMax, MemoryReservation? memory = nu
         return range;
     }
 
-    /// <summary>Sends it as a RangeStreamResponse. It is empty afterwards.</summary>
+    /// <summary>Serializes the range as a RangeStreamResponse and releases its buffers.</summary>
     public static void SerializeStreamed(EncodedRange range, SerializationContext context)
     {
         var length = range.MessageLength;
@@ -89,7 +89,7 @@ internal sealed class EncodedRange(long bytesMax, MemoryReservation? memory = nu
         context.Complete();
     }
 
-    /// <summary>The answer as an object, for a caller in this process. It is empty afterwards.</summary>
+    /// <summary>Decodes the response for an in-process caller and releases the buffers.</summary>
     public RangeResponse ToMessage()
     {
         foreach (var (rented, length, _) in _pieces)
@@ -167,7 +167,7 @@ internal sealed class EncodedRange(long bytesMax, MemoryReservation? memory = nu
         (_length, _free) = (0, -1);
     }
 
-    /// <summary>Writes its fields, without a length. It is empty afterwards.</summary>
+    /// <summary>Writes the fields without a length prefix, and releases the buffers.</summary>
     public void WriteTo(IBufferWriter<byte> output)
     {
         Rest.WriteTo(output);

@@ -2,18 +2,15 @@ using System.Buffers;
 
 namespace Quorate.Server.Api.Grpc.Marshalling;
 
-/// <summary>
-/// Copies many pieces into an answer with few calls of its writer, each of which takes the locks of the stream.
-/// </summary>
+/// <summary>Batches small writes to a response, because each call to its writer takes the stream's locks.</summary>
 internal ref struct GatheringWriter(IBufferWriter<byte> output)
 {
-    // A stream whose client has gone gives only what is asked for: without a wish, one byte at a time.
+    // After the client disconnects, the stream returns only the requested size: one byte if there is no size hint.
     private const int RoomMin = 1024;
 
     private Span<byte> _room;
     private int _used;
 
-    /// <summary>Takes the next piece.</summary>
     public void Write(scoped ReadOnlySpan<byte> bytes)
     {
         while (!bytes.IsEmpty)
@@ -31,7 +28,7 @@ internal ref struct GatheringWriter(IBufferWriter<byte> output)
         }
     }
 
-    /// <summary>Hands over what was taken.</summary>
+    /// <summary>Commits the buffered bytes to the writer.</summary>
     public void End()
     {
         if (_used > 0)

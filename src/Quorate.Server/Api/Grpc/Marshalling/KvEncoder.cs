@@ -5,10 +5,9 @@ using Quorate.Mvcc;
 namespace Quorate.Server.Api.Grpc.Marshalling;
 
 /// <summary>
-/// Writes versions of keys as the field <c>kvs</c> of a RangeResponse, in protobuf's format: a tag, that is the number
-/// of the field and how it is written, then a number, or a length and bytes. What is 0 or empty is left out.
+/// Encodes key-values as the <c>kvs</c> field of a RangeResponse. In protobuf, each field is a tag (field number and
+/// wire type) followed by a varint, or by a length and bytes. Zero and empty fields are omitted.
 /// </summary>
-/// <param name="output">Where it writes.</param>
 internal ref struct KvEncoder(Span<byte> output)
 {
     private const int Bytes = 2;
@@ -19,9 +18,9 @@ internal ref struct KvEncoder(Span<byte> output)
     private readonly Span<byte> _output = output;
     private int _at;
 
-    /// <summary>How many bytes a version takes, whether or not its value has been read.</summary>
-    /// <param name="kv">The version.</param>
-    /// <param name="fieldsLength">The same without its tag and length, for <see cref="Write"/>.</param>
+    /// <summary>The encoded size of a key-value, whether or not its value has been read.</summary>
+    /// <param name="kv">The key-value.</param>
+    /// <param name="fieldsLength">The size without the tag and length prefix, for <see cref="Write"/>.</param>
     public static int LengthOf(in StoredKeyValue kv, out int fieldsLength)
     {
         var valueLength = kv.Value.Length + kv.UnreadLength;
@@ -31,7 +30,6 @@ internal ref struct KvEncoder(Span<byte> output)
         return checked(1 + VarintLength(fieldsLength) + fieldsLength);
     }
 
-    /// <summary>Writes a version.</summary>
     public void Write(in StoredKeyValue kv, int fieldsLength)
     {
         WriteNumber(Kvs, fieldsLength);
@@ -43,7 +41,7 @@ internal ref struct KvEncoder(Span<byte> output)
         WriteUnlessZero(Lease, kv.Lease);
     }
 
-    /// <summary>Writes a tag and a number, seven bits a byte, the lowest first.</summary>
+    /// <summary>Writes a tag and a varint.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public void WriteNumber(byte tag, long number)
     {

@@ -5,17 +5,19 @@ using Quorate.Protocol;
 namespace Quorate.Server.Api.Grpc.Marshalling;
 
 /// <summary>
-/// All services as the packages serve them. Their methods are the generated ones, but for ranges and watches, whose
-/// answers come as bytes.
+/// Registers all services with Grpc.AspNetCore. It uses the generated methods, except for ranges and watches, whose
+/// responses are already encoded.
 /// </summary>
-/// <remarks>The edge is put around each method here, once: the packages look an interceptor up for each call.</remarks>
+/// <remarks>
+/// Each method is wrapped by <see cref="GrpcEdge"/> once, here. An interceptor would be looked up on every call.
+/// </remarks>
 internal sealed class WireMethods(GrpcServices services, GrpcEdge edge) : IServiceMethodProvider<WireMethods>
 {
     /// <inheritdoc/>
     public void OnServiceMethodDiscovery(ServiceMethodProviderContext<WireMethods> context) =>
         services.BindAll(new Binder(context, services, edge));
 
-    /// <summary>Range, with an answer that comes as bytes.</summary>
+    /// <summary>The Range method with a marshaller for already encoded responses.</summary>
     public static Method<RangeRequest, EncodedRange> Encoded(Method<RangeRequest, RangeResponse> range) =>
         Encoded(range, EncodedRange.Serialize, EncodedRange.Deserialize);
 

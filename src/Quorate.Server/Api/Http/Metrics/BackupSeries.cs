@@ -2,10 +2,9 @@ using Quorate.Server.Services;
 
 namespace Quorate.Server.Api.Http.Metrics;
 
-/// <summary>The series about scheduled backups.</summary>
+/// <summary>The metrics of scheduled backups.</summary>
 internal static class BackupSeries
 {
-    /// <summary>Writes them.</summary>
     public static void Write(MetricsPage page, BackupScheduler backups)
     {
         page.Gauge("quorate_backup_age_seconds", "Age of the last good backup; +Inf if none.", backups.AgeSeconds);

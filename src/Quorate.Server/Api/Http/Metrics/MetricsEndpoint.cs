@@ -4,11 +4,11 @@ using Quorate.Server.Services;
 
 namespace Quorate.Server.Api.Http.Metrics;
 
-/// <summary><c>/metrics</c>: etcd's names, and ours beside them; see docs/operations/monitoring.md.</summary>
+/// <summary><c>/metrics</c>: etcd's metrics and our own; see docs/operations/monitoring.md.</summary>
 internal sealed class MetricsEndpoint(
     ServiceLayer services, ServerMetrics metrics, Func<IEnumerable<Route>> routes, NodeTls? tls)
 {
-    /// <summary><c>GET /metrics</c>. It asks no other member, so it answers without a leader too.</summary>
+    /// <summary><c>GET /metrics</c>. It contacts no other member, so it works without a leader.</summary>
     public Task GetAsync(HttpContext http, ReadOnlySpan<char> rest, ReadOnlySpan<char> query) => SendAsync(http);
 
     private async Task SendAsync(HttpContext http)

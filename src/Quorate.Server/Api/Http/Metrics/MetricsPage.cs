@@ -6,8 +6,8 @@ using Label = (string Name, string Value);
 namespace Quorate.Server.Api.Http.Metrics;
 
 /// <summary>
-/// One answer to a scrape. Its registry lives no longer than that: what counts knows nothing of Prometheus, and a
-/// member that has left leaves no series behind.
+/// The response to one scrape. Each has its own registry, so that the counters do not depend on Prometheus and a
+/// removed member leaves no stale series.
 /// </summary>
 internal sealed class MetricsPage
 {
@@ -20,24 +20,21 @@ internal sealed class MetricsPage
     private readonly MetricFactory _factory;
     private readonly List<string> _untyped = [];
 
-    /// <summary>An empty page.</summary>
     public MetricsPage() => _factory = Prometheus.Metrics.WithCustomRegistry(_registry);
 
-    /// <summary>Adds to a number that only grows.</summary>
     public void Counter(string name, string help, double value, params Label[] labels) =>
         _factory.CreateCounter(name, help, NamesOf(labels)).WithLabels(ValuesOf(labels)).Inc(value);
 
-    /// <summary>Sets a number that may fall too.</summary>
     public void Gauge(string name, string help, double value, params Label[] labels) =>
         _factory.CreateGauge(name, help, NamesOf(labels)).WithLabels(ValuesOf(labels)).Set(value);
 
-    /// <summary>Sets 1 or 0.</summary>
+    /// <summary>Sets a gauge to 1 or 0.</summary>
     public void Gauge(string name, string help, bool holds, params Label[] labels) =>
         Gauge(name, help, holds ? 1 : 0, labels);
 
     /// <summary>
-    /// Sets a number whose name in etcd belies its type: a gauge that ends in <c>_total</c>, or a counter that does
-    /// not. Queries go by the name, and <c>promtool</c> takes such a name only without a type.
+    /// Writes a metric whose etcd name contradicts its type: a gauge that ends in <c>_total</c>, or a counter that does
+    /// not. Queries depend on the name, and <c>promtool</c> accepts it only if the metric is untyped.
     /// </summary>
     public void Untyped(string name, string help, double value)
     {

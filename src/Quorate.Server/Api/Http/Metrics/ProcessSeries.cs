@@ -3,13 +3,12 @@ using System.Globalization;
 
 namespace Quorate.Server.Api.Http.Metrics;
 
-/// <summary>The series of the process, by the names that Prometheus's own clients give them.</summary>
+/// <summary>The standard Prometheus process metrics.</summary>
 internal static class ProcessSeries
 {
     private const string Limits = "/proc/self/limits";
     private const string OpenFiles = "Max open files";
 
-    /// <summary>Writes them.</summary>
     public static void Write(MetricsPage page)
     {
         using var process = Process.GetCurrentProcess();
@@ -34,7 +33,7 @@ internal static class ProcessSeries
             "Total time paused for garbage collection.", GC.GetTotalPauseDuration().TotalSeconds);
     }
 
-    // Only Linux tells it in a file. The soft limit stands first.
+    // Only Linux has this file. The soft limit is the first column.
     private static long? FindOpenFilesMax()
     {
         var line = File.Exists(Limits)

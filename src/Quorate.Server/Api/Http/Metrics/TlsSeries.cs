@@ -1,9 +1,8 @@
 namespace Quorate.Server.Api.Http.Metrics;
 
-/// <summary>The series about certificates and handshakes.</summary>
+/// <summary>The metrics of certificates and TLS handshakes.</summary>
 internal static class TlsSeries
 {
-    /// <summary>Writes them.</summary>
     public static void Write(MetricsPage page, NodeTls tls)
     {
         foreach (var expiry in tls.Expiries)

@@ -6,10 +6,10 @@ using Quorate.Server.Services;
 
 namespace Quorate.Server.Api.Http;
 
-/// <summary>Conflicts, changes and the state of transactions as JSON.</summary>
+/// <summary>Writes conflicts, changes and transaction statistics as JSON.</summary>
 internal static class TransactionJson
 {
-    /// <summary>The field <c>conflict</c> of an error.</summary>
+    /// <summary>Writes the <c>conflict</c> field of an error.</summary>
     public static void WriteConflict(Utf8JsonWriter json, LabelledConflict labelled, bool wantsBase64)
     {
         var conflict = labelled.Conflict;
@@ -25,7 +25,7 @@ internal static class TransactionJson
         json.WriteEndObject();
     }
 
-    /// <summary>One change of one key.</summary>
+    /// <summary>Writes one change to a key.</summary>
     public static void WriteChange(Utf8JsonWriter json, WatchEvent change, bool wantsBase64)
     {
         var (key, value) = (("key", change.Kv.Key), ("value", change.Kv.Value));
@@ -35,7 +35,7 @@ internal static class TransactionJson
         json.WriteEndObject();
     }
 
-    /// <summary>The field <c>transactions</c> of the status.</summary>
+    /// <summary>Writes the <c>transactions</c> field of the status.</summary>
     public static void WriteStatus(Utf8JsonWriter json, TransactionCalls transactions, ClaimTable claims)
     {
         var report = transactions.Conflicts.Report();
@@ -48,7 +48,7 @@ internal static class TransactionJson
         json.WriteEndObject();
     }
 
-    // Neither an error nor a stream can be refused for bytes that are no text, so the object says what it holds.
+    // An error or a stream cannot fail just because bytes are not UTF-8, so fall back to base64 and mark the object.
     private static void WriteBytes(
         Utf8JsonWriter json, bool wantsBase64, (string Name, ReadOnlyMemory<byte> Bytes)[] fields)
     {

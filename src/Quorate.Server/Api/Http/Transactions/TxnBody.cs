@@ -3,7 +3,7 @@ using Quorate.Mvcc;
 
 namespace Quorate.Server.Api.Http;
 
-/// <summary>Reads the body of <c>POST /txn</c>. What is wrong with it is left in its fields.</summary>
+/// <summary>Parses the body of <c>POST /txn</c>. Errors are recorded in the <see cref="JsonFields"/>.</summary>
 /// <param name="isBase64">Whether keys and values are base64, and not text.</param>
 internal sealed class TxnBody(bool isBase64)
 {
@@ -16,7 +16,7 @@ internal sealed class TxnBody(bool isBase64)
     // In the order of CompareRelation.
     private static readonly string[] Relations = ["=", ">", "<", "!="];
 
-    /// <summary>The commit that a body asks for.</summary>
+    /// <summary>Converts the body to a commit command.</summary>
     public CommitCommand Read(JsonFields body)
     {
         var commit = new CommitCommand
@@ -48,7 +48,7 @@ internal sealed class TxnBody(bool isBase64)
         var other => Refuse<object>(write, $"\"op\" must be put, remove or adjust, not \"{other}\""),
     };
 
-    // A variable that is empty by mistake must not widen what is removed.
+    // Reject empty bounds, so that an unset shell variable cannot widen a removal.
     private KeySpan ReadSpan(JsonFields span) =>
         (Bytes(span, "key"), Bytes(span, "prefix"), Bytes(span, "start"), Bytes(span, "end")) switch
         {

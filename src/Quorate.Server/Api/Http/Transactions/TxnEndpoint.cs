@@ -3,11 +3,10 @@ using Quorate.Mvcc;
 
 namespace Quorate.Server.Api.Http;
 
-/// <summary><c>POST /txn</c>: writes, if what was read still holds.</summary>
+/// <summary><c>POST /txn</c>: commits writes if the keys that were read have not changed.</summary>
 internal sealed class TxnEndpoint(
     ServerOptions options, TimeProvider time, TimeSpan usualTimeout, Responder responder, Writes writes)
 {
-    /// <summary>Answers the request.</summary>
     public Task PostAsync(HttpContext http, ReadOnlySpan<char> rest, ReadOnlySpan<char> text)
     {
         var fault = KeyQuery.Parse(text, options.RequestTimeoutMax, out var query)

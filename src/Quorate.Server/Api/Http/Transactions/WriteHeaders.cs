@@ -16,7 +16,7 @@ internal static class WriteHeaders
     public static string TagOf(Revision modified) =>
         string.Create(CultureInfo.InvariantCulture, $"\"{modified.Value}\"");
 
-    /// <summary>Adds what the headers say to a write. Returns what is wrong with them, or null.</summary>
+    /// <summary>Applies the headers to a write. Returns an error message, or null on success.</summary>
     public static string? Read(IHeaderDictionary headers, ref Command command, ref CallOptions options)
     {
         if (headers.TryGetValue("Idempotency-Key", out var keys))

@@ -4,7 +4,7 @@ using Quorate.Server.Services;
 
 namespace Quorate.Server.Api.Http.Compat;
 
-/// <summary>As balsa has it: a follower refuses writes, and its log says so.</summary>
+/// <summary>balsa compatibility mode: a follower rejects writes and logs each rejection.</summary>
 internal sealed class BalsaCompat(Responder responder, ILogger logger) : KvCompat
 {
     /// <inheritdoc/>

@@ -4,12 +4,12 @@ using Quorate.Server.Services;
 namespace Quorate.Server.Api.Http.Compat;
 
 /// <summary>
-/// <c>/shutdown</c>, <c>/kill</c>, <c>/init</c> and <c>/info</c>, as EASC has them: processes end in order, nothing is
-/// erased, and nobody ends but the nodes of this cluster.
+/// EASC's <c>/shutdown</c>, <c>/kill</c>, <c>/init</c> and <c>/info</c>. Nodes shut down gracefully, no data is erased,
+/// and only nodes of this cluster are stopped.
 /// </summary>
 internal sealed class ProcessEndpoint(ClusterCalls cluster, EndCalls ends, Responder responder, MemberOptions settings)
 {
-    /// <summary>Ends all members, this one last; those that are gone already are told, and hold nothing up.</summary>
+    /// <summary>Stops all members, this one last. Members that are already down are reported and skipped.</summary>
     public async Task ShutdownAsync(ClusterRequest request)
     {
         var fields = await JsonFields.ReadAsync(request.Http);
@@ -31,7 +31,7 @@ internal sealed class ProcessEndpoint(ClusterCalls cluster, EndCalls ends, Respo
         await ends.EndSelfAsync(plan, request.Options.Caller);
     }
 
-    /// <summary>Ends this node; a body may say which one is meant, and then no other ends.</summary>
+    /// <summary>Stops this node, unless the body names a different one.</summary>
     public async Task KillAsync(ClusterRequest request)
     {
         var fields = await JsonFields.ReadAsync(request.Http);
@@ -47,7 +47,7 @@ internal sealed class ProcessEndpoint(ClusterCalls cluster, EndCalls ends, Respo
         await cluster.BeginStopAsync(order, request.Options);
     }
 
-    /// <summary>Makes this node one that waits to be taken in.</summary>
+    /// <summary>Resets this node to the unconfigured state, in which it waits to be added to a cluster.</summary>
     public async Task InitAsync(ClusterRequest request)
     {
         await (await cluster.BecomeUnconfiguredAsync(request.Options) is { } refused
@@ -55,7 +55,7 @@ internal sealed class ProcessEndpoint(ClusterCalls cluster, EndCalls ends, Respo
             : responder.SendNothingAsync(request.Http.Response));
     }
 
-    /// <summary>Says where the leader's Raft listener is.</summary>
+    /// <summary>Returns the leader's peer address.</summary>
     public Task InfoAsync(ClusterRequest request)
     {
         var buffer = responder.Rent();

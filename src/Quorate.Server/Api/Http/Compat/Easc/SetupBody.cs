@@ -2,10 +2,10 @@ using Quorate.Server.Services;
 
 namespace Quorate.Server.Api.Http.Compat;
 
-/// <summary>The body of <c>/setup</c> and <c>/shutdown</c>: who is to lead, and who is to follow.</summary>
+/// <summary>The body of <c>/setup</c> and <c>/shutdown</c>, which names the leader and the followers.</summary>
 internal static class SetupBody
 {
-    /// <summary>Reads the fields; the plan is only to be used when the fault is null.</summary>
+    /// <summary>Parses the body. The plan is valid only if no error is returned.</summary>
     public static (SetupPlan Plan, string? Fault) Read(JsonFields fields)
     {
         var leader = new SetupNode(

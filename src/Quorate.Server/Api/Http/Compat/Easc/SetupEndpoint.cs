@@ -3,10 +3,9 @@ using Quorate.Server.Services;
 
 namespace Quorate.Server.Api.Http.Compat;
 
-/// <summary><c>POST /setup</c>, as EASC has it: makes one cluster of nodes that hold nothing.</summary>
+/// <summary>EASC's <c>POST /setup</c>: forms a cluster from empty nodes.</summary>
 internal sealed class SetupEndpoint(SetupCalls setup, ClusterCalls cluster, Responder responder)
 {
-    /// <summary>Answers the request.</summary>
     public async Task PostAsync(ClusterRequest request)
     {
         var (plan, fault) = SetupBody.Read(await JsonFields.ReadAsync(request.Http));

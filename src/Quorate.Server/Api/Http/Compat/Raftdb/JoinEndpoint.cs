@@ -6,14 +6,13 @@ using Quorate.Server.Services;
 namespace Quorate.Server.Api.Http.Compat;
 
 /// <summary>
-/// <c>/join</c>, as raftdb, hraftd and balsa have it: takes a node in, at any member, or changes where a member is
-/// reached. The node is reached first, so that a stray request costs nothing.
+/// The <c>/join</c> route of raftdb, hraftd and balsa: adds a node or updates a member's address. Any member accepts
+/// it. The node is contacted first, so that a mistaken request changes nothing.
 /// </summary>
 internal sealed class JoinEndpoint(ClusterCalls cluster, ClusterRequests requests, Responder responder)
 {
     private const int BodyBytesMax = 64 * 1024;
 
-    /// <summary>Answers the request.</summary>
     public Task AnswerAsync(HttpContext http, ReadOnlySpan<char> rest, ReadOnlySpan<char> query) =>
         JoinAsync(http, query.ToString());
 
@@ -39,7 +38,7 @@ internal sealed class JoinEndpoint(ClusterCalls cluster, ClusterRequests request
         await responder.SendNothingAsync(http.Response);
     }
 
-    // Told apart by the body itself: curl calls everything a form.
+    // The format is detected from the body, because curl sends a form content type by default.
     private static async ValueTask<(string Id, string Url, string? Fault)> ReadAsync(HttpContext http, string query)
     {
         using var body = await RequestBody.RequireAsync(http.Request, BodyBytesMax, http.RequestAborted);
@@ -68,7 +67,7 @@ internal sealed class JoinEndpoint(ClusterCalls cluster, ClusterRequests request
         var id = fields.Required("id");
         var address = fields.Text("raftAddr") ?? fields.Text("addr") ?? "";
 
-        // Where its clients reach it the node publishes by itself.
+        // Accepted but ignored: the node publishes its own client URLs.
         _ = fields.Text("addr");
         _ = fields.Text("httpAddr");
         var fault = fields.Fault

@@ -2,7 +2,10 @@ using Microsoft.AspNetCore.Http;
 
 namespace Quorate.Server.Api.Http.Compat;
 
-/// <summary>As in raftdb, hraftd and EASC: a follower sends writers to the leader, a missing key is empty.</summary>
+/// <summary>
+/// Compatibility with raftdb, hraftd and EASC: followers redirect writes to the leader, and a missing key reads as
+/// empty.
+/// </summary>
 internal sealed class RaftdbCompat(Redirects redirects) : KvCompat
 {
     /// <inheritdoc/>
