@@ -6,7 +6,7 @@ namespace Quorate.Server;
 /// </summary>
 internal enum Access
 {
-    /// <summary>The root role. It reshapes the cluster, or cannot be undone.</summary>
+    /// <summary>Requires the root role, because the call changes the cluster or cannot be undone.</summary>
     Admin,
 
     /// <summary>Like <see cref="Admin"/>, for setting up and shutting down a whole cluster.</summary>
@@ -15,7 +15,7 @@ internal enum Access
     /// <summary>Like <see cref="Setup"/>, or a node with a peer certificate.</summary>
     Join,
 
-    /// <summary>The root role. It only reads, but across all keys.</summary>
+    /// <summary>Requires the root role, because the call reads across all keys. It changes nothing.</summary>
     Root,
 
     /// <summary>A user with a <see cref="Privilege"/> for what the request names. The service checks it.</summary>

@@ -102,7 +102,7 @@ internal sealed partial class AuditLog : IAsyncDisposable
     [LoggerMessage(2260, LogLevel.Error, "Cannot write the audit log; events are lost until this is fixed: {Reason}")]
     private static partial void LogWriteFailed(ILogger logger, string reason);
 
-    // The last event of a flood is written after all, because no later line may come to count the others.
+    // Writes the last dropped event with the number of others dropped, since no later line may come to report them.
     private void FlushDropped(bool isFinal)
     {
         lock (_gate)

@@ -19,7 +19,7 @@ internal sealed record Caller(Credentials Credentials)
     /// <summary>Why the credentials were rejected. It is reported when the caller needs a permission.</summary>
     public Failure? Error { get; init; }
 
-    /// <summary>As in <c>a request from 10.0.0.9</c>.</summary>
+    /// <summary>Describes the caller, for example <c>a request from 10.0.0.9</c>.</summary>
     public override string ToString() =>
         Credentials.Address is null ? "the host application" : $"a request from {Credentials}";
 }

@@ -98,7 +98,7 @@ internal readonly record struct Credentials(IPAddress? Address)
         return parts.Length == 2;
     }
 
-    /// <summary>The source only, so that no secret can reach a log.</summary>
+    /// <summary>Returns only the source address, so that no secret can reach a log.</summary>
     public override string ToString() => Address is null ? "in-process" : PeerAddress.HostOf(Address);
 
     private static string? After(string prefix, string? text) =>

@@ -1,8 +1,8 @@
 namespace Quorate.Server;
 
 /// <summary>
-/// A bounded queue that serves sources in turn, the users of one source in turn, and the items of one user in order. It
-/// is not thread-safe.
+/// A bounded queue that is round-robin across sources, round-robin across the users of a source, and FIFO for each
+/// user. It is not thread-safe.
 /// </summary>
 internal sealed class FairQueue<T>(int capacity)
     where T : class
