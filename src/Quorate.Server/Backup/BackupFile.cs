@@ -21,7 +21,7 @@ public sealed class BackupFile
     private readonly BoltReader _bolt;
     private readonly ReadOnlyMemory<byte> _marker;
 
-    /// <summary>Reads through a file, which must stay open while this is used.</summary>
+    /// <summary>Opens a snapshot. The file must stay open while this object is used.</summary>
     public BackupFile(IFile file)
         : this(file, CancellationToken.None)
     {
@@ -57,7 +57,7 @@ public sealed class BackupFile
     /// <summary>The store's revision.</summary>
     public Revision Revision { get; }
 
-    /// <summary>The least revision that can be read.</summary>
+    /// <summary>The oldest revision that can be read.</summary>
     public Revision CompactRevision { get; }
 
     /// <summary>The size of the database in it.</summary>
@@ -76,8 +76,8 @@ public sealed class BackupFile
     internal IEnumerable<KeyVersion> Versions => EntriesOf(BackupSchema.Keys)
         .Select(BackupSchema.DecodeVersion).Where(static version => !version.Kv.Key.IsEmpty);
 
-    /// <summary>Throws unless it ends with the SHA-256 of all that comes before.</summary>
-    /// <param name="progress">Told how many bytes have been read.</param>
+    /// <summary>Throws unless the file ends with the SHA-256 of its contents.</summary>
+    /// <param name="progress">Receives the number of bytes read so far.</param>
     public void VerifyDigest(Action<long>? progress = null)
     {
         using var digest = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
@@ -109,7 +109,7 @@ public sealed class BackupFile
         return _marker.IsEmpty ? state : state.WithBumpMarker(RevisionOf(_marker.Span).Value);
     }
 
-    /// <summary>The same with the keys as they were at a revision that the history holds.</summary>
+    /// <summary>The state as it was at a revision that is still in the history.</summary>
     internal StateImport ToState(Revision at)
     {
         var state = ToState();

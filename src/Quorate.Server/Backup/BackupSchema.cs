@@ -9,8 +9,8 @@ using SavedLease = Quorate.Protocol.SavedLease;
 namespace Quorate.Server;
 
 /// <summary>
-/// How a state lies in the buckets of etcd's snapshot file; see docs/format/backup.md.
-/// <code>revision key: | revision i64 | '_' | sub-revision i64 | 't' if deleted |  big endian</code>
+/// The layout of the state in the buckets of etcd's snapshot file; see docs/format/backup.md. A revision key is the
+/// revision, '_', the sub-revision, and 't' for a deletion. Both numbers are 64-bit big-endian.
 /// </summary>
 internal static class BackupSchema
 {
@@ -35,7 +35,7 @@ internal static class BackupSchema
     public static BoltBucket[] BucketsOf(ReadView view, bool isOutline, CancellationToken cancellationToken) =>
         BucketsOf(view, view.ReadVersions((_, _) => !isOutline), isOutline, cancellationToken);
 
-    /// <summary>The same with another history of the keys than the view's own.</summary>
+    /// <summary>The buckets of a view, with the given key history in place of its own.</summary>
     public static BoltBucket[] BucketsOf(
         ReadView view, IEnumerable<(KeyVersion, int ValueLength)> history, bool isOutline,
         CancellationToken cancellationToken) =>
@@ -47,7 +47,7 @@ internal static class BackupSchema
         .. EmptyBuckets.Select(static name => new BoltBucket(name, [])),
     ];
 
-    /// <exception cref="InvalidDataException">It is no revision key.</exception>
+    /// <exception cref="InvalidDataException">The bytes are not a revision key.</exception>
     public static (Revision Revision, uint Sub) DecodeRevision(ReadOnlySpan<byte> key) =>
         key.Length >= RevisionBytes && key[sizeof(long)] == Separator && key[RevisionBytes..] is [] or [DeleteMark]
         && BinaryPrimitives.ReadInt64BigEndian(key) is var revision and >= 0
@@ -58,7 +58,7 @@ internal static class BackupSchema
     /// <summary>Whether an entry of the key bucket is what etcd's restore writes for a bumped revision.</summary>
     public static bool IsBumpMarker(BoltEntry entry) => entry.Value.IsEmpty && entry.Key.Length == RevisionBytes;
 
-    /// <exception cref="InvalidDataException">It is no version of a key.</exception>
+    /// <exception cref="InvalidDataException">The entry is not a valid key version.</exception>
     public static KeyVersion DecodeVersion(BoltEntry entry)
     {
         var (revision, sub) = DecodeRevision(entry.Key.Span);
@@ -75,8 +75,8 @@ internal static class BackupSchema
         return new KeyVersion(kv, sub, IsDelete: entry.Key.Length > RevisionBytes);
     }
 
-    /// <summary>A lease whose time begins anew with the first entry of the restored cluster.</summary>
-    /// <exception cref="InvalidDataException">It is no lease.</exception>
+    /// <summary>Decodes a lease. Its TTL restarts with the first entry of the restored cluster.</summary>
+    /// <exception cref="InvalidDataException">The entry is not a valid lease.</exception>
     public static Lease DecodeLease(BoltEntry entry)
     {
         var saved = Parse(SavedLease.Parser, entry);
@@ -129,7 +129,7 @@ internal static class BackupSchema
             (blank = blank.Length >= length ? blank : new byte[2 * length]).AsMemory(0, length);
     }
 
-    // No storage version is named: etcd refuses a file that names a later one than its own, and this one suits all.
+    // The storage version is omitted: etcd rejects a file with a later version than its own, and this one suits all.
     private static IEnumerable<BoltEntry> MetaOf(ReadView view)
     {
         yield return new BoltEntry("consistent_index"u8.ToArray(), BigEndian((long)view.Applied.Index));

@@ -6,14 +6,14 @@ using Quorate.Storage;
 
 namespace Quorate.Server;
 
-/// <summary>A view as etcd streams a snapshot: a bbolt file in pieces, and then its SHA-256.</summary>
+/// <summary>Streams a view in etcd's snapshot format: a bbolt file in pieces, followed by its SHA-256.</summary>
 internal static class BackupStream
 {
     private const int PieceBytes = 32 << 10;
 
     /// <summary>
-    /// The pieces, each with the bytes of the file that follow it. Before the first one, the file is laid out
-    /// from the lengths in memory.
+    /// Returns the pieces, each with the number of bytes remaining. The file's layout is computed first, from the
+    /// lengths in memory.
     /// </summary>
     /// <exception cref="DamageException">A value cannot be read. The file has no checksum then.</exception>
     public static IEnumerable<(byte[] Bytes, long Remaining)> Of(ReadView view, CancellationToken cancellationToken) =>

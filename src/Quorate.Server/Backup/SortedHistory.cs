@@ -10,9 +10,9 @@ internal static class SortedHistory
 {
     private const int BlockBytes = 1 << 20;
 
-    /// <summary>One fact about each version, by key and then oldest first.</summary>
+    /// <summary>Returns one selected value per version, ordered by key and then oldest first.</summary>
     /// <param name="history">The versions, oldest first.</param>
-    /// <param name="select">Picks the fact.</param>
+    /// <param name="select">Selects the value to keep for a version.</param>
     public static IEnumerable<(ReadOnlyMemory<byte> Key, T Fact, bool IsLatest)> Of<T>(
         IEnumerable<KeyVersion> history, Func<KeyVersion, T> select)
         where T : unmanaged
