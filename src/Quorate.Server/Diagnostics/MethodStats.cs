@@ -3,9 +3,9 @@ using Quorate.Node;
 
 namespace Quorate.Server;
 
-/// <summary>What is counted of one method of gRPC, whichever way it was called. Any thread.</summary>
-/// <param name="fullName">As in <c>/etcdserverpb.KV/Put</c>.</param>
-/// <param name="type">Which of its sides are streams.</param>
+/// <summary>The counters of one gRPC method, across all transports. Thread-safe.</summary>
+/// <param name="fullName">The full method name, such as <c>/etcdserverpb.KV/Put</c>.</param>
+/// <param name="type">Whether the method is unary or streaming.</param>
 internal sealed class MethodStats(string fullName, MethodType type)
 {
     private readonly long[] _byCode = new long[(int)StatusCode.Unauthenticated + 1];
@@ -13,46 +13,43 @@ internal sealed class MethodStats(string fullName, MethodType type)
     private (long Messages, long Bytes) _received;
     private (long Messages, long Bytes) _sent;
 
-    /// <summary>As in <c>etcdserverpb.KV</c>.</summary>
+    /// <summary>The service name, such as <c>etcdserverpb.KV</c>.</summary>
     public string Service { get; } = fullName.Split('/')[1];
 
-    /// <summary>As in <c>Put</c>.</summary>
+    /// <summary>The method name, such as <c>Put</c>.</summary>
     public string Name { get; } = fullName.Split('/')[2];
 
-    /// <summary>Which of its sides are streams.</summary>
     public MethodType Type => type;
 
-    /// <summary>Calls begun.</summary>
+    /// <summary>The number of calls started.</summary>
     public long Started => Volatile.Read(ref _started);
 
-    /// <summary>Calls begun and not ended. The ends are read first, so that it is never below zero.</summary>
+    /// <summary>The number of calls in progress. Finished calls are read first, so it is never negative.</summary>
     public long UnderWay => -_byCode.Sum() + Started;
 
-    /// <summary>Requests.</summary>
     public (long Messages, long Bytes) Received => _received;
 
-    /// <summary>Answers.</summary>
     public (long Messages, long Bytes) Sent => _sent;
 
-    /// <summary>What the calls took that ended well.</summary>
+    /// <summary>The latency of successful calls.</summary>
     public Durations Successes { get; } = new();
 
-    /// <summary>What the others took.</summary>
+    /// <summary>The latency of failed calls.</summary>
     public Durations Failures { get; } = new();
 
-    /// <summary>Calls that ended with a code.</summary>
+    /// <summary>The number of calls that ended with a status code.</summary>
     public long EndedWith(StatusCode code) => Volatile.Read(ref _byCode[(int)code]);
 
-    /// <summary>A call begins.</summary>
+    /// <summary>Records the start of a call.</summary>
     public void Begin() => Interlocked.Increment(ref _started);
 
-    /// <summary>A request has come.</summary>
+    /// <summary>Records a request message.</summary>
     public void Receive(int bytes) => Add(ref _received, bytes);
 
-    /// <summary>An answer leaves.</summary>
+    /// <summary>Records a response message.</summary>
     public void Send(int bytes) => Add(ref _sent, bytes);
 
-    /// <summary>A call has ended.</summary>
+    /// <summary>Records the end of a call.</summary>
     public void End(StatusCode code, TimeSpan elapsed)
     {
         Interlocked.Increment(ref _byCode[(int)code]);

@@ -5,10 +5,10 @@ namespace Quorate.Server;
 /// <summary>The version of this build.</summary>
 internal static class ProductVersion
 {
-    /// <summary>The version of etcd whose API is spoken. Clients decide by it, and some take only digits.</summary>
+    /// <summary>The etcd API version that is reported. Clients check it, and some cannot parse a suffix.</summary>
     public const string Etcd = "3.7.0";
 
-    /// <summary>As in <c>0.1.0</c>: what the build was told, without the commit behind a plus.</summary>
+    /// <summary>The version without its commit suffix, such as <c>0.1.0</c>.</summary>
     public static readonly string Text = Read();
 
     private static string Read()

@@ -4,7 +4,7 @@ using Quorate.Storage;
 
 namespace Quorate.Server;
 
-/// <summary>Every log message of the client side, in one place. Event ids 2000 to 2099, never reused.</summary>
+/// <summary>The log messages of the client APIs. Event ids are 2000 to 2099, and are never reused.</summary>
 internal static partial class ServerLog
 {
     [LoggerMessage(2000, LogLevel.Information, "Serving clients at {Urls}.")]

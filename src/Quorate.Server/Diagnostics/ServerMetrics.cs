@@ -6,13 +6,13 @@ using CheckTally = (long Successes, long Failures, bool WasGood);
 
 namespace Quorate.Server;
 
-/// <summary>What the client side counts.</summary>
+/// <summary>The metrics of the client APIs.</summary>
 internal sealed class ServerMetrics : IDisposable
 {
     /// <summary>The meter's name.</summary>
     public const string MeterName = "Quorate.Server";
 
-    /// <summary>Stands for <c>/health</c> among the checks.</summary>
+    /// <summary>The key of <c>/health</c> in <see cref="Checks"/>.</summary>
     public static readonly Check Health = ("health", "");
 
     private readonly ConcurrentDictionary<string, MethodStats> _methods = [];
@@ -21,7 +21,7 @@ internal sealed class ServerMetrics : IDisposable
     private readonly bool _owned;
     private readonly Histogram<double> _requestDuration;
 
-    /// <summary>Makes the instruments; without a factory they are still seen by a process-wide listener.</summary>
+    /// <summary>Creates the instruments. Without a factory, they are still visible to process-wide listeners.</summary>
     public ServerMetrics(IMeterFactory? meterFactory)
     {
         _owned = meterFactory is null;
@@ -30,17 +30,17 @@ internal sealed class ServerMetrics : IDisposable
             "quorate.server.request.duration", unit: "s", description: "Latency of client requests.");
     }
 
-    /// <summary>The methods of gRPC.</summary>
+    /// <summary>The counters of all gRPC methods.</summary>
     public IEnumerable<MethodStats> Methods => _methods.Values;
 
-    /// <summary>The health checks that were asked for.</summary>
+    /// <summary>The results of the health checks that have run.</summary>
     public IReadOnlyDictionary<Check, CheckTally> Checks => _checks;
 
-    /// <summary>Where a method is counted; asked when it is bound, not for each call.</summary>
+    /// <summary>Returns a method's counters. Call it when binding the method, not for each call.</summary>
     public MethodStats Of(IMethod method) =>
         _methods.GetOrAdd(method.FullName, name => new MethodStats(name, method.Type));
 
-    /// <summary>A health check was made.</summary>
+    /// <summary>Records the result of a health check.</summary>
     public void Checked(Check check, bool isGood)
     {
         _checks.AddOrUpdate(check, Next(default), (_, tally) => Next(tally));
@@ -49,7 +49,7 @@ internal sealed class ServerMetrics : IDisposable
             isGood ? (tally.Successes + 1, tally.Failures, true) : (tally.Successes, tally.Failures + 1, false);
     }
 
-    /// <summary>A request was answered.</summary>
+    /// <summary>Records a completed HTTP request.</summary>
     public void RequestAnswered(string route, int status, TimeSpan elapsed)
     {
         if (_requestDuration.Enabled)
@@ -61,7 +61,7 @@ internal sealed class ServerMetrics : IDisposable
         }
     }
 
-    /// <summary>A factory disposes the meters it made.</summary>
+    /// <summary>Disposes the meter, unless a factory owns it.</summary>
     public void Dispose()
     {
         if (_owned)
