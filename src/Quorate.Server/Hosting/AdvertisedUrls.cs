@@ -6,7 +6,7 @@ namespace Quorate.Server;
 /// <summary>Derives the URLs that a member publishes, and checks at startup that they can be dialed.</summary>
 internal static class AdvertisedUrls
 {
-    /// <summary>Lists every URL that cannot; empty when all are valid.</summary>
+    /// <summary>Returns an error message for each URL that cannot be dialed.</summary>
     public static IEnumerable<string> FindFaults(MemberOptions settings) =>
     [
         .. PeerFaults("advertised peer URL", settings.AdvertisePeerUrls),
@@ -18,7 +18,7 @@ internal static class AdvertisedUrls
            select $"advertised client URL '{url}' has no valid host and port",
     ];
 
-    /// <summary>The URLs at which others reach some listeners. A wildcard address is replaced by a host name.</summary>
+    /// <summary>Derives advertised URLs from listen URLs. A wildcard address is replaced by a host name.</summary>
     public static IEnumerable<string> ForListeners(IEnumerable<string> urls, MemberOptions settings)
     {
         foreach (var url in urls)

@@ -19,19 +19,21 @@ internal sealed class NodeProcess : IAsyncDisposable
         _runner = HostRunner.Start(host, settings, TimeProvider.System);
     }
 
-    /// <summary>Who owns the member that runs.</summary>
+    /// <summary>The owner of the running member.</summary>
     public NodeHost Host { get; }
 
-    /// <summary>Faults when a loop or a step of the host has failed; does not end otherwise.</summary>
+    /// <summary>Faults when a loop or the host fails. It never completes otherwise.</summary>
     public Task Failed => _runner.Failed;
 
     /// <summary>Whether a loop of the node has failed.</summary>
     public bool HasFailed => _runner.Failed.IsFaulted;
 
-    /// <summary>Fails when the transport broke an invariant.</summary>
+    /// <summary>Faults when the peer transport violates an invariant.</summary>
     public Task TransportFailed => _transport.Failed;
 
-    /// <summary>Binds the peer side, recovers the directory and starts the threads; undoes it all on a fault.</summary>
+    /// <summary>
+    /// Binds the peer ports, recovers the data directory and starts the threads. Cleans up on failure.
+    /// </summary>
     public static async Task<NodeProcess> StartAsync(
         ServerOptions options, MemberOptions settings, TlsContext tls, StartupProgress progress, ILoggerFactory loggers,
         IMeterFactory? meters)
@@ -55,7 +57,7 @@ internal sealed class NodeProcess : IAsyncDisposable
         }
     }
 
-    /// <summary>Stops the loops, tells every waiter that is left, closes the files; the sockets stay.</summary>
+    /// <summary>Stops the loops, completes pending requests and closes the files. The sockets stay open.</summary>
     public ValueTask StopLoopsAsync() => _runner.DisposeAsync();
 
     /// <inheritdoc/>

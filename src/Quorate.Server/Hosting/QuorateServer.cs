@@ -78,7 +78,7 @@ public sealed class QuorateServer : INodeControl, IAsyncDisposable
     /// </summary>
     public Member Member => _node.Host.Member;
 
-    /// <summary>What can be asked of the node, for doors beside the HTTP API.</summary>
+    /// <summary>The service layer, which all APIs share.</summary>
     internal ServiceLayer Services => _services;
 
     /// <summary>
@@ -270,7 +270,7 @@ public sealed class QuorateServer : INodeControl, IAsyncDisposable
             _node.Host, _settings, _security, _logger, TimeProvider.System, _starting.Token);
         _backups = _services.Backups?.RunAsync(_starting.Token) ?? _backups;
 
-        // Only now: a member that it asks may ask this node back before it answers.
+        // Join only after the listeners have started: the target may call this node before it responds.
         if (_options.Join.Targets.Count > 0)
         {
             _asker = new JoinClient(
@@ -302,7 +302,7 @@ public sealed class QuorateServer : INodeControl, IAsyncDisposable
             _metricsListener?.StopAsync(cut.Token) ?? Task.CompletedTask);
         await DrainAsync(drained);
 
-        // Requests that still wait for the member are told now, and get a moment to answer their callers.
+        // Fail the requests that still wait for the member, and give them a moment to send their responses.
         await _node.StopLoopsAsync();
         cut.CancelAfter(LastAnswers);
         await drained;
@@ -322,7 +322,7 @@ public sealed class QuorateServer : INodeControl, IAsyncDisposable
         _logger.Stopped(asker);
     }
 
-    // If a leader stopped without a word, the others would have no leader for an election timeout.
+    // Without a leadership transfer, the cluster would have no leader for an election timeout.
     private async Task HandOverAsync()
     {
         if (Member.Raft.Role == RaftRole.Leader && !_node.HasFailed)
@@ -345,18 +345,18 @@ public sealed class QuorateServer : INodeControl, IAsyncDisposable
 
     private void MustStop(Exception fault)
     {
-        // Said before the task faults: the process may end right then.
+        // Log before the task faults, because the process may exit right then.
         _logger.MustStop(fault);
         _mustStop.TrySetException(fault);
     }
 
-    // The first of them that ends decides: an orderly end, or the fault with which the process should end.
+    // Completes on a graceful shutdown, or faults with a fatal error, whichever comes first.
     private async Task WatchAsync()
     {
         var first = await Task.WhenAny(_mustStop.Task, _node.Failed, _node.TransportFailed);
         lock (_gate)
         {
-            // A host program may keep a failed node's ports open. Its streams and waits must not stay silent.
+            // The host may keep a failed node's ports open, so fail its streams and waiting calls explicitly.
             if (_stop is null)
             {
                 _services.BeginStop();

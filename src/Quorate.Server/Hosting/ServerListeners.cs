@@ -11,7 +11,8 @@ namespace Quorate.Server;
 /// </summary>
 internal sealed class ServerListeners : IDisposable
 {
-    // A faster startup leaves all clients in the backlog. Kubernetes waits for a probe twice as long by default.
+    // If startup is faster than this, clients just wait in the accept backlog. It is half of Kubernetes' default probe
+    // timeout.
     private static readonly TimeSpan ProbeDelay = TimeSpan.FromMilliseconds(500);
     private Router? _router;
     private GrpcApi? _grpc;

@@ -22,10 +22,10 @@ internal sealed class StartupProgress : IDisposable
     public string Loading =>
         _percent is var percent and < 100 ? $"loading the store ({percent}%)" : "reading the log (store 100% loaded)";
 
-    /// <summary>Records the bytes that the loader has read. Any thread.</summary>
+    /// <summary>Records the bytes that the loader has read. Thread-safe.</summary>
     public void OnLoading(long done, long total) => _percent = (int)Math.Min(100, 100 * done / Math.Max(1, total));
 
-    /// <summary>Ends the first phase. The running member reports the second.</summary>
+    /// <summary>Ends the loading phase. The running member then reports the progress of log replay.</summary>
     public void OnLoaded(HealthCalls health) => _loaded = health;
 
     /// <inheritdoc/>

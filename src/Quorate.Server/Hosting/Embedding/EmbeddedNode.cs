@@ -93,7 +93,7 @@ public sealed class EmbeddedNode : BackgroundService, IHostedLifecycleService
     /// <inheritdoc/>
     Task IHostedLifecycleService.StoppedAsync(CancellationToken cancellationToken) => StopServerAsync();
 
-    /// <summary>The node of a container.</summary>
+    /// <summary>Resolves the node from a service provider, and throws if none is registered.</summary>
     internal static EmbeddedNode In(IServiceProvider services) =>
         services.GetService<EmbeddedNode>() ?? throw new InvalidOperationException(
             "No embedded Quorate node is registered. Call AddQuorateServer() before building the application.");

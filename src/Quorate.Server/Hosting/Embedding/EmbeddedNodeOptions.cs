@@ -228,7 +228,7 @@ public sealed class EmbeddedNodeOptions
         static bool IsWildcard(string url) => NodeUrl.TryParse(url, out var parsed) && parsed.IsWildcard;
     }
 
-    /// <param name="root">The start of relative paths; null for the working directory.</param>
+    /// <param name="root">The base directory of relative paths; null for the working directory.</param>
     internal ServerOptions ToServerOptions(string? root)
     {
         return new ServerOptions

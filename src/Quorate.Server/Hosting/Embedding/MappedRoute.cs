@@ -20,7 +20,7 @@ internal sealed class MappedRoute(EmbeddedNode node, string path)
 {
     private const string Rest = "{**rest}";
 
-    // Below every route of the host, and above its fallback.
+    // Matches after all of the host's routes, but before its fallback.
     private const int LastOrder = int.MaxValue - 1;
 
     private static readonly string[] Probes = ["health", "livez", "readyz", "metrics", "version"];
@@ -35,7 +35,9 @@ internal sealed class MappedRoute(EmbeddedNode node, string path)
     public static IEnumerable<string> SafePaths =>
         Router.Beginnings.Except(["/kill", "/shutdown", "/init", "/setup", "/info", "/set", "/get", "/remove"]);
 
-    /// <summary>Maps the paths, and has a node without client URLs publish the host's once it listens.</summary>
+    /// <summary>
+    /// Maps the paths. A node without client URLs publishes the host's URLs once the host has started.
+    /// </summary>
     public static void MapAll(IEndpointRouteBuilder endpoints, IEnumerable<string> paths)
     {
         var services = endpoints.ServiceProvider;

@@ -56,7 +56,7 @@ public static class QuorateServerExtensions
         listen.Protocols = HttpProtocols.Http1AndHttp2;
         var settings = listen.KestrelServerOptions;
 
-        // Without TLS a request still says which scheme its client thinks of.
+        // An HTTP/2 request carries its own scheme, which may not match that of the connection.
         settings.AllowAlternateSchemes = true;
         listen.Use(next => async connection =>
         {

@@ -1,26 +1,26 @@
 namespace Quorate.Server;
 
-/// <summary>What one member said to a node that asks to be taken in.</summary>
-/// <param name="Kind">What to do about it.</param>
-/// <param name="Words">What was said, or why nothing was, as a clause.</param>
+/// <summary>A member's response to a join request.</summary>
+/// <param name="Kind">Determines what the joining node does next.</param>
+/// <param name="Words">The response's message, or why there was no response, as a clause.</param>
 internal readonly record struct JoinAnswer(JoinAnswerKind Kind, string Words)
 {
-    /// <summary>Nobody has said anything.</summary>
+    /// <summary>Whether no response was received.</summary>
     public bool IsSilent { get; init; }
 }
 
-/// <summary>What an answer means for the next question.</summary>
+/// <summary>The result of a join request.</summary>
 internal enum JoinAnswerKind
 {
-    /// <summary>It is being done.</summary>
+    /// <summary>The cluster is adding the node.</summary>
     Accepted,
 
-    /// <summary>Not now: ask again.</summary>
+    /// <summary>A transient failure; retry.</summary>
     NotYet,
 
     /// <summary>The cluster could not reach this node at the address it gave.</summary>
     Unreachable,
 
-    /// <summary>No, until somebody does something about it.</summary>
+    /// <summary>Rejected until an operator intervenes.</summary>
     Refused,
 }

@@ -5,7 +5,7 @@ using Quorate.Node;
 
 namespace Quorate.Server;
 
-/// <summary>One question: <c>POST /join</c> with a name and a Raft address; see docs/operations/http-api.md.</summary>
+/// <summary>Sends <c>POST /join</c> with a name and a peer address; see docs/operations/http-api.md.</summary>
 internal sealed class JoinCall(OutgoingConnections outgoing, JoinOptions options)
 {
     private const int AnswerBytesMax = 64 * 1024;
@@ -18,7 +18,7 @@ internal sealed class JoinCall(OutgoingConnections outgoing, JoinOptions options
 
     private const string CheckCredentials = "check the password of --join-user, and that the user has the root role";
 
-    /// <summary>Asks the member at a client URL, and follows its redirects to the leader.</summary>
+    /// <summary>Sends the request to a member's client URL, and follows redirects to the leader.</summary>
     public async Task<JoinAnswer> AskAsync(string url, string name, string address, CancellationToken stopping)
     {
         var (body, path) = (BodyOf(name, address), "/join");
@@ -42,7 +42,7 @@ internal sealed class JoinCall(OutgoingConnections outgoing, JoinOptions options
         return new JoinAnswer(JoinAnswerKind.NotYet, "the request was redirected too often");
     }
 
-    /// <summary>What an answer means.</summary>
+    /// <summary>Classifies a response.</summary>
     internal static JoinAnswer Judge(HttpStatusCode status, ReadOnlySpan<byte> body)
     {
         if (status == HttpStatusCode.OK)
@@ -118,7 +118,7 @@ internal sealed class JoinCall(OutgoingConnections outgoing, JoinOptions options
         return bytes.ToArray();
     }
 
-    // The answer may come from something that is no node of ours.
+    // The response may come from a server that is not a Quorate node.
     private static (string Message, string Failure, bool IsRetryable) Read(ReadOnlySpan<byte> body)
     {
         try

@@ -6,9 +6,9 @@ using Quorate.Server.Api.Http;
 namespace Quorate.Server;
 
 /// <summary>
-/// Asks the members it was told of, in turn, to take this node in, until it is a member. Says once what stands in the
-/// way, and once that it is done, however often it has to ask. A member that hears no leader after its start asks them,
-/// too: when all members have moved, this is how they find each other.
+/// Sends join requests to the configured targets in turn until this node is a member. Each distinct failure, and the
+/// success, is logged once. A restarted member that finds no leader also contacts the targets, so that members can find
+/// each other after all their addresses have changed.
 /// </summary>
 internal sealed class JoinClient(
     JoinOptions options, IHostedMember member, OutgoingConnections outgoing, IRandomSource random, TimeProvider time,
@@ -21,23 +21,23 @@ internal sealed class JoinClient(
     private int _address;
     private volatile string _answer = "";
 
-    /// <summary>What it was answered last, as in <c>127.0.0.1:2379 says: ...</c>; empty before that.</summary>
+    /// <summary>The latest response, such as <c>127.0.0.1:2379 says: ...</c>; empty before the first one.</summary>
     public string Answer => _answer;
 
     private NodeState State => member.Status.NodeState;
 
-    /// <summary>Runs until the node is a member that has heard a leader, or the token stops it.</summary>
+    /// <summary>Runs until the node is a member and knows a leader, or until it is cancelled.</summary>
     public async Task RunAsync(CancellationToken stopping)
     {
         var call = new JoinCall(outgoing, options);
         try
         {
-            // After a restart the directory says that it is a member already, and usually no target is needed.
+            // After a restart the node is already a member, and usually does not need to contact a target.
             await (IsSettled() ? FindLeaderAsync(call, stopping) : JoinAsync(call, stopping));
         }
         catch (OperationCanceledException)
         {
-            // The node stops: there is nobody left to be taken in.
+            // The node is shutting down.
         }
     }
 
@@ -54,7 +54,7 @@ internal sealed class JoinClient(
         }
     }
 
-    // Whoever is asked dials this member where it says that it is.
+    // The member that receives the request dials this member at the address in it.
     private async Task FindLeaderAsync(JoinCall call, CancellationToken stopping)
     {
         if (!await HoldsWithinAsync(IsLed, options.LeaderTimeout, stopping))
@@ -80,7 +80,7 @@ internal sealed class JoinClient(
         }
     }
 
-    // One round. A refusal counts only when nobody had a better answer.
+    // Tries each target once. The result is Refused only if every target has rejected the request.
     private async Task<JoinAnswerKind> AskAllAsync(Func<bool> isDone, JoinCall call, CancellationToken stopping)
     {
         var best = JoinAnswerKind.Refused;
@@ -139,12 +139,12 @@ internal sealed class JoinClient(
         }
         else if (answer.Kind == JoinAnswerKind.Refused)
         {
-            // Whoever has no leader either is no news.
+            // A target that merely has no leader either is not worth logging.
             logger.CannotBeFound(target, answer.Words);
         }
     }
 
-    // Between half of it and all of it: nodes that start together do not ask in step.
+    // Waits for 50 to 100% of the delay, so that nodes that start together do not retry in lockstep.
     private Task WaitAsync(TimeSpan pause, CancellationToken stopping)
     {
         var half = pause.Ticks / 2;

@@ -25,7 +25,9 @@ internal static class SettingTypes
 
     public static readonly SettingType<long> Size = SignedSize with { Parse = input => ParseSize(input, min: 0) };
 
-    /// <summary>A number from 0. In .NET configuration, the option's own validation decides on negative ones.</summary>
+    /// <summary>
+    /// A non-negative integer. In .NET configuration, negative ones are left to the option's validation.
+    /// </summary>
     public static readonly SettingType<int> Count = Number(0).InConfiguration(Number(int.MinValue).Parse);
 
     public static readonly SettingType<long> LargeNumber = new("N", input =>
