@@ -21,13 +21,13 @@ internal sealed class ConnectionLimit(MemoryBudget budget, int max)
     /// <summary>The budget that connections charge.</summary>
     public MemoryBudget Budget => budget;
 
-    /// <summary>The most that may be open.</summary>
+    /// <summary>The maximum number of open connections.</summary>
     public int Max => max;
 
     /// <summary>How many connections were rejected, for either reason.</summary>
     public long Rejections => Volatile.Read(ref _rejections);
 
-    /// <summary>Decides on a new connection. Dispose the result when the connection has closed.</summary>
+    /// <summary>Admits or rejects a new connection. Dispose the result when the connection has closed.</summary>
     public Admission Admit(bool isTls = false)
     {
         var bytes = ConnectionBytes + (isTls ? TlsBytes : 0);
@@ -60,7 +60,7 @@ internal sealed class ConnectionLimit(MemoryBudget budget, int max)
 /// <summary>The decision on one connection, and the account that it charges.</summary>
 internal sealed class Admission(MemoryAccount account, Failure? rejection, Action? leave) : IDisposable
 {
-    /// <summary>What the connection holds of the budget.</summary>
+    /// <summary>The connection's account in the memory budget.</summary>
     public MemoryAccount Account => account;
 
     /// <summary>Null if it was admitted. Otherwise its requests get this error, and it is closed soon.</summary>

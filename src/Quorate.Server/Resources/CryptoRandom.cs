@@ -4,12 +4,15 @@ using Quorate.Raft;
 
 namespace Quorate.Server;
 
-/// <summary>Chance from the operating system: directory ids and boot nonces must never meet again.</summary>
+/// <summary>
+/// Random numbers from the operating system, because directory ids and boot nonces must never repeat.
+/// </summary>
 public sealed class CryptoRandom : IRandomSource
 {
     private readonly Lock _gate = new();
 
-    // A follower draws a new timeout for each word from its leader, and asking the system takes microseconds.
+    // Fetched in batches: a follower picks a new timeout for each message from its leader, and a system call takes
+    // microseconds.
     private readonly ulong[] _drawn = new ulong[64];
     private int _left;
 

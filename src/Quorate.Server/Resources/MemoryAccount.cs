@@ -24,12 +24,12 @@ internal sealed class MemoryAccount(MemoryBudget budget) : IDisposable
     /// <summary>The budget that it charges.</summary>
     public MemoryBudget Budget => budget;
 
-    /// <summary>What it holds for one use.</summary>
+    /// <summary>The bytes charged for one kind of use.</summary>
     public long HeldFor(MemoryUse use) => Math.Max(0, Volatile.Read(ref _used[(int)use]));
 
     /// <summary>Charges bytes unless that exceeds the connection's share.</summary>
-    /// <param name="use">What they are for.</param>
-    /// <param name="bytes">How many.</param>
+    /// <param name="use">What the memory is used for.</param>
+    /// <param name="bytes">The number of bytes to charge.</param>
     /// <param name="own">What the same request holds already; one request may grow beyond a fair share.</param>
     public bool TryAdd(MemoryUse use, long bytes, long own = 0)
     {

@@ -6,7 +6,7 @@ namespace Quorate.Server;
 /// </summary>
 internal sealed class MemoryReservation(MemoryAccount account) : IDisposable
 {
-    /// <summary>So much is part of what every call is charged, and needs no reservation.</summary>
+    /// <summary>This many bytes are included in the fixed charge for every call, and need no reservation.</summary>
     public const int FreeBytes = 1 << 10;
 
     /// <summary>How long a request waits for memory before it is rejected.</summary>
@@ -17,7 +17,7 @@ internal sealed class MemoryReservation(MemoryAccount account) : IDisposable
     private long _charged;
     private volatile bool _endsWhenSent;
 
-    /// <summary>The connection that it charges.</summary>
+    /// <summary>The account of the connection that is charged.</summary>
     public MemoryAccount Account => account;
 
     /// <summary>Bytes charged for each payload byte: JSON takes several copies.</summary>
@@ -50,7 +50,7 @@ internal sealed class MemoryReservation(MemoryAccount account) : IDisposable
     }
 
     /// <summary>Like <see cref="TryReserve"/>, but waits up to <see cref="MaxWait"/> if it could ever fit.</summary>
-    /// <exception cref="OperationCanceledException">The caller has gone.</exception>
+    /// <exception cref="OperationCanceledException">The client has cancelled or disconnected.</exception>
     public ValueTask<bool> ReserveAsync(long bytes, CancellationToken callerGone) =>
         TryReserve(bytes) ? new(true) : bytes > MaxBytes ? new(false) : new(WaitAsync(bytes, callerGone));
 

@@ -4,25 +4,25 @@ using Quorate.Node;
 namespace Quorate.Server;
 
 /// <summary>
-/// The work of one client for the thread pool, begun in order. It has one place in the pool's queue, so who
-/// brings thousands of pieces at once holds up another client by a millisecond, or by one piece.
+/// Starts one client's work items in order on the thread pool. It takes a single slot in the pool's queue, so a client
+/// with thousands of items delays others by only a millisecond, or by one item.
 /// </summary>
-/// <param name="isPaused">While this holds nothing is begun; <see cref="Resume"/> follows when it has ended.</param>
+/// <param name="isPaused">No item starts while this is true. Call <see cref="Resume"/> when it changes.</param>
 /// <param name="isForReads">Runs on <see cref="ThreadScheduler.Reads"/> instead of the thread pool.</param>
 internal sealed class WorkQueue(Func<bool>? isPaused = null, bool isForReads = false) : IThreadPoolWorkItem
 {
-    // A short piece may leave much for the pool to do.
+    // Limited by count too, because a short item may queue a lot of further work.
     private const int PiecesPerTurn = 16;
 
     private readonly Lock _gate = new();
     private readonly LinkedList<Action> _pieces = [];
     private bool _isQueued;
 
-    /// <summary>Whether nothing waits, as of a moment ago.</summary>
+    /// <summary>Whether the queue is empty. The result may be slightly stale.</summary>
     public bool IsEmpty => _pieces.Count == 0;
 
-    /// <summary>Takes a piece, which must not throw. Never runs it within this call.</summary>
-    /// <returns>Its place in the line.</returns>
+    /// <summary>Queues an item, which must not throw. It never runs within this call.</summary>
+    /// <returns>A handle for <see cref="Remove"/>.</returns>
     public LinkedListNode<Action> Add(Action piece)
     {
         lock (_gate)
@@ -33,7 +33,7 @@ internal sealed class WorkQueue(Func<bool>? isPaused = null, bool isForReads = f
         }
     }
 
-    /// <summary>Takes a piece out, unless it has begun.</summary>
+    /// <summary>Removes an item, unless it has started.</summary>
     public void Remove(LinkedListNode<Action>? place)
     {
         lock (_gate)
@@ -42,7 +42,7 @@ internal sealed class WorkQueue(Func<bool>? isPaused = null, bool isForReads = f
         }
     }
 
-    /// <summary>The pause may be over.</summary>
+    /// <summary>Schedules the queue again if it is no longer paused.</summary>
     public void Resume()
     {
         lock (_gate)
@@ -67,7 +67,7 @@ internal sealed class WorkQueue(Func<bool>? isPaused = null, bool isForReads = f
 
     private bool MayGoOn => _pieces.Count > 0 && isPaused?.Invoke() != true;
 
-    // A piece may take long, so another thread can go on with the rest meanwhile.
+    // An item may take long, so the queue is rescheduled to let another thread run the remaining ones.
     private Action? Take(bool isFirst)
     {
         lock (_gate)

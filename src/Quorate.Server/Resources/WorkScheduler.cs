@@ -73,13 +73,11 @@ internal abstract class WorkScheduler
         /// <summary>Whether there is no need to switch.</summary>
         public bool IsCompleted => scheduler.IsCurrent(kind);
 
-        /// <summary>It is its own awaiter.</summary>
         public Switch GetAwaiter() => this;
 
         /// <inheritdoc/>
         public void OnCompleted(Action continuation) => scheduler.Queue(kind, continuation);
 
-        /// <summary>There is no result.</summary>
         public void GetResult()
         {
         }
