@@ -2,10 +2,10 @@ using Quorate.Mvcc;
 
 namespace Quorate.Server;
 
-/// <summary>Every way in which a call can bring no success. A door has its own number for each.</summary>
+/// <summary>The kinds of failure. Each API maps them to its own status codes.</summary>
 internal enum FailureCode
 {
-    /// <summary>The request itself is wrong.</summary>
+    /// <summary>The request is invalid.</summary>
     InvalidArgument,
 
     /// <summary>The request has no credentials, or they are invalid.</summary>
@@ -17,10 +17,10 @@ internal enum FailureCode
     /// <summary>What the request names does not exist.</summary>
     NotFound,
 
-    /// <summary>Something else is, or is being done, in its place.</summary>
+    /// <summary>The request conflicts with the current state or with an operation in progress.</summary>
     Conflict,
 
-    /// <summary>The node holds data that is its own.</summary>
+    /// <summary>The node already has data of its own.</summary>
     HasData,
 
     /// <summary>The node belongs to another cluster.</summary>
@@ -29,13 +29,13 @@ internal enum FailureCode
     /// <summary>Another member has that name.</summary>
     NameTaken,
 
-    /// <summary>The state of the store or of the cluster does not allow it.</summary>
+    /// <summary>The state of the store or the cluster does not allow the request.</summary>
     PreconditionFailed,
 
-    /// <summary>The history of that revision is given up.</summary>
+    /// <summary>The revision has been compacted.</summary>
     Compacted,
 
-    /// <summary>The store does not stand at that revision yet.</summary>
+    /// <summary>The store has not reached the revision yet.</summary>
     FutureRevision,
 
     /// <summary>A put that keeps the value or the lease found no key.</summary>
@@ -44,13 +44,13 @@ internal enum FailureCode
     /// <summary>There is no such lease.</summary>
     LeaseNotFound,
 
-    /// <summary>There is a lease of that id already.</summary>
+    /// <summary>A lease with that id already exists.</summary>
     LeaseExists,
 
-    /// <summary>No lease lives so long.</summary>
+    /// <summary>The lease's TTL exceeds the maximum.</summary>
     LeaseTooLong,
 
-    /// <summary>Nobody holds it, or another one than the caller thinks.</summary>
+    /// <summary>The lock or election has no holder, or not the one that the caller expects.</summary>
     NotHeld,
 
     /// <summary>A transaction with priority held the keys for as long as the caller waited.</summary>
@@ -59,13 +59,13 @@ internal enum FailureCode
     /// <summary>The uncommitted entries that a transaction has read may have been replaced.</summary>
     BasisLost,
 
-    /// <summary>This member did not come to the revision of a transaction in time.</summary>
+    /// <summary>This member did not reach the transaction's revision in time.</summary>
     Behind,
 
-    /// <summary>Larger than the limit.</summary>
+    /// <summary>The request exceeds a size limit.</summary>
     TooLarge,
 
-    /// <summary>Too much is waiting.</summary>
+    /// <summary>Too many requests are queued.</summary>
     TooManyRequests,
 
     /// <summary>The request or its response does not fit in the <see cref="MemoryBudget"/>.</summary>
@@ -77,16 +77,16 @@ internal enum FailureCode
     /// <summary>No leader is known, or it cannot serve yet.</summary>
     NoLeader,
 
-    /// <summary>This member does not lead and cannot say who does.</summary>
+    /// <summary>This member is not the leader, and cannot direct the caller to it.</summary>
     NotLeader,
 
-    /// <summary>The disk has no room for more log.</summary>
+    /// <summary>The disk has no free space for the WAL.</summary>
     NoSpace,
 
-    /// <summary>The state is as large as it may be.</summary>
+    /// <summary>The store has reached its quota.</summary>
     QuotaExceeded,
 
-    /// <summary>An alarm says that the states of members differ.</summary>
+    /// <summary>The corruption alarm is raised: the members' states differ.</summary>
     Corrupt,
 
     /// <summary>This member cannot read a stored value from its disk. Another member may be able to.</summary>
@@ -95,52 +95,52 @@ internal enum FailureCode
     /// <summary>The node is stopping.</summary>
     ShuttingDown,
 
-    /// <summary>No answer was known in time.</summary>
+    /// <summary>The outcome was not known by the deadline.</summary>
     Timeout,
 
-    /// <summary>A fault of this server.</summary>
+    /// <summary>An internal server error.</summary>
     Internal,
 }
 
-/// <summary>What a call that brought no success may have done.</summary>
+/// <summary>Whether a failed call may have changed anything.</summary>
 internal enum Effect
 {
-    /// <summary>It only asks: there is nothing that could be done.</summary>
+    /// <summary>The call only reads.</summary>
     Asks,
 
-    /// <summary>Certainly nothing, now and later.</summary>
+    /// <summary>The call had no effect, and never will.</summary>
     NotDone,
 
-    /// <summary>It may be done, or be done yet, or not.</summary>
+    /// <summary>The call may have taken effect, or may still do so.</summary>
     Unknown,
 }
 
-/// <summary>Why a call brought no success: a code for programs, and a sentence for people.</summary>
-/// <param name="Code">What kind of refusal.</param>
+/// <summary>Why a call failed, as a machine-readable code and a message.</summary>
+/// <param name="Code">The kind of failure.</param>
 /// <param name="Message">What is wrong, or what to do.</param>
 internal sealed record Failure(FailureCode Code, string Message)
 {
-    /// <summary>Says that the same request may succeed later, although most of that code may not.</summary>
+    /// <summary>Marks the failure as retryable, even if its code usually is not.</summary>
     public bool HarmlessToRepeat { get; init; }
 
-    /// <summary>Why the cluster would not be changed, or a transaction not done, as a word for programs.</summary>
+    /// <summary>The machine-readable reason why a cluster change or a transaction was rejected.</summary>
     public string? Reason { get; init; }
 
     /// <summary>
-    /// Whether a quorum with a leader would have accepted it. The service layer then explains why there is none.
+    /// Whether the call failed for lack of a leader or a quorum. The service layer then adds a diagnosis.
     /// </summary>
     public bool IsForWantOfQuorum { get; init; }
 
-    /// <summary>Says that a part of what was asked for is done, although most of that code is not.</summary>
+    /// <summary>Marks the request as partly applied, even if its code usually means that it had no effect.</summary>
     public bool IsPartlyDone { get; init; }
 
-    /// <summary>Of one about a transaction, a claim or a request id: what the store has said.</summary>
+    /// <summary>The store's result, if the failure concerns a transaction, a claim or a request id.</summary>
     public ApplyResult? Result { get; init; }
 
-    /// <summary>Of one for want of time: what may have been the cause.</summary>
+    /// <summary>The likely cause, if the failure is a timeout.</summary>
     public TimeoutCause Cause { get; init; }
 
-    /// <summary>What it may have done although it was refused.</summary>
+    /// <summary>Whether the call may have taken effect despite the failure.</summary>
     public Effect Effect => IsPartlyDone ? Effect.Unknown
         : Code switch
         {
@@ -154,6 +154,6 @@ internal sealed record Failure(FailureCode Code, string Message)
         or FailureCode.NoLeader or FailureCode.NotLeader or FailureCode.NoSpace or FailureCode.ShuttingDown
         or FailureCode.Unreadable;
 
-    /// <summary>The request is wrong in the way that <paramref name="message"/> says.</summary>
+    /// <summary>The failure for an invalid request.</summary>
     public static Failure Invalid(string message) => new(FailureCode.InvalidArgument, message);
 }

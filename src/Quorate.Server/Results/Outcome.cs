@@ -2,7 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 
 namespace Quorate.Server;
 
-/// <summary>What a call came to: a value, or a refusal. There is nothing else.</summary>
+/// <summary>The result of a call: either a value or a <see cref="Failure"/>.</summary>
 internal readonly struct Outcome<T>
 {
     private readonly T? _value;
@@ -13,15 +13,15 @@ internal readonly struct Outcome<T>
         Refused = refused;
     }
 
-    /// <summary>Why there is no value; null when there is one.</summary>
+    /// <summary>The failure, or null on success.</summary>
     public Failure? Refused { get; }
 
-    /// <summary>The value; only to be asked for where nothing was refused.</summary>
+    /// <summary>The value. Throws if the call failed.</summary>
     public T Value => Refused is null
         ? _value!
         : throw new InvalidOperationException($"there is no value: {Refused.Message}");
 
-    /// <summary>Whether there is a value, and which.</summary>
+    /// <summary>Returns true with the value, or false with the failure.</summary>
     public bool TryGet([MaybeNullWhen(false)] out T value, [NotNullWhen(false)] out Failure? refused)
     {
         value = _value;
@@ -29,9 +29,7 @@ internal readonly struct Outcome<T>
         return refused is null;
     }
 
-    /// <summary>It is done.</summary>
     public static implicit operator Outcome<T>(T value) => new(value, null);
 
-    /// <summary>It is refused.</summary>
     public static implicit operator Outcome<T>(Failure refused) => new(default, refused);
 }

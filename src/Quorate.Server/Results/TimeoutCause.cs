@@ -3,15 +3,15 @@ namespace Quorate.Server;
 /// <summary>The likely cause of a timeout, as far as etcd distinguishes them.</summary>
 internal enum TimeoutCause
 {
-    /// <summary>Nothing that can be seen here.</summary>
+    /// <summary>This member sees no specific cause.</summary>
     Unknown,
 
     /// <summary>The leader was lost while the caller waited.</summary>
     LeaderFailed,
 
-    /// <summary>The leader, or a majority of its followers, was not heard since.</summary>
+    /// <summary>The leader, or a majority of its followers, has been silent since the request began.</summary>
     ConnectionLost,
 
-    /// <summary>This member has not applied what is committed. etcd says so only of leases.</summary>
+    /// <summary>This member has not applied all committed entries. etcd reports this only for leases.</summary>
     NotApplied,
 }
