@@ -4,46 +4,48 @@ using Quorate.Raft;
 
 namespace Quorate.Server.Services;
 
-/// <summary>
-/// One request to the member. It may be repeated after a refusal, since then certainly nothing was done.
-/// </summary>
-/// <typeparam name="TOutcome">What the member says.</typeparam>
+/// <summary>One request to the member. It can be retried after a rejection, which guarantees no effect.</summary>
+/// <typeparam name="TOutcome">The type of the member's result.</typeparam>
 internal interface IAttempt<TOutcome>
 {
-    /// <summary>Asks once.</summary>
+    /// <summary>Makes one attempt.</summary>
     ValueTask<TOutcome> OnceAsync(IHostedMember member, TimeSpan timeout);
 
-    /// <summary>Whether the outcome says that nothing was done, and why; null when a new leader dropped it.</summary>
+    /// <summary>
+    /// Whether the attempt definitely had no effect. The reason is null if a new leader discarded the entry.
+    /// </summary>
     bool WasRefused(in TOutcome outcome, out RefusalReason? why);
 }
 
 /// <summary>
-/// Waits for a leader if the caller wants that, and repeats a request that certainly did nothing. No other place does
-/// either.
+/// The only place that waits for a leader on a caller's behalf, and retries requests that definitely had no effect.
 /// </summary>
 internal sealed class Attempts(IHostedMember member, TimeProvider time, CancellationToken stopping)
 {
     private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan LookPause = TimeSpan.FromMilliseconds(5);
 
-    /// <summary>Says that the node stops, and whatever takes long is to end.</summary>
+    /// <summary>Cancelled when the node begins to shut down.</summary>
     public CancellationToken Stopping => stopping;
 
-    /// <summary>Asks until it is settled, or the caller's wait is over; once for a caller that does not wait.</summary>
+    /// <summary>
+    /// Retries until there is a final outcome or the caller's wait expires. Tries once if it is zero.
+    /// </summary>
     public ValueTask<TOutcome> AskAsync<TAttempt, TOutcome>(TAttempt attempt, CallOptions options)
         where TAttempt : struct, IAttempt<TOutcome> => options.Wait <= TimeSpan.Zero
             ? attempt.OnceAsync(member, options.Deadline.Left)
             : AskUntilSettledAsync<TAttempt, TOutcome>(attempt, options);
 
     /// <summary>
-    /// The same in two steps, for the most frequent calls: as a rule they await the member with nothing in between.
+    /// Makes the first attempt. Hot paths use this and then <c>SettleAsync</c>, so that they usually await the member
+    /// directly, without another async frame.
     /// </summary>
     public ValueTask<TOutcome> FirstAsync<TAttempt, TOutcome>(TAttempt attempt, CallOptions options)
         where TAttempt : struct, IAttempt<TOutcome> => member.Raft.Leader != NodeId.None
             ? attempt.OnceAsync(member, options.Deadline.Left)
             : AskAsync<TAttempt, TOutcome>(attempt, options);
 
-    /// <summary>The second step, behind <see cref="FirstAsync"/>.</summary>
+    /// <summary>Retries if the outcome of <see cref="FirstAsync"/> requires it.</summary>
     public async ValueTask<TOutcome> SettleAsync<TAttempt, TOutcome>(
         TAttempt attempt, TOutcome outcome, CallOptions options)
         where TAttempt : struct, IAttempt<TOutcome>
@@ -60,7 +62,7 @@ internal sealed class Attempts(IHostedMember member, TimeProvider time, Cancella
     public ValueTask<Failure?> WaitUntilServingAsync(CallOptions options) =>
         member.WaitUntilServingAsync(options, stopping);
 
-    /// <summary>Waits until a leader is known, for as long as the caller wants to.</summary>
+    /// <summary>Waits until a leader is known, up to the caller's wait time.</summary>
     public async ValueTask WaitForLeaderAsync(CallOptions options)
     {
         if (options.Wait <= TimeSpan.Zero || member.NeedsNoElection())
@@ -77,7 +79,7 @@ internal sealed class Attempts(IHostedMember member, TimeProvider time, Cancella
         }
     }
 
-    /// <summary>Pauses before another look at the store; false when the caller's time, or the node's, is up.</summary>
+    /// <summary>Pauses before the store is polled again. Returns false after the deadline or during shutdown.</summary>
     public async ValueTask<bool> PauseAsync(CallOptions options)
     {
         await Task.Delay(LookPause, time, options.CallerGone);
@@ -92,8 +94,7 @@ internal sealed class Attempts(IHostedMember member, TimeProvider time, Cancella
         return await SettleAsync(attempt, await attempt.OnceAsync(member, options.Deadline.Left), options);
     }
 
-    // The leader that is known here may be dead, or handing over. The pause gives the others time to elect the next
-    // one.
+    // The known leader may be down or transferring leadership. The pause leaves time for an election.
     private async ValueTask<bool> MayAskAgainAsync(RefusalReason? refused, CallOptions options)
     {
         if (options.Wait - options.Deadline.Elapsed <= TimeSpan.Zero
@@ -111,10 +112,10 @@ internal sealed class Attempts(IHostedMember member, TimeProvider time, Cancella
         or RefusalReason.NoLeader or RefusalReason.NotLeader
         or RefusalReason.Transferring or RefusalReason.Joining
 
-        // It rises within a few heartbeats of the first start.
+        // The feature level rises within a few heartbeats of bootstrap.
         or RefusalReason.FeatureLevel;
 
-    /// <summary>Waits for something, but not when the node stops: then the member refuses in its own words.</summary>
+    /// <summary>Runs a wait, but returns early on shutdown, so that the member itself rejects the request.</summary>
     public async Task UnlessStoppedAsync(Func<CancellationToken, Task> wait, CancellationToken callerGone)
     {
         using var either = CancellationTokenSource.CreateLinkedTokenSource(callerGone, stopping);

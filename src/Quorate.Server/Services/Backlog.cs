@@ -5,21 +5,22 @@ using Quorate.Raft;
 namespace Quorate.Server.Services;
 
 /// <summary>
-/// What is committed and not applied here. When it is long, writes are refused as etcd does: at once, before the queues
-/// behind are full, and last those that make room.
+/// Backpressure for entries that are committed but not yet applied. As in etcd, a long backlog rejects writes
+/// immediately, before later queues fill up. Commands that free space are rejected last.
 /// </summary>
 internal sealed class Backlog(IHostedMember member, int entriesMax)
 {
     /// <summary>The reason in the error, by which gRPC gives it the same status code as etcd.</summary>
     public const string Reason = "apply_backlog";
 
-    /// <summary>The error for a command that must not be added.</summary>
+    /// <summary>The error for a command that is rejected because of the backlog.</summary>
     public static Failure Rejection { get; } = Failures.Of(RefusalReason.Overloaded) with { Reason = Reason };
 
-    /// <summary>Whether a command must not be added to it now.</summary>
+    /// <summary>Whether the backlog is too long to accept a command.</summary>
     public bool IsTooLongFor(Command command)
     {
-        // A member without room falls behind without end. Its own refusal says so, and leads to the leader.
+        // A member with a full disk keeps falling behind. Its own error reports that, and leads to a retry at the
+        // leader.
         var raft = member.Raft;
         if (raft.Commit.Value <= raft.Applied.Value + (ulong)entriesMax || member.Status.NoSpace)
         {
@@ -28,7 +29,7 @@ internal sealed class Backlog(IHostedMember member, int entriesMax)
 
         return command switch
         {
-            // etcd renews beside the log: no lease ends there because others write much.
+            // etcd renews leases outside the log, so heavy writes never make them expire. The same must hold here.
             LeaseRenewCommand => false,
             LeaseRevokeCommand => raft.Commit.Value > raft.Applied.Value + (2 * (ulong)entriesMax),
             _ => true,

@@ -1,6 +1,6 @@
 namespace Quorate.Server.Services;
 
-/// <summary>When a request must be answered. Monotonic, so that no jump of the wall clock can move it.</summary>
+/// <summary>A request's deadline. It uses monotonic time, so wall clock changes do not affect it.</summary>
 internal readonly struct Deadline
 {
     private readonly TimeProvider _time;
@@ -14,7 +14,9 @@ internal readonly struct Deadline
         _total = total;
     }
 
-    /// <summary>What is left; never below a millisecond, so that whatever starts is decided by the member.</summary>
+    /// <summary>
+    /// The remaining time. It is at least 1 ms, so that the member always decides a request's outcome.
+    /// </summary>
     public TimeSpan Left
     {
         get
@@ -27,12 +29,12 @@ internal readonly struct Deadline
     /// <summary>The timestamp at which the request began.</summary>
     public long StartedAt => _startedAt;
 
-    /// <summary>Whether nothing is left.</summary>
+    /// <summary>Whether the deadline has passed.</summary>
     public bool IsOver => Elapsed >= _total;
 
     /// <summary>Time since the request began.</summary>
     public TimeSpan Elapsed => _time.GetElapsedTime(_startedAt);
 
-    /// <summary>Starts the clock of a request that has so long.</summary>
+    /// <summary>Creates a deadline that is <paramref name="total"/> from now.</summary>
     public static Deadline After(TimeProvider time, TimeSpan total) => new(time, total);
 }

@@ -4,7 +4,7 @@ using Quorate.Raft;
 
 namespace Quorate.Server.Services;
 
-/// <summary>What callers are told when the member says no, or nothing in time. Decided here for all doors.</summary>
+/// <summary>Converts the member's rejections and timeouts to failures, for all APIs.</summary>
 internal static class Failures
 {
     private static readonly Failure WriteReplaced = new(
@@ -41,7 +41,7 @@ internal static class Failures
         IsForWantOfQuorum = true,
     };
 
-    /// <summary>The state is larger than the quota, or an alarm says so.</summary>
+    /// <summary>The store exceeds its quota, or the NOSPACE alarm is raised.</summary>
     public static Failure OfSize { get; } = new(
         FailureCode.QuotaExceeded,
         $"{ErrorTexts.NoSpace}; free space with `quorate compact` or `quorate del`, then run `quorate alarm disarm`");
@@ -61,12 +61,12 @@ internal static class Failures
         "the write was applied, but this member cannot read the stored values for its response; do not repeat it, and "
         + "read the keys from another member");
 
-    /// <summary>What is wrong with a command or a read, in etcd's words.</summary>
+    /// <summary>The failure for an invalid command or query, with etcd's message.</summary>
     public static Failure Of(CommandFault fault) => fault.Code == CommandFaultCode.TooLarge
         ? new Failure(FailureCode.TooLarge, fault.Message)
         : Failure.Invalid(fault.Message);
 
-    /// <summary>Why a write brought no success; null when it did.</summary>
+    /// <summary>The failure of a write, or null on success.</summary>
     public static Failure? Of(in ProposeOutcome outcome) => outcome.Kind switch
     {
         OutcomeKind.Done => Of(outcome.Result),
@@ -74,14 +74,14 @@ internal static class Failures
         _ => WriteTimeout,
     };
 
-    /// <summary>Why a read may not be answered; null when it may.</summary>
+    /// <summary>The failure of a ReadIndex request, or null if it was confirmed.</summary>
     public static Failure? Of(in ReadOutcome outcome) =>
         outcome.Confirmed ? null
         : outcome.Refused is { } reason ? Of(reason)
         : outcome.Index == LogIndex.Zero ? ReadTimeout
         : ReadUnapplied;
 
-    /// <summary>Why a proposal or read was not taken.</summary>
+    /// <summary>The failure for a rejected proposal or read.</summary>
     public static Failure Of(RefusalReason reason) => reason switch
     {
         RefusalReason.NoLeader => new(FailureCode.NoLeader, "no leader; an election may be in progress")
@@ -114,14 +114,14 @@ internal static class Failures
         _ => new(FailureCode.Internal, $"the request was rejected: {reason}"),
     };
 
-    /// <summary>Why there is no view of the store for a moment.</summary>
+    /// <summary>The failure for a store that is briefly unavailable while the member restarts.</summary>
     public static Failure Of(MemberRestartingException restarting) => new(FailureCode.NoLeader, restarting.Message);
 
-    /// <summary>Why a range cannot be read at a revision; null when it can.</summary>
+    /// <summary>The failure of a range read, or null on success.</summary>
     public static Failure? Of(RangeResult result, long revision, Revision oldest) =>
         Of(result.Error, revision, oldest, result.Revision);
 
-    /// <summary>Why a revision cannot be read while the store stands at another; null when it can.</summary>
+    /// <summary>The failure of a read at a given revision, or null on success.</summary>
     public static Failure? Of(ReadError error, long revision, Revision oldest, Revision current) => error switch
     {
         ReadError.None => null,
@@ -138,7 +138,7 @@ internal static class Failures
         _ => Failure.Invalid("the cursor belongs to a different range or sort order"),
     };
 
-    /// <summary>Why something that was applied, or read in its place, had no effect; null when it had.</summary>
+    /// <summary>The failure of an applied command or a read-only transaction, or null on success.</summary>
     public static Failure? Of(in ApplyResult result) => result.Error switch
     {
         ApplyError.None => null,
@@ -162,7 +162,7 @@ internal static class Failures
             ?? new(FailureCode.Internal, $"the request had no effect: {ErrorTexts.Of(error)}"),
     };
 
-    /// <summary>Why a change brought no success; null when it did.</summary>
+    /// <summary>The failure of a membership change, or null on success.</summary>
     public static Failure? Of(in ChangeOutcome outcome) => outcome.Kind switch
     {
         OutcomeKind.Done => null,
@@ -170,7 +170,7 @@ internal static class Failures
         _ => ChangeTimeout,
     };
 
-    /// <summary>Why leadership was not handed over, or no election begun.</summary>
+    /// <summary>The failure for a rejected leadership transfer or election.</summary>
     public static Failure Of(TransferRefusal why) => why switch
     {
         TransferRefusal.NotLeader => Named(why, FailureCode.NotLeader, "this member is not the leader"),
@@ -191,7 +191,7 @@ internal static class Failures
         { HarmlessToRepeat = true },
     };
 
-    /// <summary>Why a member cannot lead that counts in no quorum.</summary>
+    /// <summary>The failure for an attempt to make a non-voter the leader.</summary>
     public static Failure OfNoVoter(MemberInfo member)
     {
         var itself = member.StaysLearner ? "" : ", or wait for it to be promoted automatically once it has caught up";
@@ -231,7 +231,7 @@ internal static class Failures
     private static Failure Named(TransferRefusal why, FailureCode code, string words) =>
         new(code, words) { Reason = WordOf(why.ToString()) };
 
-    /// <summary>A name as a word for programs, as in no_such_member.</summary>
+    /// <summary>Converts a PascalCase name to snake_case, such as <c>no_such_member</c>.</summary>
     public static string WordOf(string name) => string.Concat(
         name.Select((letter, i) => char.IsUpper(letter) && i > 0
             ? $"_{char.ToLowerInvariant(letter)}"

@@ -1,6 +1,8 @@
 namespace Quorate.Server.Services;
 
-/// <summary>Why a node serves nobody, where waiting for an election does not help.</summary>
-/// <param name="Word">For programs, as in <c>quorum_lost</c>; null where the refusal's own code says it.</param>
-/// <param name="Words">What is so and what to do, a sentence without its full stop.</param>
+/// <summary>Why a node cannot serve requests, in cases that an election will not fix.</summary>
+/// <param name="Word">
+/// A machine-readable reason such as <c>quorum_lost</c>; null if the failure's code is enough.
+/// </param>
+/// <param name="Words">The cause and the remedy, as a sentence without a final period.</param>
 internal sealed record Outage(string? Word, string Words);

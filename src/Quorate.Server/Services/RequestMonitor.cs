@@ -9,14 +9,14 @@ using Quorate.Raft;
 namespace Quorate.Server.Services;
 
 /// <summary>
-/// Hears how writes and reads have ended. Counts them, and for one that was slow or is traced finds out afterwards what
-/// it has waited for. The others cost a look at the clock.
+/// Counts completed writes and reads. For a slow or traced request, it reconstructs afterwards where the time went.
+/// Other requests cost only a clock read.
 /// </summary>
-/// <param name="member">Who has the timeline.</param>
-/// <param name="outages">Says why a request has failed.</param>
-/// <param name="slow">From where on a request is logged.</param>
+/// <param name="member">Supplies the timeline of commits and applies.</param>
+/// <param name="outages">Explains why a request has failed.</param>
+/// <param name="slow">The duration above which a request is logged.</param>
 /// <param name="time">The member's clock.</param>
-/// <param name="logger">The log.</param>
+/// <param name="logger">Logs slow requests.</param>
 internal sealed class RequestMonitor(
     IHostedMember member, Outages outages, TimeSpan slow, TimeProvider time, ILogger logger)
 {
@@ -32,34 +32,34 @@ internal sealed class RequestMonitor(
     private long _eventsQueued;
     private long _eventsGone;
 
-    /// <summary>What the member's loops count.</summary>
+    /// <summary>The metrics of the member's loops.</summary>
     public NodeMetrics Node => member.Metrics;
 
-    /// <summary>Proposals that were refused, or whose outcome is unknown.</summary>
+    /// <summary>The number of proposals that were rejected or have an unknown outcome.</summary>
     public long FailedProposals => Volatile.Read(ref _failedProposals);
 
-    /// <summary>Reads: all of them, those that no majority confirmed, and those for which that took long.</summary>
+    /// <summary>The number of reads: in total, not confirmed by a quorum, and slow to confirm.</summary>
     public (long All, long Failed, long Slow) Reads =>
         (Volatile.Read(ref _reads), Volatile.Read(ref _failedReads), Volatile.Read(ref _slowReads));
 
     /// <summary>Writes and reads that took too long, logged or not.</summary>
     public long SlowRequests => Volatile.Read(ref _slowRequests);
 
-    /// <summary>Changes for watchers: those that still wait in the queues of streams, and all.</summary>
-    /// <remarks>What has gone is read first, so that the difference is never below zero.</remarks>
+    /// <summary>The number of watch events: those still queued in streams, and the total.</summary>
+    /// <remarks>The dequeued count is read first, so that the difference is never negative.</remarks>
     public (long Pending, long All) Events =>
         (-Volatile.Read(ref _eventsGone) + Volatile.Read(ref _eventsQueued), Volatile.Read(ref _eventsQueued));
 
     /// <inheritdoc cref="IHostedMember.FindFigures"/>
     public MemberFigures? FindFigures() => member.FindFigures();
 
-    /// <summary>Changes have entered the queue of a stream.</summary>
+    /// <summary>Records that watch events were added to a stream's queue.</summary>
     public void EventsQueued(int count) => Interlocked.Add(ref _eventsQueued, count);
 
-    /// <summary>Changes have left it.</summary>
+    /// <summary>Records that watch events have left a stream's queue.</summary>
     public void EventsGone(int count) => Interlocked.Add(ref _eventsGone, count);
 
-    /// <summary>A proposal is decided.</summary>
+    /// <summary>Records the outcome of a proposal.</summary>
     public void Proposed(Command command, in ProposeOutcome outcome, in Deadline deadline)
     {
         if (!outcome.IsDone)
@@ -76,7 +76,7 @@ internal sealed class RequestMonitor(
         }
     }
 
-    /// <summary>A read may look at the store now, or is refused.</summary>
+    /// <summary>Records that a read was confirmed or rejected.</summary>
     public void Confirmed(in ReadOutcome outcome, CallOptions options)
     {
         Interlocked.Increment(ref _reads);
@@ -105,7 +105,7 @@ internal sealed class RequestMonitor(
         }
     }
 
-    /// <summary>The keys of a range were gathered into an answer.</summary>
+    /// <summary>Logs a completed range request if it was slow.</summary>
     public void Gathered(ReadOnlyMemory<byte> key, int bytes, TimeSpan elapsed)
     {
         if (elapsed > slow && MayLog(time.GetTimestamp()))
@@ -117,7 +117,7 @@ internal sealed class RequestMonitor(
 
     private static bool IsTraced => ServerTraces.AreWanted && Activity.Current is { Recorded: true };
 
-    // Never a value: it may be a secret.
+    // Never includes a value, which may be a secret.
     private static string Describe(Command command) => command switch
     {
         PutCommand put => $"put of {Quote(put.Key)}",
@@ -134,14 +134,14 @@ internal sealed class RequestMonitor(
 
     private bool IsSlow(in Deadline deadline, long now) => time.GetElapsedTime(deadline.StartedAt, now) > slow;
 
-    // True when it is to be logged too.
+    // Returns whether the request should also be logged.
     private bool CountSlow(long now)
     {
         Interlocked.Increment(ref _slowRequests);
         return MayLog(now);
     }
 
-    // One line a second: when one request is slow, thousands are.
+    // Logs at most one line per second, because slow requests come in thousands.
     private bool MayLog(long now)
     {
         var until = Volatile.Read(ref _quietUntil);
@@ -149,7 +149,7 @@ internal sealed class RequestMonitor(
             && Interlocked.CompareExchange(ref _quietUntil, now + time.TimestampFrequency, until) == until;
     }
 
-    // What was applied before the request began has not held it up.
+    // An entry that was applied before the request began did not delay it.
     private Step[] StepsOf(string first, LogIndex index, long began, long now)
     {
         if (member.Metrics.Timeline.FindApply(index) is not { } apply || apply.Ended < began)

@@ -12,12 +12,12 @@ internal sealed class ServiceLayer : IDisposable
 {
     private readonly CancellationTokenSource _stopping = new();
 
-    /// <summary>Builds it over whichever member runs.</summary>
-    /// <param name="member">Who decides.</param>
-    /// <param name="options">The bounds.</param>
+    /// <summary>Creates the services, which always use the node's current member.</summary>
+    /// <param name="member">The local member.</param>
+    /// <param name="options">The node's options, including its limits.</param>
     /// <param name="settings">The member's settings.</param>
     /// <param name="time">The clock for time limits.</param>
-    /// <param name="node">The process around the member.</param>
+    /// <param name="node">The process that hosts the member.</param>
     /// <param name="logger">Where slow requests are logged.</param>
     /// <param name="jwtKeys">The keys of <see cref="AuthOptions.Jwt"/>; null for simple tokens.</param>
     /// <param name="backups">The directory of <see cref="BackupOptions"/>; null for no scheduled backups.</param>
@@ -86,10 +86,10 @@ internal sealed class ServiceLayer : IDisposable
     /// <summary>Connects to the client URLs of other nodes.</summary>
     public OutgoingConnections Outgoing { get; }
 
-    /// <summary>The store.</summary>
+    /// <summary>Key/value operations.</summary>
     public KvCalls Kv { get; }
 
-    /// <summary>What stops puts in the whole cluster.</summary>
+    /// <summary>The alarms that block puts in the whole cluster.</summary>
     public AlarmCalls Alarms { get; }
 
     /// <summary>Users, roles and logins.</summary>
@@ -98,7 +98,6 @@ internal sealed class ServiceLayer : IDisposable
     /// <summary>Keeps simple tokens valid while they are in use.</summary>
     public TokenRenewer Tokens { get; }
 
-    /// <summary>Leases.</summary>
     public LeaseCalls Leases { get; }
 
     /// <summary>Paged reads of keys, leases and locks, for the dashboard.</summary>
@@ -110,46 +109,44 @@ internal sealed class ServiceLayer : IDisposable
     /// <summary>Locks and elections of clients.</summary>
     public HolderCalls Holders { get; }
 
-    /// <summary>What changes in the store.</summary>
     public WatchCalls Watches { get; }
 
-    /// <summary>Who belongs to the cluster, and who leads it.</summary>
+    /// <summary>Membership and leadership.</summary>
     public ClusterCalls Cluster { get; }
 
-    /// <summary>The same by etcd's rules.</summary>
+    /// <summary>Membership and leadership changes with etcd's semantics.</summary>
     public ReconfigCalls Reconfig { get; }
 
-    /// <summary>Backups, reclaimed space, downgrades.</summary>
+    /// <summary>Backups, defragmentation and downgrades.</summary>
     public MaintenanceCalls Maintenance { get; }
 
     /// <summary>Scheduled backups; null if they are off.</summary>
     public BackupScheduler? Backups { get; }
 
-    /// <summary>Several nodes at once.</summary>
+    /// <summary>Forms a cluster from several nodes in one call.</summary>
     public SetupCalls Setup { get; }
 
-    /// <summary>The end of all nodes of the cluster.</summary>
+    /// <summary>Shuts down all nodes of the cluster.</summary>
     public EndCalls Ends { get; }
 
-    /// <summary>Whether this member is well.</summary>
     public HealthCalls Health { get; }
 
-    /// <summary>What is counted of requests, and of the member.</summary>
+    /// <summary>The statistics of requests and of the member.</summary>
     public RequestMonitor Monitor { get; }
 
-    /// <summary>How long a call may take that names no time limit.</summary>
+    /// <summary>The timeout of calls that do not specify one.</summary>
     public TimeSpan UsualTimeout { get; }
 
     /// <summary>Ends streams and waits that this member can no longer serve.</summary>
     public LongCalls LongCalls { get; }
 
-    /// <summary>Ends what takes long: the node stops.</summary>
+    /// <summary>Cancelled when the node begins to shut down, which ends long-running calls.</summary>
     public CancellationToken Stopping => _stopping.Token;
 
-    /// <summary>Whether calls are to be refused, since the node stops.</summary>
+    /// <summary>Whether the node is shutting down, so that new calls must be rejected.</summary>
     public bool IsStopping => _stopping.IsCancellationRequested;
 
-    /// <summary>From now on nobody waits for a leader: what is under way can end.</summary>
+    /// <summary>Begins the shutdown: calls stop waiting for a leader, so that they can finish.</summary>
     public void BeginStop() => _stopping.Cancel();
 
     /// <inheritdoc/>

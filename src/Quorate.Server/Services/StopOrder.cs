@@ -1,14 +1,14 @@
 namespace Quorate.Server.Services;
 
-/// <summary>Who is to stop, and for whom: what a node that asks another to stop sends with it.</summary>
-/// <param name="ClusterId">The cluster of the member that is meant; null for whoever is asked.</param>
-/// <param name="MemberId">The member that is meant; null for whoever is asked.</param>
-/// <param name="OnBehalf">Why the caller asks, for the log: who asked it; null when it asks for itself.</param>
+/// <summary>The body of a request to stop a node.</summary>
+/// <param name="ClusterId">The cluster that the node must belong to; null for any.</param>
+/// <param name="MemberId">The member id that the node must have; null for any.</param>
+/// <param name="OnBehalf">The original requester, for the log; null if that is the caller.</param>
 internal sealed record StopOrder(string? ClusterId, string? MemberId, string? OnBehalf)
 {
-    /// <summary>The node that was asked to end its cluster ends too, after all others.</summary>
+    /// <summary>The request with which the coordinator of a cluster shutdown stops itself, after all others.</summary>
     public static StopOrder OfAll { get; } = new(ClusterId: null, MemberId: null, "a cluster shutdown");
 
-    /// <summary>Who asked for the stop, for the log.</summary>
+    /// <summary>Describes the requester, for the log.</summary>
     public string Describe(Caller caller) => OnBehalf is null ? $"{caller}" : $"{caller}, for {OnBehalf}";
 }

@@ -3,17 +3,16 @@ using Quorate.Raft;
 
 namespace Quorate.Server.Services;
 
-/// <summary>Looks for what may have kept an answer from coming in time.</summary>
+/// <summary>Determines the likely cause of a timeout.</summary>
 internal sealed class TimeoutCauses(IHostedMember member, MemberOptions settings)
 {
-    /// <summary>A refusal with what may be its cause, if it was for want of time.</summary>
-    /// <param name="refusal">The refusal.</param>
-    /// <param name="waited">How long the caller has waited.</param>
+    /// <summary>Adds the likely cause to a timeout. Other failures are returned unchanged.</summary>
     public Failure Note(Failure refusal, TimeSpan waited) => refusal.Code == FailureCode.Timeout
         ? refusal with { Cause = Find(member.Raft, settings.Ticks(waited)) }
         : refusal;
 
-    // An election takes up to two timeouts, so whoever began to wait so long before the term did had the leader before.
+    // An election takes up to two election timeouts, so a request that began that shortly before the current term was
+    // waiting for the previous leader.
     private TimeoutCause Find(RaftStatus raft, int waited)
     {
         var sinceElection = raft.TicksInTerm;

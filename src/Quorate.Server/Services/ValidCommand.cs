@@ -7,7 +7,6 @@ internal readonly struct ValidCommand
 {
     private ValidCommand(Command command) => Command = command;
 
-    /// <summary>The command.</summary>
     public Command Command { get; }
 
     /// <summary>Validates a command by etcd's rules.</summary>

@@ -55,15 +55,15 @@ internal sealed class BrowseCalls(IHostedMember member, KvCalls kv)
     public ValueTask<Outcome<ChangePage>> ChangesAsync(byte[] prefix, long after, CallOptions options) =>
         ReadAsync(Privilege.AnyUser, options, (view, user) => RecentChanges.Read(view, user.Readable, prefix, after));
 
-    /// <summary>The leases from an id on.</summary>
+    /// <summary>A page of leases, starting at an id.</summary>
     public ValueTask<Outcome<LeasePage>> LeasesAsync(long from, int limit, CallOptions options) =>
         ReadLeasesAsync(options, leases => leases.List(from, limit));
 
-    /// <summary>One lease, with its keys from a cursor on. The page is empty if the caller may not see it.</summary>
+    /// <summary>One lease and a page of its keys. The page is empty if the caller may not see the lease.</summary>
     public ValueTask<Outcome<LeasePage>> LeaseAsync(long id, byte[] cursor, int limit, CallOptions options) =>
         ReadLeasesAsync(options, leases => leases.Find(id, cursor, limit));
 
-    /// <summary>The locks and elections from a name on, with their holders and waiters.</summary>
+    /// <summary>A page of locks and elections, with their holders and waiters.</summary>
     public ValueTask<Outcome<LockPage>> LocksAsync(byte[] cursor, int limit, CallOptions options) =>
         ReadAsync(Privilege.AnyUser, options, (view, user) => LockListing.Read(view, user, TimeOf, cursor, limit));
 

@@ -12,7 +12,7 @@ internal sealed class LeaseListing(ReadView view, UserPermissions user, Func<Lea
 
     private readonly LeaseKeys.Version _leased = view.Root.Leased;
 
-    /// <summary>The leases from an id on, each with its first keys.</summary>
+    /// <summary>A page of leases that starts at an id, each with its first keys.</summary>
     public LeasePage List(long from, int limit)
     {
         var (leases, first) = (view.Leases.Leases, view.Leases.CountBefore(from));
@@ -27,7 +27,7 @@ internal sealed class LeaseListing(ReadView view, UserPermissions user, Func<Lea
         return new LeasePage(view.Revision, [.. page], leases.Count, end < leases.Count ? leases[end].Id : null);
     }
 
-    /// <summary>One lease, with its keys from a cursor on.</summary>
+    /// <summary>One lease and a page of its keys.</summary>
     public LeasePage Find(long id, byte[] cursor, int limit) =>
         view.Leases.TryGet(id, out var lease) && IsVisible(lease)
             ? new LeasePage(view.Revision, [Summarize(lease, cursor, limit)], Count: 1, Next: null)

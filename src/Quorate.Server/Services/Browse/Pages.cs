@@ -13,12 +13,12 @@ internal readonly record struct PageQuery(byte[] Prefix, byte[] Cursor, int Limi
         Cursor.AsSpan().SequenceCompareTo(Prefix) > 0 ? Cursor : Prefix, KeyRange.PrefixEnd(Prefix));
 }
 
-/// <summary>A key or a value, cut so that a page stays small.</summary>
+/// <summary>A key or a value, truncated so that a page stays small.</summary>
 /// <param name="Bytes">Its first bytes.</param>
 /// <param name="Length">Its whole length.</param>
 internal readonly record struct Excerpt(byte[] Bytes, int Length)
 {
-    /// <summary>Longer keys are cut.</summary>
+    /// <summary>Longer keys are truncated.</summary>
     public const int KeyBytesMax = 4096;
 
     private const int ValueBytesMax = 128;

@@ -1,9 +1,9 @@
 namespace Quorate.Server.Services;
 
-/// <summary>The values of <see cref="Failure.Reason"/> for which etcd's API has a sentence of its own.</summary>
+/// <summary>The values of <see cref="Failure.Reason"/> that map to specific etcd error messages.</summary>
 internal static class AdminReasons
 {
-    // These are also what the member's own refusals of the same name become.
+    // These must match the snake_case names of the member's own rejection reasons.
     public const string Invalid = "invalid";
     public const string NoSuchMember = "no_such_member";
     public const string UrlTaken = "url_taken";
@@ -26,7 +26,7 @@ internal static class AdminReasons
     public const string NotCapable = "not_capable";
     public const string NotApplied = "not_applied";
 
-    /// <summary>A refusal for one of these reasons.</summary>
+    /// <summary>Creates a failure with one of these reasons.</summary>
     public static Failure Refuse(string reason, string message)
     {
         var isWrong = reason is Invalid or NotAVersion or WrongDowngradeTarget;

@@ -10,22 +10,22 @@ namespace Quorate.Server.Services;
 internal sealed class ClusterCalls(
     IHostedMember member, Authorizer auth, Attempts attempts, Outages outages, Action<string> beginStop)
 {
-    /// <summary>The newest picture of this member and its cluster; there before any leader is.</summary>
+    /// <summary>The latest status of this member and its cluster. It is available without a leader.</summary>
     public MemberStatus Status => member.Status;
 
-    /// <summary>The core in that picture; costs nothing.</summary>
+    /// <summary>The Raft part of the status, which is cheap to read.</summary>
     public RaftStatus Raft => member.Raft;
 
-    /// <summary>Whether this member leads.</summary>
+    /// <summary>Whether this member is the leader.</summary>
     public bool LeadsHere => member.Raft.Role == RaftRole.Leader;
 
-    /// <summary>Whether another member is known to lead.</summary>
+    /// <summary>Whether another member is known to be the leader.</summary>
     public bool FollowsAnother => !LeadsHere && member.Raft.Leader != NodeId.None;
 
-    /// <summary>Why this node serves nobody, in a picture of it; null when an election settles it.</summary>
+    /// <summary>Why this node cannot serve requests; null if it can, or only needs an election.</summary>
     public Outage? PlightOf(MemberStatus status) => outages.Of(status);
 
-    /// <summary>A refusal with what this node knows about its reason; every door says it so.</summary>
+    /// <summary>Adds this node's diagnosis to a failure. All APIs use it.</summary>
     public Failure Explain(Failure refusal) => outages.Explain(refusal);
 
     /// <inheritdoc cref="MemberWaits.NeedsNoElection"/>
@@ -35,7 +35,9 @@ internal sealed class ClusterCalls(
     /// Authorizes a membership change. Apply does not check it again, so a follower first catches up with the leader:
     /// it may not have seen yet that auth is enabled, or that a role has been revoked.
     /// </summary>
-    /// <remarks>A move also works without a leader, because members that have all moved need it to elect one.</remarks>
+    /// <remarks>
+    /// An address change works without a leader, because members that have all moved need it to elect one.
+    /// </remarks>
     public async ValueTask<Failure?> AuthorizeChangeAsync(Access access, CallOptions options, bool isMove = false)
     {
         var denial = await auth.AuthorizeAsync(options.Caller, access, options.CallerGone);
@@ -61,11 +63,11 @@ internal sealed class ClusterCalls(
         static bool IsOutside(MemberStatus status) => status.ClusterId == 0 || status.NodeState == NodeState.Removed;
     }
 
-    /// <summary>Waits until a leader is known, for as long as the caller wants to.</summary>
+    /// <summary>Waits until a leader is known, up to the caller's wait time.</summary>
     public ValueTask WaitForLeaderAsync(CallOptions options) => attempts.WaitForLeaderAsync(options);
 
-    /// <summary>Where the leader's clients reach it.</summary>
-    /// <param name="scheme">The scheme that is looked for first, as in <c>http</c>.</param>
+    /// <summary>Finds the leader's client URL.</summary>
+    /// <param name="scheme">The preferred scheme, such as <c>http</c>.</param>
     /// <param name="pathBase">The prefix under which a host maps the API.</param>
     public Outcome<string> FindLeaderUrl(string scheme, string pathBase = "")
     {
@@ -81,7 +83,7 @@ internal sealed class ClusterCalls(
     }
 
     /// <summary>
-    /// The member of that name, or of that id in hexadecimal. A name goes before an id, since it might look like one.
+    /// Finds a member by name or hexadecimal id. Names take precedence, since they may look like ids.
     /// </summary>
     public Outcome<MemberInfo> Find(string named)
     {
@@ -106,10 +108,8 @@ internal sealed class ClusterCalls(
         };
     }
 
-    /// <summary>
-    /// Adds a node, or announces one. A node that belongs to no cluster, and is asked to add itself, begins a new one.
-    /// </summary>
-    /// <returns>The member as it is now; null where the picture does not show it yet.</returns>
+    /// <summary>Adds or announces a node. An unconfigured node that adds itself bootstraps a new cluster.</summary>
+    /// <returns>The added member; null if the local status does not show it yet.</returns>
     public async ValueTask<Outcome<MemberInfo?>> AddAsync(MemberChange change, bool force, CallOptions options)
     {
         var status = member.Status;
@@ -133,8 +133,8 @@ internal sealed class ClusterCalls(
         return await SettleAsync(begun, add.PeerUrls, options);
     }
 
-    /// <summary>Changes who belongs to the cluster; done by the leader, whoever is asked.</summary>
-    /// <returns>The member as it is now; null where the picture does not show it yet.</returns>
+    /// <summary>Changes the membership. Followers forward the change to the leader.</summary>
+    /// <returns>The changed member; null if the local status does not show it yet.</returns>
     public async ValueTask<Outcome<MemberInfo?>> ChangeAsync(MemberChange change, bool force, CallOptions options)
     {
         if (await AuthorizeChangeAsync(Access.Admin, options, isMove: change is MemberChange.Update) is { } refused)
@@ -146,8 +146,8 @@ internal sealed class ClusterCalls(
             await member.ChangeAsync(change, force, options.Deadline.Left), UrlsOf(change), options);
     }
 
-    /// <summary>Removes a member, for ever.</summary>
-    /// <returns>The member as it was.</returns>
+    /// <summary>Removes a member permanently.</summary>
+    /// <returns>The removed member.</returns>
     public async ValueTask<Outcome<MemberInfo>> RemoveAsync(MemberInfo info, bool force, CallOptions options)
     {
         if (await AuthorizeChangeAsync(Access.Admin, options) is { } refused)
@@ -161,11 +161,9 @@ internal sealed class ClusterCalls(
     }
 
     /// <summary>
-    /// Takes a node in, or moves a member that comes back at another address, in one step: the quorum is never smaller.
+    /// Adds a node, or updates the address of a member that has moved. The update is a single step, so the quorum never
+    /// shrinks.
     /// </summary>
-    /// <param name="name">Its name.</param>
-    /// <param name="peerUrl">Where its Raft listener is.</param>
-    /// <param name="options">How the caller wants it.</param>
     public async ValueTask<Outcome<MemberStatus>> JoinAsync(string name, string peerUrl, CallOptions options)
     {
         var known = member.Status.FindName(name);
@@ -189,7 +187,7 @@ internal sealed class ClusterCalls(
         return Failures.Of(outcome) is { } why ? why : member.Status;
     }
 
-    /// <summary>Hands leadership of this member to another, or (none) to the most advanced one.</summary>
+    /// <summary>Transfers leadership to the target, or to the most up-to-date member if none is given.</summary>
     public async ValueTask<Outcome<MemberStatus>> TransferAsync(NodeId target, CallOptions options)
     {
         if (await auth.AuthorizeAsync(options.Caller, Access.Admin, options.CallerGone) is { } refused)
@@ -232,13 +230,13 @@ internal sealed class ClusterCalls(
         return member.Status;
     }
 
-    /// <summary>Makes this node one that belongs to no cluster, and waits to be taken in.</summary>
+    /// <summary>Resets this node to the unconfigured state, in which it waits to be added to a cluster.</summary>
     public async ValueTask<Failure?> BecomeUnconfiguredAsync(CallOptions options) =>
         await auth.AuthorizeAsync(options.Caller, Access.Admin, options.CallerGone) is { } refused
             ? refused
             : Failures.Of(await member.BecomeUnconfiguredAsync());
 
-    /// <summary>Null if this node is the one that is to stop, else who it is.</summary>
+    /// <summary>Returns an error if a stop request names a different member or cluster, and otherwise null.</summary>
     public Failure? Judge(StopOrder order)
     {
         var status = member.Status;
@@ -252,10 +250,10 @@ internal sealed class ClusterCalls(
                 + $"{cluster}");
     }
 
-    /// <summary>Begins to end this node in order, and returns.</summary>
+    /// <summary>Starts a graceful shutdown without waiting for it.</summary>
     public async ValueTask<Failure?> BeginStopAsync(StopOrder order, CallOptions options)
     {
-        // The caller may be gone once it has its answer. The node ends all the same.
+        // The caller may disconnect once it has its response, which must not cancel the shutdown.
         var refused = await auth.AuthorizeAsync(options.Caller, Access.Admin, CancellationToken.None) ?? Judge(order);
         if (refused is null)
         {
@@ -265,7 +263,7 @@ internal sealed class ClusterCalls(
         return refused;
     }
 
-    // The change is applied here; the status shows it within a turn.
+    // The change is already applied locally, so the status shows it within one turn of the node loop.
     private async ValueTask<Outcome<MemberInfo?>> SettleAsync(
         ChangeOutcome outcome, IReadOnlyList<string> urls, CallOptions options)
     {

@@ -3,10 +3,10 @@ using Quorate.Raft;
 
 namespace Quorate.Server.Services;
 
-/// <summary>The leader as this member knows it from the membership, never from what users stored.</summary>
+/// <summary>The leader according to the cluster membership. It is never read from user data.</summary>
 /// <param name="Name">Its name.</param>
 /// <param name="PeerAddress">Its peer URL, without the scheme if that is HTTP; empty when not known.</param>
-/// <param name="ClientUrls">Where its clients reach it; may be empty.</param>
+/// <param name="ClientUrls">Its client URLs; may be empty.</param>
 internal sealed record LeaderInfo(string Name, string PeerAddress, IReadOnlyList<string> ClientUrls)
 {
     /// <summary>The leader, or null while none is known.</summary>
@@ -17,7 +17,7 @@ internal sealed record LeaderInfo(string Name, string PeerAddress, IReadOnlyList
             PeerAddressOf(status, status.Raft.Leader),
             status.ClientUrlsOf(status.Raft.Leader));
 
-    /// <summary>The client URL for a caller that came by this scheme; null when no usable one was published.</summary>
+    /// <summary>The client URL that best matches a request; null if no usable one was published.</summary>
     /// <param name="scheme">The scheme of the request.</param>
     /// <param name="pathBase">The prefix under which a host maps the API. A URL with the same one is preferred.</param>
     public string? ClientUrl(string scheme, string pathBase = "") => ClientUrls

@@ -4,17 +4,17 @@ using Quorate.Raft;
 namespace Quorate.Server.Services;
 
 /// <summary>
-/// Waits until the status of the member shows something. If the node becomes another member meanwhile, that counts as
-/// not seen in time; what was done before the wait stays done.
+/// Waits for conditions on the member's status. If the node changes its identity meanwhile, the wait counts as timed
+/// out, and earlier steps stay in effect.
 /// </summary>
 internal static class MemberWaits
 {
-    /// <summary>Waits until the status fulfils something; false when it was not seen in time.</summary>
+    /// <summary>Waits until the status meets a condition. Returns false at the call's deadline.</summary>
     public static Task<bool> SeesAsync(
         this IHostedMember member, Func<MemberStatus, bool> holds, CallOptions options) =>
         member.SeesAsync(holds, options.Deadline.Left, options.CallerGone);
 
-    /// <summary>Waits until the status fulfils something; false when it was not seen in time.</summary>
+    /// <summary>Waits until the status meets a condition. Returns false on timeout.</summary>
     public static async Task<bool> SeesAsync(
         this IHostedMember member, Func<MemberStatus, bool> holds, TimeSpan timeout, CancellationToken callerGone)
     {
@@ -36,7 +36,7 @@ internal static class MemberWaits
         || (member.Raft.Config is { IsJoint: false, Voters: [var only] } && only == member.Raft.Self
             && member.Status.NoSpace);
 
-    /// <summary>Waits until a leader is known; false when none was seen in time.</summary>
+    /// <summary>Waits until a leader is known. Returns false on timeout.</summary>
     public static async Task<bool> SeesLeaderAsync(
         this IHostedMember member, TimeSpan timeout, CancellationToken callerGone)
     {

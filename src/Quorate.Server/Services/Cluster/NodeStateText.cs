@@ -2,7 +2,7 @@ using Quorate.Node;
 
 namespace Quorate.Server.Services;
 
-/// <summary>The words for the states of a node, as nodes print them and read them from each other.</summary>
+/// <summary>The names of node states in status responses, which other nodes also parse.</summary>
 internal static class NodeStateText
 {
     private static readonly (NodeState State, string Word)[] Words =
@@ -17,10 +17,9 @@ internal static class NodeStateText
         (NodeState.WentBack, "went_back"),
     ];
 
-    /// <summary>The word for a state.</summary>
     public static string Of(NodeState state) => Array.Find(Words, pair => pair.State == state).Word;
 
-    /// <summary>The state that a word stands for; false for a word of a later version.</summary>
+    /// <summary>Parses a state's name. Returns false for an unknown one, such as from a later version.</summary>
     public static bool TryParse(string? word, out NodeState state)
     {
         var at = Array.FindIndex(Words, pair => pair.Word == word);

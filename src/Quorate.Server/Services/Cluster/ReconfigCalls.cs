@@ -5,13 +5,13 @@ using static Quorate.Server.Services.AdminReasons;
 namespace Quorate.Server.Services;
 
 /// <summary>
-/// Changes of members and of the leader in etcd's manner: members are named by id, and an address is recorded before
-/// anybody answers there. When a call has succeeded, the status of this member shows the change.
+/// Membership and leadership changes with etcd's semantics: members are identified by id, and an address is recorded
+/// before its node is running. After a successful call, this member's status shows the change.
 /// </summary>
 internal sealed class ReconfigCalls(
     IHostedMember member, ClusterCalls cluster, KvCalls kv, ClientLimits limits, TimeProvider time)
 {
-    /// <summary>The status of this member, with the members as fresh as the caller wants them.</summary>
+    /// <summary>This member's status, with a member list at the requested read level.</summary>
     public async ValueTask<Outcome<MemberStatus>> ListAsync(CallOptions options)
     {
         if (options.Level != ReadLevel.Stale)
@@ -27,7 +27,7 @@ internal sealed class ReconfigCalls(
         return member.Status;
     }
 
-    /// <summary>Announces a member. It is taken in when it first answers at its URLs.</summary>
+    /// <summary>Announces a member, which joins when it first responds at its URLs.</summary>
     public async ValueTask<Outcome<MemberInfo>> AddAsync(IEnumerable<string> urls, bool isLearner, CallOptions options)
     {
         string[] sorted = [.. urls.Select(static url => url.Trim()).Order(StringComparer.Ordinal)];
@@ -52,7 +52,7 @@ internal sealed class ReconfigCalls(
             : added;
     }
 
-    /// <summary>Removes a member, for ever.</summary>
+    /// <summary>Removes a member permanently.</summary>
     public async ValueTask<Outcome<MemberStatus>> RemoveAsync(NodeId id, CallOptions options)
     {
         var refused = await cluster.AuthorizeChangeAsync(Access.Admin, options)
@@ -63,13 +63,13 @@ internal sealed class ReconfigCalls(
             return refused;
         }
 
-        // A voter is listed until the joint configuration ends, which the one that leaves may never hear of.
+        // A voter is listed until the joint configuration ends, which the removed member may never learn.
         await member.SeesAsync(status => status.Raft.Self == id || status.Find(id) is null, options);
         var now = member.Status;
         return now with { Members = [.. now.Members.Where(other => other.Id != id)] };
     }
 
-    /// <summary>Records where a member is reached, before it is restarted there.</summary>
+    /// <summary>Records a member's new peer URLs, before it restarts with them.</summary>
     public async ValueTask<Outcome<MemberStatus>> UpdateAsync(NodeId id, string[] urls, CallOptions options)
     {
         urls = Array.ConvertAll(urls, static url => url.Trim());
@@ -78,7 +78,7 @@ internal sealed class ReconfigCalls(
         return refused is null ? member.Status : refused;
     }
 
-    /// <summary>Makes a learner that has caught up a voter.</summary>
+    /// <summary>Promotes a learner that has caught up.</summary>
     public async ValueTask<Outcome<MemberStatus>> PromoteAsync(NodeId id, CallOptions options)
     {
         if (member.Status.Find(id) is { IsAnnounced: true, StaysLearner: false } voter)
@@ -88,7 +88,7 @@ internal sealed class ReconfigCalls(
                 $"{voter} was already added as a voter and is promoted automatically once it has caught up");
         }
 
-        // The leader waits for a learner that is behind. Its refusal must arrive while the caller still listens.
+        // The leader waits for a lagging learner. Halve its timeout, so that a rejection reaches the caller in time.
         var sooner = options with { Deadline = Deadline.After(time, options.Deadline.Left / 2) };
         if ((await cluster.ChangeAsync(new MemberChange.Promote(id), force: false, sooner)).Refused is { } refused)
         {
@@ -99,7 +99,7 @@ internal sealed class ReconfigCalls(
         return member.Status;
     }
 
-    /// <summary>Hands leadership of this member to a voter, and waits until that one leads.</summary>
+    /// <summary>Transfers leadership to a voter, and waits until it is the leader.</summary>
     public async ValueTask<Outcome<MemberStatus>> MoveLeaderAsync(NodeId target, CallOptions options)
     {
         if (!cluster.LeadsHere)

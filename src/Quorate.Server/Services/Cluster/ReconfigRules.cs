@@ -5,16 +5,16 @@ using static Quorate.Server.Services.AdminReasons;
 namespace Quorate.Server.Services;
 
 /// <summary>
-/// etcd's checks before a change of the members, which count a member as a voter from the moment it is added as one.
-/// Tools rely on these refusals to pace themselves. Safety does not: the leader judges every change again.
+/// etcd's checks before a membership change, which count a member as a voter as soon as it is added as one. Tools rely
+/// on these errors to pace themselves. Safety does not, because the leader validates every change again.
 /// </summary>
 internal static class ReconfigRules
 {
-    /// <summary>Whether a member is a learner as etcd means it: one that waits for somebody to promote it.</summary>
+    /// <summary>Whether a member is a learner in etcd's sense: one that needs an explicit promotion.</summary>
     public static bool IsLearner(MemberStatus status, NodeId id) =>
         status.Find(id)?.StaysLearner ?? status.Raft.Config.IsLearner(id);
 
-    /// <summary>Null if a majority would be started and connected with one voter more.</summary>
+    /// <summary>Returns an error unless a majority would be started and connected after adding a voter.</summary>
     public static Failure? CheckGrowth(MemberStatus status, bool isLearner)
     {
         // A lone member must be able to grow.
@@ -25,7 +25,7 @@ internal static class ReconfigRules
                 ?? CheckConnected(status, voters, voters.Count + 1);
     }
 
-    /// <summary>Null if a majority would be started and connected without a member.</summary>
+    /// <summary>Returns an error unless a majority would be started and connected after removing a member.</summary>
     public static Failure? CheckRemoval(MemberStatus status, NodeId id)
     {
         var voters = VotersOf(status);
@@ -39,7 +39,9 @@ internal static class ReconfigRules
             ?? (IsConnected(status, leaving) ? CheckConnected(status, voters, voters.Count) : null);
     }
 
-    /// <summary>Null if there is room for another learner. A URL that is taken is the leader's to refuse.</summary>
+    /// <summary>
+    /// Returns an error if the learner limit is reached. Duplicate URLs are left to the leader to reject.
+    /// </summary>
     public static Failure? CheckLearner(MemberStatus status, IReadOnlyList<string> urls, int learnersMax) =>
         status.Members.Count(static member => member.StaysLearner) < learnersMax
         || status.Members.Any(member => member.PeerUrls.Any(urls.Contains))

@@ -12,13 +12,13 @@ internal interface IRead<T>
     /// <summary>Whether it needs <see cref="ReadContext.AgeMs"/>.</summary>
     static virtual bool ReportsAge => false;
 
-    /// <summary>Covers everything that the caller learns from the view.</summary>
+    /// <summary>The required privilege, which must cover everything that the read returns.</summary>
     Privilege Needed { get; }
 
     /// <summary>Estimates its cost from the index.</summary>
     ReadCost EstimateCost(ReadView view, CallOptions options);
 
-    /// <summary>Reads. Stored values must be read through <see cref="ReadContext.Values"/>.</summary>
+    /// <summary>Performs the read. Stored values must be read through <see cref="ReadContext.Values"/>.</summary>
     ValueTask<Outcome<T>> RunAsync(ReadContext context);
 }
 

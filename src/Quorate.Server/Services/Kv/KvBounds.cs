@@ -2,7 +2,7 @@ using Quorate.Mvcc;
 
 namespace Quorate.Server.Services;
 
-/// <summary>From where on writes are refused.</summary>
-/// <param name="Commands">What a command may be at most.</param>
-/// <param name="QuotaBytes">The size of the state from which on puts are refused; null for any size.</param>
+/// <summary>The limits above which writes are rejected.</summary>
+/// <param name="Commands">The limits of one command.</param>
+/// <param name="QuotaBytes">The store size at which puts are rejected; null for no quota.</param>
 internal sealed record KvBounds(CommandBounds Commands, long? QuotaBytes);

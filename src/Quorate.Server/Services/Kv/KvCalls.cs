@@ -16,18 +16,17 @@ internal sealed class KvCalls(
 {
     private const int HashStepBytes = 4 << 20;
 
-    // Longer than any caller stays.
+    // Longer than any caller waits.
     private static readonly TimeSpan Unlimited = TimeSpan.FromDays(1);
 
     private readonly StoreQuota _quota = new(member, auth, proposer, attempts, bounds.QuotaBytes);
 
-    /// <summary>How old the state here may be.</summary>
+    /// <summary>Tracks how stale this member's state may be.</summary>
     public Freshness Freshness => proposer.Freshness;
 
     /// <summary>Runs the reads of values in a view from <see cref="ViewAsync"/>.</summary>
     public ValueReads Values => reads.Values;
 
-    /// <summary>Runs reads.</summary>
     public ReadPipeline Reads => reads;
 
     /// <summary>Validates a command without proposing it.</summary>
@@ -35,8 +34,8 @@ internal sealed class KvCalls(
         command, options.MaxTxnOps is { } max ? bounds.Commands with { TxnOperationsMax = max } : bounds.Commands);
 
     /// <summary>Validates and proposes a command, and returns when it is applied, never before.</summary>
-    /// <param name="command">What to do; it must stay as it is until the call has ended.</param>
-    /// <param name="options">How the caller wants it.</param>
+    /// <param name="command">The command, which must not change until the call completes.</param>
+    /// <param name="options">The caller and the options of the call.</param>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     public async ValueTask<Outcome<ApplyResult>> WriteAsync(Command command, CallOptions options)
     {
@@ -52,7 +51,7 @@ internal sealed class KvCalls(
                 + "retries");
         }
 
-        // History that is given up is gone for everybody, and an alarm stands for everybody.
+        // Compaction and alarms affect all clients, so they need admin access.
         if (command is CompactCommand or AlarmCommand
             && await auth.AuthorizeAsync(options.Caller, Access.Admin, options.CallerGone) is { } forbidden)
         {
@@ -91,20 +90,17 @@ internal sealed class KvCalls(
     }
 
     /// <summary>
-    /// Runs a transaction. One that only reads needs no place in the log: it is served as a read, as fresh as the
-    /// caller wants it.
+    /// Runs a transaction. A read-only one bypasses the log, and is served at the requested read level.
     /// </summary>
     public ValueTask<Outcome<ApplyResult>> TxnAsync(TxnCommand txn, CallOptions options) =>
         !txn.OnlyReads() ? WriteAsync(txn, options)
         : Validate(txn, options).Refused is { } fault ? new(fault)
         : reads.ReadAsync<TxnRead, ApplyResult>(new(txn), options);
 
-    /// <summary>Gives up history.</summary>
-    /// <param name="command">Which.</param>
-    /// <param name="waitsForRoom">
-    /// Answers only when this member has taken back the room that it took, however long the caller waits for that.
-    /// </param>
-    /// <param name="options">How the caller wants it.</param>
+    /// <summary>Compacts the history.</summary>
+    /// <param name="command">Specifies the revision to compact to.</param>
+    /// <param name="waitsForRoom">Also waits until this member has reclaimed the space, or the caller cancels.</param>
+    /// <param name="options">The caller and the options of the call.</param>
     public async ValueTask<Outcome<ApplyResult>> CompactAsync(
         CompactCommand command, bool waitsForRoom, CallOptions options)
     {
@@ -117,7 +113,7 @@ internal sealed class KvCalls(
         return outcome;
     }
 
-    /// <summary>Waits until this member has taken back the room of compacted history.</summary>
+    /// <summary>Waits until this member has reclaimed the space of compacted history.</summary>
     public Task WaitForRoomAsync(CancellationToken callerGone) => attempts.UnlessStoppedAsync(
         either => member.SeesAsync(static status => !status.IsReclaiming, Unlimited, either), callerGone);
 
@@ -135,7 +131,7 @@ internal sealed class KvCalls(
     public ValueTask<Outcome<RangeReading>> RangeAsync(RangeQuery query, CallOptions options, bool isPinned = false) =>
         reads.ReadAsync<RangeReading.Start, RangeReading>(new(query, isPinned), options);
 
-    /// <summary>The same, after validating the query by the rules of etcd.</summary>
+    /// <summary>Validates a query by etcd's rules, then starts to read the range in pieces.</summary>
     public ValueTask<Outcome<RangeReading>> CheckedRangeAsync(RangeQuery query, CallOptions options) =>
         CommandValidator.Validate(query) is { } fault ? new(Failures.Of(fault)) : RangeAsync(query, options);
 
@@ -176,7 +172,7 @@ internal sealed class KvCalls(
         }
     }
 
-    // A write that met a reservation waits here, and not in the log, so that its caller sees only a delay.
+    // A write that is blocked by a reservation waits here, not in the log, so that its caller sees only a delay.
     private async ValueTask<bool> ClaimsChangeAsync(ClaimTable claims, CallOptions options)
     {
         var local = options with { Level = ReadLevel.Stale, Unsent = null };
@@ -198,5 +194,5 @@ internal sealed class KvCalls(
 
 /// <summary>The hash of a store.</summary>
 /// <param name="Hash">The hash, and what it covers.</param>
-/// <param name="Current">The revision at which the store stood.</param>
+/// <param name="Current">The store's revision when the hash was computed.</param>
 internal readonly record struct KvHashFound(KvHash Hash, Revision Current);

@@ -45,7 +45,7 @@ internal sealed class RangeReading
     /// <summary>Whether more keys follow those that were read.</summary>
     public bool More { get; private set; }
 
-    /// <summary>Where they start, in this read or in a later one of the same query at the same revision.</summary>
+    /// <summary>The position of the next key, also valid for a later read of the same query and revision.</summary>
     public ReadOnlyMemory<byte> Cursor => _rest.Cursor;
 
     private RangeQuery NextPiece =>

@@ -5,7 +5,7 @@ namespace Quorate.Server.Services;
 /// <summary>Decides when and where a read runs.</summary>
 internal enum ReadCost
 {
-    /// <summary>It runs at once.</summary>
+    /// <summary>The read runs immediately.</summary>
     Low,
 
     /// <summary>Its response may be large, so it waits while its connection has many unsent responses.</summary>

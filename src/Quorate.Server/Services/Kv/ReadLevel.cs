@@ -1,16 +1,14 @@
 namespace Quorate.Server.Services;
 
-/// <summary>How fresh a read must be, by the names its callers use.</summary>
+/// <summary>The consistency level of a read.</summary>
 internal enum ReadLevel
 {
-    /// <summary>Linearizable: shows everything acknowledged before the read was asked.</summary>
+    /// <summary>Linearizable: sees every write that was acknowledged before the read began.</summary>
     Default,
 
-    /// <summary>
-    /// Another name for the same linearizable read, kept for callers that know it from earlier systems.
-    /// </summary>
+    /// <summary>An alias for the linearizable level, for clients of the imitated systems.</summary>
     Consistent,
 
-    /// <summary>What this member has at hand, at once, however old; says how old.</summary>
+    /// <summary>Reads local state immediately, however stale it is, and reports its age.</summary>
     Stale,
 }

@@ -3,14 +3,14 @@ using Quorate.Node;
 
 namespace Quorate.Server.Services;
 
-/// <summary>What a read had taken in.</summary>
+/// <summary>The position in the store's history at which a read was served.</summary>
 /// <param name="Revision">The store's revision at the read.</param>
 /// <param name="Index">The log index that had been applied.</param>
-/// <param name="Level">How fresh it is.</param>
-/// <param name="AgeMs">Of a stale read: since when no leader was heard; null for never.</param>
+/// <param name="Level">The read's consistency level.</param>
+/// <param name="AgeMs">For a stale read, the time since the last contact with a leader; null if there was none.</param>
 internal readonly record struct ReadPoint(Revision Revision, ulong Index, ReadLevel Level, long? AgeMs)
 {
-    /// <summary>The age of what is read next; taken before the view, so that it is never understated.</summary>
+    /// <summary>The age of a stale read. Call it before opening the view, so that it is never understated.</summary>
     public static long? AgeOf(IHostedMember member, ReadLevel level) =>
         level == ReadLevel.Stale ? member.Status.MsSinceLeader : null;
 }

@@ -7,7 +7,7 @@ namespace Quorate.Server.Services;
 /// <summary>The lease calls. Any member accepts all of them.</summary>
 /// <param name="member">Reports the remaining time to live.</param>
 /// <param name="kv">Reads and writes the replicated state.</param>
-/// <param name="proposer">Proposes renewals, which need no quota and meet no reservation.</param>
+/// <param name="proposer">Proposes renewals, which bypass the quota and reservations.</param>
 /// <param name="secondsMin">The shortest time to live: one and a half election timeouts, as in etcd.</param>
 internal sealed class LeaseCalls(IHostedMember member, KvCalls kv, Proposer proposer, long secondsMin)
 {
@@ -22,9 +22,9 @@ internal sealed class LeaseCalls(IHostedMember member, KvCalls kv, Proposer prop
     private ulong _lastId = new CryptoRandom().Next();
 
     /// <summary>Grants a lease. A time to live below the minimum is raised to it.</summary>
-    /// <param name="id">Its id; 0 to have one chosen.</param>
+    /// <param name="id">The lease id, or 0 to generate one.</param>
     /// <param name="seconds">Its time to live.</param>
-    /// <param name="options">How the caller wants it.</param>
+    /// <param name="options">The caller and the options of the call.</param>
     public async ValueTask<Outcome<LeaseFound>> GrantAsync(long id, long seconds, CallOptions options)
     {
         if (seconds > SecondsMax)
@@ -58,10 +58,9 @@ internal sealed class LeaseCalls(IHostedMember member, KvCalls kv, Proposer prop
     public async ValueTask<Outcome<ApplyResult>> RevokeAsync(long id, CallOptions options) =>
         id == 0 ? NoLease : await kv.WriteAsync(new LeaseRevokeCommand(id), options);
 
-    /// <summary>Reads a lease; <see cref="LeaseLook.Found"/> is null if it does not exist.</summary>
-    /// <param name="id">The lease.</param>
-    /// <param name="withKeys">Also lists its keys.</param>
-    /// <param name="options">How the caller wants it.</param>
+    /// <summary>
+    /// Reads a lease, optionally with its keys. <see cref="LeaseLook.Found"/> is null if it does not exist.
+    /// </summary>
     public async ValueTask<Outcome<LeaseLook>> LookAsync(long id, bool withKeys, CallOptions options)
     {
         if (!(await kv.ViewAsync(Privilege.AnyUser, options)).TryGet(out var view, out var refused))
@@ -124,7 +123,7 @@ internal sealed class LeaseCalls(IHostedMember member, KvCalls kv, Proposer prop
         new(lease, Math.Max(0, member.SecondsLeft(lease)), at);
 }
 
-/// <summary>A lease.</summary>
+/// <summary>A lease with its remaining time to live.</summary>
 /// <param name="Lease">The lease.</param>
 /// <param name="SecondsLeft">Its remaining time to live.</param>
 /// <param name="At">The store's revision.</param>

@@ -20,14 +20,14 @@ internal sealed class HolderCalls(
     private const long UnattendedSeconds = 60;
     private static readonly TimeSpan RenewalInterval = TimeSpan.FromSeconds(UnattendedSeconds / 3);
 
-    // A node that has failed completes no write.
+    // Limits the wait for cleanup at shutdown, because writes never complete on a node that has failed.
     private static readonly TimeSpan CleanupGrace = TimeSpan.FromSeconds(1);
 
-    /// <summary>Waits until the caller holds it, for as long as the caller is there.</summary>
-    /// <param name="name">What is to be held.</param>
-    /// <param name="lease">With which it is lost; 0 for one that ends by itself.</param>
-    /// <param name="value">What the key says; null for nothing, or what it says already.</param>
-    /// <param name="newCall">Makes the options of each call on the way.</param>
+    /// <summary>Waits until the caller holds the lock or has won the election, or until it cancels.</summary>
+    /// <param name="name">The name of the lock or election.</param>
+    /// <param name="lease">The lease for the caller's key; 0 to have the server grant a short-lived one.</param>
+    /// <param name="value">The key's value; null to keep the current one, or for an empty one.</param>
+    /// <param name="newCall">Creates the options for each underlying call.</param>
     public async ValueTask<Outcome<Holding>> EnterAsync(
         ReadOnlyMemory<byte> name, long lease, ReadOnlyMemory<byte>? value, Func<CallOptions> newCall)
     {
@@ -110,7 +110,7 @@ internal sealed class HolderCalls(
             : error;
     }
 
-    /// <summary>Puts a new value under a key that is still the same one.</summary>
+    /// <summary>Updates the election leader's value, if its key still has the same create revision.</summary>
     public async ValueTask<Outcome<ApplyResult>> ProclaimAsync(
         Holding holding, ReadOnlyMemory<byte> value, CallOptions options)
     {
@@ -121,11 +121,11 @@ internal sealed class HolderCalls(
             : outcome;
     }
 
-    /// <summary>Gives it up, if it is still held.</summary>
+    /// <summary>Releases the lock or resigns the leadership, if it is still held.</summary>
     public ValueTask<Outcome<ApplyResult>> LeaveAsync(Holding holding, CallOptions options) =>
         kv.WriteAsync(LockTicket.Release(holding.Key, holding.Created), options);
 
-    /// <summary>Who holds it.</summary>
+    /// <summary>Finds the current holder of a lock or the leader of an election.</summary>
     public async ValueTask<Outcome<(KeyValue Kv, Revision At)>> FindHolderAsync(
         ReadOnlyMemory<byte> name, CallOptions options)
     {
@@ -280,9 +280,9 @@ internal sealed class HolderCalls(
     }
 }
 
-/// <summary>Something that is held.</summary>
-/// <param name="Key">The key that holds it.</param>
-/// <param name="Created">The revision in which that was created.</param>
-/// <param name="Lease">With which it is lost.</param>
+/// <summary>A held lock, or the leadership of an election.</summary>
+/// <param name="Key">The holder's key.</param>
+/// <param name="Created">The key's create revision.</param>
+/// <param name="Lease">The lease that the key is attached to.</param>
 /// <param name="At">The store's revision.</param>
 internal readonly record struct Holding(ReadOnlyMemory<byte> Key, long Created, long Lease, Revision At);

@@ -5,7 +5,7 @@ namespace Quorate.Server.Services;
 /// <summary>The alarms that stop puts in the whole cluster.</summary>
 internal sealed class AlarmCalls(KvCalls kv)
 {
-    /// <summary>Those that are raised.</summary>
+    /// <summary>Lists the active alarms.</summary>
     public async ValueTask<Outcome<Alarm[]>> ListAsync(CallOptions options)
     {
         if (!(await kv.ViewAsync(Privilege.AnyUser, options)).TryGet(out var view, out var refused))
@@ -19,13 +19,13 @@ internal sealed class AlarmCalls(KvCalls kv)
         }
     }
 
-    /// <summary>Raises one by hand, and tells it.</summary>
+    /// <summary>Raises an alarm at an operator's request, and returns it.</summary>
     public async ValueTask<Outcome<Alarm[]>> RaiseAsync(Alarm alarm, CallOptions options) =>
         (await kv.WriteAsync(new AlarmCommand(alarm, IsRaised: true), options)).Refused is { } refused
             ? refused
             : new[] { alarm };
 
-    /// <summary>Disarms all that are raised, or only one, and tells which: puts go on while there is room.</summary>
+    /// <summary>Disarms one or all alarms, and returns them. Puts resume if there is enough space.</summary>
     public async ValueTask<Outcome<Alarm[]>> DisarmAsync(CallOptions options, Alarm? only = null)
     {
         var listed = await ListAsync(options);

@@ -4,21 +4,21 @@ using Quorate.Raft;
 
 namespace Quorate.Server.Services;
 
-/// <summary>Whether this member is well, as load balancers and supervisors ask.</summary>
+/// <summary>Health checks for load balancers and supervisors.</summary>
 internal sealed class HealthCalls(IHostedMember member, Outages outages, TimeSpan timeout)
 {
     private static readonly Term BootstrapTerm = new(1);
 
     /// <summary>Whether the cluster has ever elected a leader, as far as this member knows.</summary>
-    /// <remarks>The entry that every start list begins with has term 1; the first election makes term 2.</remarks>
+    /// <remarks>The bootstrap entry has term 1, so the first election starts term 2.</remarks>
     public bool HasElected => member.Status.Raft.HardState.Term > BootstrapTerm;
 
     /// <summary>The progress of the log replay after startup; null once it is complete.</summary>
     public string? Replay => member.ReplayPercent is { } percent ? $"replaying the log ({percent}%)" : null;
 
-    /// <summary>Whether it may serve requests that need a majority; null if it may, else what is wrong.</summary>
-    /// <param name="localOnly">Does without a read that needs a majority.</param>
-    /// <param name="counts">Whether a kind of alarm counts as an illness.</param>
+    /// <summary>Returns why this member cannot serve requests that need a quorum, or null if it can.</summary>
+    /// <param name="localOnly">Skips the read that needs a quorum.</param>
+    /// <param name="counts">Whether a kind of alarm makes the member unhealthy.</param>
     public async ValueTask<Illness?> FindIllnessAsync(bool localOnly, Func<AlarmKind, bool> counts)
     {
         var status = member.Status;
@@ -48,7 +48,7 @@ internal sealed class HealthCalls(IHostedMember member, Outages outages, TimeSpa
             : null;
     }
 
-    /// <summary>Makes one check; null when it is good, else a sentence.</summary>
+    /// <summary>Runs one check. Returns an error message, or null if it passes.</summary>
     public async ValueTask<string?> FindFailureAsync(HealthCheck check)
     {
         switch (check)
@@ -84,13 +84,13 @@ internal sealed class HealthCalls(IHostedMember member, Outages outages, TimeSpa
     }
 }
 
-/// <summary>One thing that is looked at.</summary>
+/// <summary>The individual checks of the readiness and liveness probes.</summary>
 internal enum HealthCheck
 {
-    /// <summary>The state is whole.</summary>
+    /// <summary>No corruption has been detected.</summary>
     DataCorruption,
 
-    /// <summary>A local read is answered.</summary>
+    /// <summary>A local read succeeds.</summary>
     SerializableRead,
 
     /// <summary>A local read succeeds, or will after startup. A restart would only repeat the startup.</summary>
@@ -99,19 +99,19 @@ internal enum HealthCheck
     /// <summary>A majority confirms a read.</summary>
     LinearizableRead,
 
-    /// <summary>It is a voter.</summary>
+    /// <summary>The member is a voter.</summary>
     NonLearner,
 }
 
-/// <summary>Why a member may not serve.</summary>
+/// <summary>Why a member is unhealthy.</summary>
 /// <param name="Kind">What is wrong.</param>
-/// <param name="Words">More about it, or empty.</param>
+/// <param name="Words">Further details; may be empty.</param>
 internal sealed record Illness(IllnessKind Kind, string Words);
 
 /// <summary>What is wrong with a member.</summary>
 internal enum IllnessKind
 {
-    /// <summary>The disk has no room for more log, or the state is as large as it may be.</summary>
+    /// <summary>The disk is full, or the NOSPACE alarm is raised.</summary>
     NoSpace,
 
     /// <summary>Its state is corrupt, or any member's may be.</summary>

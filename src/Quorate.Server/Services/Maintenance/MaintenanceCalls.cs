@@ -5,13 +5,13 @@ using static Quorate.Server.Services.AdminReasons;
 
 namespace Quorate.Server.Services;
 
-/// <summary>Backups, reclaimed space, and the downgrade that etcd's operators announce to their cluster.</summary>
+/// <summary>Backups, defragmentation, and etcd's downgrade workflow.</summary>
 internal sealed class MaintenanceCalls(IHostedMember member, Authorizer auth, KvCalls kv)
 {
-    /// <summary>The version of etcd whose API this is. Clients decide by it what they may ask for.</summary>
+    /// <summary>The etcd API version. Clients use it to decide which features are available.</summary>
     public static readonly Version ApiVersion = new(ProductVersion.Etcd);
 
-    /// <summary>The only version that a downgrade can name: the minor version before.</summary>
+    /// <summary>The only valid downgrade target: the previous minor version.</summary>
     public static readonly Version DowngradeTarget = new(ApiVersion.Major, ApiVersion.Minor - 1, 0);
 
     /// <summary>Opens this member's state for a backup. It needs no quorum, since there may be none.</summary>
@@ -25,9 +25,7 @@ internal sealed class MaintenanceCalls(IHostedMember member, Authorizer auth, Kv
             : error;
     }
 
-    /// <summary>
-    /// The store takes back the space of compacted history by itself, beside reads and writes. This only waits for it.
-    /// </summary>
+    /// <summary>Only waits, because the store reclaims the space of compacted history in the background.</summary>
     public async ValueTask<Failure?> DefragmentAsync(CallOptions options)
     {
         var refused = await auth.AuthorizeAsync(options.Caller, Access.Admin, options.CallerGone);
@@ -39,7 +37,9 @@ internal sealed class MaintenanceCalls(IHostedMember member, Authorizer auth, Kv
         return refused;
     }
 
-    /// <summary>Null if a downgrade to a version, as in <c>3.6</c> or <c>3.6.2</c>, could be enabled.</summary>
+    /// <summary>
+    /// Validates a downgrade to a version such as <c>3.6</c> or <c>3.6.2</c>. Returns null if it is allowed.
+    /// </summary>
     public async ValueTask<Failure?> CheckDowngradeAsync(string version, CallOptions options)
     {
         if (!Version.TryParse(version.Split('-', '+')[0], out var target) || target.Revision >= 0)
@@ -57,7 +57,7 @@ internal sealed class MaintenanceCalls(IHostedMember member, Authorizer auth, Kv
         await CheckDowngradeAsync(version, options)
         ?? (await kv.WriteAsync(new DowngradeCommand(IsEnabled: true), options)).Refused;
 
-    /// <summary>Takes that back.</summary>
+    /// <summary>Cancels a downgrade.</summary>
     public async ValueTask<Failure?> CancelDowngradeAsync(CallOptions options) =>
         await ExpectDowngradeAsync(isEnabled: true, options)
         ?? (await kv.WriteAsync(new DowngradeCommand(IsEnabled: false), options)).Refused;

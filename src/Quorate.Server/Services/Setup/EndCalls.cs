@@ -4,16 +4,16 @@ using Quorate.Node;
 namespace Quorate.Server.Services;
 
 /// <summary>
-/// Ends the nodes of this cluster, and no others: an address may be wrong, or have got another user, so that nobody is
-/// told to end before it has said who it is, and who is told compares once more.
+/// Shuts down the nodes of this cluster, and no others. An address may be wrong or reused, so each node's identity is
+/// checked before it is asked to stop, and the node checks it again.
 /// </summary>
 internal sealed class EndCalls(
     IHostedMember member, Authorizer auth, MemberOptions settings, OutgoingConnections outgoing,
     Action<string> beginStop)
 {
     /// <summary>
-    /// Ends the other nodes of the cluster, or those of a plan that names this one too; those that are gone already
-    /// hold nothing up.
+    /// Stops the other members, or the other nodes of a plan that includes this one. Nodes that are already down are
+    /// skipped.
     /// </summary>
     public async ValueTask<Outcome<IReadOnlyList<NodeEnd>>> EndOthersAsync(SetupPlan? plan, CallOptions options)
     {
@@ -60,7 +60,7 @@ internal sealed class EndCalls(
             : refused;
     }
 
-    // Two clusters on one machine may well give their nodes the same ids: the Raft address tells them apart.
+    // Two clusters on one machine may use the same node names, so the peer address must match too.
     private async ValueTask<Failure?> CheckPlanAsync(SetupPlan plan, MemberStatus status, CallOptions options)
     {
         var own = status.Find(status.Raft.Self)?.PeerUrls ?? settings.AdvertisePeerUrls;
@@ -74,7 +74,7 @@ internal sealed class EndCalls(
                 + "node's cluster");
     }
 
-    // The members as they have published themselves; or whom the plan names.
+    // Returns the other nodes of the plan or, without one, the other members at their published URLs.
     private IEnumerable<SetupNode> FindTargets(SetupPlan? plan, MemberStatus status) => plan is not null
         ? plan.All.Where(node => node.Name != status.Name)
         : status.Members

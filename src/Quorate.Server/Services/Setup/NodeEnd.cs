@@ -1,23 +1,25 @@
 namespace Quorate.Server.Services;
 
-/// <summary>What became of a node that was to end with its cluster.</summary>
+/// <summary>The result for one node in a cluster shutdown.</summary>
 internal enum NodeEndKind
 {
-    /// <summary>It ends.</summary>
+    /// <summary>The node is shutting down.</summary>
     Ends,
 
-    /// <summary>Nobody answers there.</summary>
+    /// <summary>Nothing responds at the node's address.</summary>
     Gone,
 
-    /// <summary>Another node answers there than the one that is meant, and goes on.</summary>
+    /// <summary>A different node is at that address, and keeps running.</summary>
     Stranger,
 
-    /// <summary>Somebody answers, does not say who it is or does not end, and goes on.</summary>
+    /// <summary>
+    /// The server at that address did not identify itself or rejected the request, and keeps running.
+    /// </summary>
     Refuses,
 }
 
-/// <summary>How it stands with one node.</summary>
-/// <param name="Node">The node, as it was named.</param>
-/// <param name="Kind">What became of it.</param>
-/// <param name="Words">More about it, a sentence; null where there is nothing to say.</param>
+/// <summary>The shutdown result of one node.</summary>
+/// <param name="Node">The node that was to be stopped.</param>
+/// <param name="Kind">The result.</param>
+/// <param name="Words">Further details, or null.</param>
 internal sealed record NodeEnd(SetupNode Node, NodeEndKind Kind, string? Words);

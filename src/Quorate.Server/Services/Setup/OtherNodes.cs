@@ -6,32 +6,31 @@ using Quorate.Node;
 
 namespace Quorate.Server.Services;
 
-/// <summary>Who a node says it is; or why that is not known.</summary>
+/// <summary>The identity that a node reports, or why it could not be determined.</summary>
 internal sealed record NodeAnswer
 {
-    /// <summary>What it is to its cluster.</summary>
+    /// <summary>The node's membership state.</summary>
     public NodeState State { get; init; }
 
-    /// <summary>Its cluster, as <c>GET /status</c> writes it.</summary>
+    /// <summary>The cluster id, as formatted by <c>GET /status</c>.</summary>
     public string ClusterId { get; init; } = "";
 
     /// <summary>Its member id, as <c>GET /status</c> writes it.</summary>
     public string MemberId { get; init; } = "";
 
-    /// <summary>Its name.</summary>
     public string Name { get; init; } = "";
 
-    /// <summary>Its data directory.</summary>
+    /// <summary>The id of the node's data directory.</summary>
     public UInt128 Directory { get; init; }
 
-    /// <summary>Why it is not known who answers, a sentence; null when it is.</summary>
+    /// <summary>Why the node could not be identified; null on success.</summary>
     public string? Fault { get; init; }
 
-    /// <summary>Nobody answers at all.</summary>
+    /// <summary>Whether no response was received.</summary>
     public bool IsSilent { get; init; }
 }
 
-/// <summary>What one node asks of another over its client listener, since they are in no common cluster.</summary>
+/// <summary>Calls other nodes on their client ports, since they may not be in this node's cluster.</summary>
 /// <param name="outgoing">Opens the connections.</param>
 /// <param name="caller">The credentials to forward; none unless the nodes are known members.</param>
 internal sealed class OtherNodes(OutgoingConnections outgoing, Credentials caller = default)
@@ -40,7 +39,7 @@ internal sealed class OtherNodes(OutgoingConnections outgoing, Credentials calle
 
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(3);
 
-    /// <summary>Asks a node who it is.</summary>
+    /// <summary>Fetches a node's identity from its status.</summary>
     public async Task<NodeAnswer> AskAsync(string url)
     {
         var (body, fault, isSilent) = await SendAsync(HttpMethod.Get, url, "/status", content: null);
@@ -60,8 +59,8 @@ internal sealed class OtherNodes(OutgoingConnections outgoing, Credentials calle
         }
     }
 
-    /// <summary>Ends a node in order, if it is the member that the order names.</summary>
-    /// <returns>Null when it ends, else why not, a sentence.</returns>
+    /// <summary>Stops a node gracefully, if it is the member that the request names.</summary>
+    /// <returns>An error message, or null if the node is stopping.</returns>
     public async Task<string?> EndAsync(string url, StopOrder order)
     {
         using var content = new ByteArrayContent(BodyOf(order));
@@ -75,7 +74,7 @@ internal sealed class OtherNodes(OutgoingConnections outgoing, Credentials calle
         var directory = status.GetProperty("directoryId").GetString();
         return new NodeAnswer
         {
-            // A word that is not known here is said by a member of some cluster that is newer.
+            // An unknown state comes from a later version. Assume that the node belongs to a cluster.
             State = NodeStateText.TryParse(word, out var state) ? state : NodeState.Member,
             ClusterId = status.GetProperty("clusterId").GetString() ?? "",
             MemberId = status.GetProperty("memberId").GetString() ?? "",
@@ -136,7 +135,7 @@ internal sealed class OtherNodes(OutgoingConnections outgoing, Credentials calle
         }
     }
 
-    // As in ": this node is stopping"; empty for whoever says nothing, or is no node.
+    // Returns a suffix such as ": this node is stopping"; empty if the body has no error message.
     private static string MessageOf(byte[] body)
     {
         try

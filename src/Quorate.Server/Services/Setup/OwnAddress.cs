@@ -2,14 +2,14 @@ using Quorate.Node;
 
 namespace Quorate.Server.Services;
 
-/// <summary>Whether an address that somebody writes is that of this node's Raft listener.</summary>
+/// <summary>Checks whether a user-supplied address refers to this node's peer listener.</summary>
 internal static class OwnAddress
 {
-    /// <summary>Compares it with the addresses that the node has.</summary>
-    /// <param name="own">As the cluster knows them.</param>
-    /// <param name="url">As it is written.</param>
-    /// <param name="settings">Say whether somebody has told the node where it is reached.</param>
-    /// <param name="callerGone">Ends the looking up of names.</param>
+    /// <summary>Whether a URL matches one of this node's peer URLs.</summary>
+    /// <param name="own">This node's peer URLs, as the cluster has recorded them.</param>
+    /// <param name="url">The URL to check.</param>
+    /// <param name="settings">Show whether the advertised URLs were configured or derived.</param>
+    /// <param name="callerGone">Cancels name resolution.</param>
     public static async ValueTask<bool> IsAmongAsync(
         IReadOnlyList<string> own, string url, MemberOptions settings, CancellationToken callerGone)
     {
@@ -24,7 +24,7 @@ internal static class OwnAddress
         return settings.AdvertisedIsAssumed && IsOwnPortHere(own, url);
     }
 
-    // A node that listens everywhere, and was not told where it is reached, is reached at any address it has.
+    // A node with a wildcard listener and no configured advertised URL is reachable at any local address.
     private static bool IsOwnPortHere(IReadOnlyList<string> own, string url) =>
         ListenUrl.Parse(url, out var asked) is null && !asked.IsUnix && asked.IsHere()
         && own.Any(one => ListenUrl.Parse(one, out var ours) is null

@@ -5,8 +5,8 @@ using Quorate.Raft;
 namespace Quorate.Server.Services;
 
 /// <summary>
-/// Makes one cluster of nodes that hold nothing, under names that are given, and ends all nodes of one. All nodes are
-/// checked before anything changes. A setup may be asked for again, also after a success, and goes on where it stopped.
+/// Forms a cluster from empty nodes and assigns their names. All nodes are checked before anything changes. The call is
+/// idempotent, and resumes an interrupted setup.
 /// </summary>
 internal sealed class SetupCalls(
     IHostedMember member, Authorizer auth, MemberOptions settings, OutgoingConnections outgoing, TimeProvider time)
@@ -16,7 +16,7 @@ internal sealed class SetupCalls(
     /// <summary>The name that this node was started under.</summary>
     public string StartName => settings.Name;
 
-    /// <summary>Makes the cluster, with this node as its leader.</summary>
+    /// <summary>Forms the cluster, with this node as its leader.</summary>
     public async ValueTask<SetupOutcome> FormAsync(SetupPlan plan, CallOptions options)
     {
         var refused = await auth.AuthorizeAsync(options.Caller, Access.Setup, options.CallerGone)
@@ -57,7 +57,7 @@ internal sealed class SetupCalls(
                 $"this node is already in a cluster with {stranger}, which the setup request does not list");
     }
 
-    // The directories are those of the nodes that were looked at: nobody else is taken in at their Raft addresses.
+    // Returns the directory ids of the checked nodes, so that no other node can be added at their peer addresses.
     private async ValueTask<(UInt128[] Directories, Failure? Fault)> CheckOthersAsync(
         SetupPlan plan, List<SetupResult> checks, CallOptions options)
     {
@@ -76,7 +76,7 @@ internal sealed class SetupCalls(
         return ([.. answers.Select(static answer => answer.Directory)], first);
     }
 
-    // A node that is starting is asked again: soon it knows whether it holds data.
+    // Polls a node that is still starting, until it knows whether it has data.
     private async Task<NodeAnswer> AskAsync(OtherNodes nodes, string url, CallOptions options)
     {
         while (true)
@@ -144,7 +144,7 @@ internal sealed class SetupCalls(
         return new SetupOutcome(first, results, IsBegun: true);
     }
 
-    // Waits until all of them vote, and this one leads.
+    // Waits until all nodes are voters and this one is the leader.
     private async ValueTask<Failure?> LeadAsync(SetupPlan plan, CallOptions options)
     {
         if (!await member.SeesAsync(status => AllVote(status, plan), options))
@@ -154,7 +154,7 @@ internal sealed class SetupCalls(
                 "all nodes were added, but some did not catch up in time; check their progress with GET /members");
         }
 
-        // One of them leads by itself soon. If it is another, this one takes over.
+        // A leader is elected soon in any case. If it is another node, this one takes over.
         await member.SeesLeaderAsync(options.Deadline.Left, options.CallerGone);
         if (member.Raft.Role == RaftRole.Leader)
         {

@@ -2,21 +2,19 @@ using Quorate.Node;
 
 namespace Quorate.Server.Services;
 
-/// <summary>One node that a setup names.</summary>
-/// <param name="Name">The name that it is to have.</param>
-/// <param name="ClientUrl">Where its clients reach it.</param>
-/// <param name="PeerUrl">Where its Raft listener is.</param>
+/// <summary>One node in a setup request.</summary>
+/// <param name="Name">The name to assign.</param>
+/// <param name="ClientUrl">The node's client URL.</param>
+/// <param name="PeerUrl">The node's peer URL.</param>
 internal sealed record SetupNode(string Name, string ClientUrl, string PeerUrl);
 
-/// <summary>Which nodes are to be one cluster: who is to lead, and who is to follow.</summary>
+/// <summary>The leader and the followers of a cluster that is to be formed.</summary>
 internal sealed record SetupPlan(SetupNode Leader, IReadOnlyList<SetupNode> Others)
 {
-    /// <summary>All of them, the leader first.</summary>
+    /// <summary>All nodes, with the leader first.</summary>
     public IEnumerable<SetupNode> All => Others.Prepend(Leader);
 
-    /// <summary>
-    /// What is wrong with the plan itself, whatever the nodes answer, as a sentence; null when nothing is.
-    /// </summary>
+    /// <summary>Validates the plan without contacting any node. Returns an error message, or null.</summary>
     public string? FindFault() =>
         DoubleOf(All.Select(node => node.Name)) is { } name ? $"duplicate id \"{name}\""
         : All.Any(node => node.Name.Length == 0) ? "an id is empty"
@@ -35,11 +33,13 @@ internal sealed record SetupPlan(SetupNode Leader, IReadOnlyList<SetupNode> Othe
         texts.GroupBy(text => text, StringComparer.Ordinal).FirstOrDefault(group => group.Count() > 1)?.Key;
 }
 
-/// <summary>What a setup found at one node: a fault, or that it is ready.</summary>
+/// <summary>The setup result of one node. The fault is null if the node is ready.</summary>
 internal readonly record struct SetupResult(SetupNode Node, string? Fault);
 
-/// <summary>What a setup came to.</summary>
-/// <param name="Refused">Why it is not done, or null.</param>
-/// <param name="Nodes">How it stands with each of the others.</param>
-/// <param name="IsBegun">Whether anything was done; if not, a node without a fault is ready.</param>
+/// <summary>The result of a setup request.</summary>
+/// <param name="Refused">The failure, or null on success.</param>
+/// <param name="Nodes">The result for each of the other nodes.</param>
+/// <param name="IsBegun">
+/// Whether anything was changed. If not, a node without a fault has only passed the checks.
+/// </param>
 internal sealed record SetupOutcome(Failure? Refused, IReadOnlyList<SetupResult> Nodes, bool IsBegun);

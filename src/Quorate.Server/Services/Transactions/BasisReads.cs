@@ -5,12 +5,12 @@ using Quorate.Raft;
 namespace Quorate.Server.Services;
 
 /// <summary>
-/// Reads at a basis, without asking another member. Nothing is kept between calls: a basis with uncommitted entries is
-/// computed anew for each read, until they are applied.
+/// Reads at a transaction's <see cref="Basis"/> without contacting other members. It keeps no state between calls: a
+/// basis with uncommitted entries is recomputed for each read until they are applied.
 /// </summary>
 internal sealed class BasisReads(IHostedMember member, KvCalls kv, Attempts attempts)
 {
-    /// <summary>A view that has taken in a revision, which is waited for; dispose it.</summary>
+    /// <summary>Waits for a view at or after a revision. Dispose the view.</summary>
     public async ValueTask<Outcome<ReadView>> ViewFromAsync(Revision least, Privilege needed, CallOptions options)
     {
         do
@@ -134,7 +134,7 @@ internal sealed class BasisReads(IHostedMember member, KvCalls kv, Attempts atte
         return TransactionFailures.Behind(basis.Revision);
     }
 
-    // Raft 5.3: before an entry stand all earlier ones of its term. Across terms only the log can tell.
+    // Raft 5.3: an applied entry implies all earlier entries of its term. For another term, the log must be checked.
     private async ValueTask<bool> IsCommittedAsync(AppliedId entry, AppliedId applied, CallOptions options) =>
         applied.Index >= entry.Index
         && (applied.Term == entry.Term

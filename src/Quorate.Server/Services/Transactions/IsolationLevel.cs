@@ -3,18 +3,18 @@ namespace Quorate.Server.Services;
 /// <summary>How fresh the reads of a transaction are. The numbers are those of the gRPC service.</summary>
 internal enum IsolationLevel
 {
-    /// <summary>Everything that was acknowledged before it began.</summary>
+    /// <summary>Reads everything that was acknowledged before the transaction began.</summary>
     Linearizable = 0,
 
-    /// <summary>This member's whole log; the transaction ends when that is committed.</summary>
+    /// <summary>Reads this member's whole log. The transaction completes once those entries are committed.</summary>
     Eventual = 1,
 
-    /// <summary>What this member has applied.</summary>
+    /// <summary>Reads what this member has applied.</summary>
     EventualCommitted = 2,
 
-    /// <summary>This member's whole log, which may never be committed.</summary>
+    /// <summary>Reads this member's whole log, including entries that may never be committed.</summary>
     Uncommitted = 3,
 
-    /// <summary>What this member has applied, if it is known to be young enough.</summary>
+    /// <summary>Reads what this member has applied, if that is known to be recent enough.</summary>
     BoundedStaleness = 4,
 }

@@ -4,10 +4,10 @@ using Quorate.Mvcc;
 
 namespace Quorate.Server.Services;
 
-/// <summary>Request ids as callers give them, of any length, and as the head of a command holds them.</summary>
+/// <summary>Hashes request ids of any length into the fixed-size fields of a command head.</summary>
 internal static class RequestIds
 {
-    /// <summary>The head for a request id; the plain one where it is empty.</summary>
+    /// <summary>The command head for a request id; the default head if the id is empty.</summary>
     public static CommandHead HeadOf(ReadOnlySpan<byte> id)
     {
         if (id.IsEmpty)

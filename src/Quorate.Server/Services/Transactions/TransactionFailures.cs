@@ -2,7 +2,7 @@ using Quorate.Mvcc;
 
 namespace Quorate.Server.Services;
 
-/// <summary>What callers are told of transactions, claims and request ids.</summary>
+/// <summary>The errors of transactions, pins, reservations and request ids.</summary>
 internal static class TransactionFailures
 {
     /// <summary>The uncommitted entries that a transaction has read cannot be shown to be committed.</summary>
@@ -10,14 +10,14 @@ internal static class TransactionFailures
         FailureCode.BasisLost,
         "the leader changed, and the data that this transaction read may never be committed; retry the transaction");
 
-    /// <summary>This member did not come to a revision in time.</summary>
+    /// <summary>This member did not reach a revision in time.</summary>
     public static Failure Behind(Revision wanted) => new(
         FailureCode.Behind, $"timed out waiting for this member to apply revision {wanted}; use another member")
     {
         HarmlessToRepeat = true,
     };
 
-    /// <summary>Why a command had no effect; null when that has nothing to do with transactions.</summary>
+    /// <summary>Converts a transaction-related apply error to a failure; null for any other result.</summary>
     public static Failure? Of(in ApplyResult result)
     {
         const FailureCode Precondition = FailureCode.PreconditionFailed;

@@ -24,7 +24,7 @@ internal sealed class LongCalls : IDisposable
     /// <summary>Decides when calls end.</summary>
     public StreamMonitor Monitor { get; }
 
-    /// <summary>Begins a call; dispose it. If the member cannot serve it, it has its error at once.</summary>
+    /// <summary>Registers a call; dispose the result. If the member cannot serve it, it fails immediately.</summary>
     public LongCall Begin(StreamNeeds needs, CancellationToken callerGone) =>
         new(Monitor.Open(needs), _stopping, callerGone);
 

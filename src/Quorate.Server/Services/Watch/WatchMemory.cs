@@ -8,7 +8,7 @@ namespace Quorate.Server.Services;
 /// <param name="resume">Called when events that did not fit can be offered again.</param>
 internal sealed class WatchMemory(MemoryReservation response, Action resume) : IDisposable
 {
-    /// <summary>What a watcher takes in the stream and in the hub, without its keys.</summary>
+    /// <summary>The memory that a watcher uses in the stream and the hub, excluding its keys.</summary>
     public const int WatcherBytes = 1 << 10;
 
     private readonly Lock _gate = new();
@@ -53,7 +53,7 @@ internal sealed class WatchMemory(MemoryReservation response, Action resume) : I
         }
     }
 
-    /// <summary>Charges events; after false, the stream is resumed when they fit.</summary>
+    /// <summary>Charges events. If they do not fit, it returns false and resumes the stream once they do.</summary>
     public bool TryQueue(long bytes)
     {
         lock (_gate)

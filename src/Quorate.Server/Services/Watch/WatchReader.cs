@@ -31,7 +31,7 @@ internal sealed class WatchReader : IWatchConsumer, IDisposable
         }
     }
 
-    /// <summary>The store's revision when it began.</summary>
+    /// <summary>The store's revision when the watch began.</summary>
     public Revision BeganAt { get; private set; }
 
     /// <summary>The compact revision, if it ended because it needed an older one.</summary>

@@ -66,7 +66,7 @@ internal sealed class WatchSession(
     /// <inheritdoc cref="WatchHub.Remove"/>
     public void Remove(Watcher watcher) => hub.Remove(watcher);
 
-    /// <summary>The consumer can take events again.</summary>
+    /// <summary>Resumes delivery when the consumer can accept events again.</summary>
     public void Resume() => hub.Resume(this);
 
     /// <summary>Requests a progress notification for some watchers.</summary>
