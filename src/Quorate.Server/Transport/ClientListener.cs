@@ -20,7 +20,9 @@ namespace Quorate.Server;
 /// </summary>
 internal sealed class ClientListener : IHttpApplication<HttpContext>, IDisposable
 {
-    /// <summary>A key in a path is up to three times as long as its bytes. Longer ones come in bodies.</summary>
+    /// <summary>
+    /// The request line limit. Percent-encoding can triple a key's length; longer keys must go in a body.
+    /// </summary>
     public const int RequestLineBytesMax = 64 * 1024;
 
     // Connections that were not admitted stay open briefly to receive their error. More than these are just closed.
@@ -69,7 +71,7 @@ internal sealed class ClientListener : IHttpApplication<HttpContext>, IDisposabl
             Options.Create(_settings), new ClientSockets(ports, handlers.Http2.Logger), loggers);
     }
 
-    /// <summary>Where clients are served, with the ports that were given for port 0.</summary>
+    /// <summary>The listener's URLs, with port 0 replaced by the assigned port.</summary>
     public IReadOnlyList<string> Urls => _ports.Urls;
 
     /// <summary>Starts serving requests, including those that have waited since an early start.</summary>
@@ -114,7 +116,7 @@ internal sealed class ClientListener : IHttpApplication<HttpContext>, IDisposabl
         }
     }
 
-    /// <summary>Takes no more connections and waits for requests under way; the token cuts the wait short.</summary>
+    /// <summary>Stops accepting connections, and waits for requests in progress until the token is cancelled.</summary>
     public Task StopAsync(CancellationToken cancellationToken)
     {
         _canServe.TrySetResult(false);
@@ -160,7 +162,7 @@ internal sealed class ClientListener : IHttpApplication<HttpContext>, IDisposabl
     {
         limits.MaxRequestLineSize = RequestLineBytesMax;
 
-        // The API counts bodies itself, so that its refusal can say which limit it was.
+        // The API limits bodies itself, so that its error can name the limit.
         limits.MaxRequestBodySize = null;
     }
 
@@ -201,7 +203,7 @@ internal sealed class ClientListener : IHttpApplication<HttpContext>, IDisposabl
         var stopping = client.Features.GetRequiredFeature<IConnectionLifetimeNotificationFeature>()
             .ConnectionClosedRequested;
 
-        // As long as Kestrel itself waits for the first request of a connection.
+        // The same timeout that Kestrel applies to a connection's first request.
         var timeout = _settings.Limits.KeepAliveTimeout;
         var isTls = !client.Port!.HasPlaintext;
         if (!isTls)
@@ -230,7 +232,7 @@ internal sealed class ClientListener : IHttpApplication<HttpContext>, IDisposabl
 
         async Task ServeAsync(ClientProtocol protocol, byte[] first, Admission admission)
         {
-            // Off the thread of the sockets.
+            // Leave the I/O thread.
             await Task.Yield();
             await (protocol == ClientProtocol.Http2 ? ServeHttp2Async(client, first.Length, admission, stopping)
                 : client.Tls is null ? ServeHttp1Async(client, admission, http1)
@@ -243,7 +245,7 @@ internal sealed class ClientListener : IHttpApplication<HttpContext>, IDisposabl
     {
         if (!client.Port!.HasTls)
         {
-            // Logging may block, and this is the thread of the sockets.
+            // Logging may block, so leave the I/O thread first.
             await Task.Yield();
             _tls?.Client.Failures.Add(TlsOnPlainPort, client.RemoteEndPoint);
             var body = _handlers.ErrorBody(StatusCodes.Status400BadRequest);

@@ -6,16 +6,16 @@ using Quorate.Server.Transport.Http2;
 
 namespace Quorate.Server;
 
-/// <summary>The connection of a client, before anything was read from it.</summary>
+/// <summary>An accepted client connection from which nothing has been read yet.</summary>
 internal sealed class ClientSocket : DefaultConnectionContext
 {
-    // Enough of the preface to tell it from every method of HTTP/1.1.
+    // Enough bytes to distinguish the HTTP/2 preface from every HTTP/1.1 method.
     private const int TellingBytes = 4;
     private const int LastReadsMax = 64;
 
     private static readonly TimeSpan Moment = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>Takes an accepted socket over.</summary>
+    /// <summary>Takes ownership of an accepted socket.</summary>
     public ClientSocket(Socket socket)
     {
         if (socket.AddressFamily != AddressFamily.Unix)
@@ -27,7 +27,6 @@ internal sealed class ClientSocket : DefaultConnectionContext
         Caller = RemoteEndPoint as IPEndPoint ?? new IPEndPoint(IPAddress.Loopback, 0);
     }
 
-    /// <summary>The socket.</summary>
     public Socket Socket { get; }
 
     /// <summary>The address that requests are attributed to. A unix socket counts as loopback.</summary>
@@ -69,7 +68,7 @@ internal sealed class ClientSocket : DefaultConnectionContext
         }
         catch (Exception fault) when (IsGone(fault))
         {
-            // As if it had closed.
+            // Treat this as a closed connection.
         }
 
         return null;
@@ -111,7 +110,7 @@ internal sealed class ClientSocket : DefaultConnectionContext
         }
         catch (Exception fault) when (IsGone(fault))
         {
-            // It has left already.
+            // The client has already disconnected.
         }
 
         await CloseAsync();
@@ -139,7 +138,8 @@ internal sealed class ClientSocket : DefaultConnectionContext
     }
 
     /// <summary>
-    /// Closes it gently. With bytes unread the system would reset it, and the client might lose our last words.
+    /// Closes the connection gracefully. With unread input the OS would send a reset, and the client might lose the end
+    /// of the response.
     /// </summary>
     public async Task CloseAsync()
     {
@@ -153,14 +153,14 @@ internal sealed class ClientSocket : DefaultConnectionContext
             var unwanted = new byte[Frame.PayloadBytesMax];
             for (int reads = 0, count = 1; count > 0 && reads < LastReadsMax; reads++)
             {
-                // Who still says something is still reading.
+                // Extend the wait: a client that is still sending is also still reading.
                 limit.CancelAfter(Moment);
                 count = await Socket.ReceiveAsync(unwanted, limit.Token);
             }
         }
         catch (Exception fault) when (IsGone(fault))
         {
-            // It has had its moment.
+            // The grace period is over, or the client has disconnected.
         }
 
         Socket.Dispose();
@@ -184,7 +184,7 @@ internal sealed class ClientSocket : DefaultConnectionContext
         fault is OperationCanceledException or SocketException or ObjectDisposedException or IOException;
 }
 
-/// <summary>What a client's first bytes are.</summary>
+/// <summary>The protocol that a client's first bytes indicate.</summary>
 internal enum ClientProtocol
 {
     Http1,

@@ -6,8 +6,8 @@ using Microsoft.Extensions.Logging;
 namespace Quorate.Server;
 
 /// <summary>
-/// Accepts clients for Kestrel, which counts, ticks and ends their connections. Unlike its own transport this one reads
-/// nothing: who does is decided by a client's first bytes.
+/// Accepts connections for Kestrel, which tracks them and enforces timeouts. Unlike Kestrel's own transport it reads
+/// nothing, because a client's first bytes decide which protocol handler gets the socket.
 /// </summary>
 internal sealed class ClientSockets(ClientPorts ports, ILogger logger) : IConnectionListenerFactory
 {
@@ -40,7 +40,7 @@ internal sealed class ClientSockets(ClientPorts ports, ILogger logger) : IConnec
                 }
                 catch (SocketException fault)
                 {
-                    // That client has gone already, no more files can be opened, or we are being unbound.
+                    // The client has disconnected, file descriptors have run out, or the listener is being unbound.
                     WarnOfFiles(fault);
                     await Task.Delay(AcceptPause, cancellationToken);
                 }

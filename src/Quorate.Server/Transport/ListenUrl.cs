@@ -48,7 +48,7 @@ public readonly record struct ListenUrl
         return fault is null ? null : $"'{url}' {fault}";
     }
 
-    /// <summary>Whether the host is this machine, as names and addresses are now.</summary>
+    /// <summary>Returns whether the host currently resolves to this machine.</summary>
     public bool IsHere()
     {
         try
@@ -61,19 +61,19 @@ public readonly record struct ListenUrl
         }
     }
 
-    /// <summary>What to bind: the addresses of the host that this machine has, looked up now.</summary>
+    /// <summary>Resolves the host to the local addresses to bind.</summary>
     /// <returns>The addresses, or an empty list for a unix socket.</returns>
-    /// <exception cref="IOException">There is none; the message names the URL.</exception>
+    /// <exception cref="IOException">The host has no local address. The message names the URL.</exception>
     public IReadOnlyList<IPEndPoint> Resolve()
     {
         var port = Port;
         var addresses = IsUnix ? [] : Addresses();
 
-        // Sockets cannot agree on a port that the system chooses, so there is one.
+        // With port 0 each socket would get a different port, so only one address is bound.
         return [.. (port == 0 ? addresses.Take(1) : addresses).Select(address => new IPEndPoint(address, port))];
     }
 
-    /// <summary>Binds a socket to one of the addresses to bind; <c>[::]</c> takes IPv4 as well.</summary>
+    /// <summary>Binds a socket to a resolved address. <c>[::]</c> also accepts IPv4 connections.</summary>
     /// <exception cref="SocketException">It cannot be bound.</exception>
     public static Socket Bind(IPEndPoint endPoint)
     {

@@ -4,17 +4,17 @@ using Quorate.Node;
 
 namespace Quorate.Server;
 
-/// <summary>Where a Raft listener is, as people write it: <c>host:port</c>, or a URL.</summary>
+/// <summary>Peer addresses as users write them: <c>host:port</c> or a URL.</summary>
 internal static class PeerAddress
 {
-    /// <summary>As a peer URL; whether it can be one is judged with the change.</summary>
+    /// <summary>Converts an address to a peer URL. The membership change validates it later.</summary>
     public static string ToUrl(string text) => NodeUrl.FromAddress(text);
 
-    /// <summary>The same with a host, where only a port was said: <c>:7151</c>.</summary>
+    /// <summary>Converts an address to a peer URL, with a default host for a bare port such as <c>:7151</c>.</summary>
     public static string ToUrl(string text, IPAddress? hostWhereNone) =>
         hostWhereNone is null ? ToUrl(text) : NodeUrl.FromAddress(text, HostOf(hostWhereNone));
 
-    /// <summary>An address as it stands in a URL.</summary>
+    /// <summary>Formats an IP address as the host of a URL.</summary>
     public static string HostOf(IPAddress address)
     {
         var plain = address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address;

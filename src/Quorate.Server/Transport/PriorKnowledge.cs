@@ -8,9 +8,9 @@ using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
 namespace Quorate.Server;
 
 /// <summary>
-/// HTTP/2 without TLS on a host's port that speaks HTTP/1.1 too. Nothing is negotiated: a client that knows says so by
-/// its first bytes. Kestrel takes a connection for HTTP/2 only where TLS has agreed on it, so these connections carry
-/// the features of such an agreement.
+/// Enables plaintext HTTP/2 with prior knowledge on a host's port that also serves HTTP/1.1. On such a port Kestrel
+/// selects HTTP/2 only through TLS ALPN, so connections that start with the HTTP/2 preface get features that imitate
+/// it.
 /// </summary>
 internal sealed class PriorKnowledge : ITlsConnectionFeature, ITlsApplicationProtocolFeature
 {
@@ -20,7 +20,7 @@ internal sealed class PriorKnowledge : ITlsConnectionFeature, ITlsApplicationPro
     {
     }
 
-    /// <summary>There is none.</summary>
+    /// <summary>Always null, because the connection does not use TLS.</summary>
     public X509Certificate2? ClientCertificate
     {
         get => null;
@@ -30,7 +30,7 @@ internal sealed class PriorKnowledge : ITlsConnectionFeature, ITlsApplicationPro
     /// <inheritdoc/>
     public ReadOnlyMemory<byte> ApplicationProtocol { get; } = "h2"u8.ToArray();
 
-    // Enough of the preface to tell it from every method of HTTP/1.1.
+    // Enough bytes to distinguish the HTTP/2 preface from every HTTP/1.1 method.
     private static ReadOnlySpan<byte> Preface => "PRI * HT"u8;
 
     /// <inheritdoc/>
@@ -38,8 +38,8 @@ internal sealed class PriorKnowledge : ITlsConnectionFeature, ITlsApplicationPro
         Task.FromResult<X509Certificate2?>(null);
 
     /// <summary>
-    /// Makes a connection one of HTTP/2 if it begins so. Null when it says nothing in time, or has broken: it is to be
-    /// closed then.
+    /// Selects HTTP/2 if the connection starts with its preface. Returns null on a timeout or an I/O error, after which
+    /// the connection must be closed.
     /// </summary>
     public static async ValueTask<bool?> AgreeAsync(ConnectionContext connection, TimeSpan patience)
     {
@@ -61,7 +61,7 @@ internal sealed class PriorKnowledge : ITlsConnectionFeature, ITlsApplicationPro
         return true;
     }
 
-    /// <summary>Whether the input begins as HTTP/2 does. Waits for as many bytes as tell, and takes none.</summary>
+    /// <summary>Whether the input starts with the HTTP/2 preface. Waits for enough bytes, but consumes none.</summary>
     private static async ValueTask<bool> IsSpokenAsync(PipeReader input, CancellationToken cancellationToken)
     {
         while (true)
@@ -70,7 +70,7 @@ internal sealed class PriorKnowledge : ITlsConnectionFeature, ITlsApplicationPro
             var (matches, isKnown) = Judge(read.Buffer);
             isKnown |= read.IsCompleted;
 
-            // What is called examined is not shown again before more has come.
+            // Bytes that are marked as examined are not returned again until more arrive.
             input.AdvanceTo(read.Buffer.Start, isKnown ? read.Buffer.Start : read.Buffer.End);
             if (isKnown)
             {

@@ -29,7 +29,7 @@ internal sealed class SocketThreadQueue : IDisposable
             ? new()
             : null;
 
-    /// <summary>Queues work, which will run in a <see cref="Burst"/>. Any thread.</summary>
+    /// <summary>Queues work, which will run in a <see cref="Burst"/>. Thread-safe.</summary>
     public void Enqueue(IThreadPoolWorkItem work)
     {
         _work.Enqueue(work);

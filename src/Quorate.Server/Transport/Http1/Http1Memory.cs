@@ -32,7 +32,7 @@ internal sealed class Http1Memory(Admission admission, RejectionWriter output, A
             : handlers.Reject(http, rejection);
     }
 
-    /// <summary>The response has been sent.</summary>
+    /// <summary>Releases the response's memory after it has been sent.</summary>
     public void EndRequest()
     {
         Response.Resize(0);

@@ -5,28 +5,28 @@ using System.Text;
 namespace Quorate.Server;
 
 /// <summary>
-/// Gives a body to the refusals that Kestrel writes by itself, for requests that never become a request: a target
-/// with <c>%00</c>, a line too long, a header too large. They would come without a word.
+/// Adds an error body to the empty responses with which Kestrel rejects malformed requests, such as a target with
+/// <c>%00</c> or an oversized request line or header.
 /// </summary>
 /// <remarks>
-/// While the API answers (<see cref="IsOurs"/>) everything passes untouched, values that look like HTTP included.
-/// Otherwise the first thing written is Kestrel's refusal, in one piece, and the connection ends behind it.
+/// While the API is responding (<see cref="IsOurs"/>), all output passes through unchanged, even values that look like
+/// HTTP. Any other output is Kestrel's rejection, which comes in one write before the connection closes.
 /// </remarks>
 internal sealed class RejectionWriter(PipeWriter inner, Func<int, byte[]> bodyOf) : PipeWriter
 {
-    // Room for the whole head of a refusal, so that it is never written in two pieces.
+    // Fits all headers of a rejection, so that they are never split across two writes.
     private const int HeadBytesMax = 512;
     private const int StatusAt = 9;
     private Memory<byte> _memory;
     private bool _refused;
 
-    /// <summary>Whether what is written is an answer of the API.</summary>
+    /// <summary>Whether the current output is a response from the API.</summary>
     public bool IsOurs { get; set; }
 
     /// <summary>How often it was flushed. This stops growing while a client does not read.</summary>
     public int Flushes { get; private set; }
 
-    /// <summary>What stands in the place of a refusal for a caller that speaks no HTTP; null for others.</summary>
+    /// <summary>Replaces the rejection for a client that does not use HTTP; otherwise null.</summary>
     public byte[]? InOtherWords { get; set; }
 
     /// <inheritdoc/>

@@ -2,7 +2,7 @@ using System.Buffers;
 
 namespace Quorate.Server.Transport.Http2;
 
-/// <summary>Bytes in rented pieces: written at the end, taken from the front. Not thread-safe.</summary>
+/// <summary>A FIFO byte queue made of pooled buffers. Not thread-safe.</summary>
 internal sealed class ByteChain : IBufferWriter<byte>
 {
     private const int PieceBytesMin = 512;
@@ -10,10 +10,10 @@ internal sealed class ByteChain : IBufferWriter<byte>
     private Piece? _first;
     private Piece? _last;
 
-    /// <summary>What was written and not taken.</summary>
+    /// <summary>The number of unconsumed bytes.</summary>
     public long Length { get; private set; }
 
-    /// <summary>The next bytes that lie together.</summary>
+    /// <summary>The contiguous bytes at the front of the queue.</summary>
     public ReadOnlySpan<byte> Front => _first is null ? [] : _first.Written;
 
     /// <inheritdoc/>
@@ -21,7 +21,7 @@ internal sealed class ByteChain : IBufferWriter<byte>
     {
         if (_last is null || _last.Bytes.Length - _last.End < Math.Max(sizeHint, 1))
         {
-            // The more there is, the more is likely to come.
+            // Buffers grow with the chain, because a long chain is likely to get more data.
             var usual = (int)Math.Clamp(2 * Length, PieceBytesMin, Frame.PayloadBytesMax);
             var piece = new Piece(ArrayPool<byte>.Shared.Rent(Math.Max(sizeHint, usual)));
             Link(piece, piece);
@@ -40,7 +40,9 @@ internal sealed class ByteChain : IBufferWriter<byte>
         Length += count;
     }
 
-    /// <summary>Takes over all of another chain. Few bytes are copied, so that pieces are well filled.</summary>
+    /// <summary>
+    /// Moves another chain's bytes to this one. A short chain is copied, to keep buffers well filled.
+    /// </summary>
     public void Append(ByteChain other)
     {
         if (Length > 0 && other.Length < Frame.PayloadBytesMax / 4)
@@ -73,7 +75,7 @@ internal sealed class ByteChain : IBufferWriter<byte>
         }
     }
 
-    /// <summary>So many bytes of <see cref="Front"/> are taken.</summary>
+    /// <summary>Consumes bytes from <see cref="Front"/>.</summary>
     public void Skip(int count)
     {
         _first?.Start += count;
@@ -87,7 +89,7 @@ internal sealed class ByteChain : IBufferWriter<byte>
         _last = _first is null ? null : _last;
     }
 
-    /// <summary>Gives all memory back.</summary>
+    /// <summary>Returns all buffers to the pool.</summary>
     public void Clear()
     {
         while (_first is not null)

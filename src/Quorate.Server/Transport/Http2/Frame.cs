@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 
 namespace Quorate.Server.Transport.Http2;
 
-/// <summary>RFC 9113, 6.</summary>
+/// <summary>The HTTP/2 frame types (RFC 9113, 6).</summary>
 internal enum FrameType : byte
 {
     Data,
@@ -29,7 +29,7 @@ internal enum FrameFlags : byte
     Priority = 0x20,
 }
 
-/// <summary>RFC 9113, 6.5.2.</summary>
+/// <summary>The identifiers of HTTP/2 settings (RFC 9113, 6.5.2).</summary>
 internal enum Setting : ushort
 {
     HeaderTableSize = 1,
@@ -40,19 +40,19 @@ internal enum Setting : ushort
     MaxHeaderListSize,
 }
 
-/// <summary>A frame where it was received, with the rules that it can be judged by alone (RFC 9113, 4.1).</summary>
+/// <summary>A frame in the receive buffer, with the checks that need no connection state (RFC 9113, 4.1).</summary>
 internal readonly ref struct Frame(ReadOnlySpan<byte> whole)
 {
-    /// <summary>Length, type, flags and stream.</summary>
+    /// <summary>The size of the frame header: length, type, flags and stream id.</summary>
     public const int HeadBytes = 9;
 
-    /// <summary>What every peer takes. We ask for no more, and send no more.</summary>
+    /// <summary>The payload size that every peer must accept. Larger frames are neither accepted nor sent.</summary>
     public const int PayloadBytesMax = 16 << 10;
 
-    /// <summary>The window of a connection, and of a stream, before anything was said about it.</summary>
+    /// <summary>The default initial flow-control window of connections and streams.</summary>
     public const int FirstWindow = 65_535;
 
-    /// <summary>One setting: its number and its value.</summary>
+    /// <summary>The encoded size of one setting: its identifier and its value.</summary>
     public const int SettingBytes = 6;
 
     private const int PriorityBytes = 5;
@@ -61,13 +61,13 @@ internal readonly ref struct Frame(ReadOnlySpan<byte> whole)
 
     public FrameFlags Flags { get; } = (FrameFlags)whole[4];
 
-    /// <summary>0 for the connection.</summary>
+    /// <summary>The stream id; 0 for a frame that applies to the connection.</summary>
     public int StreamId { get; } = ReadNumber(whole[5..]);
 
     public ReadOnlySpan<byte> Payload { get; } = whole[HeadBytes..];
 
-    /// <summary>The first frame of some bytes; false while it is not whole.</summary>
-    /// <exception cref="Http2Exception">No such frame can be.</exception>
+    /// <summary>Reads the first frame in a buffer. Returns false if it is incomplete.</summary>
+    /// <exception cref="Http2Exception">The frame is malformed.</exception>
     public static bool TryRead(ReadOnlySpan<byte> bytes, out Frame frame)
     {
         frame = default;
@@ -85,13 +85,13 @@ internal readonly ref struct Frame(ReadOnlySpan<byte> whole)
         return true;
     }
 
-    /// <summary>31 bits behind a reserved one.</summary>
+    /// <summary>Reads a 31-bit integer, ignoring the reserved high bit.</summary>
     public static int ReadNumber(ReadOnlySpan<byte> bytes) => BinaryPrimitives.ReadInt32BigEndian(bytes) & int.MaxValue;
 
     public bool Has(FrameFlags flag) => (Flags & flag) != 0;
 
     /// <summary>The payload of DATA or HEADERS without padding and priority.</summary>
-    /// <exception cref="Http2Exception">It is shorter than those.</exception>
+    /// <exception cref="Http2Exception">The payload is shorter than its padding and priority fields.</exception>
     public ReadOnlySpan<byte> ReadContent()
     {
         var (before, behind) = Has(FrameFlags.Padded) ? (1, Payload.IsEmpty ? 0 : Payload[0]) : (0, 0);

@@ -3,18 +3,18 @@ using System.Text;
 
 namespace Quorate.Server.Transport.Http2;
 
-/// <summary>Puts frames into the buffer of a socket. Not thread-safe.</summary>
+/// <summary>Writes frames to a socket's output buffer. Not thread-safe.</summary>
 internal sealed class FrameWriter
 {
-    // Bodies wait with their streams. So much gathers only where a client asks and asks, and reads nothing.
+    // Bodies are queued per stream, so only a client that keeps sending requests without reading reaches this limit.
     private const int BytesMax = 16 << 20;
 
     public OutputBuffer Buffer { get; } = new(BytesMax);
 
-    /// <summary>Whether something has found no room. Nothing is taken behind it.</summary>
+    /// <summary>Whether a write has exceeded the buffer's limit. All later writes are dropped.</summary>
     public bool HasOverflowed { get; private set; }
 
-    /// <summary>Whether the next block of headers must say how large our table is.</summary>
+    /// <summary>Whether the next header block must start with an HPACK table size update.</summary>
     public bool IsTableSizeDue { get; set; }
 
     public void Write(FrameType type, FrameFlags flags, int stream, ReadOnlySpan<byte> payload)
@@ -23,14 +23,14 @@ internal sealed class FrameWriter
         Add(payload);
     }
 
-    /// <summary>A frame that holds one number.</summary>
+    /// <summary>Writes a frame whose payload is one 32-bit integer.</summary>
     public void Write(FrameType type, int stream, int number)
     {
         WriteHead(type, FrameFlags.None, stream, sizeof(int));
         Add(number);
     }
 
-    /// <summary>One frame with the first bytes of a chain, which are taken from it.</summary>
+    /// <summary>Writes a DATA frame, consuming its payload from the front of a chain.</summary>
     public void WriteData(int stream, ByteChain bytes, int length)
     {
         WriteHead(FrameType.Data, FrameFlags.None, stream, length);
@@ -43,7 +43,7 @@ internal sealed class FrameWriter
         }
     }
 
-    /// <summary>A block of any length.</summary>
+    /// <summary>Writes a header block, with CONTINUATION frames if necessary.</summary>
     public void WriteHeaders(int stream, ReadOnlySpan<byte> block, bool endsStream)
     {
         if (IsTableSizeDue)

@@ -2,16 +2,16 @@ using System.Text;
 
 namespace Quorate.Server.Transport.Http2;
 
-/// <summary>Reads the blocks of headers that one client sends, in their order (HPACK, RFC 7541).</summary>
+/// <summary>Decodes the header blocks of one connection, in order (HPACK, RFC 7541).</summary>
 internal sealed class HeaderDecoder
 {
-    /// <summary>What the fields of a request may take. A key may stand in its path.</summary>
+    /// <summary>The size limit of a request's headers. It is large because the path may contain a key.</summary>
     public const int ListBytesMax = 64 << 10;
 
     private const int FieldsMax = 128;
     private const int TableBytesMax = 4096;
 
-    // RFC 7541, appendix A.
+    // The static table (RFC 7541, appendix A).
     private static readonly HeaderField[] Known =
     [
         new(":authority"), new(":method", "GET"), new(":method", "POST"), new(":path", "/"),
@@ -29,16 +29,18 @@ internal sealed class HeaderDecoder
         new("transfer-encoding"), new("user-agent"), new("vary"), new("via"), new("www-authenticate"),
     ];
 
-    // The newest is the last.
+    // The dynamic table, with the newest entry last.
     private readonly List<HeaderField> _table = [];
     private int _tableBytes;
     private int _capacity = TableBytesMax;
 
-    /// <summary>Whether the last block has changed the table; else the same bytes would say the same again.</summary>
+    /// <summary>
+    /// Whether the last block changed the dynamic table. If not, the same bytes decode to the same fields.
+    /// </summary>
     public bool HasChanged { get; private set; }
 
-    /// <summary>Replaces what a list holds by the fields of a whole block.</summary>
-    /// <exception cref="Http2Exception">It cannot be read, or is too large.</exception>
+    /// <summary>Decodes a complete header block, replacing the contents of the list.</summary>
+    /// <exception cref="Http2Exception">The block is malformed or too large.</exception>
     public void Decode(ReadOnlySpan<byte> block, List<HeaderField> fields)
     {
         fields.Clear();
@@ -70,7 +72,7 @@ internal sealed class HeaderDecoder
     private static void Require(bool condition, string otherwise) =>
         Http2Exception.ThrowUnless(condition, Http2Error.Compression, otherwise);
 
-    // RFC 7541, 5.1. Three further bytes hold more than any block does.
+    // RFC 7541, 5.1. Three continuation bytes are enough for any length within a block.
     private static int ReadNumber(ref ReadOnlySpan<byte> block, int bits)
     {
         var full = (1 << bits) - 1;

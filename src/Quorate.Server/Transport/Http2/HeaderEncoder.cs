@@ -3,19 +3,21 @@ using System.Text;
 namespace Quorate.Server.Transport.Http2;
 
 /// <summary>
-/// Writes blocks of headers. Every field is written out (RFC 7541, 6.2.2), so a block is good on any connection and at
-/// any time, and the usual ones are made once.
+/// Encodes header blocks as literals without indexing (RFC 7541, 6.2.2). A block is therefore valid on any connection
+/// at any time, and common ones are encoded only once.
 /// </summary>
 internal static class HeaderEncoder
 {
-    // The entry ":status: 200" of the table that everybody knows.
+    // The static table's entry for ":status: 200".
     private const byte StatusOk = 0x80 | 8;
     private const int ShortMax = 0x7f;
 
-    /// <summary>Says that no table is used. A client that has limited it waits for that (RFC 7541, 4.2).</summary>
+    /// <summary>
+    /// A table size update to 0. A client that has limited the table expects an update (RFC 7541, 4.2).
+    /// </summary>
     public static ReadOnlySpan<byte> NoTable => [0x20];
 
-    /// <summary>The block of some fields, whose names are in lower case.</summary>
+    /// <summary>Encodes a header block. The names must be lowercase.</summary>
     public static byte[] Encode(params ReadOnlySpan<HeaderField> fields)
     {
         var block = new List<byte>(64);

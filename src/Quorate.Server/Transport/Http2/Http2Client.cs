@@ -3,10 +3,10 @@ using System.Net;
 namespace Quorate.Server.Transport.Http2;
 
 /// <summary>What the requests of one connection share.</summary>
-/// <param name="Remote">Where they come from.</param>
-/// <param name="Sender">Takes their answers.</param>
-/// <param name="Unsent">The answers that the client has not taken yet.</param>
-/// <param name="Work">Runs what is not brief.</param>
+/// <param name="Remote">The client's address.</param>
+/// <param name="Sender">Sends responses.</param>
+/// <param name="Unsent">Tracks the responses that have not been sent yet.</param>
+/// <param name="Work">Runs work that is too slow for the I/O thread.</param>
 internal sealed record Http2Client(IPEndPoint Remote, Http2Sender Sender, SendBacklog Unsent, WorkQueue Work)
 {
     /// <summary>The error for all its requests if the connection was not admitted.</summary>
@@ -19,8 +19,8 @@ internal sealed record Http2Client(IPEndPoint Remote, Http2Sender Sender, SendBa
     public VerifiedCertificate? Certificate { get; init; }
 
     /// <summary>
-    /// Places for large messages on their way in. Clients send a frame of each stream in turn, so without a bound all
-    /// of them would be half here at once.
+    /// Limits how many large messages are received at once. Clients interleave their streams, so all messages would
+    /// otherwise be partly buffered at the same time.
     /// </summary>
     public SemaphoreSlim LargeMessages { get; } = new(32);
 }

@@ -6,16 +6,16 @@ using Quorate.Node;
 namespace Quorate.Server.Transport.Http2;
 
 /// <summary>
-/// One connection of HTTP/2, from its preface to its end; docs/adr/0024-custom-http2.md says why it is not
-/// Kestrel's. Frames are taken by the thread that has received them, as long as that is soon done: it serves the
-/// peers too. What takes longer goes on in the pool, in turns with all other clients.
+/// One HTTP/2 connection; docs/adr/0024-custom-http2.md explains why Kestrel's is not used. Frames are processed inline
+/// on the I/O thread, but only for a short time slice, because that thread also serves peers. Longer work continues on
+/// the thread pool, taking turns with other clients.
 /// </summary>
 internal sealed class Http2Connection
 {
-    /// <summary>After so many seconds without a request a connection is ended in order, as Kestrel's are.</summary>
+    /// <summary>As in Kestrel, a connection is closed gracefully after this many seconds without a request.</summary>
     public const int IdleSeconds = 130;
 
-    /// <summary>For so many seconds answers that a client does not take may keep others waiting.</summary>
+    /// <summary>How many seconds a client's unread responses may keep other requests waiting.</summary>
     public const int StuckSeconds = 30;
 
     private static readonly TimeSpan LastWords = TimeSpan.FromSeconds(10);
@@ -35,11 +35,10 @@ internal sealed class Http2Connection
     private volatile bool _wasHeard;
     private volatile Availability _availability;
 
-    // These belong to whoever ticks.
+    // Only Tick uses these fields.
     private (int Silent, int Idle, int Stuck) _seconds;
     private (int StreamId, long UnsentBytes) _lastSeen;
 
-    /// <summary>A connection of which nothing was read yet.</summary>
     public Http2Connection(
         Stream socket, IPEndPoint remote, Http2Handlers handlers, ClientLimits limits, Admission admission,
         VerifiedCertificate? certificate = null, Availability availability = Availability.Serving)
@@ -61,7 +60,7 @@ internal sealed class Http2Connection
         _receiver = new Http2Receiver(client, handlers);
     }
 
-    /// <summary>What a client begins with.</summary>
+    /// <summary>The client connection preface.</summary>
     public static ReadOnlySpan<byte> Preface => "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"u8;
 
     /// <inheritdoc cref="Http2Sender.Over"/>
@@ -86,7 +85,7 @@ internal sealed class Http2Connection
         }
         catch (Exception gone) when (gone is IOException or OperationCanceledException or ObjectDisposedException)
         {
-            // The client has gone, or was sent away.
+            // The client has disconnected, or the server has closed the connection.
         }
         finally
         {
@@ -127,7 +126,7 @@ internal sealed class Http2Connection
         _availability = next;
     }
 
-    /// <summary>A second has passed.</summary>
+    /// <summary>Called once a second to enforce the keepalive, idle and stall timeouts.</summary>
     public void Tick()
     {
         var seen = (StreamId: _receiver.LastStreamId, UnsentBytes: _unsent.Bytes);
@@ -155,7 +154,7 @@ internal sealed class Http2Connection
         }
         else if (_seconds.Idle >= IdleSeconds + StuckSeconds)
         {
-            // It has not even taken our goodbye.
+            // The client has not even read our GOAWAY.
             _sender.Close(Http2Error.None, "");
         }
         else if (_seconds.Idle >= IdleSeconds || (_isRejected && seen.StreamId > 0)
@@ -201,7 +200,7 @@ internal sealed class Http2Connection
             _input.Came(count);
             since = waits ? Stopwatch.GetTimestamp() : since;
 
-            // Who has used up a slice last time begins in the pool.
+            // A connection that used up its last time slice starts on the thread pool.
             var mustYield = isCostly;
             isCostly = false;
             while (mustYield || !TryTakeFrames(since))
@@ -213,7 +212,7 @@ internal sealed class Http2Connection
         }
     }
 
-    // False when the slice is over first.
+    // Returns false if the time slice ends before all frames are processed.
     private bool TryTakeFrames(long since)
     {
         using var burst = Burst.Begin();
@@ -228,7 +227,8 @@ internal sealed class Http2Connection
             }
         }
 
-        // Several requests in one read suggest that other connections have some too. They can share the turn.
+        // Several requests in one read suggest that other connections have some too. Defer the node loop's turn, so
+        // that it handles them together.
         var requests = (_receiver.LastStreamId - streamBefore) / 2;
         if (requests > 1 && _turns is not null && burst.TakeTurn() is { } turn)
         {

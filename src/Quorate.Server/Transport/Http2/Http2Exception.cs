@@ -17,13 +17,14 @@ internal enum Http2Error
     EnhanceYourCalm = 11,
 }
 
-/// <summary>A client has broken a rule or a limit. It is told the message, and its connection ends.</summary>
+/// <summary>
+/// A client has violated the protocol or a limit. It gets the message in a GOAWAY and is disconnected.
+/// </summary>
 internal sealed class Http2Exception(Http2Error error, string message) : Exception(message)
 {
-    /// <summary>The code that it is told.</summary>
+    /// <summary>The error code for the GOAWAY frame.</summary>
     public Http2Error Error => error;
 
-    /// <summary>Throws one where a rule does not hold.</summary>
     public static void ThrowUnless([DoesNotReturnIf(false)] bool holds, Http2Error error, string otherwise)
     {
         if (!holds)

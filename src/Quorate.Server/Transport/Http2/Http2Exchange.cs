@@ -4,7 +4,7 @@ using Microsoft.AspNetCore.Http.Features;
 
 namespace Quorate.Server.Transport.Http2;
 
-/// <summary>A stream as an <see cref="HttpContext"/>: the usual way to the handlers, and to the gRPC package.</summary>
+/// <summary>Exposes a stream as an <see cref="HttpContext"/>, for the general handlers and Grpc.AspNetCore.</summary>
 internal sealed class Http2Exchange(Http2Client client, Http2Stream stream, Http2Handlers handlers)
     : IRequestBodyPipeFeature, IHttpRequestLifetimeFeature, IHttpResetFeature
 {
@@ -35,7 +35,7 @@ internal sealed class Http2Exchange(Http2Client client, Http2Stream stream, Http
         }
         catch (Exception fault)
         {
-            // The top of a request: what no door has caught ends this stream, and nothing else.
+            // An exception that no API has caught aborts only this stream.
             if (!stream.IsClosed)
             {
                 handlers.Logger.RequestFailed(fault, stream.Head.Method, stream.Head.Target);
@@ -72,7 +72,7 @@ internal sealed class Http2Exchange(Http2Client client, Http2Stream stream, Http
         {
             Protocol = HttpProtocol.Http2,
 
-            // The client's own ":scheme" proves nothing.
+            // The client's ":scheme" header cannot be trusted.
             Scheme = client.IsTls ? Uri.UriSchemeHttps : Uri.UriSchemeHttp,
             Method = head.Method,
             RawTarget = head.Target,

@@ -3,10 +3,10 @@ using Microsoft.Extensions.Logging;
 
 namespace Quorate.Server.Transport.Http2;
 
-/// <summary>Who answers what comes over HTTP/2.</summary>
-/// <param name="Answer">Takes any request.</param>
-/// <param name="FindDirect">Who would take it first; null for nobody.</param>
-/// <param name="Logger">Where faults of handlers are logged.</param>
+/// <summary>The handlers for HTTP/2 requests.</summary>
+/// <param name="Answer">The general handler, which accepts any request.</param>
+/// <param name="FindDirect">Returns the fast-path handler to try first, or null.</param>
+/// <param name="Logger">Logs the exceptions of handlers.</param>
 internal sealed record Http2Handlers(
     RequestDelegate Answer, Func<RequestHead, IDirectMethod?> FindDirect, ILogger Logger)
 {

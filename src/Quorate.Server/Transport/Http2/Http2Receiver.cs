@@ -3,10 +3,10 @@ using System.Runtime.InteropServices;
 
 namespace Quorate.Server.Transport.Http2;
 
-/// <summary>Takes the frames of one client in their order, and hands its requests to the handlers (RFC 9113).</summary>
+/// <summary>Processes one connection's frames in order, and dispatches its requests to handlers (RFC 9113).</summary>
 internal sealed class Http2Receiver(Http2Client client, Http2Handlers handlers)
 {
-    // A larger request costs more than the usual way to its handler does.
+    // For larger requests, the overhead that the fast path saves is insignificant.
     private const int DirectBytesMax = 64 << 10;
 
     private readonly Http2Sender _sender = client.Sender;
@@ -18,11 +18,11 @@ internal sealed class Http2Receiver(Http2Client client, Http2Handlers handlers)
     private bool _hasSettings;
     private int _received;
 
-    /// <summary>The newest stream that the client has begun.</summary>
+    /// <summary>The highest stream id that the client has opened.</summary>
     public int LastStreamId { get; private set; }
 
-    /// <summary>Does what a frame says.</summary>
-    /// <exception cref="Http2Exception">The connection must end.</exception>
+    /// <summary>Processes one frame.</summary>
+    /// <exception cref="Http2Exception">The frame causes a connection error.</exception>
     public void Take(in Frame frame)
     {
         Require(_hasSettings || frame.Type == FrameType.Settings, "the first frame must be SETTINGS");
@@ -106,7 +106,7 @@ internal sealed class Http2Receiver(Http2Client client, Http2Handlers handlers)
 
     private void OnBlock(int id, ReadOnlySpan<byte> block, bool endsStream)
     {
-        // Also for a stream that is refused: the next block may refer to this one.
+        // Decode even for a rejected stream, because later blocks depend on the HPACK state.
         Read(block);
         if (id > LastStreamId)
         {
@@ -120,13 +120,13 @@ internal sealed class Http2Receiver(Http2Client client, Http2Handlers handlers)
         }
         else if (_sender.FindReceiving(id) is { } stream)
         {
-            // Nobody here reads trailers.
+            // Request trailers are validated and then ignored.
             Require(endsStream && !_fields.Exists(static field => field.Name.StartsWith(':')), "invalid trailers");
             Pass(stream, [], isEnd: true);
         }
     }
 
-    // A busy client sends the same bytes again and again.
+    // Reuses the previous result if possible, because a busy client repeats the same header block.
     private void Read(ReadOnlySpan<byte> block)
     {
         if (_decoder.HasChanged || !block.SequenceEqual(CollectionsMarshal.AsSpan(_lastBlock)))
@@ -162,7 +162,7 @@ internal sealed class Http2Receiver(Http2Client client, Http2Handlers handlers)
 
     private void OnData(in Frame frame)
     {
-        // The window of the connection stays open, so that a request which nobody reads holds up no other.
+        // Always replenish the connection window, so that one unread request body cannot block the others.
         _received += frame.Payload.Length;
         if (_received >= RequestPipe.WideBytes / 2)
         {

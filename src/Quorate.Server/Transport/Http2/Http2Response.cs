@@ -7,8 +7,8 @@ using Microsoft.AspNetCore.Http.Features;
 namespace Quorate.Server.Transport.Http2;
 
 /// <summary>
-/// An answer as ASP.NET Core sees it. It has one writer; but at a caller's deadline the gRPC package ends it from
-/// another thread, while that writer may be at work.
+/// The ASP.NET Core response of a stream. It has one writer, but at a call's deadline Grpc.AspNetCore completes it from
+/// another thread, possibly during a write.
 /// </summary>
 internal sealed class Http2Response(Http2Sender sender, Http2Stream stream, Func<HeaderField, HeaderField> filter)
     : PipeWriter, IHttpResponseFeature, IHttpResponseBodyFeature, IHttpResponseTrailersFeature
@@ -76,7 +76,7 @@ internal sealed class Http2Response(Http2Sender sender, Http2Stream stream, Func
     {
         lock (_gate)
         {
-            // A copy: memory that the writer still has must not become another answer's.
+            // Copy the body: the writer may still hold its buffers, which must not be reused for another response.
             var rest = new ByteChain();
             BodyToSend.CopyTo(rest);
             return sender.SendAsync(stream, TakeHeaders(), rest, Encode([], Trailers));
@@ -85,7 +85,7 @@ internal sealed class Http2Response(Http2Sender sender, Http2Stream stream, Func
 
     public override void Complete(Exception? exception = null) => _ = ((IHttpResponseBodyFeature)this).CompleteAsync();
 
-    /// <summary>The handler has returned.</summary>
+    /// <summary>Completes the response after the handler has returned.</summary>
     public void Finish()
     {
         lock (_gate)
@@ -94,7 +94,7 @@ internal sealed class Http2Response(Http2Sender sender, Http2Stream stream, Func
         }
     }
 
-    /// <summary>What is flushed leaves anyway.</summary>
+    /// <summary>Does nothing, because flushed data is always sent immediately.</summary>
     public void DisableBuffering()
     {
     }

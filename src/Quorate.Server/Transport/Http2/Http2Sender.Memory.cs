@@ -3,7 +3,7 @@ namespace Quorate.Server.Transport.Http2;
 /// <content>What the streams and buffers of a connection charge to the memory budget.</content>
 internal sealed partial class Http2Sender
 {
-    /// <summary>What the unfinished requests of a connection may hold together.</summary>
+    /// <summary>The memory limit for all unfinished requests of a connection.</summary>
     public const long HeldBytesMax = 256 << 20;
 
     // The state of a call, with headers and a body of up to MemoryReservation.FreeBytes.
@@ -13,7 +13,7 @@ internal sealed partial class Http2Sender
     // A body exists twice: as received or parsed, and as the command that is proposed.
     private const int BodyCopies = 2;
 
-    // So much of the socket's buffer is part of what every connection is charged.
+    // This much of the socket's buffer is included in the fixed charge for every connection.
     private const int FreeBufferBytes = 8 << 10;
 
     private long _held;
@@ -27,8 +27,8 @@ internal sealed partial class Http2Sender
     private MemoryAccount Account => _unsent.Account;
 
     /// <summary>
-    /// A request holds so many bytes more, or fewer. False when they do not fit in the memory budget; a request that
-    /// exceeds the limit of its connection is reset.
+    /// Charges bytes to a request, or releases them if negative. Returns false if they do not fit in the memory budget.
+    /// A request that exceeds its connection's limit is reset.
     /// </summary>
     public bool TryHold(Http2Stream stream, long bytes)
     {
@@ -43,7 +43,7 @@ internal sealed partial class Http2Sender
         }
     }
 
-    /// <summary>Waits a while for memory for so many more bytes of a body, before the client may send them.</summary>
+    /// <summary>Waits briefly to reserve memory for more of a body, before the client is allowed to send it.</summary>
     public async Task ExpectAsync(Http2Stream stream, int bytes, CancellationToken cancellationToken)
     {
         MemoryReservation body;
@@ -57,7 +57,7 @@ internal sealed partial class Http2Sender
             body = LargeBodyOf(stream);
         }
 
-        // Without it the body may still fit: the rest is often much shorter.
+        // Continue even if the reservation fails: the rest of the body is often much shorter, and may still fit.
         await body.ReserveAsync(stream.Held + bytes, cancellationToken);
     }
 
@@ -74,7 +74,7 @@ internal sealed partial class Http2Sender
         }
     }
 
-    // Small requests, as renewals of leases, pass all the same: they cost less than their streams.
+    // Small requests such as lease renewals are exempt, because they use less memory than their streams.
     private bool IsTooMuch(long ofStream) => _held > HeldBytesMax && ofStream >= SendBacklog.LargeBytes;
 
     private bool TryChargeCall(Http2Stream stream)

@@ -1,12 +1,12 @@
 namespace Quorate.Server.Transport.Http2;
 
 /// <content>
-/// The lives of streams and of the connection. A stream counts until it is closed and its handler has returned, so
-/// resetting streams makes no room for more work (CVE-2023-44487).
+/// The lifecycle of streams and the connection. A stream counts toward the limit until it is closed and its handler has
+/// returned, so resetting streams does not allow more work (CVE-2023-44487).
 /// </content>
 internal sealed partial class Http2Sender
 {
-    // For handlers that have not heard yet that their callers are gone.
+    // The minimum allowance for handlers that are still running after their streams have closed.
     private const int LateHandlersMin = 100;
 
     private readonly Dictionary<int, Http2Stream> _open = [];
@@ -24,7 +24,7 @@ internal sealed partial class Http2Sender
     /// <summary>Cancelled when nothing more is to be read.</summary>
     public CancellationToken Closed => _closed.Token;
 
-    /// <summary>Completes when it is closed and all handlers have returned.</summary>
+    /// <summary>Completes when the connection is closed and all handlers have returned.</summary>
     public Task Over => _over.Task;
 
     /// <summary>Completes when no more streams are accepted.</summary>
@@ -35,7 +35,7 @@ internal sealed partial class Http2Sender
     /// <summary>Whether no request is under way.</summary>
     public bool IsIdle => Volatile.Read(ref _streams) == 0;
 
-    /// <summary>Takes a new stream, or tells the client that nothing was done for it.</summary>
+    /// <summary>Accepts a new stream, or rejects it without processing it.</summary>
     /// <param name="stream">The stream.</param>
     /// <param name="rejection">The error for every stream of a connection that was not admitted.</param>
     public bool TryOpen(Http2Stream stream, Failure? rejection)
@@ -63,7 +63,7 @@ internal sealed partial class Http2Sender
         }
     }
 
-    /// <summary>A handler is about to take a stream. False when that is closed already.</summary>
+    /// <summary>Marks a stream as having a running handler. Returns false if it is already closed.</summary>
     public bool TryHandle(Http2Stream stream)
     {
         lock (_gate)
@@ -72,13 +72,13 @@ internal sealed partial class Http2Sender
         }
     }
 
-    /// <summary>The stream that more of a request has come for; null when that is to be passed over.</summary>
-    /// <exception cref="Http2Exception">The client itself has ended it.</exception>
+    /// <summary>Finds the stream for an incoming frame; null if the frame should be ignored.</summary>
+    /// <exception cref="Http2Exception">The client has already closed the stream.</exception>
     public Http2Stream? FindReceiving(int id)
     {
         lock (_gate)
         {
-            // RFC 9113, 5.1: what was on its way when we reset a stream is no fault.
+            // RFC 9113, 5.1: frames that were in flight when we reset a stream are not an error.
             Http2Exception.ThrowUnless(
                 _open.TryGetValue(id, out var stream) ? !stream.IsRequestWhole : id <= _lastRefused,
                 Http2Error.StreamClosed, "frame received for a closed stream");
@@ -97,7 +97,7 @@ internal sealed partial class Http2Sender
         }
     }
 
-    /// <summary>Ends a stream at once, unless it has ended.</summary>
+    /// <summary>Resets a stream, unless it is already closed.</summary>
     public void Reset(Http2Stream stream, Http2Error error)
     {
         lock (_gate)
@@ -110,7 +110,7 @@ internal sealed partial class Http2Sender
         }
     }
 
-    /// <summary>The client has done so.</summary>
+    /// <summary>Handles RST_STREAM from the client.</summary>
     public void OnReset(int id)
     {
         lock (_gate)
@@ -122,7 +122,7 @@ internal sealed partial class Http2Sender
         }
     }
 
-    /// <summary>Resets the streams whose answers wait for the client.</summary>
+    /// <summary>Resets the streams that have unsent response data.</summary>
     public void DropUnsent()
     {
         lock (_gate)
@@ -160,7 +160,7 @@ internal sealed partial class Http2Sender
         }
     }
 
-    /// <summary>Takes no more streams, and closes when those under way are answered.</summary>
+    /// <summary>Stops accepting streams, and closes the connection when the open ones have finished.</summary>
     public void Drain()
     {
         lock (_gate)
@@ -175,7 +175,7 @@ internal sealed partial class Http2Sender
         }
     }
 
-    /// <summary>Ends all streams at once. The client is told of an error, and why.</summary>
+    /// <summary>Aborts all streams. An error is sent to the client in a GOAWAY frame.</summary>
     public void Close(Http2Error error, string why)
     {
         lock (_gate)
@@ -201,7 +201,7 @@ internal sealed partial class Http2Sender
         }
     }
 
-    // The action may close its stream: a dictionary can be taken from while it is walked.
+    // The action may close its stream: Dictionary allows removal during enumeration.
     private void ForAllOpen(Action<Http2Stream> action)
     {
         foreach (var stream in _open.Values)
@@ -236,7 +236,7 @@ internal sealed partial class Http2Sender
         }
     }
 
-    // RFC 9113, 8.1: who has the whole answer need not send the rest of its request.
+    // RFC 9113, 8.1: after a complete response, a reset tells the client not to send the rest of its request.
     private void CloseAnswered(Http2Stream stream)
     {
         if (stream.IsRequestWhole)
@@ -249,7 +249,8 @@ internal sealed partial class Http2Sender
         }
     }
 
-    // In turn: thousands of handlers that all end by exceptions would else keep the pool from everybody.
+    // Cancellation goes through the connection's work queue, so that thousands of handlers that throw at once cannot
+    // monopolize the thread pool.
     private void Abort(Http2Stream stream)
     {
         stream.Unsent.Clear();

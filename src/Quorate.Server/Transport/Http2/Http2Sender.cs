@@ -3,15 +3,15 @@ using Quorate.Node;
 namespace Quorate.Server.Transport.Http2;
 
 /// <summary>
-/// The open streams of a connection, and all that leaves on it. Any thread; no handler runs under its lock. What is
-/// sent within one <see cref="Burst"/> leaves in one write, and long bodies take turns, a frame each.
+/// Tracks a connection's open streams and writes all its output. Thread-safe; no handler runs under its lock. Output
+/// within one <see cref="Burst"/> is sent in a single write, and long bodies are interleaved frame by frame.
 /// </summary>
 internal sealed partial class Http2Sender : IThreadPoolWorkItem
 {
-    // Bodies fill the socket's buffer up to here, so that a short answer does not wait long behind them.
+    // Bodies fill the socket's buffer only up to this size, so that a short response does not wait long behind them.
     private const int BufferedBytesMax = 128 << 10;
 
-    // From here on the writer of a stream waits.
+    // A stream's writer waits while it has more unsent bytes than this.
     private const int UnsentBytesMax = 32 << 10;
 
     private readonly Lock _gate = new();
@@ -26,7 +26,7 @@ internal sealed partial class Http2Sender : IThreadPoolWorkItem
     private int _streamWindow = Frame.FirstWindow;
     private bool _isWriting;
 
-    /// <summary>Our settings leave in front of whatever is sent first.</summary>
+    /// <summary>Queues the server's SETTINGS frame, which is sent with the first write.</summary>
     public Http2Sender(Stream socket, int streamsMax, SendBacklog unsent, WorkQueue work, Http2Handlers handlers)
     {
         (_socket, _streamsMax, _unsent, _work, _handlers) = (socket, streamsMax, unsent, work, handlers);
@@ -35,14 +35,14 @@ internal sealed partial class Http2Sender : IThreadPoolWorkItem
             (Setting.MaxHeaderListSize, HeaderDecoder.ListBytesMax));
     }
 
-    /// <summary>Completes when it is closed, and its last bytes are written or cannot be.</summary>
+    /// <summary>Completes when the connection is closed and its last write has succeeded or failed.</summary>
     public Task Flushed => _flushed.Task;
 
-    /// <summary>Sends a part of an answer. The task completes when there is room for more, and never fails.</summary>
-    /// <param name="stream">Where. One that is closed takes everything.</param>
-    /// <param name="headers">Their block for the first part, else null.</param>
-    /// <param name="body">Empty afterwards.</param>
-    /// <param name="trailers">Their block, perhaps empty, for the last part, else null.</param>
+    /// <summary>Sends part of a response. The task completes when more can be sent, and never fails.</summary>
+    /// <param name="stream">The stream. If it is closed, the data is discarded.</param>
+    /// <param name="headers">The header block for the first part; otherwise null.</param>
+    /// <param name="body">The data to send, which this call consumes.</param>
+    /// <param name="trailers">The trailer block, which may be empty, for the last part; otherwise null.</param>
     public Task SendAsync(Http2Stream stream, byte[]? headers, ByteChain body, byte[]? trailers)
     {
         lock (_gate)
@@ -55,7 +55,7 @@ internal sealed partial class Http2Sender : IThreadPoolWorkItem
         }
     }
 
-    /// <summary>A handler returns, with the rest of its answer; see <see cref="SendAsync"/>.</summary>
+    /// <summary>Sends the rest of a response when its handler returns; see <see cref="SendAsync"/>.</summary>
     public void Finish(Http2Stream stream, byte[]? headers, ByteChain body, byte[] trailers)
     {
         lock (_gate)
@@ -67,7 +67,7 @@ internal sealed partial class Http2Sender : IThreadPoolWorkItem
         }
     }
 
-    /// <summary>Sends a frame that is about the connection.</summary>
+    /// <summary>Sends a connection-level frame.</summary>
     public void Say(FrameType type, FrameFlags flags, ReadOnlySpan<byte> payload)
     {
         lock (_gate)
@@ -77,7 +77,7 @@ internal sealed partial class Http2Sender : IThreadPoolWorkItem
         }
     }
 
-    /// <summary>Lets the client send so many more bytes: on a stream, or with null on the connection.</summary>
+    /// <summary>Sends WINDOW_UPDATE for a stream, or for the connection if the stream is null.</summary>
     public void Grant(Http2Stream? stream, int bytes)
     {
         lock (_gate)
@@ -90,8 +90,8 @@ internal sealed partial class Http2Sender : IThreadPoolWorkItem
         }
     }
 
-    /// <summary>The client takes so many more bytes: on a stream, or with 0 on the connection.</summary>
-    /// <exception cref="Http2Exception">That is more than a window holds.</exception>
+    /// <summary>Handles WINDOW_UPDATE for a stream, or for the connection if the id is 0.</summary>
+    /// <exception cref="Http2Exception">The window overflows.</exception>
     public void OnWindowUpdate(int id, int bytes)
     {
         lock (_gate)
@@ -112,9 +112,9 @@ internal sealed partial class Http2Sender : IThreadPoolWorkItem
         }
     }
 
-    /// <summary>The client has changed its settings.</summary>
-    /// <param name="streamWindow">The window of a new stream, if it has named one.</param>
-    /// <param name="limitsTable">Whether it has named a size for our table of headers.</param>
+    /// <summary>Applies and acknowledges the client's SETTINGS.</summary>
+    /// <param name="streamWindow">The initial stream window, if the client has set it.</param>
+    /// <param name="limitsTable">Whether the client has set the HPACK table size.</param>
     public void OnSettings(int? streamWindow, bool limitsTable)
     {
         lock (_gate)
@@ -148,7 +148,7 @@ internal sealed partial class Http2Sender : IThreadPoolWorkItem
             return;
         }
 
-        // gRPC wants a refusal as one block that ends its stream.
+        // gRPC's Trailers-Only response must be a single header block that ends the stream.
         var isAll = headers is not null && body.Length == 0 && trailers is [];
         if (headers is not null)
         {
@@ -186,7 +186,7 @@ internal sealed partial class Http2Sender : IThreadPoolWorkItem
 
     private bool HasRoom => _window > 0 && _frames.Buffer.Length < BufferedBytesMax;
 
-    // Writes what it may. Then the stream ends, or waits: for its writer, its own window, or its next turn.
+    // Writes as much as flow control allows. The stream then ends, or waits for its writer, its window or its turn.
     private void Advance(Http2Stream stream, bool hasTurn)
     {
         while (hasTurn && HasRoom && Sendable(stream) is var sendable and > 0)
@@ -260,7 +260,7 @@ internal sealed partial class Http2Sender : IThreadPoolWorkItem
         }
     }
 
-    // One write; the next one waits for its turn in the pool, since this thread may be that of all sockets.
+    // Makes only one write and leaves the next to the thread pool, because this may be an I/O thread.
     private async Task WriteAsync()
     {
         try

@@ -3,8 +3,8 @@ using Microsoft.Extensions.Logging;
 namespace Quorate.Server.Transport.Http2;
 
 /// <summary>
-/// The state of one request and its answer. The way in belongs to the reader of the connection, the way out to its
-/// <see cref="Http2Sender"/>, under that one's lock.
+/// The state of one request and its response. The connection's reader owns the request side. The
+/// <see cref="Http2Sender"/> owns the response side, under its lock.
 /// </summary>
 internal sealed class Http2Stream(int id, RequestHead head, MemoryAccount account)
 {
@@ -16,25 +16,25 @@ internal sealed class Http2Stream(int id, RequestHead head, MemoryAccount accoun
 
     public RequestHead Head => head;
 
-    /// <summary>Cancelled some time after it was reset, or its connection has ended.</summary>
+    /// <summary>Cancelled asynchronously after the stream is reset or its connection closes.</summary>
     public CancellationToken Aborted => _aborted.Token;
 
-    /// <summary>Whether nothing more is sent or taken on it.</summary>
+    /// <summary>Whether the stream is closed in both directions.</summary>
     public bool IsClosed { get => _isClosed; set => _isClosed = value; }
 
-    /// <summary>Whether the client has sent all of it.</summary>
+    /// <summary>Whether the client has sent the whole request.</summary>
     public bool IsRequestWhole { get => _isRequestWhole; set => _isRequestWhole = value; }
 
-    /// <summary>Bytes of the body so far.</summary>
+    /// <summary>The number of body bytes received so far.</summary>
     public long Received { get; set; }
 
-    /// <summary>Who may answer once the request is whole; null where the body is passed on as it comes.</summary>
+    /// <summary>The fast-path handler to try once the request is complete; null if the body is streamed.</summary>
     public IDirectMethod? Direct { get; set; }
 
-    /// <summary>What has come for that method so far.</summary>
+    /// <summary>The body that has been buffered for <see cref="Direct"/>.</summary>
     public List<byte>? Gathered { get; set; }
 
-    /// <summary>Where the body is passed on.</summary>
+    /// <summary>Streams the body to the general handler.</summary>
     public RequestPipe? Body { get; set; }
 
     /// <summary>Where a direct stream reads the body.</summary>
@@ -43,7 +43,7 @@ internal sealed class Http2Stream(int id, RequestHead head, MemoryAccount accoun
     /// <summary>Whether the headers of the response were sent.</summary>
     public bool HasResponded { get; set; }
 
-    /// <summary>What the request holds of the memory of its connection.</summary>
+    /// <summary>The bytes that the request counts toward its connection's limit.</summary>
     public long Held { get; set; }
 
     /// <summary>What the call itself was charged to the memory budget.</summary>
@@ -64,25 +64,25 @@ internal sealed class Http2Stream(int id, RequestHead head, MemoryAccount accoun
     /// <summary>Whether a handler was given the request and has not returned.</summary>
     public bool IsHandled { get; set; }
 
-    /// <summary>By how much its window is wider than that of a new stream.</summary>
+    /// <summary>The stream's send window minus the initial window size.</summary>
     public long Credit { get; set; }
 
-    /// <summary>What waits for a window, or for the socket.</summary>
+    /// <summary>Response bytes that are waiting for flow control or for the socket.</summary>
     public ByteChain Unsent { get; } = new();
 
-    /// <summary>How that is counted among the unsent answers.</summary>
+    /// <summary>What was last recorded for this stream in the connection's send backlog.</summary>
     public (long Bytes, bool IsWhole) Counted { get; set; }
 
-    /// <summary>What follows it: null while more may come, empty for an end without trailers.</summary>
+    /// <summary>The trailer block: null while more data may follow, and empty to end without trailers.</summary>
     public byte[]? Trailers { get; set; }
 
-    /// <summary>Its place among those that wait for the connection.</summary>
+    /// <summary>The stream's node in the queue of streams that are waiting to send.</summary>
     public LinkedListNode<Http2Stream>? Place { get; set; }
 
-    /// <summary>The handler, while it waits for room.</summary>
+    /// <summary>Set while the handler waits for unsent data to drain.</summary>
     public TaskCompletionSource? Flushing { get; set; }
 
-    /// <summary>Tells its handler that the caller is gone. What waits for that goes on within this call.</summary>
+    /// <summary>Cancels the stream's handler. Cancellation callbacks run within this call.</summary>
     public void Abort(ILogger logger)
     {
         // First, so that a stream with nothing in progress ends without an exception.

@@ -3,8 +3,8 @@ using System.Text;
 namespace Quorate.Server.Transport.Http2;
 
 /// <summary>
-/// Reads the code of RFC 7541, appendix B. It is canonical: words of one length count up in the order of their symbols,
-/// and shorter words come first. So the lengths say it all.
+/// Decodes the Huffman code of RFC 7541, appendix B. The code is canonical: shorter codes come first, and codes of one
+/// length are consecutive in symbol order. The code lengths therefore define it completely.
 /// </summary>
 internal static class HuffmanCode
 {
@@ -35,13 +35,13 @@ internal static class HuffmanCode
     private static readonly int[] WordsOfLength =
         [.. Enumerable.Range(0, LongestBits + 1).Select(length => Lengths.Count((byte)length))];
 
-    /// <summary>A text, with a character for each of its bytes; null when these are no words of the code.</summary>
+    /// <summary>Decodes to a Latin-1 string; null if the input is invalid.</summary>
     public static string? Decode(ReadOnlySpan<byte> coded)
     {
         var most = coded.Length * 8 / ShortestBits;
         var text = most <= 256 ? stackalloc byte[256] : new byte[most];
 
-        // The bits of a word so far, the first word of that length, and how many words are shorter.
+        // Tracks the bits read of the current code, the first code of that length, and the number of shorter codes.
         int length = 0, word = 0, first = 0, shorter = 0, count = 0;
         for (var at = 0; at < 8 * coded.Length; at++)
         {
@@ -63,7 +63,7 @@ internal static class HuffmanCode
             (length, word, first, shorter) = (0, 0, 0, 0);
         }
 
-        // Ones fill the last byte.
+        // The last byte must be padded with 1 bits.
         return length < 8 && word == (1 << length) - 1 ? Encoding.Latin1.GetString(text[..count]) : null;
     }
 }

@@ -1,13 +1,13 @@
 namespace Quorate.Server.Transport.Http2;
 
-/// <summary>Answers small requests right on their streams, without an <c>HttpContext</c>.</summary>
+/// <summary>A fast-path handler that serves small requests on their streams, without an <c>HttpContext</c>.</summary>
 internal interface IDirectMethod
 {
     /// <summary>The header block that ends a call at its deadline.</summary>
     byte[] ExpiredHeaders { get; }
 
     /// <summary>
-    /// Whether it takes a call at its headers, and reads the rest from <see cref="Http2Stream.Inline"/>.
+    /// Whether it starts when the headers arrive, and reads the body from <see cref="Http2Stream.Inline"/>.
     /// </summary>
     bool IsStreaming => false;
 
@@ -18,11 +18,11 @@ internal interface IDirectMethod
     DateTime? DeadlineOf(RequestHead head);
 
     /// <summary>
-    /// Takes a whole request; false leaves it to the usual way. Called by the thread that reads the socket, so it must
-    /// be brief. Who takes it calls <see cref="Http2Sender.Finish"/> once.
+    /// Tries to serve a complete request; false leaves it to the general handler. It runs on the I/O thread, so it must
+    /// be fast. After accepting a request, it must call <see cref="Http2Sender.Finish"/> exactly once.
     /// </summary>
-    /// <param name="client">Who has sent it.</param>
-    /// <param name="stream">Where it has come.</param>
-    /// <param name="body">Good only until this returns.</param>
+    /// <param name="client">The connection.</param>
+    /// <param name="stream">The request's stream.</param>
+    /// <param name="body">The body, which is valid only during this call.</param>
     bool TryAnswer(Http2Client client, Http2Stream stream, ReadOnlySpan<byte> body);
 }

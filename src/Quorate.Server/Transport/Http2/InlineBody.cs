@@ -17,7 +17,7 @@ internal sealed class InlineBody(Http2Sender sender, Http2Stream stream)
     private long _read;
     private long _allowed = RequestPipe.NarrowBytes;
 
-    /// <summary>More of the body has arrived.</summary>
+    /// <summary>Appends received body bytes.</summary>
     public void Write(ReadOnlySpan<byte> bytes, bool isEnd)
     {
         if (stream.Received > Volatile.Read(ref _allowed))
@@ -29,7 +29,7 @@ internal sealed class InlineBody(Http2Sender sender, Http2Stream stream)
         Append(bytes, isEnd, error: null);
     }
 
-    /// <summary>No more arrives. The reader gets the error, if there is one, instead of the end.</summary>
+    /// <summary>Ends the body. If there is an error, the reader gets it instead of the end of the stream.</summary>
     public void End(Exception? error = null) => Append([], isEnd: true, error);
 
     /// <summary>All bytes that have arrived since the last call; empty at the end.</summary>
@@ -74,7 +74,7 @@ internal sealed class InlineBody(Http2Sender sender, Http2Stream stream)
         reader?.SetResult();
     }
 
-    // The reader has used up what it read last.
+    // Releases the memory and the flow-control window of the bytes that were read last.
     private void Release()
     {
         if (_read > _released)

@@ -18,22 +18,23 @@ internal sealed class RequestHead
     /// <summary>Path and query.</summary>
     public string Target => _target!;
 
-    /// <summary>Not judged: clients of etcd 3.4 put a whole URL here.</summary>
+    /// <summary>
+    /// The <c>:authority</c> header. It is not validated, because etcd 3.4 clients put a whole URL in it.
+    /// </summary>
     public string? Authority { get; private set; }
 
-    /// <summary>All others.</summary>
+    /// <summary>The headers other than pseudo-headers.</summary>
     public HeaderField[] Fields { get; private set; } = [];
 
-    /// <summary>The length of the body, if it was told.</summary>
     public long? ContentLength { get; private set; }
 
-    /// <summary>What all fields count for.</summary>
+    /// <summary>The total HPACK size of all fields.</summary>
     public int Size { get; private set; }
 
     /// <summary>The share of the memory budget that its stream counts against.</summary>
     public MemoryUse Use { get; private set; }
 
-    /// <summary>The head that some fields make; null when they are malformed.</summary>
+    /// <summary>Validates the fields of a header block; null if they are malformed.</summary>
     public static RequestHead? Of(ReadOnlySpan<HeaderField> fields)
     {
         var (head, pseudo) = (new RequestHead(), 0);

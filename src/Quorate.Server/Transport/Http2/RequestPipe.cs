@@ -4,21 +4,22 @@ using System.IO.Pipelines;
 namespace Quorate.Server.Transport.Http2;
 
 /// <summary>
-/// The body of a request on its way to the handler. The client may be a little ahead of what that has used up, and
-/// further only for a message that does not fit in there, when it has its turn.
+/// Streams a request body to its handler. Flow control keeps the client only slightly ahead of the handler. A message
+/// that exceeds that window gets a wider one when a slot for large messages is free.
 /// </summary>
 internal sealed class RequestPipe(Http2Client client, Http2Stream stream) : PipeReader
 {
     /// <summary>The usual window of a stream.</summary>
     public const int NarrowBytes = 128 << 10;
 
-    /// <summary>That for a large message: one of the usual largest size arrives without a further pause.</summary>
+    /// <summary>The window for a large message. It fits a request of the default maximum size.</summary>
     public const int WideBytes = 2 << 20;
 
-    // The window holds the client back, so the reader of the socket never waits here.
+    // Flow control provides the backpressure, so the socket's reader never waits for this pipe.
     private static readonly PipeOptions NeverFull = new(pauseWriterThreshold: 0, useSynchronizationContext: false);
 
-    // Those who have the places may stand still. Then only the memory of the connection bounds who goes on.
+    // How long to wait for a large-message slot, whose holders may be stalled. After that, only the connection's memory
+    // limit applies.
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
 
     private readonly Lock _writing = new();
@@ -33,7 +34,7 @@ internal sealed class RequestPipe(Http2Client client, Http2Stream stream) : Pipe
     private long _examined;
     private long _allowed = NarrowBytes;
 
-    /// <summary>More has come.</summary>
+    /// <summary>Appends received body bytes.</summary>
     public void Write(ReadOnlySpan<byte> bytes, bool isEnd)
     {
         if (stream.Received > Volatile.Read(ref _allowed))
@@ -61,7 +62,7 @@ internal sealed class RequestPipe(Http2Client client, Http2Stream stream) : Pipe
         }
     }
 
-    /// <summary>The rest does not come, if there is one.</summary>
+    /// <summary>Fails the body if it is incomplete.</summary>
     public void Abort()
     {
         if (!Volatile.Read(ref _hasEnded))
@@ -119,7 +120,7 @@ internal sealed class RequestPipe(Http2Client client, Http2Stream stream) : Pipe
             return;
         }
 
-        // What was read last lives on as a message, and counts until the next one is read.
+        // The bytes read last are still in use as a message, so they stay charged until the next one is read.
         client.Sender.TryHold(stream, _released - _consumed);
         (_released, _consumed) = (_consumed, _consumed + used);
         LeavePlace();
@@ -135,7 +136,7 @@ internal sealed class RequestPipe(Http2Client client, Http2Stream stream) : Pipe
     /// <inheritdoc/>
     public override void Complete(Exception? exception = null) => _pipe.Reader.Complete();
 
-    /// <summary>The handler has returned.</summary>
+    /// <summary>Cleans up after the handler has returned.</summary>
     public void Finish()
     {
         Abort();

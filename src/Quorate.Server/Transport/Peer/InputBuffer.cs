@@ -3,12 +3,12 @@ using Quorate.Raft;
 namespace Quorate.Server;
 
 /// <summary>
-/// Bytes that came and are not understood yet. Small while frames are; grows for a large one up to its bound, and
-/// gives that memory back after it. Invariant: 0 &lt;= start &lt;= end &lt;= length of the memory.
+/// Received bytes that have not been parsed yet. The buffer grows up to its limit for a large frame, and shrinks
+/// afterwards. Invariant: 0 &lt;= start &lt;= end &lt;= buffer length.
 /// </summary>
 internal sealed class InputBuffer(int bytesMax, int firstBytes = InputBuffer.FirstBytes)
 {
-    /// <summary>Its usual size while frames are small.</summary>
+    /// <summary>The default initial size.</summary>
     public const int FirstBytes = 64 * 1024;
 
     private const int KeptBytesMax = 1024 * 1024;
@@ -16,10 +16,10 @@ internal sealed class InputBuffer(int bytesMax, int firstBytes = InputBuffer.Fir
     private int _start;
     private int _end;
 
-    /// <summary>What is there.</summary>
+    /// <summary>The unparsed bytes.</summary>
     public ReadOnlySpan<byte> Filled => _bytes.AsSpan(_start, _end - _start);
 
-    /// <summary>Room for more; empty when the bound is reached.</summary>
+    /// <summary>Returns free space to receive into; empty if the buffer is full and at its limit.</summary>
     public Memory<byte> Free()
     {
         if (_end == _bytes.Length)
@@ -30,14 +30,14 @@ internal sealed class InputBuffer(int bytesMax, int firstBytes = InputBuffer.Fir
         return _bytes.AsMemory(_end);
     }
 
-    /// <summary>So many bytes came into the room.</summary>
+    /// <summary>Records the bytes that were received into <see cref="Free"/>.</summary>
     public void Came(int count)
     {
         _end += count;
         Invariant.Holds(_end <= _bytes.Length, "what comes fits the room that was given");
     }
 
-    /// <summary>So many bytes are understood.</summary>
+    /// <summary>Consumes bytes that have been parsed.</summary>
     public void Used(int count)
     {
         _start += count;

@@ -3,8 +3,8 @@ using Quorate.Raft;
 namespace Quorate.Server;
 
 /// <summary>
-/// Bytes on their way out: one half is being sent while the other gathers what comes meanwhile, which then leaves in
-/// one piece. Not thread-safe. Invariant: both halves together never hold more than the bound.
+/// A double buffer for output: while one half is being sent, the other collects the bytes for the next write. Not
+/// thread-safe. Invariant: the two halves together never exceed the limit.
 /// </summary>
 internal sealed class OutputBuffer(int bytesMax)
 {
@@ -15,13 +15,13 @@ internal sealed class OutputBuffer(int bytesMax)
     private int _toSend;
     private int _sent;
 
-    /// <summary>Bytes that wait or are on their way.</summary>
+    /// <summary>The number of bytes that are queued or being sent.</summary>
     public int Length => _gathered + _toSend - _sent;
 
-    /// <summary>The memory that it holds.</summary>
+    /// <summary>The allocated size of both halves.</summary>
     public long Capacity => (long)_gathering.Length + _sending.Length;
 
-    /// <summary>Frees that memory if it is empty.</summary>
+    /// <summary>Frees both halves if they are empty.</summary>
     public void Trim()
     {
         if (Length == 0)
@@ -30,7 +30,7 @@ internal sealed class OutputBuffer(int bytesMax)
         }
     }
 
-    /// <summary>Takes all of it, or nothing when the bound would be passed.</summary>
+    /// <summary>Appends all the bytes, or none if they would exceed the limit.</summary>
     public bool TryAdd(ReadOnlySpan<byte> bytes)
     {
         if (bytes.Length > bytesMax - Length)
@@ -61,7 +61,7 @@ internal sealed class OutputBuffer(int bytesMax)
         return _sending.AsMemory(_sent, _toSend - _sent);
     }
 
-    /// <summary>So many bytes of it are gone.</summary>
+    /// <summary>Records that bytes from <see cref="Next"/> have been sent.</summary>
     public void Sent(int count)
     {
         _sent += count;

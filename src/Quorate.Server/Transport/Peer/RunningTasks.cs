@@ -1,16 +1,15 @@
 namespace Quorate.Server;
 
-/// <summary>Counts tasks that nobody awaits: they can be waited for together, and none fails unseen.</summary>
+/// <summary>Tracks background tasks, so that they can be awaited together and no failure goes unnoticed.</summary>
 internal sealed class RunningTasks
 {
     private readonly TaskCompletionSource _failed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private int _count = 1;
 
-    /// <summary>Fails with the first task that fails; else never ends.</summary>
+    /// <summary>Faults when the first task fails. It never completes otherwise.</summary>
     public Task Failed => _failed.Task;
 
-    /// <summary>Takes a task on.</summary>
     public void Add(Task task)
     {
         Interlocked.Increment(ref _count);
@@ -19,7 +18,7 @@ internal sealed class RunningTasks
             TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
     }
 
-    /// <summary>Ends when all have ended. Called once.</summary>
+    /// <summary>Completes when all tasks have completed. Call it only once.</summary>
     public Task WhenAllEnded()
     {
         CountDown();

@@ -4,10 +4,12 @@ using Quorate.Node;
 
 namespace Quorate.Server;
 
-/// <summary>What one dial gave: a connected socket, or why there is none.</summary>
+/// <summary>The result of a connection attempt.</summary>
 /// <param name="Socket">The socket, or null.</param>
-/// <param name="Refused">Every address was tried and refused: the host answers, and nobody listens.</param>
-/// <param name="Why">For the log.</param>
+/// <param name="Refused">
+/// Whether every address refused the connection: the host is up, but nothing is listening.
+/// </param>
+/// <param name="Why">The cause of the failure, for the log.</param>
 internal readonly record struct TcpDial(Socket? Socket, bool Refused, string Why)
 {
     /// <summary>
@@ -59,7 +61,7 @@ internal readonly record struct TcpDial(Socket? Socket, bool Refused, string Why
                 return new TcpDial(socket, Refused: false, "");
             }
 
-            // A process that stops in order deletes its socket file.
+            // A graceful shutdown deletes the socket file, so a missing file counts as a refused connection.
             var hasNoFile = endPoint is UnixDomainSocketEndPoint
                 && error!.SocketErrorCode == SocketError.AddressNotAvailable;
             refused &= hasNoFile || error!.SocketErrorCode == SocketError.ConnectionRefused;

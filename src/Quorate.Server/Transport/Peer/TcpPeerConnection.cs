@@ -267,7 +267,7 @@ internal sealed class TcpPeerConnection : IPeerConnection
         Close();
     }
 
-    // Ends the receive, which then tells the handler. Bytes that the system has taken still leave.
+    // Ends the receive loop, which then notifies the handler. Bytes that the OS has accepted are still sent.
     private void Shutdown()
     {
         try
@@ -300,7 +300,7 @@ internal sealed class TcpPeerConnection : IPeerConnection
             }
         }
 
-        // A send that is still in flight ends with the socket, and its arguments with it.
+        // Disposing the socket cancels any send in flight, after which its event args are released.
         _socket.Dispose();
         _send.Dispose();
     }

@@ -32,14 +32,16 @@ public sealed class TcpPeerTransport : IPeerTransport, IAsyncDisposable
     public IReadOnlyList<IPEndPoint> BoundTo =>
         [.. _listeners.Select(static listener => listener.Socket.LocalEndPoint).OfType<IPEndPoint>()];
 
-    /// <summary>Fails when a handler or the transport broke a law: the process must stop then.</summary>
+    /// <summary>
+    /// Gets a task that faults if a handler or the transport violates an invariant. The process must then stop.
+    /// </summary>
     public Task Failed => _running.Failed;
 
     /// <summary>
     /// Opens the ports at once, so that a port in use is known before anything else starts. Connections wait in the
     /// backlog until <see cref="Listen"/> is called.
     /// </summary>
-    /// <exception cref="ArgumentException">A setting cannot be.</exception>
+    /// <exception cref="ArgumentException">An option is invalid.</exception>
     /// <exception cref="IOException">An address cannot be bound; the message names it.</exception>
     public static TcpPeerTransport Bind(TcpPeerOptions options, ILogger logger)
     {
@@ -75,7 +77,7 @@ public sealed class TcpPeerTransport : IPeerTransport, IAsyncDisposable
     {
         if (Interlocked.Exchange(ref _accept, accept) is not null)
         {
-            // The member was started again under another identity: the sockets stay.
+            // The member has restarted with a new identity, and the sockets are already accepting.
             return;
         }
 
@@ -89,7 +91,7 @@ public sealed class TcpPeerTransport : IPeerTransport, IAsyncDisposable
     /// <inheritdoc/>
     public void Dial(string peerUrl, IPeerConnectionHandler handler) => _running.Add(DialAsync(peerUrl, handler));
 
-    /// <summary>Stops listening and dialing, closes every connection, and waits for their ends.</summary>
+    /// <summary>Stops listening and dialing, closes every connection, and waits until they have closed.</summary>
     public async ValueTask DisposeAsync()
     {
         await _stopping.CancelAsync();

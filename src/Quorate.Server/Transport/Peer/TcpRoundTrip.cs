@@ -3,17 +3,17 @@ using System.Net.Sockets;
 namespace Quorate.Server;
 
 /// <summary>
-/// The shortest round trip of a connection within some minutes, as Linux measures it: by its own acknowledgements, so
-/// that a busy process at either end does not make the line longer.
+/// Reads a connection's minimum round-trip time of the last few minutes from Linux. The kernel measures it with TCP
+/// acknowledgements, so a busy process at either end does not inflate it.
 /// </summary>
 internal static class TcpRoundTrip
 {
-    // struct tcp_info of linux/tcp.h: it only ever grows at its end.
+    // See struct tcp_info in linux/tcp.h. Fields are only ever appended, so the offset is stable.
     private const int ProtocolTcp = 6;
     private const int TcpInfo = 11;
     private const int MinimumOffset = 148;
 
-    /// <summary>Null on other systems, and when the connection is over.</summary>
+    /// <summary>Returns the round-trip time; null on other operating systems, or if the socket is closed.</summary>
     public static TimeSpan? Of(Socket socket)
     {
         if (!OperatingSystem.IsLinux())

@@ -73,13 +73,11 @@ internal sealed class HandshakeThreads(string name, int count)
         /// <summary>Whether there is no need to switch.</summary>
         public bool IsCompleted => isUnderway && WorkerPool.Current == threads._pool;
 
-        /// <summary>It is its own awaiter.</summary>
         public Switch GetAwaiter() => this;
 
         /// <inheritdoc/>
         public void OnCompleted(Action continuation) => threads.Queue(address, isUnderway, continuation);
 
-        /// <summary>There is no result.</summary>
         public void GetResult()
         {
         }

@@ -84,7 +84,7 @@ internal sealed class NodeTls : IDisposable
         Stream stream, EndPoint? remote, CancellationToken cancellationToken) =>
         AcceptClientAsync(stream, remote, prefersHttp1: false, cancellationToken);
 
-    /// <summary>The same, but it can select HTTP/1.1 for a client that offers both versions.</summary>
+    /// <summary>Performs the client port's handshake, optionally preferring HTTP/1.1 to HTTP/2.</summary>
     public async Task<(SslStream Stream, VerifiedCertificate? Certificate)> AcceptClientAsync(
         Stream stream, EndPoint? remote, bool prefersHttp1, CancellationToken cancellationToken)
     {

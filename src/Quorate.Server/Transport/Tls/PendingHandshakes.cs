@@ -13,7 +13,6 @@ internal sealed class PendingHandshakes(int max)
     private int _count;
     private long _added;
 
-    /// <summary>How many there are.</summary>
     public int Count => Volatile.Read(ref _count);
 
     /// <summary>Adds a handshake. Dispose the result before <paramref name="cancellation"/>.</summary>

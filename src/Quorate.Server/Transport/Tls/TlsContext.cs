@@ -68,7 +68,7 @@ internal sealed class TlsContext
         }
     }
 
-    /// <summary>Decides on the other side's certificate, which is null if it has none. Null accepts it.</summary>
+    /// <summary>Validates the other side's certificate, which may be null. Returns null to accept it.</summary>
     public delegate ValueTask<TlsFailure?> Check(
         PresentedCertificate? certificate, CancellationToken cancellationToken);
 
@@ -213,7 +213,7 @@ internal sealed class TlsContext
         Func<SslStreamCertificateContext?> certificate, Func<PresentedCertificate, TlsFailure?> check,
         CancellationToken cancellationToken)
     {
-        // Outgoing connections share one turn, which no incoming connection has.
+        // Outgoing handshakes are all scheduled under one address, which no incoming connection has.
         using var handshake = new Handshake(stream, IPAddress.None, Role, Limits.Timeout, _time, cancellationToken);
         try
         {

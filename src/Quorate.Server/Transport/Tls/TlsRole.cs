@@ -20,7 +20,7 @@ internal sealed class TlsRole
     /// <summary><c>client</c> or <c>peer</c>.</summary>
     public string Name { get; }
 
-    /// <summary>Each role has its own, so that a flood of clients does not delay a peer.</summary>
+    /// <summary>Each role has its own threads, so that a flood of clients does not delay a peer.</summary>
     public HandshakeThreads Threads { get; }
 
     public string CertFlag => _prefix + "cert-file";
