@@ -8,7 +8,7 @@ using Shared;
 namespace Quorate.Cli.Certs;
 
 /// <summary>A file that is about to be written.</summary>
-/// <param name="Path">Where.</param>
+/// <param name="Path">The file's path.</param>
 /// <param name="Pem">The content, without a final line feed.</param>
 /// <param name="IsKey">Whether only its owner may read it.</param>
 /// <param name="Replaces">Whether it replaces an existing file, which a key never does.</param>

@@ -38,7 +38,9 @@ internal sealed class CertificateIssuer(CertificateDirectory directory, DateTime
     public DateTimeOffset RenewBefore { get; init; } = DateTimeOffset.MinValue;
 
     /// <summary>Returns the CA, followed by the certificates of the subjects.</summary>
-    /// <exception cref="CommandException">The directory does not allow it.</exception>
+    /// <exception cref="CommandException">
+    /// The directory's contents prevent the certificates from being issued.
+    /// </exception>
     public IReadOnlyList<IssuedCertificate> Run(IReadOnlyList<CertificateSubject> subjects)
     {
         using var existing = directory.ReadCertificate(Authority);

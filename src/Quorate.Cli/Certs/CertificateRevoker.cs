@@ -25,7 +25,7 @@ internal sealed class CertificateRevoker(CertificateDirectory directory, DateTim
         var serials = files.SelectMany(file => SerialsOf(file, authority)).ToList();
         var affected = directory.List().Where(subject => HasSerial(subject, serials)).ToList();
 
-        // Two runs at once would lose the entries of one.
+        // Without the lock, one of two concurrent runs would lose its entries.
         using var exclusive = new FileStream(
             $"{directory.RevocationFile}.lock", FileMode.OpenOrCreate, FileAccess.Write, FileShare.None, bufferSize: 0,
             FileOptions.DeleteOnClose);

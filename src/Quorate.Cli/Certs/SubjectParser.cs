@@ -28,7 +28,7 @@ internal static partial class SubjectParser
     public static bool IsValidName(string name) => ValidName().IsMatch(name);
 
     /// <summary>The host as a certificate holds it: an IP address, or a DNS name in lowercase ASCII.</summary>
-    /// <exception cref="CommandException">It is neither.</exception>
+    /// <exception cref="CommandException">The text is neither an IP address nor a DNS name.</exception>
     public static string ParseHost(string node, string text)
     {
         // The parser also accepts "10.1", "010.0.0.1" and "[::1]:2379", which are mistakes here.
