@@ -4,15 +4,15 @@ using Quorate.Client;
 namespace Quorate.Cli.Common;
 
 /// <summary>
-/// How keys and values are typed and shown. Text between quotes means the same everywhere; a word without them is
-/// hexadecimal in Permazen's key/value mode, else the text that it is.
+/// How keys and values are typed and displayed. Quoted text is the same in all modes. An unquoted word is hexadecimal
+/// in Permazen's key/value mode, and plain text otherwise.
 /// </summary>
 internal sealed class ByteNotation
 {
-    /// <summary>Permazen's.</summary>
+    /// <summary>Permazen's notation, in which unquoted words are hexadecimal.</summary>
     public static readonly ByteNotation Hexadecimal = new(isHexadecimal: true);
 
-    /// <summary>As it is typed behind <c>quorate put</c>.</summary>
+    /// <summary>Unquoted words are plain text, as in <c>quorate put</c>.</summary>
     public static readonly ByteNotation Text = new(isHexadecimal: false);
 
     private const string Escapes =
@@ -22,12 +22,12 @@ internal sealed class ByteNotation
 
     private ByteNotation(bool isHexadecimal) => _isHexadecimal = isHexadecimal;
 
-    /// <summary>For the help of the commands that take keys.</summary>
+    /// <summary>Explains the notation in the help of commands that accept keys.</summary>
     public string Details => _isHexadecimal
         ? $"Keys and values are hexadecimal (01af) or quoted text (\"abc\").\n{Escapes}"
         : $"Quote text that contains spaces or semicolons: \"a b\".\n{Escapes}";
 
-    /// <summary>Reads a word as it was typed, with its quotes. Returns what is wrong with it, or null.</summary>
+    /// <summary>Parses a typed word, including any quotes. Returns an error message, or null on success.</summary>
     public string? Read(string word, out byte[] bytes)
     {
         if (QuotedBytes.IsQuoted(word))
@@ -52,7 +52,7 @@ internal sealed class ByteNotation
 
     /// <summary>Shows a value on one line.</summary>
     /// <param name="bytes">The value.</param>
-    /// <param name="asText">Whether text was asked for where it is not what is usual.</param>
+    /// <param name="asText">Forces text output in hexadecimal mode.</param>
     public string Write(byte[] bytes, bool asText) => ShowsText(asText)
         ? QuotedBytes.Write(bytes, onlyAscii: _isHexadecimal)
         : Convert.ToHexStringLower(bytes);
@@ -60,7 +60,7 @@ internal sealed class ByteNotation
     /// <summary>Whether bytes are shown as text.</summary>
     public bool ShowsText(bool asText) => asText || !_isHexadecimal;
 
-    /// <summary>Bytes as a word that can be typed back: in quotes only where it needs them.</summary>
+    /// <summary>Formats bytes as a word that can be typed back, quoted only if necessary.</summary>
     public string WordOf(Bytes bytes)
     {
         if (_isHexadecimal && !bytes.IsEmpty)
@@ -74,17 +74,17 @@ internal sealed class ByteNotation
         return needsQuotes ? quoted : quoted[1..^1];
     }
 
-    /// <summary>Keys for people: <c>a</c>, the prefix <c>a*</c>, the ranges <c>a..c</c> and <c>a..</c>.</summary>
+    /// <summary>Formats a key (<c>a</c>), a prefix (<c>a*</c>) or a range (<c>a..c</c>, <c>a..</c>).</summary>
     public string WordOf(KeyRange keys) =>
         keys.IsOneKey ? WordOf(keys.Key)
         : keys == KeyRange.All ? "*"
         : keys == KeyRange.Prefix(keys.Key) ? $"{WordOf(keys.Key)}*"
         : $"{WordOf(keys.Key)}..{(keys.End == KeyRange.All.End ? "" : WordOf(keys.End))}";
 
-    /// <summary>The keys that an unfinished word may become; null if it cannot be read.</summary>
+    /// <summary>The range of keys that could complete a partial word; null if the word is invalid.</summary>
     public KeyRange? KeysThatBegin(string begun)
     {
-        // Half a byte stands for sixteen.
+        // An odd hexadecimal digit at the end matches sixteen byte values.
         var (least, greatest) = begun.StartsWith('"') ? ($"{begun}\"", $"{begun}\"")
             : _isHexadecimal && begun.Length % 2 == 1 ? ($"{begun}0", $"{begun}f")
             : (begun, begun);
@@ -93,7 +93,7 @@ internal sealed class ByteNotation
             : default(KeyRange?);
     }
 
-    /// <summary>Keys as completions of a word: all in quotes if one is, and those of a folder left open.</summary>
+    /// <summary>Formats keys as completions. If one needs quotes, all get them; folders get no closing quote.</summary>
     public IReadOnlyList<string> Completions(string begun, IReadOnlyList<Bytes> keys) =>
         keys.Select(WordOf).Append(begun).Any(word => word.StartsWith('"'))
             ? [.. keys.Select(key => QuotedBytes.Write(key.Span, _isHexadecimal)[..^(key.Span[^1] == '/' ? 1 : 0)])]

@@ -3,9 +3,7 @@ using System.Net.Sockets;
 
 namespace Quorate.Cli.Common;
 
-/// <summary>
-/// All that a command may touch of the process around it, so that tests run whole commands without one.
-/// </summary>
+/// <summary>A command's only access to its process environment, so that tests can run commands in process.</summary>
 internal sealed record CliContext
 {
     public required TextWriter Out { get; init; }
@@ -17,26 +15,24 @@ internal sealed record CliContext
 
     public required Stream RawIn { get; init; }
 
-    /// <summary>True when a person reads the output; then it may hold tables.</summary>
+    /// <summary>Whether standard output is a terminal, where tables are the default.</summary>
     public required bool OutputIsTerminal { get; init; }
 
-    /// <summary>Whether the reader of the output has gone, as <c>head</c> does.</summary>
+    /// <summary>Whether the output pipe was closed, for example by <c>head</c>.</summary>
     public Func<bool> IsOutputClosed { get; init; } = static () => false;
 
-    /// <summary>True when a person sits at both ends.</summary>
+    /// <summary>Whether both standard input and standard output are terminals.</summary>
     public required bool IsInteractive { get; init; }
 
     public required Func<string, string?> Environment { get; init; }
 
-    /// <summary>The names of all variables.</summary>
+    /// <summary>The names of all environment variables.</summary>
     public Func<IReadOnlyList<string>> VariableNames { get; init; } = static () => [];
 
     /// <summary>The size of the terminal, which may change at any time.</summary>
     public Func<(int Columns, int Rows)> WindowSize { get; init; } = static () => Terminal.UsualSize;
 
-    /// <summary>
-    /// The next key that a person presses; throws <see cref="InvalidOperationException"/> when there is no terminal.
-    /// </summary>
+    /// <summary>Reads the next key press. Throws <see cref="InvalidOperationException"/> without a terminal.</summary>
     public Func<ConsoleKeyInfo> ReadKey { get; init; } = Terminal.ReadKey;
 
     /// <summary>
@@ -47,22 +43,24 @@ internal sealed record CliContext
     /// <summary>Whether the output may move the cursor and draw over what is there.</summary>
     public bool CanDraw => OutputIsTerminal && Terminal.Draws(Environment("TERM"));
 
-    /// <summary>Whether the output may have colours. Whoever sets <c>NO_COLOR</c> wants none: no-color.org.</summary>
+    /// <summary>Whether the output may use colors. Setting <c>NO_COLOR</c> disables them; see no-color.org.</summary>
     public bool HasColor => CanDraw && string.IsNullOrEmpty(Environment("NO_COLOR"));
 
-    /// <summary>What a person types to call this program.</summary>
+    /// <summary>The name by which the user invokes this program.</summary>
     public string Called { get; init; } = ProgramName.Usual;
 
-    /// <summary>Whether errors are told as JSON.</summary>
+    /// <summary>Whether errors are printed as JSON.</summary>
     public bool ErrorsAreJson { get; init; }
 
     /// <summary>The name of this machine; null when it cannot be looked up.</summary>
     public Func<string?> HostName { get; init; } = LookUpHostName;
 
-    /// <summary>Calls back when the process is asked to end, by Ctrl-C for example, instead of ending it.</summary>
+    /// <summary>
+    /// Registers a callback that handles stop signals such as Ctrl-C, instead of the process exiting.
+    /// </summary>
     public Func<Action, IDisposable> OnStop { get; init; } = static stop => new StopSignals(stop);
 
-    /// <summary>The clock for pauses and for what is shown of time.</summary>
+    /// <summary>The clock for delays and displayed times.</summary>
     public TimeProvider Time { get; init; } = TimeProvider.System;
 
     public static CliContext OfThisProcess() => new()
@@ -81,7 +79,9 @@ internal sealed record CliContext
         Called = ProgramName.OfThisProcess(),
     };
 
-    /// <summary>Advice, whose commands stand between backticks and are to work when they are copied.</summary>
+    /// <summary>
+    /// Rewrites the backticked commands in a message to use <see cref="Called"/>, so that they can be pasted.
+    /// </summary>
     public string ToCopy(string advice) => advice.Replace("`quorate ", $"`{Called} ", StringComparison.Ordinal);
 
     private static string? LookUpHostName()

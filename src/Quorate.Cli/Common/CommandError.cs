@@ -8,10 +8,10 @@ using Quorate.Client.Admin;
 namespace Quorate.Cli.Common;
 
 /// <summary>
-/// An error as whoever called a command is told it: a line; with <c>--json</c> one object, whose fields are those of
-/// the HTTP API's errors, so that programs need to know one form only.
+/// An error as the user sees it: one line, or one object with <c>--json</c>. The object has the same fields as the HTTP
+/// API's errors, so that scripts need to handle only one format.
 /// </summary>
-/// <param name="Code">The word for programs.</param>
+/// <param name="Code">The machine-readable error code.</param>
 /// <param name="Message">What is wrong, and what to do.</param>
 internal sealed record CommandError(string Code, string Message)
 {
@@ -23,19 +23,19 @@ internal sealed record CommandError(string Code, string Message)
         Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
     };
 
-    /// <summary>Who leads, where a node said it.</summary>
+    /// <summary>The leader, if a node has reported it.</summary>
     public LeaderHint? Leader { get; init; }
 
-    /// <summary>Whether the same call may succeed later, and does no harm.</summary>
+    /// <summary>Whether the call is safe to retry and may then succeed.</summary>
     public bool Retryable { get; init; }
 
-    /// <summary>What may have been done: <c>not_done</c>, <c>unknown</c>; null where nothing could be.</summary>
+    /// <summary>Whether the call may have taken effect: <c>not_done</c> or <c>unknown</c>; null for reads.</summary>
     public string? Outcome { get; init; } = NotDone;
 
-    /// <summary>Why the cluster was not changed; null for all other errors.</summary>
+    /// <summary>The reason why a cluster change was rejected; null for all other errors.</summary>
     public string? Refusal { get; init; }
 
-    /// <summary>A request that gave no result, and what to do about it.</summary>
+    /// <summary>Converts a failed request, and adds advice.</summary>
     public static CommandError Of(QuorateException fault) =>
         new(fault.Code, fault.Message + RejectionAdvice.For(fault))
         {
@@ -47,14 +47,14 @@ internal sealed record CommandError(string Code, string Message)
             Refusal = fault.Details?.Refusal,
         };
 
-    /// <summary>A command that could not go on.</summary>
+    /// <summary>Converts a failed command.</summary>
     public static CommandError Of(CommandException fault) => fault.InnerException is QuorateException cause
         ? Of(cause) with { Message = fault.Message }
         : new(fault.Code, fault.Message) { Outcome = fault.Code == NotFound ? null : NotDone };
 
-    /// <summary>Tells it on standard error.</summary>
-    /// <param name="context">Who listens.</param>
-    /// <param name="speaker">What stands before it in a line for people.</param>
+    /// <summary>Prints the error to standard error.</summary>
+    /// <param name="context">Supplies the stream and the format.</param>
+    /// <param name="speaker">The prefix of a plain-text line.</param>
     public void Print(CliContext context, string speaker = "error")
     {
         var message = context.ToCopy(Message);
@@ -62,7 +62,7 @@ internal sealed record CommandError(string Code, string Message)
             context.ErrorsAreJson ? ToJson(message) : TerminalText.Escape($"{speaker}: {message}"));
     }
 
-    /// <summary>Tells what went wrong at several nodes: a line each, or one object that speaks of all.</summary>
+    /// <summary>Prints the errors from several nodes: one line each, or a single combined JSON object.</summary>
     public static void PrintAll(CliContext context, IReadOnlyList<QuorateException> faults)
     {
         CommandError[] errors = [.. faults.Select(Of)];

@@ -3,12 +3,12 @@ using System.CommandLine;
 namespace Quorate.Cli.Common;
 
 /// <summary>
-/// What people type who come from kubectl, redis-cli, consul, ZooKeeper or etcdctl, and what it is called here. It is
-/// told, not done: the words behind it seldom mean the same.
+/// Maps commands of kubectl, redis-cli, consul, ZooKeeper and etcdctl to their Quorate equivalents. These are only
+/// suggested, never run, because the arguments rarely mean the same.
 /// </summary>
 internal static class CommandHints
 {
-    // The command that the word is typed at, the words, and what to type there.
+    // Each row has the parent command, the foreign command names, and the equivalent to suggest.
     private static readonly (string At, string Words, string Here)[] Table =
     [
         ("quorate", "set write create mk apply edit update insert add store", "put KEY VALUE"),
@@ -46,7 +46,7 @@ internal static class CommandHints
         ("quorate leader", "resign stepdown abdicate", "step-down"),
     ];
 
-    // What is done here without a command of ours.
+    // Advice for words that have no equivalent command.
     private static readonly (string Words, string Advice)[] Elsewhere =
     [
         ("stop kill shutdown down quit exit", "stop a node with Ctrl-C or SIGTERM, or the whole cluster with "
@@ -54,10 +54,10 @@ internal static class CommandHints
         ("kv", "omit it, as in `quorate put KEY VALUE`"),
     ];
 
-    /// <summary>What to type for a word at a command, as a clause; null when it means nothing here.</summary>
-    /// <param name="path">The command, as in <c>quorate member</c>.</param>
-    /// <param name="word">The word.</param>
-    /// <param name="command">The same command: only what it can do is told.</param>
+    /// <summary>Returns a suggestion for an unknown subcommand, as a clause; null if there is none.</summary>
+    /// <param name="path">The parent command's full name, such as <c>quorate member</c>.</param>
+    /// <param name="word">The unknown subcommand.</param>
+    /// <param name="command">The parent command. Only subcommands that it has are suggested.</param>
     public static string? Explain(string path, string word, Command command)
     {
         var here = Table.FirstOrDefault(row => row.At == path && Has(row.Words, word)).Here;

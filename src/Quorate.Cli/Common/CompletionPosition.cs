@@ -2,12 +2,12 @@ using System.CommandLine;
 
 namespace Quorate.Cli.Common;
 
-/// <summary>Where the next word of a half-typed line stands, here and in the shell.</summary>
+/// <summary>The syntactic position of the word that is being completed, on the command line or in the shell.</summary>
 /// <param name="Command">The command that it belongs to.</param>
 /// <param name="Target">The argument or the option that it is for; null when none is left.</param>
 internal readonly record struct CompletionPosition(Command Command, Symbol? Target)
 {
-    /// <summary>The place behind these words, which follow the name of a command.</summary>
+    /// <summary>The position after the given words, which follow the command's name.</summary>
     public static CompletionPosition Behind(Command command, IEnumerable<string> words)
     {
         var (position, wantsValue) = (0, (Option?)null);

@@ -2,16 +2,16 @@ using Quorate.Client;
 
 namespace Quorate.Cli.Common;
 
-/// <summary>How a client talks to the cluster.</summary>
+/// <summary>The settings for a command's connection to the cluster.</summary>
 internal sealed record ConnectionOptions
 {
     public static readonly TimeSpan DefaultTimeout = TimeSpan.FromSeconds(5);
 
-    // The client library takes no more, and no less.
+    // The bounds that the client library accepts.
     private static readonly TimeSpan LongestCall = TimeSpan.FromDays(1);
     private static readonly TimeSpan LeastSilence = TimeSpan.FromSeconds(1);
 
-    /// <summary>Tried in this order.</summary>
+    /// <summary>The endpoints, in the order in which they are tried.</summary>
     public required IReadOnlyList<string> Endpoints { get; init; }
 
     /// <summary>If set, endpoints without a scheme use TLS.</summary>
@@ -22,25 +22,25 @@ internal sealed record ConnectionOptions
     /// <summary>Whether the user's credentials were left out, because these endpoints would expose them.</summary>
     public bool WithholdsCredentials { get; private init; }
 
-    /// <summary>For one request, over all endpoints.</summary>
+    /// <summary>The timeout of one request, across all endpoints.</summary>
     public TimeSpan Timeout { get; init; } = DefaultTimeout;
 
-    /// <summary>For one connection to come about.</summary>
+    /// <summary>The timeout for establishing one connection.</summary>
     public TimeSpan DialTimeout { get; init; } = TimeSpan.FromSeconds(2);
 
-    /// <summary>Whether a node that knows no leader is to refuse at once, whatever it is asked.</summary>
+    /// <summary>Whether a node without a leader should reject every request immediately.</summary>
     public bool NeedsLeader { get; init; } = true;
 
-    /// <summary>How long to wait for a node and a leader before the request is given up as not done.</summary>
+    /// <summary>How long to wait for a reachable node and a leader before the request fails.</summary>
     public TimeSpan Wait { get; init; }
 
     /// <summary>
-    /// How long to try again while others elect, or the node is busy: what passes by itself. What does not, such as a
-    /// node that is not there, is told at once.
+    /// How long to retry during an election or while the node is busy. Errors that do not resolve by themselves, such
+    /// as an unreachable node, are reported immediately.
     /// </summary>
     public TimeSpan ElectionWait { get; init; }
 
-    /// <summary>Whether calls stay with the first endpoint that answers, instead of moving to the leader's.</summary>
+    /// <summary>Whether calls stay with the first endpoint that responds, instead of moving to the leader.</summary>
     public bool StaysWithEndpoint { get; init; }
 
     /// <summary>
@@ -50,14 +50,14 @@ internal sealed record ConnectionOptions
     public bool FailsOverEarly { get; init; }
 
     /// <summary>
-    /// The same for the client library. It asks each endpoint once: how long to try again is decided here, by what went
-    /// wrong.
+    /// Converts these options for the client library. The library tries each endpoint once, and
+    /// <see cref="RetryLimit"/> decides on further retries.
     /// </summary>
     public QuorateClientOptions ToClientOptions()
     {
         var limit = Timeout + Wait < LongestCall ? Timeout + Wait : LongestCall;
 
-        // A node that hangs must not use up the time of the others; alone it has all of it.
+        // A hung node must leave time to try the others. A single endpoint gets the whole timeout.
         var silence = limit / ((2 * Endpoints.Count) - 1);
         var options = new QuorateClientOptions
         {
@@ -93,9 +93,11 @@ internal sealed record ConnectionOptions
     /// <summary>The same options without any waiting beyond one request.</summary>
     public ConnectionOptions WithoutWaiting() => this with { Wait = TimeSpan.Zero, ElectionWait = TimeSpan.Zero };
 
-    /// <summary>How long to try again after a fault: not at all when something may have been done.</summary>
-    /// <param name="fault">What went wrong.</param>
-    /// <param name="asksThisNode">Whether the role of the node itself is asked for: then that is the answer.</param>
+    /// <summary>How long to retry after an error; zero if the request may have taken effect.</summary>
+    /// <param name="fault">The error.</param>
+    /// <param name="asksThisNode">
+    /// Whether the request concerns this node's own role, so that an election is not awaited.
+    /// </param>
     public TimeSpan RetryLimit(QuorateException fault, bool asksThisNode = false)
     {
         var passes = !asksThisNode && (fault.IsBusy || fault.Code is "no_leader" or "not_leader");

@@ -13,7 +13,7 @@ internal static class DurableFile
     /// <exception cref="IOException">A step failed. The message names the target, not the temporary file.</exception>
     public static Task ReplaceAsync(string path, Func<Stream, Task> write) => WriteAsync(path, write, replaces: true);
 
-    /// <summary>The same, but fails if the target exists.</summary>
+    /// <summary>Like <see cref="ReplaceAsync"/>, but fails if the target exists.</summary>
     public static Task CreateAsync(string path, Func<Stream, Task> write) => WriteAsync(path, write, replaces: false);
 
     private static async Task WriteAsync(string path, Func<Stream, Task> write, bool replaces)

@@ -7,7 +7,7 @@ namespace Quorate.Cli.Common;
 /// <summary>Timeouts and TTLs of client commands: <c>DurationText</c>, where a bare number is seconds.</summary>
 internal static class Duration
 {
-    /// <summary>What an error says after "is not".</summary>
+    /// <summary>Describes the valid values, to follow "is not" in an error message.</summary>
     public const string Expected = "a duration such as 250ms, 5s or 1m30s (at most 7d)";
 
     // Timers accept about 24 days, and some of them run for the sum of several timeouts.

@@ -4,10 +4,10 @@ using System.Text;
 
 namespace Quorate.Cli.Common;
 
-/// <summary>Bytes between quotation marks as Go has them with <c>%q</c>, and so etcdctl.</summary>
+/// <summary>Quoted strings in the syntax of Go's <c>%q</c>, which etcdctl uses.</summary>
 internal static class GoText
 {
-    /// <summary>What stands for what cannot be typed.</summary>
+    /// <summary>The supported escape sequences, for messages.</summary>
     public const string Escapes = "\\\\ \\\" \\a \\b \\f \\n \\r \\t \\v \\xNN \\uNNNN";
 
     private const string Escaped = "\"\\\a\b\f\n\r\t\v";
@@ -27,9 +27,9 @@ internal static class GoText
     }
 
     /// <summary>
-    /// Reads what <paramref name="text"/> begins with: <c>"..."</c> with escapes, or <c>`...`</c> as it stands there.
+    /// Parses the string at the start of <paramref name="text"/>: double-quoted with escapes, or raw in backticks.
     /// </summary>
-    /// <returns>How many characters it has, with its marks; 0 when it is no such text.</returns>
+    /// <returns>The number of characters consumed, including the quotes; 0 if the string is invalid.</returns>
     public static int Read(ReadOnlySpan<char> text, out byte[] bytes)
     {
         bytes = [];
@@ -56,7 +56,7 @@ internal static class GoText
         return at < text.Length ? at + 1 : 0;
     }
 
-    /// <summary>Reads an escape, which begins with a backslash. Returns its characters; 0 when it is none.</summary>
+    /// <summary>Parses a backslash escape. Returns its length, or 0 if it is invalid.</summary>
     public static int ReadEscape(ReadOnlySpan<char> text, IBufferWriter<byte> bytes)
     {
         if (text.Length > 1 && Letters.IndexOf(text[1]) is var letter and >= 0)
@@ -104,7 +104,7 @@ internal static class GoText
         _ => $"\\U{rune.Value:x8}",
     };
 
-    // Letters, marks, numbers, punctuation, symbols, and of the spaces the common one.
+    // Letters, marks, numbers, punctuation, symbols and the ASCII space are printable.
     private static bool IsPrintable(Rune rune) => rune.Value == ' ' || Rune.GetUnicodeCategory(rune) is not (
         UnicodeCategory.Control or UnicodeCategory.Format or UnicodeCategory.Surrogate or UnicodeCategory.PrivateUse
         or UnicodeCategory.OtherNotAssigned or UnicodeCategory.SpaceSeparator or UnicodeCategory.LineSeparator

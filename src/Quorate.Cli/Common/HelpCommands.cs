@@ -2,12 +2,12 @@ using System.CommandLine;
 
 namespace Quorate.Cli.Common;
 
-/// <summary><c>quorate help [COMMAND]</c> and <c>quorate version</c>, as most tools have them.</summary>
+/// <summary><c>quorate help [COMMAND]</c> and <c>quorate version</c>.</summary>
 internal static class HelpCommands
 {
     public const string Name = "help";
 
-    /// <summary>The same as <c>--help</c> behind the command.</summary>
+    /// <summary>Creates <c>help COMMAND</c>, which is equivalent to <c>COMMAND --help</c>.</summary>
     public static Command Create(Command root, CliContext context)
     {
         var words = new Argument<string[]>("COMMAND")
@@ -37,7 +37,7 @@ internal static class HelpCommands
         return command;
     }
 
-    /// <summary><c>--version</c>, and the line about the API that etcdctl prints.</summary>
+    /// <summary>Creates <c>version</c>, which also prints the API version, as etcdctl does.</summary>
     public static Command CreateVersion(CliContext context)
     {
         var command = new Command("version", "Print the Quorate version and the etcd API version.");

@@ -1,7 +1,8 @@
 namespace Quorate.Cli.Common;
 
 /// <summary>
-/// Ctrl-C and the like as a token, for commands that go on until somebody ends them, or have something to give back.
+/// Exposes stop signals such as Ctrl-C as a cancellation token, for commands that run until they are stopped or that
+/// must clean up.
 /// </summary>
 internal sealed class Interruption : IDisposable
 {
@@ -16,7 +17,7 @@ internal sealed class Interruption : IDisposable
 
     public CancellationToken Token => _source.Token;
 
-    /// <summary>Whether it came.</summary>
+    /// <summary>Whether the command has been interrupted.</summary>
     public bool HasCome => _source.IsCancellationRequested;
 
     public void Dispose()

@@ -2,7 +2,7 @@ using Quorate.Client;
 
 namespace Quorate.Cli.Common;
 
-/// <summary>The levels as they are typed and printed: by their own names first, then by SQL's.</summary>
+/// <summary>The names of isolation levels. Quorate's own names come first, followed by their SQL aliases.</summary>
 internal static class IsolationNames
 {
     private static readonly (string Word, Isolation Level)[] Table =
@@ -18,8 +18,8 @@ internal static class IsolationNames
 
     public static string Of(Isolation level) => Table.First(row => row.Level == level).Word;
 
-    /// <summary>Also takes Permazen's spelling, as in <c>EVENTUAL_COMMITTED</c>.</summary>
-    /// <exception cref="CommandException">It is no level.</exception>
+    /// <summary>Parses a level's name. Permazen's form, such as <c>EVENTUAL_COMMITTED</c>, is also accepted.</summary>
+    /// <exception cref="CommandException">The name is unknown.</exception>
     public static Isolation Read(string word) =>
         Array.IndexOf(All, word.ToLowerInvariant().Replace('_', '-')) is >= 0 and var at
             ? Table[at].Level

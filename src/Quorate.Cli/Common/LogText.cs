@@ -2,12 +2,12 @@ using Microsoft.Extensions.Logging;
 
 namespace Quorate.Cli.Common;
 
-/// <summary>What both formats share.</summary>
+/// <summary>Formatting that the text and JSON log formats share.</summary>
 internal static class LogText
 {
     public const string TimeFormat = "yyyy-MM-dd'T'HH:mm:ss.fff'Z'";
 
-    /// <summary>Five letters at most, so that messages stand in one column.</summary>
+    /// <summary>A level's name. It has at most five letters, so that messages line up.</summary>
     public static string LevelName(LogLevel level) => level switch
     {
         LogLevel.Trace => "trace",
@@ -19,8 +19,7 @@ internal static class LogText
     };
 
     /// <summary>
-    /// The text without control characters: what a client or a peer sent can neither fake a line nor drive the
-    /// terminal of the reader.
+    /// Replaces control characters, so that text from a client or peer cannot forge a log line or control the terminal.
     /// </summary>
     public static string OneLine(string text) => text.Any(char.IsControl)
         ? string.Concat(text.Select(c => char.IsControl(c) ? ' ' : c))

@@ -3,7 +3,7 @@ using System.Globalization;
 
 namespace Quorate.Cli.Common;
 
-/// <summary>An option that takes a whole number, which is never negative.</summary>
+/// <summary>An option whose value is a non-negative integer.</summary>
 internal static class NumberOption
 {
     public static Option<long> Create(

@@ -2,12 +2,14 @@ using System.Globalization;
 
 namespace Quorate.Cli.Common;
 
-/// <summary>Which process of this machine has a file or a socket open, where the system tells.</summary>
+/// <summary>Finds the local process that has a file or socket open. It works only on Linux.</summary>
 internal static class OpenFiles
 {
     private const string LockName = "lock";
 
-    /// <summary>A process that has one of them open, by the system's names; null where none is known.</summary>
+    /// <summary>
+    /// Finds a process that has one of the files open, as named in <c>/proc</c>; null if none is known.
+    /// </summary>
     public static int? FindHolder(params string[] names)
     {
         if (!OperatingSystem.IsLinux())
@@ -22,7 +24,7 @@ internal static class OpenFiles
     /// <summary>For example <c>process 4711 (quorate)</c>.</summary>
     public static string Describe(int pid) => $"process {pid}{NameOf(pid)}";
 
-    /// <summary>Who uses a data directory; <c>another process</c> where the system does not tell which.</summary>
+    /// <summary>Describes the process that uses a data directory; <c>another process</c> if it is unknown.</summary>
     public static string DescribeUser(string dataDirectory) =>
         FindUser(dataDirectory) is { } pid ? Describe(pid) : "another process";
 
@@ -44,7 +46,7 @@ internal static class OpenFiles
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            // Another user's process, or one that has just gone.
+            // The process belongs to another user, or has just exited.
             return false;
         }
     }

@@ -3,7 +3,7 @@ using System.Text.Unicode;
 
 namespace Quorate.Cli.Common;
 
-/// <summary>Tells text from binary data.</summary>
+/// <summary>Distinguishes text from binary data.</summary>
 internal static class PlainText
 {
     /// <summary>The bytes as text; null unless they are UTF-8 whose only control characters are whitespace.</summary>

@@ -4,16 +4,16 @@ using Quorate.Server;
 
 namespace Quorate.Cli.Common;
 
-/// <summary>Whether a port of this machine is free, and who holds it where the system tells.</summary>
+/// <summary>Checks whether a local port is free, and identifies the process that uses it if possible.</summary>
 internal static class PortOwner
 {
     private const string ListenState = "0A";
     private static readonly string[] Tables = ["/proc/net/tcp", "/proc/net/tcp6"];
 
-    /// <summary>Why nobody could listen there now, as a clause; null when it is free.</summary>
+    /// <summary>Why the port cannot be bound, as a clause; null if it is free.</summary>
     public static string? WhyTaken(IPAddress address, int port) => Judge(address, port)?.Why;
 
-    /// <summary>The same, with what to do about it, for a user who can choose another port.</summary>
+    /// <summary>Like <see cref="WhyTaken"/>, with a remedy for a user who can choose another port.</summary>
     public static (string Why, string Remedy)? Judge(IPAddress address, int port)
     {
         try

@@ -3,7 +3,7 @@ using System.Runtime.Versioning;
 
 namespace Quorate.Cli.Common;
 
-/// <summary>The system calls that .NET has no name for; all blittable.</summary>
+/// <summary>System calls that .NET does not expose. All signatures are blittable.</summary>
 internal static partial class Posix
 {
     public const int Sigint = 2;
@@ -25,11 +25,11 @@ internal static partial class Posix
     [LibraryImport("libc", EntryPoint = "getppid")]
     public static partial int ParentPid();
 
-    /// <summary>Has the kernel kill this process when the thread that started it ends, however that happens.</summary>
+    /// <summary>Asks the kernel to kill this process when the parent thread that started it exits.</summary>
     [SupportedOSPlatform("linux")]
     public static void DieWithParent() => _ = Prctl(PrSetPdeathsig, Sigkill, 0, 0, 0);
 
-    /// <summary>Whether standard output is a pipe that nobody reads any more, which .NET keeps to itself.</summary>
+    /// <summary>Whether standard output is a broken pipe, which .NET does not report.</summary>
     [UnsupportedOSPlatform("windows")]
     public static bool IsOutputClosed()
     {

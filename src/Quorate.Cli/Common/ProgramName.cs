@@ -1,30 +1,30 @@
 namespace Quorate.Cli.Common;
 
 /// <summary>
-/// How a person calls this program, so that lines that are printed can be copied and run: <c>quorate</c>,
-/// <c>./quorate</c>. Never the place where a build left it.
+/// The name by which the user invokes this program, such as <c>quorate</c> or <c>./quorate</c>, so that printed
+/// commands can be pasted. It is never a build output path.
 /// </summary>
 internal static class ProgramName
 {
-    /// <summary>What it is called where nothing else is known.</summary>
+    /// <summary>The default name.</summary>
     public const string Usual = "quorate";
 
-    /// <summary>Set by the scripts that build and start it: they stand between the person and this process.</summary>
+    /// <summary>The environment variable in which the launcher scripts pass their own name.</summary>
     public const string Variable = "QUORATE_CALLED_AS";
 
     private const string Solution = "Quorate.slnx";
     private static readonly string[] BuildFolders = ["/bin/Debug/", "/bin/Release/"];
 
-    /// <summary>The name by which this very process was called.</summary>
+    /// <summary>The name by which this process was invoked.</summary>
     public static string OfThisProcess() =>
         Environment.GetEnvironmentVariable(Variable) is { Length: > 0 } told
             ? ShellLine.Quoted(told)
             : Of(TypedFile(), AppContext.BaseDirectory, Environment.CurrentDirectory);
 
-    /// <summary>The name for a program that no script started.</summary>
-    /// <param name="file">What was started, as it was typed.</param>
-    /// <param name="folder">Where its assemblies lie.</param>
-    /// <param name="workingDirectory">Where the person is.</param>
+    /// <summary>Derives the name if no launcher script started the program.</summary>
+    /// <param name="file">The executable, as the user typed it.</param>
+    /// <param name="folder">The directory of its assemblies.</param>
+    /// <param name="workingDirectory">The user's working directory.</param>
     public static string Of(string file, string folder, string workingDirectory)
     {
         var isHosted = Path.GetFileNameWithoutExtension(file) == "dotnet";
@@ -37,7 +37,7 @@ internal static class ProgramName
         return isHosted ? $"{ShellLine.Quoted(file)} {ShellLine.Quoted(started)}" : ShellLine.Quoted(file);
     }
 
-    // In a clone, the script that builds the program and starts it.
+    // In a clone of the repository, finds the script that builds and starts the program.
     private static string? FindLauncher(string folder, string workingDirectory)
     {
         var script = OperatingSystem.IsWindows() ? "quorate.cmd" : "quorate";
@@ -56,7 +56,7 @@ internal static class ProgramName
         return null;
     }
 
-    // The first word of the line that started the process; only Linux keeps it as it was typed.
+    // Returns argv[0] as it was typed, which is available only on Linux.
     private static string TypedFile()
     {
         const string line = "/proc/self/cmdline";

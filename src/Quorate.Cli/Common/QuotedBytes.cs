@@ -5,8 +5,8 @@ using System.Text;
 namespace Quorate.Cli.Common;
 
 /// <summary>
-/// Bytes as text between double quotes, as Permazen has it: <c>\\ \" \b \f \t \n \r</c> and <c>\xNN</c> are escapes,
-/// all other characters stand for themselves, in UTF-8. Between single quotes there are no escapes.
+/// Bytes as quoted text, in Permazen's syntax. In double quotes, <c>\\ \" \b \f \t \n \r</c> and <c>\xNN</c> are
+/// escapes, and all other characters are literal UTF-8. Single quotes have no escapes.
 /// </summary>
 internal static class QuotedBytes
 {
@@ -31,7 +31,9 @@ internal static class QuotedBytes
         }
     }
 
-    /// <summary>Where the text ends that begins at <paramref name="start"/>, quote included; -1 for nowhere.</summary>
+    /// <summary>
+    /// The index after the quote that closes the one at <paramref name="start"/>; -1 if there is none.
+    /// </summary>
     public static int FindEnd(string line, int start)
     {
         for (var at = start + 1; at < line.Length; at += line[at] == '\\' && line[start] == '"' ? 2 : 1)
@@ -45,7 +47,7 @@ internal static class QuotedBytes
         return -1;
     }
 
-    /// <summary>Reads a text with its quotes. Returns what is wrong with it, or null.</summary>
+    /// <summary>Parses quoted text. Returns an error message, or null on success.</summary>
     public static string? Read(string quoted, out byte[] bytes)
     {
         bytes = [];
@@ -82,7 +84,7 @@ internal static class QuotedBytes
 
     /// <summary>Writes bytes with quotes around them.</summary>
     /// <param name="bytes">Any bytes.</param>
-    /// <param name="onlyAscii">Escapes all that is not ASCII; else what can be read stands as it is.</param>
+    /// <param name="onlyAscii">Also escapes printable characters outside ASCII.</param>
     public static string Write(ReadOnlySpan<byte> bytes, bool onlyAscii)
     {
         var quoted = new StringBuilder("\"");
@@ -109,7 +111,7 @@ internal static class QuotedBytes
         return quoted.Append('"').ToString();
     }
 
-    // What has a shape of its own, and the common space: nothing that turns the line around or hides in it.
+    // Visible characters and the ASCII space. Invisible characters and bidirectional controls are excluded.
     private static bool IsPrintable(Rune rune) => rune.Value == ' ' || Rune.GetUnicodeCategory(rune) is not (
         UnicodeCategory.Control or UnicodeCategory.Format or UnicodeCategory.PrivateUse
         or UnicodeCategory.OtherNotAssigned or UnicodeCategory.SpaceSeparator or UnicodeCategory.LineSeparator

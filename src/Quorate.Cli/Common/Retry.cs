@@ -3,16 +3,16 @@ using Quorate.Client;
 
 namespace Quorate.Cli.Common;
 
-/// <summary>Asks again after a fault, with growing pauses, for as long as the caller is willing to wait.</summary>
+/// <summary>Retries a failed call with exponential backoff, up to a time limit.</summary>
 internal static class Retry
 {
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(1);
 
-    /// <summary>Returns the first answer, or throws the last fault.</summary>
-    /// <param name="ask">Asks once.</param>
-    /// <param name="limitOf">How long a fault is worth it, counted from the first time; zero for not at all.</param>
-    /// <param name="cancellationToken">Ends the waiting.</param>
+    /// <summary>Returns the first successful result, or throws the last error.</summary>
+    /// <param name="ask">Makes one attempt.</param>
+    /// <param name="limitOf">How long after the first attempt an error is still retried; zero for never.</param>
+    /// <param name="cancellationToken">Cancels the delay between attempts.</param>
     public static async Task<T> RunAsync<T>(
         Func<Task<T>> ask, Func<QuorateException, TimeSpan> limitOf, CancellationToken cancellationToken)
     {

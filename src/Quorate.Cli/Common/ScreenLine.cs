@@ -17,7 +17,7 @@ internal readonly record struct ScreenLine(string Text, LineStyle Style = LineSt
 {
     private const string Reset = "\u001b[0m";
 
-    /// <summary>The text between the codes that colour it; the text alone where there is to be no colour.</summary>
+    /// <summary>The text with ANSI color codes, or plain if color is off.</summary>
     public string Painted(bool withColor) => withColor && Style != LineStyle.Plain ? $"{Code}{Text}{Reset}" : Text;
 
     private string Code => Style switch

@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace Quorate.Cli.Common;
 
-/// <summary>Numbers of bytes for people: <c>512 B</c>, <c>1.5 MiB</c>.</summary>
+/// <summary>Formats human-readable sizes: <c>512 B</c>, <c>1.5 MiB</c>.</summary>
 internal static class SizeText
 {
     private static readonly string[] Units = ["B", "KiB", "MiB", "GiB", "TiB"];

@@ -3,7 +3,7 @@ using System.Text;
 
 namespace Quorate.Cli.Common;
 
-/// <summary>Spans of time as Permazen prints them: <c>1d2h3m4s</c> from a minute on, <c>0.750s</c> below.</summary>
+/// <summary>Formats durations like Permazen: <c>0.750s</c> below a minute, and otherwise <c>1d2h3m4s</c>.</summary>
 internal static class SpanText
 {
     public static string Of(TimeSpan span)
@@ -18,7 +18,7 @@ internal static class SpanText
 
     public static string OfMilliseconds(long milliseconds) => Of(TimeSpan.FromMilliseconds(milliseconds));
 
-    /// <summary>In whole seconds, at least one: <c>3s</c>, <c>1m33s</c>.</summary>
+    /// <summary>Rounds up to whole seconds, and to at least one: <c>3s</c>, <c>1m33s</c>.</summary>
     public static string Rounded(TimeSpan span) =>
         OfWhole(TimeSpan.FromSeconds(Math.Max(1, Math.Ceiling(span.TotalSeconds))));
 

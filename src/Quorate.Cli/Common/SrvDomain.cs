@@ -5,30 +5,30 @@ using Quorate.Node;
 namespace Quorate.Cli.Common;
 
 /// <summary>A domain whose SRV records name the members of a cluster, as etcd's do.</summary>
-/// <param name="Domain">As in <c>example.com</c>.</param>
-/// <param name="Cluster">Keeps several clusters of one domain apart; null where there is one.</param>
+/// <param name="Domain">The domain name, such as <c>example.com</c>.</param>
+/// <param name="Cluster">Distinguishes several clusters in one domain; null if there is only one.</param>
 internal sealed record SrvDomain(string Domain, string? Cluster)
 {
-    /// <summary>The service under which members reach each other.</summary>
+    /// <summary>The SRV service name for peer URLs.</summary>
     public const string Peers = "etcd-server";
 
-    /// <summary>The one under which clients reach them.</summary>
+    /// <summary>The SRV service name for client URLs.</summary>
     public const string Clients = "etcd-client";
 
-    /// <summary>Who is asked; null for the name servers of this machine.</summary>
+    /// <summary>The name server to query; null for those of this machine.</summary>
     public IPEndPoint? NameServer { get; init; }
 
     /// <summary>The resolver's settings; null for those of this machine.</summary>
     public ResolvConf? Resolver { get; init; }
 
-    /// <summary>As in <c>_etcd-server._tcp.example.com</c>.</summary>
+    /// <summary>The record name of a service, such as <c>_etcd-server._tcp.example.com</c>.</summary>
     public string NameOf(string service) =>
         $"_{service}{(string.IsNullOrEmpty(Cluster) ? "" : $"-{Cluster}")}._tcp.{Domain}";
 
     /// <summary>
     /// The URLs of a service, in an order that is the same for every caller. Its <c>-ssl</c> records give HTTPS URLs.
     /// </summary>
-    /// <exception cref="CommandException">There is none.</exception>
+    /// <exception cref="CommandException">No record was found.</exception>
     public IReadOnlyList<string> Find(string service)
     {
         // A host and port with both kinds of record uses TLS.

@@ -2,7 +2,7 @@ using System.Runtime.InteropServices;
 
 namespace Quorate.Cli.Common;
 
-/// <summary>Turns SIGINT, SIGTERM and SIGHUP into a call, instead of the end of the process.</summary>
+/// <summary>Invokes a callback on SIGINT, SIGTERM and SIGHUP, instead of letting the process exit.</summary>
 internal sealed class StopSignals : IDisposable
 {
     // On Windows SIGQUIT is Ctrl-Break, the only signal that a supervisor can send to a single process group.
@@ -23,7 +23,7 @@ internal sealed class StopSignals : IDisposable
         })),
     ];
 
-    /// <summary>The first one that came, as in <c>SIGTERM</c>; null while none has.</summary>
+    /// <summary>The name of the first signal received, such as <c>SIGTERM</c>; null if there was none.</summary>
     public string? First => _first;
 
     public void Dispose()

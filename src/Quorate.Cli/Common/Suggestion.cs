@@ -15,7 +15,7 @@ internal static class Suggestion
             : null;
     }
 
-    /// <summary>Levenshtein's distance, where two letters that changed places count as one slip.</summary>
+    /// <summary>The Levenshtein distance, with a swap of adjacent letters counted as one edit.</summary>
     public static int Distance(string left, string right)
     {
         var distance = new int[left.Length + 1, right.Length + 1];

@@ -1,17 +1,17 @@
 namespace Quorate.Cli.Common;
 
-/// <summary>Prints tables for people. Its cells are data, so control characters never reach the terminal.</summary>
+/// <summary>Prints human-readable tables. Control characters in cells are escaped.</summary>
 internal static class TablePrinter
 {
     private const int SentenceCharsMax = 400;
     private const string Nothing = "-";
 
-    /// <summary>Prints the columns that fit on the terminal; all of them where the output is none.</summary>
-    /// <param name="context">Where to.</param>
-    /// <param name="columns">All columns there are.</param>
+    /// <summary>Prints the columns that fit the terminal, or all of them if the output is redirected.</summary>
+    /// <param name="context">Supplies the output and the terminal's width.</param>
+    /// <param name="columns">All available columns.</param>
     /// <param name="rows">The cells; an empty one is shown as <c>-</c>.</param>
     /// <param name="isWide">Whether all columns are wanted, however wide the terminal is.</param>
-    /// <param name="withTitles">Whether the titles are printed, or stand above already.</param>
+    /// <param name="withTitles">Whether to print the header row.</param>
     public static void Print(
         CliContext context,
         IReadOnlyList<TableColumn> columns,
@@ -21,7 +21,7 @@ internal static class TablePrinter
     {
         var width = context.OutputIsTerminal && !isWide ? context.WindowSize().Columns : int.MaxValue;
 
-        // A column that says nothing would take the room of one that does.
+        // Omit empty columns, to leave space for the others.
         var told = Enumerable.Range(0, columns.Count)
             .Where(i => isWide || columns[i].Rank == 0 || rows.Any(row => row.Cells[i].Length > 0))
             .ToArray();
@@ -38,7 +38,7 @@ internal static class TablePrinter
         }
     }
 
-    /// <summary>The text with escapes for what a terminal would act on, and cut where it is very long.</summary>
+    /// <summary>Escapes control characters, and truncates very long text.</summary>
     public static string Printable(string text)
     {
         if (text.Length <= SentenceCharsMax)
@@ -51,7 +51,9 @@ internal static class TablePrinter
         return TerminalText.Escape($"{text[..(space > SentenceCharsMax / 2 ? space + 1 : SentenceCharsMax)]}...");
     }
 
-    /// <summary>The text as one word for programs: blanks are escaped too, and nothing is <c>-</c>.</summary>
+    /// <summary>
+    /// Formats text as a single field for scripts: spaces are escaped too, and empty text is <c>-</c>.
+    /// </summary>
     public static string Word(string? text) => Cell(text ?? "").Replace(" ", "\\x20", StringComparison.Ordinal);
 
     private static string Cell(string text) => text.Length > 0 ? TerminalText.Escape(text) : Nothing;

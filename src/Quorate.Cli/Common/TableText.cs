@@ -3,23 +3,21 @@ using Spectre.Console;
 namespace Quorate.Cli.Common;
 
 /// <summary>
-/// Lays tables out as columns with blanks between them and nothing else, so that a cell can be copied and columns be
-/// taken apart by other programs. A cell is never broken in two: what does not fit is left out, column by column.
+/// Lays out tables with only spaces between columns, so that cells can be copied and parsed. Cells never wrap; columns
+/// that do not fit are dropped.
 /// </summary>
 internal static class TableText
 {
     private const string Gap = "  ";
     private const string CutMark = "...";
 
-    // Less than this of a cell tells nothing.
+    // A cell that is truncated further than this is useless.
     private const int CutMin = 12;
 
-    /// <summary>The titles and then the rows, none with blanks at its end.</summary>
-    /// <param name="columns">All columns there are.</param>
+    /// <summary>Returns the header line and the rows, without trailing spaces.</summary>
+    /// <param name="columns">All available columns.</param>
     /// <param name="rows">The cells.</param>
-    /// <param name="width">
-    /// What is there to fill. It is exceeded where even the columns that are always shown need more.
-    /// </param>
+    /// <param name="width">The available width. It is exceeded if the mandatory columns need more.</param>
     public static IReadOnlyList<string> Lay(
         IReadOnlyList<TableColumn> columns, IReadOnlyList<string[]> rows, int width)
     {
@@ -30,8 +28,7 @@ internal static class TableText
             Gap, shown.Select(i => Fit(line[i], widths[i], columns[i].IsNumber, isLast: i == shown[^1]))))];
     }
 
-    // Narrows the column that may be cut, if there is one: only where it would not be whole without the dispensable
-    // columns either.
+    // Chooses the columns to show. A column is truncated only if dropping all optional columns would not be enough.
     private static List<int> Choose(IReadOnlyList<TableColumn> columns, int[] widths, int width)
     {
         var shown = Enumerable.Range(0, columns.Count).ToList();
@@ -51,7 +48,7 @@ internal static class TableText
         return shown;
     }
 
-    // With the gaps between them.
+    // The total width of the columns, including the gaps.
     private static long Sum(IEnumerable<int> columns, Func<int, int> widthOf) =>
         columns.Sum(i => (long)widthOf(i) + Gap.Length) - Gap.Length;
 
@@ -62,7 +59,7 @@ internal static class TableText
         return isNumber ? blanks + cut : cut + blanks;
     }
 
-    /// <summary>The text, or as much of it as fits with a mark behind it.</summary>
+    /// <summary>Truncates text to a width, with an ellipsis.</summary>
     public static string Cut(string text, int width)
     {
         if (text.GetCellWidth() <= width)

@@ -2,20 +2,19 @@ using Spectre.Console;
 
 namespace Quorate.Cli.Common;
 
-/// <summary>What the terminal of this process is and can do.</summary>
+/// <summary>The size and capabilities of this process's terminal.</summary>
 internal static class Terminal
 {
-    /// <summary>That of a terminal which does not tell its size.</summary>
+    /// <summary>The size to assume if the terminal does not report one.</summary>
     public static readonly (int Columns, int Rows) UsualSize = (80, 24);
 
-    /// <summary>The size now.</summary>
     public static (int Columns, int Rows) Size()
     {
         var (columns, rows) = (Console.WindowWidth, Console.WindowHeight);
         return columns > 0 && rows > 0 ? (columns, rows) : UsualSize;
     }
 
-    /// <summary>The next key. Ctrl-C is one like others as long as keys are read.</summary>
+    /// <summary>Reads the next key press. Ctrl-C is treated as an ordinary key.</summary>
     public static ConsoleKeyInfo ReadKey()
     {
         Console.TreatControlCAsInput = true;
@@ -25,9 +24,9 @@ internal static class Terminal
     /// <inheritdoc cref="CliContext.CaptureKeys"/>
     public static IDisposable? CaptureKeys() => Console.IsInputRedirected ? null : new KeyCapture();
 
-    /// <summary>Whether escape sequences do there what they say, and are not printed.</summary>
-    /// <param name="term">The terminal's kind, from the variable TERM.</param>
-    /// <remarks>On Windows no variable tells it: there the console is asked, which also switches them on.</remarks>
+    /// <summary>Whether the terminal supports ANSI escape sequences.</summary>
+    /// <param name="term">The value of the TERM variable.</param>
+    /// <remarks>Windows does not set TERM, so the console is queried, which also enables escape sequences.</remarks>
     public static bool Draws(string? term) => term switch
     {
         "dumb" => false,

@@ -6,7 +6,7 @@ internal static class TerminalText
     /// <summary>Replaces control characters with escapes such as <c>\x1b</c>.</summary>
     public static string Escape(string text) => Escape(text, IsUnsafe);
 
-    /// <summary>The same for text that may have several lines: line feeds and tabs are kept.</summary>
+    /// <summary>Escapes control characters other than line feeds and tabs.</summary>
     public static string EscapeLines(string text) => Escape(text, static c => IsUnsafe(c) && c is not ('\n' or '\t'));
 
     /// <summary>Control characters, and the bidirectional overrides that reorder the rest of a line.</summary>

@@ -13,7 +13,7 @@ internal static class TextEncoding
 
     public const char ByteOrderMark = '\uFEFF';
 
-    /// <summary>What an error says after "line N".</summary>
+    /// <summary>The error message for invalid text, to follow "line N".</summary>
     public const string NotUtf8 = "is not valid UTF-8; save the file as UTF-8";
 
     /// <summary>The encoding of a text that starts with these bytes.</summary>

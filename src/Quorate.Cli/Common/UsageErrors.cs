@@ -3,28 +3,28 @@ using System.CommandLine.Parsing;
 
 namespace Quorate.Cli.Common;
 
-/// <summary>What is wrong with the way a command was called, in words that help.</summary>
+/// <summary>Turns parser errors into helpful usage messages.</summary>
 internal static class UsageErrors
 {
     private const string EndOfOptions = "--";
 
-    /// <summary>The faults, none when all is well, and the command that they are told of.</summary>
+    /// <summary>Returns the usage errors, if any, and the command that they apply to.</summary>
     public static (CommandResult At, IReadOnlyList<string> Faults) Of(ParseResult parsed, string[] args)
     {
-        // First, since behind a mistyped command every option is unknown.
+        // Check this first, because after a mistyped command every option is unknown.
         if (FindCommandFault(parsed, args) is { } fault)
         {
             return (fault.At, [fault.Words]);
         }
 
-        // The parser takes a mistyped option for an argument where one is wanted, and then blames the next word.
+        // The parser treats a mistyped option as a positional argument, and then blames the next word.
         List<string> wrongOptions = [.. UnknownOptions(parsed, args), .. WrongSwitches(parsed, args)];
         return (parsed.CommandResult, wrongOptions.Count > 0
             ? wrongOptions
             : [.. parsed.Errors.Select(error => Explain(error, parsed)).OfType<string>().Distinct()]);
     }
 
-    /// <summary>A word that is no command where one is wanted, with the one that was meant.</summary>
+    /// <summary>The message for an unknown command, with a suggestion.</summary>
     public static string UnknownCommand(string path, string word, Command command) =>
         $"unknown command '{word}'"
         + (CommandHints.Explain(path, word, command) is { } here
@@ -39,7 +39,7 @@ internal static class UsageErrors
             return null;
         }
 
-        // The parser leaves out a word that it does not know, and finds its command behind it.
+        // The parser skips an unknown word, and may then match a later word as the command.
         Option[] known = [.. OptionsBelow(root.Command)];
         var found = Path(parsed.CommandResult).ToArray();
         foreach (var (i, word) in Words(args, known).Index())
@@ -55,7 +55,7 @@ internal static class UsageErrors
             }
         }
 
-        // Options alone, of commands that were left out.
+        // Detects valid options that were given without their command.
         var command = found[^1];
         return command.Command.Subcommands.Count == 0 || !parsed.UnmatchedTokens.All(IsKnownOrValue) ? null
             : command == root ? (root, "a command is required")
@@ -68,11 +68,11 @@ internal static class UsageErrors
     private static string MissingSubcommand(Command command) =>
         $"a subcommand is required: {string.Join(", ", command.Subcommands.Select(known => known.Name))}";
 
-    // From the root on.
+    // The chain of commands, starting at the root.
     private static IEnumerable<CommandResult> Path(CommandResult command) =>
         command.Parent is CommandResult parent ? Path(parent).Append(command) : [command];
 
-    // Those that are neither options nor the words behind these, up to an option that does not exist.
+    // Returns the words that are neither options nor option values, up to the first unknown option.
     private static IEnumerable<string> Words(string[] args, Option[] known)
     {
         for (var i = 0; i < args.Length; i++)
@@ -113,7 +113,7 @@ internal static class UsageErrors
         ];
     }
 
-    // To the parser a word behind the equals sign of a switch is an argument of the command.
+    // In --switch=word, the parser treats a non-boolean word as a positional argument.
     private static IEnumerable<string> WrongSwitches(ParseResult parsed, string[] args) =>
         from arg in args.TakeWhile(arg => arg != EndOfOptions)
         let parts = arg.Split('=', 2)
@@ -122,7 +122,7 @@ internal static class UsageErrors
             option => option.Name == parts[0] && option.ValueType == typeof(bool))
         select $"{parts[0]} must be true or false, not '{parts[1]}'";
 
-    // Null for what another error of the same call says better.
+    // Returns null if another error of the same call explains the problem better.
     private static string? Explain(ParseError error, ParseResult parsed)
     {
         var command = parsed.CommandResult.Command;

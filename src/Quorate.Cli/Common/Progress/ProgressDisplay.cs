@@ -1,9 +1,9 @@
 namespace Quorate.Cli.Common.Progress;
 
 /// <summary>
-/// Shows how far long work is, with its rate and the time left. On a terminal it is one line with a bar, redrawn in
-/// place and erased at the end. Elsewhere it is a line every two seconds on standard error, so that standard output
-/// stays what programs expect. With <c>--json</c> it is silent: there standard error holds an error or nothing.
+/// Shows the progress, rate and remaining time of a long operation. A terminal gets a bar that is redrawn in place and
+/// erased at the end. Otherwise a line goes to standard error every two seconds, which keeps standard output clean for
+/// scripts. With <c>--json</c> nothing is shown, because standard error is reserved for errors.
 /// </summary>
 /// <remarks>
 /// The first report is always shown. Spectre's progress is not used: it has no rate or time left when piped, and it
@@ -25,7 +25,7 @@ internal sealed class ProgressDisplay(CliContext context, string? unit = null) :
 
     private TimeSpan Now => context.Time.GetElapsedTime(_started);
 
-    // A line that wraps could not be drawn over.
+    // The usable width. A line that wraps could not be redrawn in place.
     private int Room => Math.Max(1, context.WindowSize().Columns - 1);
 
     private bool IsDue => !context.ErrorsAreJson
@@ -80,7 +80,7 @@ internal sealed class ProgressDisplay(CliContext context, string? unit = null) :
 
     private string Bar(double share, int room)
     {
-        // A quarter of the line, so that it keeps its length while the figures beside it change theirs.
+        // The bar takes a quarter of the line, so that its width stays fixed while the numbers next to it change.
         var width = Math.Min(room, Math.Min(BarMax, Room / 4));
         return context.CanDraw && width >= BarMin
             ? $"[{new string('#', (int)(share * width)).PadRight(width, '-')}] "

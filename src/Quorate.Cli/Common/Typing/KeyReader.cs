@@ -1,12 +1,12 @@
 namespace Quorate.Cli.Common.Typing;
 
-/// <summary>Reads keys on a thread of its own: reading one blocks, and nothing ends that but the process.</summary>
+/// <summary>Reads key presses on a dedicated thread, because the read blocks and cannot be cancelled.</summary>
 internal static class KeyReader
 {
-    /// <summary>Begins to read.</summary>
+    /// <summary>Starts the thread.</summary>
     /// <param name="read">The next key; throws <see cref="InvalidOperationException"/> without a terminal.</param>
-    /// <param name="press">Takes each key.</param>
-    /// <param name="end">Told when the terminal is gone.</param>
+    /// <param name="press">Called for each key.</param>
+    /// <param name="end">Called when the terminal is no longer available.</param>
     public static void Start(Func<ConsoleKeyInfo> read, Action<ConsoleKeyInfo> press, Action end) =>
         new Thread(() => Run(read, press, end)) { IsBackground = true, Name = "keys" }.Start();
 

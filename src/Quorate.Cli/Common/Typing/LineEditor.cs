@@ -2,30 +2,27 @@ using System.Globalization;
 
 namespace Quorate.Cli.Common.Typing;
 
-/// <summary>What a key meant beyond editing.</summary>
+/// <summary>The action that a key press requests.</summary>
 internal enum EditResult
 {
-    /// <summary>The line changed, or nothing did.</summary>
+    /// <summary>Editing continues.</summary>
     Editing,
 
-    /// <summary>The line is finished: take <see cref="LineEditor.TakeLine"/>.</summary>
+    /// <summary>The line is complete; call <see cref="LineEditor.TakeLine"/>.</summary>
     Entered,
 
-    /// <summary>The word before the cursor is to be completed, if anybody knows how.</summary>
+    /// <summary>The user asked to complete the word before the cursor.</summary>
     Completing,
 
-    /// <summary>The person gives up this line, or whatever is under way.</summary>
+    /// <summary>The user cancelled the line or the running command.</summary>
     Interrupted,
 
-    /// <summary>The person wants to leave.</summary>
+    /// <summary>The user asked to exit.</summary>
     Quit,
 }
 
-/// <summary>
-/// One line of input with a cursor and a history; knows nothing of a terminal. Keys are those of readline where there
-/// is a choice.
-/// </summary>
-/// <param name="history">What was entered before, the oldest first.</param>
+/// <summary>A line editor with a cursor, a history and readline's key bindings. It does no terminal I/O.</summary>
+/// <param name="history">The previously entered lines, oldest first.</param>
 /// <param name="charsMax">How long a line may be.</param>
 internal sealed class LineEditor(IEnumerable<string>? history = null, int charsMax = LineEditor.UsualCharsMax)
 {
@@ -38,17 +35,17 @@ internal sealed class LineEditor(IEnumerable<string>? history = null, int charsM
 
     public string Text { get; private set; } = "";
 
-    /// <summary>What was entered, the oldest first.</summary>
+    /// <summary>The entered lines, oldest first.</summary>
     public IReadOnlyList<string> History => _history;
 
     public int Cursor { get; private set; }
 
-    /// <summary>Something of this line did not fit: what stands there is not what was meant.</summary>
+    /// <summary>Whether input was dropped because the line is too long, so that the text is incomplete.</summary>
     public bool IsCut { get; private set; }
 
     public EditResult Press(ConsoleKeyInfo key)
     {
-        // Whoever types ahead sends a line feed, which counts as Enter with Control.
+        // Type-ahead input has a line feed, which is reported as Ctrl-Enter.
         if (key.Key == ConsoleKey.Enter)
         {
             return EditResult.Entered;
@@ -98,7 +95,7 @@ internal sealed class LineEditor(IEnumerable<string>? history = null, int charsM
         return line;
     }
 
-    /// <summary>Gives the line up; the next one begins behind the newest of the history.</summary>
+    /// <summary>Discards the line and resets the position in the history.</summary>
     public void Clear()
     {
         _recalled = _history.Count;
@@ -108,11 +105,11 @@ internal sealed class LineEditor(IEnumerable<string>? history = null, int charsM
     }
 
     /// <summary>
-    /// Completes the word before the cursor as far as all candidates agree, and ends it where there is only one, unless
-    /// that ends in a slash. False when that changes nothing.
+    /// Extends the word before the cursor to the candidates' common prefix. A single candidate also gets a trailing
+    /// space, unless it ends with a slash. Returns false if nothing changed.
     /// </summary>
-    /// <param name="candidates">Whole words, which take its place.</param>
-    /// <param name="wordStart">Where the word begins, if that is not behind the last blank.</param>
+    /// <param name="candidates">Whole words that could replace the current one.</param>
+    /// <param name="wordStart">Where the word starts; by default, after the last space.</param>
     public bool TryComplete(IReadOnlyList<string> candidates, int? wordStart = null)
     {
         if (candidates.Count == 0)
@@ -234,7 +231,7 @@ internal sealed class LineEditor(IEnumerable<string>? history = null, int charsM
         }
     }
 
-    // What a person sees as one character may be several in memory: the cursor never stands within it.
+    // The cursor moves by grapheme clusters, which may consist of several chars.
     private int BeforeCharacter =>
         StringInfo.ParseCombiningCharacters(Text).LastOrDefault(start => start < Cursor, defaultValue: 0);
 
@@ -286,7 +283,7 @@ internal sealed class LineEditor(IEnumerable<string>? history = null, int charsM
         Cursor = start;
     }
 
-    // A line that was begun stands behind the newest of the history.
+    // The unfinished line is kept as if it were the newest history entry.
     private void Recall(int step)
     {
         if (_recalled == _history.Count)

@@ -5,8 +5,8 @@ using Spectre.Console;
 namespace Quorate.Cli.Common.Typing;
 
 /// <summary>
-/// Shows one line of input behind its prompt, on one row however long it is; what others have to say meanwhile stands
-/// above it. Safe to use from several threads.
+/// Draws the prompt and the input on one row, scrolling long input horizontally. Other output is printed above that
+/// row. Thread-safe.
 /// </summary>
 /// <param name="context">The terminal.</param>
 /// <param name="stylesOf">A style for each character of a line; null for none.</param>
@@ -16,7 +16,7 @@ internal sealed class LinePainter(CliContext context, Func<string, LineStyle[]?>
     private readonly Lock _gate = new();
     private string? _shown;
 
-    /// <summary>Draws the line anew, with the cursor in it.</summary>
+    /// <summary>Redraws the line and positions the cursor.</summary>
     public void Paint(string prompt, string text, int cursor)
     {
         var promptWidth = prompt.GetCellWidth();
@@ -28,7 +28,7 @@ internal sealed class LinePainter(CliContext context, Func<string, LineStyle[]?>
         }
     }
 
-    /// <summary>Leaves the whole line where it is; what is written next begins below it.</summary>
+    /// <summary>Prints the finished line in full, and moves to the next row.</summary>
     public void Leave(string prompt, string text)
     {
         lock (_gate)
@@ -38,7 +38,7 @@ internal sealed class LinePainter(CliContext context, Func<string, LineStyle[]?>
         }
     }
 
-    /// <summary>Clears the screen; the line is to be painted next.</summary>
+    /// <summary>Clears the screen. The caller must redraw the line.</summary>
     public void Clear()
     {
         lock (_gate)
@@ -47,7 +47,7 @@ internal sealed class LinePainter(CliContext context, Func<string, LineStyle[]?>
         }
     }
 
-    /// <summary>Writes whole lines to <paramref name="output"/>, above the input where there is any.</summary>
+    /// <summary>Writes whole lines to <paramref name="output"/>, above the input line if one is shown.</summary>
     public void WriteAbove(TextWriter output, string lines)
     {
         lock (_gate)
@@ -67,8 +67,8 @@ internal sealed class LinePainter(CliContext context, Func<string, LineStyle[]?>
     }
 
     /// <summary>
-    /// The part of a text that is seen in fewer than <paramref name="room"/> columns, and the column of the cursor. Of
-    /// a long text, what stands before the cursor gets two thirds, and more at the end of the text.
+    /// Returns the part of the text that is visible in fewer than <paramref name="room"/> columns, and the cursor's
+    /// column. In a long line, the text before the cursor gets at least two thirds of the width.
     /// </summary>
     internal static (Range Seen, int Column) Window(string text, int cursor, int room)
     {
