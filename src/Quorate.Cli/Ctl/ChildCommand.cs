@@ -5,16 +5,16 @@ using Quorate.Cli.Common;
 
 namespace Quorate.Cli.Ctl;
 
-/// <summary>A command that stands on our command line to be run. It prints where we do.</summary>
+/// <summary>Runs a user's command as a child process that shares our output.</summary>
 internal static class ChildCommand
 {
     /// <summary>
-    /// Runs it to its end, and returns its exit code. When it is to stop it is told, and then waited for.
+    /// Runs the command and returns its exit code. On cancellation, signals it and waits for its exit.
     /// </summary>
     /// <param name="words">The program and its arguments.</param>
-    /// <param name="variables">What it finds in its environment, beside our own without secrets.</param>
-    /// <param name="hasInput">Whether it has our standard input; none otherwise.</param>
-    /// <param name="stop">Tells it to stop.</param>
+    /// <param name="variables">Added to its environment, which is ours without secrets.</param>
+    /// <param name="hasInput">Whether it inherits our standard input. Otherwise its input is empty.</param>
+    /// <param name="stop">Asks the command to stop.</param>
     /// <exception cref="CommandException">It cannot be started.</exception>
     public static async Task<int> RunAsync(
         IReadOnlyList<string> words,
@@ -52,7 +52,7 @@ internal static class ChildCommand
         }
     }
 
-    // It may have ended by itself, as after Ctrl-C, which reaches it as well.
+    // The child may have exited already, for example because Ctrl-C reached it too.
     private static void TellToStop(Process process)
     {
         if (process.HasExited)
@@ -66,7 +66,7 @@ internal static class ChildCommand
         }
         else
         {
-            // A shell does not pass the signal on, and what it has started would work on.
+            // A shell does not forward the signal, so its children would keep running.
             foreach (var pid in FindFamily(process.Id))
             {
                 Posix.Signal(pid, Posix.Sigterm);
@@ -74,7 +74,7 @@ internal static class ChildCommand
         }
     }
 
-    // Parents first. Only Linux tells who the children are.
+    // Returns the process and its descendants, parents first. Descendants are found only on Linux.
     private static List<int> FindFamily(int pid)
     {
         var children = (OperatingSystem.IsLinux() ? Directory.GetDirectories("/proc") : [])
@@ -94,7 +94,7 @@ internal static class ChildCommand
     {
         try
         {
-            // pid (name) state parent; the name may hold anything.
+            // The format is "pid (name) state ppid", and the name may contain any character.
             var stat = File.ReadAllText($"/proc/{pid}/stat");
             return stat[(stat.LastIndexOf(')') + 1)..].Split(' ') is [_, _, var parent, ..]
                 ? int.Parse(parent, CultureInfo.InvariantCulture)

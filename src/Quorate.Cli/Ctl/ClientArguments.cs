@@ -6,8 +6,8 @@ using Quorate.Server;
 namespace Quorate.Cli.Ctl;
 
 /// <summary>
-/// Makes the words of a client command such that the parser of all commands reads them as etcdctl's would: the options
-/// that all of them share may stand before the command, and a switch takes a word behind it only after an equals sign.
+/// Rewrites the arguments of a client command so that they parse as in etcdctl: shared options may precede the command,
+/// and a boolean flag accepts a value only after an equals sign.
 /// </summary>
 internal static class ClientArguments
 {
@@ -29,7 +29,7 @@ internal static class ClientArguments
             }
             else if (command.Name == "endpoint" && args[at] == "--cluster")
             {
-                // etcdctl has it at "endpoint", for all that is below.
+                // etcdctl defines this flag on "endpoint", for all its subcommands.
                 shared.Add(args[at++]);
             }
             else if (command.Subcommands.FirstOrDefault(
@@ -44,7 +44,7 @@ internal static class ClientArguments
             }
         }
 
-        // Without a command it is the command that is wrong, and not what stands before it.
+        // Without a valid command, drop the preceding options, so that the error is about the command.
         string[] rest = path.Count == 0 ? args[at..] : [.. shared, .. args[at..]];
         rest = command.Name == WatchCommand.Name ? WatchArguments.MarkCommand(rest) : rest;
         var settled = command.Options.Any(IsShared) ? SettleSwitches(rest, command) : SpellSwitches(rest, command);
@@ -62,7 +62,9 @@ internal static class ClientArguments
     public static string Redact(string word) =>
         word.Split('=', 2) is [var name, _] && IsSecretFlag(name) ? $"{name}=..." : word;
 
-    /// <summary>Says of switches that they take no word: "get --prefix true" asks for what begins so.</summary>
+    /// <summary>
+    /// Keeps boolean flags from consuming the next word: "get --prefix true" reads the prefix "true".
+    /// </summary>
     public static IEnumerable<string> SettleSwitches(IReadOnlyList<string> args, Command command)
     {
         var end = args.TakeWhile(word => word != EndOfOptions).Count();

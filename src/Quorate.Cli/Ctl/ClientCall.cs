@@ -8,7 +8,7 @@ using Quorate.Client.Admin;
 
 namespace Quorate.Cli.Ctl;
 
-/// <summary>What one client command has at hand while it runs.</summary>
+/// <summary>The client, options and output settings of one running client command.</summary>
 internal sealed class ClientCall : IAsyncDisposable
 {
     public ClientCall(ConnectionOptions options, CliContext context)
@@ -17,30 +17,29 @@ internal sealed class ClientCall : IAsyncDisposable
         Client = new QuorateClient(options.ToClientOptions() with { OnReleaseFailed = WarnOfFailedRelease });
     }
 
-    /// <summary>Keys, leases and what stands on them.</summary>
     public IQuorateClient Client { get; }
 
     public ConnectionOptions Options { get; }
 
     public CliContext Context { get; }
 
-    /// <summary>How the answer is to be printed.</summary>
+    /// <summary>The output format.</summary>
     public OutputFormat Form { get; init; }
 
     /// <summary>Whether keys and values are printed in hexadecimal.</summary>
     public bool IsHex { get; init; }
 
-    /// <summary>Whether one JSON document is wanted.</summary>
+    /// <summary>Whether the output format is JSON.</summary>
     public bool WantsJson => Form == OutputFormat.Json;
 
-    /// <summary>Whether a table is: asked for, or because a person reads.</summary>
+    /// <summary>Whether to print a table, either on request or because the output is a terminal.</summary>
     public bool WantsTable =>
         Form is OutputFormat.Table or OutputFormat.Wide || (Form == OutputFormat.Usual && Context.OutputIsTerminal);
 
     // False for endpoints that were discovered or given elsewhere: advice about --endpoints would mislead.
     private bool SuggestsEndpoints { get; init; } = true;
 
-    // Then advice must name the --dest- flags.
+    // If set, advice must name the --dest- flags.
     private bool IsOtherCluster { get; init; }
 
     /// <summary>A call with the same settings to one of these endpoints, or to a member's client URL.</summary>
@@ -55,7 +54,9 @@ internal sealed class ClientCall : IAsyncDisposable
         return At(options with { Endpoints = Parse(options, endpoints) }, isOtherCluster: true);
     }
 
-    /// <summary>Prints the header of what the HTTP API answered as fields, and gives what prints more.</summary>
+    /// <summary>
+    /// Prints an HTTP API response's header in the fields format, and returns the printer for the rest.
+    /// </summary>
     public async Task<FieldPrinter> BeginFieldsAsync(AdminHeader header, CancellationToken cancellationToken)
     {
         var fields = new FieldPrinter(Context.Out);
@@ -63,14 +64,14 @@ internal sealed class ClientCall : IAsyncDisposable
         return fields;
     }
 
-    /// <summary>Asks, and again while <c>--wait</c> allows it and nothing was done.</summary>
+    /// <summary>Makes a call, and retries within <c>--wait</c> while it definitely had no effect.</summary>
     /// <param name="ask">One call of the client.</param>
-    /// <param name="cancellationToken">Ends the waiting.</param>
-    /// <exception cref="QuorateException">It gave no result.</exception>
+    /// <param name="cancellationToken">Cancels the call and its retries.</param>
+    /// <exception cref="QuorateException">The call failed.</exception>
     public Task<T> AskAsync<T>(Func<IQuorateClient, Task<T>> ask, CancellationToken cancellationToken) =>
         AskAsync(ask, isAboutThisNode: false, cancellationToken);
 
-    /// <summary>The same; with <c>isAboutThisNode</c>, the call does not wait for an election.</summary>
+    /// <summary>Makes a call with retries. With <c>isAboutThisNode</c>, it does not wait for an election.</summary>
     public Task<T> AskAsync<T>(
         Func<IQuorateClient, Task<T>> ask, bool isAboutThisNode, CancellationToken cancellationToken) =>
         Retry.RunAsync(
@@ -78,8 +79,8 @@ internal sealed class ClientCall : IAsyncDisposable
             fault => Options.RetryLimit(fault, isAboutThisNode),
             cancellationToken);
 
-    /// <summary>Asks for what comes piece by piece; the first one is waited for like any answer.</summary>
-    /// <exception cref="QuorateException">It ended before its time.</exception>
+    /// <summary>Makes a streaming call, which is retried like any other until its first item arrives.</summary>
+    /// <exception cref="QuorateException">The stream failed.</exception>
     public async IAsyncEnumerable<T> StreamAsync<T>(
         Func<IQuorateClient, IAsyncEnumerable<T>> ask, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
@@ -108,7 +109,7 @@ internal sealed class ClientCall : IAsyncDisposable
         ValueTask EndAsync() => pieces?.DisposeAsync() ?? ValueTask.CompletedTask;
     }
 
-    /// <summary>Prints answers about keys and leases in the form that is wanted.</summary>
+    /// <summary>Creates a printer for key and lease responses in the selected format.</summary>
     /// <param name="parts">What is printed of each key.</param>
     public ResponsePrinter NewPrinter(KeyParts parts = KeyParts.All) => Form switch
     {
@@ -118,13 +119,13 @@ internal sealed class ClientCall : IAsyncDisposable
         _ => new LinePrinter(Context.RawOut, parts, IsHex) { IsTerminal = Context.OutputIsTerminal },
     };
 
-    /// <summary>Prints a table in the width that is wanted.</summary>
+    /// <summary>Prints a table, with all columns if the wide format is selected.</summary>
     public void Print(IReadOnlyList<TableColumn> columns, IReadOnlyList<TableRow> rows, bool withTitles = true) =>
         TablePrinter.Print(Context, columns, rows, isWide: Form == OutputFormat.Wide, withTitles);
 
     /// <summary>
-    /// The identity for what the HTTP API answered. The request itself is done by now, so a node that goes away in
-    /// between costs only the two ids: a warning, or with <c>--json</c> no ids.
+    /// Fetches the cluster and member ids for an HTTP API response. The request itself has succeeded, so a failure here
+    /// only omits the ids, with a warning unless the output is JSON.
     /// </summary>
     public async Task<NodeStatus?> IdentifyAsync(string endpoint, CancellationToken cancellationToken)
     {

@@ -83,9 +83,7 @@ internal sealed class ClientOptions
     /// <inheritdoc cref="ConnectionOptions.FailsOverEarly"/>
     public bool FailsOverEarly { get; init; }
 
-    /// <summary>
-    /// The names of these options, and whether a word belongs to each: they may stand before the command too.
-    /// </summary>
+    /// <summary>The shared options, which may also precede the command, and whether each has a value.</summary>
     public static IReadOnlyDictionary<string, bool> Names { get; } = new Dictionary<string, bool>
     {
         ["--endpoints"] = true,
@@ -113,8 +111,7 @@ internal sealed class ClientOptions
     };
 
     /// <summary>
-    /// Whether a line asks for JSON. Asked of the words themselves, since whoever wants JSON wants it also where the
-    /// rest of the line is wrong.
+    /// Whether the arguments select JSON. It checks the raw words, so that parse errors are JSON too.
     /// </summary>
     public static bool AskForJson(string[] args)
     {
@@ -123,14 +120,16 @@ internal sealed class ClientOptions
             || words.Zip(words.Skip(1)).Any(pair => pair is ("-w" or "-o" or "--write-out", "json"));
     }
 
-    /// <summary>Adds them; a command that prints keys or leases has all of etcdctl's forms.</summary>
+    /// <summary>
+    /// Adds all shared options. A command that prints keys or leases supports all of etcdctl's formats.
+    /// </summary>
     public void AddTo(Command command, bool printsKeys = false)
     {
         AddConnectionTo(command);
         AddFormsTo(command, printsKeys);
     }
 
-    /// <summary>Adds those that say how to print.</summary>
+    /// <summary>Adds the output format options.</summary>
     public void AddFormsTo(Command command, bool printsKeys = false)
     {
         command.Options.Add(_writeOut);
@@ -153,7 +152,7 @@ internal sealed class ClientOptions
         });
     }
 
-    /// <summary>Adds those that say whom to ask, and for how long.</summary>
+    /// <summary>Adds the options for endpoints, security and timeouts.</summary>
     public void AddConnectionTo(Command command)
     {
         command.Options.Add(_endpoints);
@@ -166,7 +165,7 @@ internal sealed class ClientOptions
         command.Options.Add(_wait);
     }
 
-    /// <summary>How the answer is to be printed.</summary>
+    /// <summary>The selected output format.</summary>
     public OutputFormat FormOf(CommandResult result) => NameOfForm(result) switch
     {
         "simple" => OutputFormat.Simple,
@@ -177,7 +176,7 @@ internal sealed class ClientOptions
         _ => OutputFormat.Usual,
     };
 
-    /// <summary>Begins a command's talk with the nodes.</summary>
+    /// <summary>Creates the <see cref="ClientCall"/> for a command.</summary>
     public ClientCall Begin(ParseResult parsed, ConnectionOptions at, CliContext around) => new(at, around)
     {
         Form = FormOf(parsed.CommandResult),

@@ -1,21 +1,21 @@
 namespace Quorate.Cli.Ctl;
 
-/// <summary>How a client command prints its answer.</summary>
+/// <summary>The output format of a client command.</summary>
 internal enum OutputFormat
 {
-    /// <summary>Tables for people, lines for programs.</summary>
+    /// <summary>Tables on a terminal, and plain lines otherwise.</summary>
     Usual,
 
     /// <summary>Lines as etcdctl prints them.</summary>
     Simple,
 
-    /// <summary>One JSON document as etcdctl's.</summary>
+    /// <summary>JSON as etcdctl prints it.</summary>
     Json,
 
-    /// <summary>A line for each field, as etcdctl.</summary>
+    /// <summary>One line per field, as etcdctl prints them.</summary>
     Fields,
 
-    /// <summary>Tables, on a terminal with the columns that fit.</summary>
+    /// <summary>Tables. A terminal gets only the columns that fit.</summary>
     Table,
 
     /// <summary>Tables with all columns.</summary>

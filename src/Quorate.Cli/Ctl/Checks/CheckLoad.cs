@@ -1,8 +1,8 @@
 namespace Quorate.Cli.Ctl.Checks;
 
-/// <summary>One of etcdctl's four sizes of a check.</summary>
-/// <param name="Names">What <c>--load</c> calls it.</param>
-/// <param name="Writers">How many puts are under way at most.</param>
+/// <summary>One of etcdctl's four workload sizes for <c>check</c>.</summary>
+/// <param name="Names">The values of <c>--load</c> that select it.</param>
+/// <param name="Writers">The maximum number of concurrent puts.</param>
 /// <param name="PutsPerSecond">The rate of <c>check perf</c>.</param>
 /// <param name="Keys">How many keys <c>check datascale</c> writes.</param>
 internal sealed record CheckLoad(string[] Names, int Writers, int PutsPerSecond, int Keys)

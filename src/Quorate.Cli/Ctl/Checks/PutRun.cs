@@ -13,14 +13,14 @@ internal sealed class PutRun(ClientCall call, string prefix, int keyBytes, int v
     private readonly long _startedAt = call.Context.Time.GetTimestamp();
     private long _taken = -1;
 
-    /// <summary>The time since it was made.</summary>
+    /// <summary>The time since the run was created.</summary>
     public TimeSpan Elapsed => call.Context.Time.GetElapsedTime(_startedAt);
 
-    /// <summary>Writes until all is written, the time is over, or a put has failed, which fails the check.</summary>
-    /// <param name="writers">How many puts are under way at most.</param>
-    /// <param name="puts">How many to write.</param>
-    /// <param name="duration">The time to spread them over evenly; null for as fast as it goes.</param>
-    /// <param name="stop">Ends it. Puts under way are waited for, so that none arrives after the cleanup.</param>
+    /// <summary>Writes until all puts are done, the time is up, or a put fails, which fails the check.</summary>
+    /// <param name="writers">The maximum number of concurrent puts.</param>
+    /// <param name="puts">The total number of puts.</param>
+    /// <param name="duration">The time over which the puts are spread evenly; null for no rate limit.</param>
+    /// <param name="stop">Stops the run. Puts in flight are awaited, so that none arrives after the cleanup.</param>
     public async Task<PutStatistics> RunAsync(int writers, long puts, TimeSpan? duration, CancellationToken stop)
     {
         using var progress = new ProgressDisplay(call.Context, "puts");

@@ -1,6 +1,6 @@
 namespace Quorate.Cli.Ctl.Checks;
 
-/// <summary>How the puts of a check went, and etcdctl's verdict on that. For one thread at a time.</summary>
+/// <summary>The results of a check's puts, evaluated by etcdctl's criteria. Not thread-safe.</summary>
 internal sealed class PutStatistics
 {
     private const double RateShareMin = 0.9;
@@ -12,7 +12,7 @@ internal sealed class PutStatistics
     private double _squares;
     private double _slowest;
 
-    /// <summary>How many have succeeded.</summary>
+    /// <summary>The number of successful puts.</summary>
     public long Done { get; private set; }
 
     public bool HasErrors => _errors.Count > 0;

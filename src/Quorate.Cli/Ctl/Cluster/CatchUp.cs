@@ -6,8 +6,8 @@ using Quorate.Client.Admin;
 namespace Quorate.Cli.Ctl.Cluster;
 
 /// <summary>
-/// Waits until a new member votes, which the cluster brings about by itself, and shows how far it is. What goes wrong
-/// on the way (a node that does not answer, an election) is shown and waited out.
+/// Shows progress while the cluster promotes a new member to voter. Transient errors, such as an unreachable node or an
+/// election, are displayed and do not end the wait.
 /// </summary>
 internal sealed class CatchUp(ClientCall call)
 {
@@ -17,8 +17,10 @@ internal sealed class CatchUp(ClientCall call)
 
     private TimeSpan Now => call.Context.Time.GetElapsedTime(_started);
 
-    /// <summary>Returns the members once <paramref name="id"/> votes and <paramref name="leaving"/> is gone.</summary>
-    /// <exception cref="CommandException">Somebody removed the new member.</exception>
+    /// <summary>
+    /// Returns the members once <paramref name="id"/> is a voter and <paramref name="leaving"/> has been removed.
+    /// </summary>
+    /// <exception cref="CommandException">The new member was removed.</exception>
     /// <exception cref="QuorateException">The wait timed out; the change continues in the cluster.</exception>
     public async Task<MemberList> AwaitAsync(
         string id, string? leaving, TimeSpan limit, CancellationToken cancellationToken)
@@ -69,7 +71,7 @@ internal sealed class CatchUp(ClientCall call)
         return null;
     }
 
-    // Only the leader knows how far others are. The list names its client addresses.
+    // Only the leader knows the replication progress, so query it at its listed client URLs.
     private async Task<MemberDetails> WithProgressAsync(
         MemberList list, MemberDetails member, CancellationToken cancellationToken)
     {
@@ -87,12 +89,12 @@ internal sealed class CatchUp(ClientCall call)
         }
         catch (QuorateException)
         {
-            // The leader may be reachable for members only. Then the progress stays unknown here.
+            // The leader may be reachable only by members, in which case the progress stays unknown.
             return member;
         }
     }
 
-    // The whole is the greatest lag that was seen: the log grows while the member catches up.
+    // The bar's total is the largest lag seen, because the log grows while the member catches up.
     private void Show(MemberDetails member, ProgressDisplay progress)
     {
         var title = $"{member.DisplayName} ({member.State})";

@@ -7,12 +7,12 @@ using Quorate.Client.Admin;
 namespace Quorate.Cli.Ctl.Cluster;
 
 /// <summary>
-/// What the HTTP API tells of the cluster as <c>etcdctl -w json</c> writes it: a header, ids as numbers, nothing that
-/// is empty.
+/// Formats the HTTP API's cluster responses like <c>etcdctl -w json</c>: with a header, numeric ids and no empty
+/// fields.
 /// </summary>
 internal static class ClusterJson
 {
-    /// <summary>The members, and the one that a change was about.</summary>
+    /// <summary>Formats the member list, and the changed member if there is one.</summary>
     public static async Task<string> MembersAsync(
         ClientCall call, MemberList list, MemberDetails? changed, CancellationToken cancellationToken)
     {
@@ -35,7 +35,7 @@ internal static class ClusterJson
         });
     }
 
-    /// <summary>Who leads; etcdctl has no word for it.</summary>
+    /// <summary>Formats the leader. etcdctl has no equivalent command.</summary>
     public static async Task<string> LeaderAsync(
         ClientCall call, LeaderInfo answer, CancellationToken cancellationToken)
     {
@@ -50,7 +50,7 @@ internal static class ClusterJson
         });
     }
 
-    /// <summary>One element a node, as <c>etcdctl endpoint status</c>, and the node's own document beside it.</summary>
+    /// <summary>Formats one element per node like <c>etcdctl endpoint status</c>, plus the node's own status.</summary>
     public static string Status(IReadOnlyList<NodeReport> reports) => EtcdJson.Text(json =>
     {
         json.WriteStartArray();
@@ -62,7 +62,7 @@ internal static class ClusterJson
         json.WriteEndArray();
     });
 
-    /// <summary>Alarms as <c>etcdctl alarm list</c> has them.</summary>
+    /// <summary>Formats alarms like <c>etcdctl alarm list</c>.</summary>
     public static string Alarms(AlarmList answer, NodeStatus? node) => Write(answer.Header, node, json =>
     {
         json.WriteStartArray("alarms");
@@ -78,7 +78,7 @@ internal static class ClusterJson
         json.WriteEndArray();
     });
 
-    /// <summary>The cluster id has 128 bits; etcd's numbers have room for the low 64.</summary>
+    /// <summary>The low 64 bits of an id. Our cluster id has 128 bits, but etcd's fields hold only 64.</summary>
     public static ulong LowHalf(string? hexadecimal) =>
         UInt128.TryParse(hexadecimal, NumberStyles.HexNumber, CultureInfo.InvariantCulture, out var id) ? (ulong)id : 0;
 
@@ -89,7 +89,7 @@ internal static class ClusterJson
             rest(json);
         });
 
-    /// <summary>Who has answered, as etcd says it.</summary>
+    /// <summary>Builds an etcd response header.</summary>
     public static AnswerHeader ToHeader(AdminHeader header, NodeStatus? node) => new(
         header.Endpoint, LowHalf(node?.ClusterId), LowHalf(node?.MemberId), header.Revision, header.Term);
 

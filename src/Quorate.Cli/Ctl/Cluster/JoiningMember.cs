@@ -4,11 +4,11 @@ using Quorate.Client.Admin;
 
 namespace Quorate.Cli.Ctl.Cluster;
 
-/// <summary>What follows once a new member is in.</summary>
+/// <summary>The steps that follow adding a member.</summary>
 internal static class JoiningMember
 {
     /// <summary>
-    /// The answer with the member that it is about: a node that was slow to see its own change does not name it.
+    /// Fills in the added member, which a response lacks if the node had not yet seen its own change.
     /// </summary>
     public static async Task<MemberChange> KnownAsync(
         ClientCall call, MemberChange answer, IReadOnlyList<string> urls, CancellationToken cancellationToken)
@@ -30,7 +30,10 @@ internal static class JoiningMember
         };
     }
 
-    /// <summary>Waits until it votes and <paramref name="leaving"/> is gone; says so on a terminal.</summary>
+    /// <summary>
+    /// Waits until the member is a voter and <paramref name="leaving"/> has been removed, and reports that on a
+    /// terminal.
+    /// </summary>
     public static async Task AwaitVoteAsync(
         ClientCall call, MemberDetails member, string? leaving, TimeSpan limit, CancellationToken cancellationToken)
     {

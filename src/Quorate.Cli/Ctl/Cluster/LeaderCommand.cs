@@ -4,7 +4,7 @@ using Quorate.Client.Admin;
 
 namespace Quorate.Cli.Ctl.Cluster;
 
-/// <summary><c>quorate leader ...</c>: who leads, and who is to; and etcd's <c>move-leader</c>.</summary>
+/// <summary><c>quorate leader ...</c> and etcdctl's <c>move-leader</c>: show or change the leader.</summary>
 internal static class LeaderCommand
 {
     private static readonly TableColumn[] Columns =
@@ -27,7 +27,7 @@ internal static class LeaderCommand
         return command;
     }
 
-    /// <summary><c>quorate move-leader ID</c>, as etcdctl has it.</summary>
+    /// <summary><c>quorate move-leader ID</c>, as in etcdctl.</summary>
     public static Command CreateMove(CliContext context)
     {
         var (named, options) = (MemberCommand.Named("ID"), new ClientOptions(context));
@@ -63,7 +63,7 @@ internal static class LeaderCommand
     private static string NewLeaderText(MemberDetails? leader) =>
         leader is null ? "" : $"; the new leader is {leader.DisplayName}";
 
-    // Makes a command hand leadership over. The two commands print the member in different forms.
+    // The shared body of both transfer commands, which differ in how they print the member.
     private static Command WithTransfer(
         Command command,
         Argument<string> named,

@@ -53,7 +53,7 @@ internal static class MemberAddCommand
             await MemberPrinter.PrintDoneAsync(call, answer, "added to", cancellationToken);
         }
 
-        // A learner that stays one, and a member whose process is still to be started, are in already.
+        // There is nothing to wait for if the member stays a learner or has not been started yet.
         if (parts.CatchUp.Waits(parsed) && !learner && !announce && answer.Member is { IsVoter: false } member)
         {
             await JoiningMember.AwaitVoteAsync(call, member, null, parts.CatchUp.Limit(parsed), cancellationToken);

@@ -4,7 +4,7 @@ using Quorate.Client.Admin;
 
 namespace Quorate.Cli.Ctl.Cluster;
 
-/// <summary><c>quorate member ...</c>: who belongs to the cluster.</summary>
+/// <summary><c>quorate member ...</c>: lists and changes the cluster's members.</summary>
 internal static class MemberCommand
 {
     public static Command Create(CliContext context) =>
@@ -18,7 +18,7 @@ internal static class MemberCommand
             MemberReplaceCommand.Create(context),
         };
 
-    /// <summary>The member that a command is about.</summary>
+    /// <summary>The argument that selects a member.</summary>
     public static Argument<string> Named(string name = "NAME|ID")
     {
         var argument = new Argument<string>(name)
@@ -56,7 +56,7 @@ internal static class MemberCommand
         return command;
     }
 
-    // The node that has confirmed its list is asked for it again, with the lag and contact that etcd's API lacks.
+    // After a linearizable list, query the same node over HTTP for the lag and last contact, which etcd's API lacks.
     private static async Task<MemberList> ListConfirmedAsync(ClientCall call, CancellationToken cancellationToken)
     {
         var (header, _) = await call.AskAsync(

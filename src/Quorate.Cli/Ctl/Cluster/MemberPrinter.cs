@@ -5,7 +5,7 @@ using Quorate.Client.Admin;
 
 namespace Quorate.Cli.Ctl.Cluster;
 
-/// <summary>Members for people, and the lines of etcdctl for programs.</summary>
+/// <summary>Prints members as a readable table or in etcdctl's formats.</summary>
 internal static class MemberPrinter
 {
     private static readonly TableColumn[] Columns =
@@ -16,7 +16,7 @@ internal static class MemberPrinter
 
     private static readonly string[] EtcdTitles = ["id", "status", "name", "peer addrs", "client addrs", "is learner"];
 
-    /// <summary>Prints the list in the form that is wanted.</summary>
+    /// <summary>Prints the list in the selected format.</summary>
     public static async Task PrintAsync(ClientCall call, MemberList list, CancellationToken cancellationToken)
     {
         var output = call.Context.Out;
@@ -51,7 +51,7 @@ internal static class MemberPrinter
     }
 
     /// <summary>
-    /// Prints that a change was done, as etcdctl: <c>Member ID added to cluster ID</c>; the list with JSON.
+    /// Confirms a change like etcdctl: <c>Member ID added to cluster ID</c>, or the member list in JSON.
     /// </summary>
     public static async Task PrintDoneAsync(
         ClientCall call, MemberChange answer, string deed, CancellationToken cancellationToken)

@@ -5,8 +5,8 @@ using Quorate.Client.Admin;
 namespace Quorate.Cli.Ctl.Cluster;
 
 /// <summary>
-/// <c>quorate member replace OLD --peer-urls URL</c>: the new one in as a learner, then in one step it votes and the
-/// old one is out. The quorum is never smaller.
+/// <c>quorate member replace OLD --peer-urls URL</c>: adds the new member as a learner, then promotes it and removes
+/// the old one in a single step, so the quorum never shrinks.
 /// </summary>
 internal static class MemberReplaceCommand
 {

@@ -3,13 +3,13 @@ using Quorate.Node;
 
 namespace Quorate.Cli.Ctl.Cluster;
 
-/// <summary>Where Raft listeners are, as people type it.</summary>
+/// <summary>Parses and formats peer addresses on the command line.</summary>
 internal static class PeerUrls
 {
-    /// <summary>The port of Permazen's how-to.</summary>
+    /// <summary>The default port in Permazen's how-to.</summary>
     private const int UsualPort = 9660;
 
-    /// <summary>The option of all commands that say where a member is reached.</summary>
+    /// <summary>Creates the <c>--peer-urls</c> option.</summary>
     public static Option<string> Option()
     {
         var option = new Option<string>("--peer-urls")
@@ -28,11 +28,11 @@ internal static class PeerUrls
         return option;
     }
 
-    /// <summary>As URLs; a bare <c>host:port</c> is one without its scheme.</summary>
+    /// <summary>Parses a comma-separated list of URLs. The scheme is optional.</summary>
     public static IReadOnlyList<string> Split(string text) =>
         [.. text.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries).Select(ToUrl)];
 
-    /// <summary>From an address; one without a port means 9660.</summary>
+    /// <summary>Converts an address to a URL. The default port is 9660.</summary>
     public static string OfAddress(string address)
     {
         var text = address.Trim();
@@ -41,17 +41,17 @@ internal static class PeerUrls
             return ToUrl(text);
         }
 
-        // An IPv6 address is the one with colons of its own.
+        // More than one colon without brackets means an IPv6 address.
         var isBare6 = text.Count(c => c == ':') > 1 && !text.StartsWith('[');
         var host = isBare6 ? $"[{text}]" : text;
         var hasPort = host.LastIndexOf(':') > host.LastIndexOf(']');
         return ToUrl(hasPort ? host : $"{host}:{UsualPort}");
     }
 
-    /// <summary>As people read it: without the scheme, if that is HTTP.</summary>
+    /// <summary>Formats a URL for display, without its scheme if that is HTTP.</summary>
     public static string ToAddress(string url) => NodeUrl.ToAddress(url);
 
-    /// <summary>The same of a list, parted by commas as options take them.</summary>
+    /// <summary>Formats URLs as a comma-separated list that options accept.</summary>
     public static string ToAddresses(IReadOnlyList<string> urls) => string.Join(',', urls.Select(ToAddress));
 
     private static string ToUrl(string text) => NodeUrl.FromAddress(text);

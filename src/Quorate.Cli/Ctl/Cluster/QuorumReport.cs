@@ -34,13 +34,13 @@ internal sealed class QuorumReport
     /// <summary>The names of the voters and learners that are down.</summary>
     public IReadOnlyList<string> Down { get; }
 
-    // A leader steps down when it loses its majority, so one that we cannot query vouches for the quorum by existing.
+    // A leader steps down when it loses its majority, so a leader that we cannot query still implies a quorum.
     public bool HasQuorum => Leader is not null && (Up >= Needed || _isLeaderUnreachable);
 
-    /// <summary>The state for programs.</summary>
+    /// <summary>The machine-readable state.</summary>
     public string State => HasQuorum ? "ok" : Up >= Needed ? "no-leader" : "lost";
 
-    /// <summary>The one-line verdict for people.</summary>
+    /// <summary>A one-line summary for the user.</summary>
     public string Verdict
     {
         get

@@ -6,19 +6,19 @@ using Quorate.Client.Admin;
 namespace Quorate.Cli.Ctl.Cluster;
 
 /// <summary>
-/// The words of Permazen's shell against any node, behind <c>quorate</c> and in our shell: <c>raft-add</c>,
-/// <c>raft-remove</c>, <c>raft-step-down</c>, <c>raft-start-election</c>, <c>raft-status</c>.
+/// Permazen's Raft commands, for both the command line and the shell: <c>raft-add</c>, <c>raft-remove</c>,
+/// <c>raft-step-down</c>, <c>raft-start-election</c> and <c>raft-status</c>.
 /// </summary>
 internal static class RaftCommands
 {
     private const string SeeStatus = "try \"raft-status\" for more info";
 
-    /// <summary>All of them, made anew: a command belongs to one parser.</summary>
-    /// <param name="open">The transaction of the shell that they are for.</param>
+    /// <summary>Creates new instances of all commands, because a command can belong to only one parser.</summary>
+    /// <param name="open">Returns the shell's open transaction, if any.</param>
     public static IReadOnlyList<RaftVerb> All(Func<ITransaction?>? open = null) =>
         [Add(), Remove(), StepDown(), StartElection(), RaftStatusCommand.Create(open)];
 
-    // Adds a member, or changes where one is reached; on an unconfigured node begins a cluster.
+    // Adds a member or changes its address. On an unconfigured node, it bootstraps a cluster.
     private static RaftVerb Add()
     {
         var identity = Identity();

@@ -39,7 +39,7 @@ internal static class RaftStatusCommand
         };
     }
 
-    // Null where the node cannot say, as one that belongs to no cluster; the rest of its status is wanted all the more.
+    // Returns null on failure, for example on an unconfigured node, so that the rest of the status is still printed.
     private static async Task<TransactionsAnswer?> DescribeAsync(
         ClientCall call, string endpoint, CancellationToken cancellationToken)
     {
@@ -54,7 +54,7 @@ internal static class RaftStatusCommand
         }
     }
 
-    // The node's own document, and the members as it knows them.
+    // Combines the node's status document with its member list.
     private static string ToJson(string status, MemberList list)
     {
         var buffer = new ArrayBufferWriter<byte>();

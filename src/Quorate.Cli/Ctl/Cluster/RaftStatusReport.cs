@@ -6,8 +6,8 @@ using Quorate.Client.Admin;
 namespace Quorate.Cli.Ctl.Cluster;
 
 /// <summary>
-/// One node in the layout of Permazen's <c>raft-status</c>. What Quorate does not have is left out: a time limit of
-/// the node's for transactions, entries one by one, the commit index as followers were told it.
+/// Prints one node in the layout of Permazen's <c>raft-status</c>. It omits what Quorate does not have: a per-node
+/// transaction timeout, individual log entries, and the commit index last sent to each follower.
 /// </summary>
 internal sealed class RaftStatusReport(TextWriter output, NodeStatus status, MemberList list)
 {
@@ -18,7 +18,7 @@ internal sealed class RaftStatusReport(TextWriter output, NodeStatus status, Mem
 
     private bool Leads => status.Role == "leader";
 
-    /// <summary>Prints all sections that the role has.</summary>
+    /// <summary>Prints the sections that apply to the node's role.</summary>
     public void Print(DateTimeOffset now)
     {
         PrintConfiguration();
@@ -40,9 +40,9 @@ internal sealed class RaftStatusReport(TextWriter output, NodeStatus status, Mem
         }
     }
 
-    /// <summary>Prints the last section.</summary>
-    /// <param name="own">The transaction of the shell that asks, if there is one.</param>
-    /// <param name="known">What the node knows of transactions; null if it did not say.</param>
+    /// <summary>Prints the final section, which lists open transactions.</summary>
+    /// <param name="own">The calling shell's transaction, if any.</param>
+    /// <param name="known">The node's transaction state; null if it is unavailable.</param>
     public void PrintTransactions(ITransaction? own, TransactionsAnswer? known)
     {
         Title("Open Transactions");
@@ -135,7 +135,7 @@ internal sealed class RaftStatusReport(TextWriter output, NodeStatus status, Mem
         }
     }
 
-    // Permazen has no word for a pre-candidate: there it is a follower with an election that is being probed.
+    // Permazen has no pre-candidate role. It shows such a node as a follower that is probing for an election.
     private string RoleName() => status.Role switch
     {
         "leader" => "LEADER",
@@ -147,7 +147,7 @@ internal sealed class RaftStatusReport(TextWriter output, NodeStatus status, Mem
     {
         Title("Leader Info");
 
-        // No safety rests on clocks here: reads ask a quorum.
+        // Quorate has no leader lease: a quorum confirms reads, so safety does not depend on clocks.
         Line("Lease Timeout", "Not established");
         Line("Followers", $"{status.Followers.Count}");
         if (status.Followers.Count == 0)

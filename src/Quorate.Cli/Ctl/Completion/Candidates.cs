@@ -6,7 +6,7 @@ using Quorate.Cli.Ctl.Users;
 
 namespace Quorate.Cli.Ctl.Completion;
 
-/// <summary><c>quorate __complete LINE</c>: what the last word of a half-typed line may become, a line each.</summary>
+/// <summary><c>quorate __complete LINE</c>: prints the completions of the line's last word, one per line.</summary>
 internal static class Candidates
 {
     public const string CommandName = "__complete";
@@ -63,7 +63,7 @@ internal static class Candidates
     private static IEnumerable<string> ValuesOf(Symbol symbol) =>
         symbol.GetCompletions(CompletionContext.Empty).Select(static item => item.Label);
 
-    // As a shell would, but a quote may still be open, and the last word is there even if it is empty.
+    // Splits like a shell, but allows an unclosed quote and keeps an empty last word.
     private static string[] Split(string line)
     {
         var (words, word, quote, isBegun) = (new List<string>(), new StringBuilder(), '\0', false);

@@ -7,15 +7,15 @@ using Quorate.Client;
 namespace Quorate.Cli.Ctl.Completion;
 
 /// <summary>
-/// Keys and members of the cluster that a half-typed line names. No majority is asked, and a cluster that does not
-/// answer soon has none: somebody is waiting at a prompt.
+/// Completes keys and members from the cluster that the command line refers to. The user is waiting at a prompt, so
+/// reads need no quorum and time out quickly.
 /// </summary>
 internal sealed class ClusterCompletions(string[] words, CliContext context)
 {
     private const int PagesMax = 50;
     private static readonly GetOptions Page = new() { Limit = 100, KeysOnly = true, IsStaleAllowed = true };
 
-    /// <summary>Keys that begin so, up to their next slash, as a shell completes paths.</summary>
+    /// <summary>The keys with a prefix, up to their next slash, as a shell completes paths.</summary>
     public Task<List<string>> KeysAsync(Bytes typed) => AskAsync(async (client, found, limit) =>
     {
         var rest = KeyRange.Prefix(typed);
@@ -29,13 +29,13 @@ internal sealed class ClusterCompletions(string[] words, CliContext context)
                 return;
             }
 
-            // A large folder is passed over whole, so that it does not hide those behind it.
+            // Skip the rest of a large folder, so that it does not hide the entries after it.
             var last = steps[^1];
             rest = rest with { Key = last.Span[^1] == '/' ? KeyRange.Prefix(last).End : (byte[])[.. last.Span, 0] };
         }
     });
 
-    /// <summary>Members by name, or by id where the name does not fit what is typed.</summary>
+    /// <summary>The members' names, or their ids if the name does not match the typed prefix.</summary>
     public Task<List<string>> MembersAsync(string typed) => AskAsync(async (client, found, limit) =>
     {
         var (_, members) = await client.Cluster.GetMembersAsync(isStaleAllowed: true, limit);
@@ -73,7 +73,7 @@ internal sealed class ClusterCompletions(string[] words, CliContext context)
         }
         catch (Exception fault) when (fault is QuorateException or CommandException or OperationCanceledException)
         {
-            // What has come so far is offered; an error would only garble the prompt.
+            // Offer the results so far. An error message would only garble the prompt.
         }
 
         return found;

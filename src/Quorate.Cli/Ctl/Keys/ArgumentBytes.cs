@@ -4,8 +4,8 @@ using System.Text;
 namespace Quorate.Cli.Ctl.Keys;
 
 /// <summary>
-/// Any bytes as a word of a command line, which is text: UTF-8 is itself, and each byte that is none stands there as
-/// half of a surrogate pair, which no text has alone.
+/// Represents arbitrary bytes as a command-line string. Valid UTF-8 is decoded normally, and each invalid byte becomes
+/// an unpaired surrogate, which valid text never contains.
 /// </summary>
 internal static class ArgumentBytes
 {

@@ -41,7 +41,7 @@ internal static class CompactCommand
         return command;
     }
 
-    // Every answer tells it, whatever was asked.
+    // Every response header has the current revision, so any read will do.
     private static async Task<long> NewestAsync(ClientCall call, CancellationToken cancellationToken)
     {
         var answer = await call.AskAsync(

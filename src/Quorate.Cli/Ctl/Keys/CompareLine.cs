@@ -7,13 +7,13 @@ using Quorate.Client;
 namespace Quorate.Cli.Ctl.Keys;
 
 /// <summary>
-/// A condition of a transaction as etcdctl has it: <c>mod("key1") &gt; "0"</c>. What has no blanks needs no quotes.
+/// Parses a comparison in etcdctl's syntax: <c>mod("key1") &gt; "0"</c>. Text without spaces needs no quotes.
 /// </summary>
 internal static partial class CompareLine
 {
     private const string Text = """("(?:[^"\\]|\\.)*"|`[^`]*`|'[^']*'|[^\s"`'()][^\s"`()]*)""";
 
-    /// <exception cref="CommandException">It is none.</exception>
+    /// <exception cref="CommandException">The line is not a valid comparison.</exception>
     public static Compare Read(string line)
     {
         var match = Form().Match(line);

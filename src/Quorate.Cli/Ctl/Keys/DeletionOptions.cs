@@ -3,7 +3,7 @@ using Quorate.Client;
 
 namespace Quorate.Cli.Ctl.Keys;
 
-/// <summary>What <c>del</c> deletes, in etcdctl's words.</summary>
+/// <summary>The etcdctl-compatible arguments of <c>del</c>.</summary>
 internal sealed class DeletionOptions
 {
     private readonly KeyOptions _keys = KeyOptions.ToDelete();

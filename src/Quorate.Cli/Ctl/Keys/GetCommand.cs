@@ -10,7 +10,7 @@ internal static class GetCommand
 {
     public const string Name = "get";
 
-    // A table of more would never be looked at whole; what is not looked at is printed as it comes.
+    // Nobody reads a longer table as a whole, so larger results are printed in parts as they arrive.
     private const int TableKeysMax = 1_000;
     private const int PartKeysMax = 100;
 
@@ -51,7 +51,7 @@ internal static class GetCommand
             return whole.Count;
         }
 
-        // First how many there are and at which revision, and then the keys, however many.
+        // Get the count and the revision first, then stream the keys at that revision.
         var range = await call.AskAsync(
             client => client.Kv.GetAsync(
                 get.Keys, options with { CountOnly = true, Limit = 0 }, cancellationToken),
@@ -69,7 +69,7 @@ internal static class GetCommand
         return range.Count;
     }
 
-    // What is in another order than the store's is sorted there, and comes at once; nor does a stream filter.
+    // Whether to use a single request: the result is small, or needs sorting or filters, which streams do not support.
     private static bool IsShort(KeyRange keys, GetOptions options) =>
         keys.IsOneKey || options.CountOnly || options.Order != SortOrder.None
         || options.Limit is > 0 and <= PartKeysMax

@@ -4,7 +4,7 @@ using Quorate.Client;
 
 namespace Quorate.Cli.Ctl.Keys;
 
-/// <summary>Which keys a command is about: one, or a range in etcdctl's words.</summary>
+/// <summary>The etcdctl-compatible arguments that select a key or a range.</summary>
 internal sealed class KeyOptions
 {
     private readonly Argument<string?> _key = new("KEY")
@@ -30,7 +30,7 @@ internal sealed class KeyOptions
 
     private readonly Option<bool>? _all;
 
-    // How every key there is is named, for whoever gives none.
+    // The hint on how to select all keys, shown if no key is given.
     private readonly string _every = "use --prefix '' to select all keys";
 
     private KeyOptions()
@@ -50,16 +50,15 @@ internal sealed class KeyOptions
         _end.DefaultValueFactory = result => result.GetResult(_key) is { Tokens.Count: > 0 } ? null : end;
     }
 
-    /// <summary>The keys that are read.</summary>
+    /// <summary>The arguments for <c>get</c>.</summary>
     public static KeyOptions ToRead() => new();
 
     /// <summary>
-    /// The keys that are deleted. There a variable that is empty by mistake must not take every key: that has a word of
-    /// its own.
+    /// The arguments for <c>del</c>. Deleting all keys needs <c>--all</c>, so that an unset variable cannot do it.
     /// </summary>
     public static KeyOptions ToDelete() => new(new Option<bool>("--all") { Description = "Delete all keys." });
 
-    /// <summary>The keys that are watched: these, where the line names none.</summary>
+    /// <summary>The arguments for <c>watch</c>, with defaults for the key and the range end.</summary>
     public static KeyOptions ToWatch(string? key, string? end) => new(key, end);
 
     public void AddTo(Command command)
@@ -83,12 +82,12 @@ internal sealed class KeyOptions
     /// <summary>The key as it was typed.</summary>
     public string KeyOf(ParseResult parsed) => parsed.GetValue(_key) ?? "";
 
-    /// <summary>The keys that are meant.</summary>
+    /// <summary>The selected key range.</summary>
     public KeyRange Read(ParseResult parsed)
     {
         Bytes key = ArgumentBytes.Of(KeyOf(parsed));
 
-        // As etcdctl: an empty end is none, and means the one key.
+        // As in etcdctl, an empty range end selects a single key.
         Bytes end = ArgumentBytes.Of(parsed.GetValue(_end) ?? parsed.GetValue(_rangeEnd) ?? "");
         return key.IsEmpty ? KeyRange.All
             : parsed.GetValue(_prefix) ? KeyRange.Prefix(key)

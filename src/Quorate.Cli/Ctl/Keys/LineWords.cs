@@ -3,13 +3,13 @@ using Quorate.Cli.Common;
 namespace Quorate.Cli.Ctl.Keys;
 
 /// <summary>
-/// Takes a line of <c>txn</c> and <c>watch -i</c> apart as etcdctl does: words are parted by blanks, and one with
-/// blanks stands between double quotes, which Go's escapes go with, or between single ones.
+/// Splits a line of <c>txn</c> or <c>watch -i</c> into words, like etcdctl. Words with spaces go in single quotes, or
+/// in double quotes with Go's escapes.
 /// </summary>
 internal static class LineWords
 {
-    /// <summary>The words, with any bytes in them: see <see cref="ArgumentBytes"/>.</summary>
-    /// <exception cref="CommandException">A word has no end.</exception>
+    /// <summary>Returns the words, which may hold arbitrary bytes; see <see cref="ArgumentBytes"/>.</summary>
+    /// <exception cref="CommandException">A quote is not closed.</exception>
     public static string[] Split(string line)
     {
         var words = new List<string>();

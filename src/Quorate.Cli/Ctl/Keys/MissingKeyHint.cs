@@ -3,7 +3,7 @@ using Quorate.Client;
 
 namespace Quorate.Cli.Ctl.Keys;
 
-/// <summary>Tells a person who found nothing how to see what there is.</summary>
+/// <summary>Suggests how to list the existing keys when a key is not found.</summary>
 internal static class MissingKeyHint
 {
     /// <summary>Prints one line on standard error.</summary>
@@ -20,7 +20,7 @@ internal static class MissingKeyHint
         }
         catch (QuorateException fault)
         {
-            // The answer to what was asked is there, and stays.
+            // The get itself has succeeded, so a failure here only affects the hint.
             words = fault.IsAccessDenied ? "" : all;
         }
 

@@ -9,7 +9,7 @@ internal static class PutCommand
 {
     public const string Name = "put";
 
-    // The cluster takes 1.5 MiB. A much larger value is not even read.
+    // The highest request limit that a cluster can have; the default is 1.5 MiB. Larger input is not read.
     private const int ValueBytesMax = 64 * 1024 * 1024;
 
     public static Command Create(CliContext context)
@@ -23,7 +23,7 @@ internal static class PutCommand
         options.AddTo(command, printsKeys: true);
         ClientCommand.SetBody(command, options, context, async (parsed, call, cancellationToken) =>
         {
-            // A person who forgot the value would wait for nothing.
+            // Do not read from a terminal: to a user who forgot the value, the command would seem to hang.
             var input = writes.WantsInput(parsed) && !context.IsInteractive
                 ? await ReadAsync(context.RawIn, cancellationToken)
                 : [];

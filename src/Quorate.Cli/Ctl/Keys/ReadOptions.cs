@@ -4,7 +4,7 @@ using Quorate.Client;
 
 namespace Quorate.Cli.Ctl.Keys;
 
-/// <summary>What <c>get</c> reads, in etcdctl's words.</summary>
+/// <summary>The etcdctl-compatible arguments of <c>get</c>.</summary>
 internal sealed class ReadOptions
 {
     private readonly KeyOptions _keys = KeyOptions.ToRead();
@@ -43,10 +43,8 @@ internal sealed class ReadOptions
             StringComparer.OrdinalIgnoreCase, "KEY", "CREATE", "MODIFY", "VERSION", "VALUE");
     }
 
-    /// <summary>Leaves the values out.</summary>
     public Option<bool> KeysOnly { get; } = new("--keys-only") { Description = "Print only the keys." };
 
-    /// <summary>Leaves all out but how many there are.</summary>
     public Option<bool> CountOnly { get; } = new("--count-only") { Description = "Print only the number of keys." };
 
     public void AddTo(Command command)
@@ -74,7 +72,7 @@ internal sealed class ReadOptions
     /// <summary>The key as it was typed.</summary>
     public string KeyOf(ParseResult parsed) => _keys.KeyOf(parsed);
 
-    /// <summary>What is to be read.</summary>
+    /// <summary>Builds the read operation.</summary>
     public Op.Get Read(ParseResult parsed) => new(_keys.Read(parsed), new GetOptions
     {
         IsStaleAllowed = parsed.GetValue(_consistency) is "s" || parsed.GetValue(_level) is "stale",
@@ -91,7 +89,7 @@ internal sealed class ReadOptions
         {
             "DESCEND" => SortOrder.Descending,
 
-            // Without a word about the order, etcd takes the first keys and then sorts these.
+            // Without an explicit order, etcd would apply the limit before sorting.
             _ when SortByOf(parsed) != SortBy.Key => SortOrder.Ascending,
             _ => SortOrder.None,
         },

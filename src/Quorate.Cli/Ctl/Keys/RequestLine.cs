@@ -5,7 +5,7 @@ using Quorate.Client;
 namespace Quorate.Cli.Ctl.Keys;
 
 /// <summary>
-/// One operation of a transaction: <c>put</c>, <c>get</c> or <c>del</c> with the words that they have as commands.
+/// Parses one <c>put</c>, <c>get</c> or <c>del</c> of a transaction, with the same syntax as the commands.
 /// </summary>
 internal sealed class RequestLine
 {
@@ -24,7 +24,7 @@ internal sealed class RequestLine
         _line = new Command("txn") { put, get, del };
     }
 
-    /// <exception cref="CommandException">It is none.</exception>
+    /// <exception cref="CommandException">The line is not a valid operation.</exception>
     public Op Read(string line)
     {
         var words = LineWords.Split(line);

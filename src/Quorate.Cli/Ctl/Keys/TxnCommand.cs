@@ -3,7 +3,7 @@ using Quorate.Cli.Common;
 
 namespace Quorate.Cli.Ctl.Keys;
 
-/// <summary><c>quorate txn</c>: several operations in one step, read from standard input.</summary>
+/// <summary><c>quorate txn</c>: runs an atomic transaction that is read from standard input.</summary>
 internal static class TxnCommand
 {
     public static Command Create(CliContext context)

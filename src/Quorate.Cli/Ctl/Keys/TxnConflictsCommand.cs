@@ -6,7 +6,7 @@ using Quorate.Client;
 
 namespace Quorate.Cli.Ctl.Keys;
 
-/// <summary><c>quorate txn conflicts</c>: where transactions collide, and who won.</summary>
+/// <summary><c>quorate txn conflicts</c>: shows which keys cause conflicts, and which transactions won.</summary>
 internal static class TxnConflictsCommand
 {
     private static readonly TableColumn[] PrefixColumns = [new("prefix"), new("conflicts") { IsNumber = true }];

@@ -4,12 +4,12 @@ using Quorate.Client;
 namespace Quorate.Cli.Ctl.Keys;
 
 /// <summary>
-/// Reads a transaction as etcdctl has it: conditions, what is done if they hold, what is done if not; a line each, and
-/// an empty line or the end of the input behind each part.
+/// Reads a transaction in etcdctl's format: comparisons, success requests and failure requests, one per line. Each part
+/// ends with an empty line or the end of the input.
 /// </summary>
 /// <param name="input">The lines.</param>
-/// <param name="context">Who types them, if a person does.</param>
-/// <param name="asks">Whether each part is asked for.</param>
+/// <param name="context">Receives prompts and errors.</param>
+/// <param name="asks">Whether to prompt for each part.</param>
 internal sealed class TxnReader(LineReader input, CliContext context, bool asks)
 {
     // A program may keep the pipe open while it waits for the result.
@@ -80,7 +80,7 @@ internal sealed class TxnReader(LineReader input, CliContext context, bool asks)
             }
             catch (CommandException e) when (context.IsInteractive)
             {
-                // A person types the line again.
+                // An interactive user can retype the line.
                 CommandError.Of(e).Print(context);
             }
             catch (CommandException e)

@@ -8,7 +8,7 @@ namespace Quorate.Cli.Ctl.Keys;
 /// <summary>What is watched, and what is run for each change.</summary>
 internal sealed record WatchOrder(KeyRange Keys, WatchOptions Options, IReadOnlyList<string> Command);
 
-/// <summary>etcdctl's words for <c>watch</c>, on the command line and in the lines that it reads.</summary>
+/// <summary>The etcdctl-compatible arguments of <c>watch</c>, on the command line and in interactive mode.</summary>
 internal sealed class WatchArguments
 {
     private const string CommandMark = "--";
@@ -25,14 +25,16 @@ internal sealed class WatchArguments
         Description = "Periodically print the current revision while there are no changes.",
     };
 
-    // A word of the command each: the parser would take them for keys.
+    // Carries the words of the command to run, which the parser would otherwise treat as keys.
     private readonly Option<string[]> _command = new("--run") { Hidden = true, DefaultValueFactory = _ => [] };
 
     public WatchArguments(Func<string, string?> environment) => _keys = KeyOptions.ToWatch(
         environment("QUORATE_WATCH_KEY") ?? environment("ETCDCTL_WATCH_KEY"),
         environment("QUORATE_WATCH_RANGE_END") ?? environment("ETCDCTL_WATCH_RANGE_END"));
 
-    /// <summary>Marks the words behind <c>--</c>: they are a command, and no keys.</summary>
+    /// <summary>
+    /// Rewrites the words after <c>--</c> as <c>--run</c> options, so that they are not parsed as keys.
+    /// </summary>
     public static string[] MarkCommand(IReadOnlyList<string> words)
     {
         string[] own = [.. words.TakeWhile(word => word != CommandMark)];
@@ -51,7 +53,7 @@ internal sealed class WatchArguments
     /// <summary>Whether no key is named.</summary>
     public bool HaveNoKey(CommandResult result) => _keys.AreMissing(result);
 
-    /// <summary>What is to be watched.</summary>
+    /// <summary>Builds the watch request.</summary>
     public WatchOrder Read(ParseResult parsed) => new(
         _keys.Read(parsed),
         new WatchOptions

@@ -40,7 +40,7 @@ internal static class WatchCommand
             }
             catch (OperationCanceledException) when (interruption.HasCome)
             {
-                // Whoever watched has seen enough.
+                // Cancellation is the normal way to stop watching.
             }
 
             return ExitCodes.Ok;

@@ -5,7 +5,7 @@ using Quorate.Client;
 namespace Quorate.Cli.Ctl.Keys;
 
 /// <summary>
-/// The lines of <c>watch -i</c>: each begins a watch, beside those that go on; <c>progress</c> asks how far they are.
+/// Runs <c>watch -i</c>. Each input line starts another watch, and <c>progress</c> requests a progress notification.
 /// </summary>
 internal sealed class WatchLines(ClientCall call, LineReader input)
 {
@@ -59,7 +59,7 @@ internal sealed class WatchLines(ClientCall call, LineReader input)
         return order with { Options = order.Options with { TellProgress = true } };
     }
 
-    // What ends one watch ends no other.
+    // The failure of one watch does not stop the others.
     private async Task WatchAsync(WatchOrder order, CancellationToken cancellationToken)
     {
         try

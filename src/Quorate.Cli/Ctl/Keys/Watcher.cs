@@ -6,18 +6,18 @@ using Quorate.Client;
 
 namespace Quorate.Cli.Ctl.Keys;
 
-/// <summary>Prints changes as they come, and runs a command for each. Several watches may go on at once.</summary>
+/// <summary>Prints changes as they arrive, and runs a command for each. Several watches may run at once.</summary>
 internal sealed class Watcher(ClientCall call)
 {
-    // Linux takes no variable of 128 KiB and more, its name included.
+    // Linux limits an environment variable to less than 128 KiB, including its name.
     private const int VariableBytesMax = (128 * 1024) - 64;
 
     private readonly ResponsePrinter _printer = call.NewPrinter();
     private readonly Lock _gate = new();
 
-    /// <summary>Goes on until it is cancelled, or nobody reads.</summary>
+    /// <summary>Runs until it is cancelled or the output is closed.</summary>
     /// <exception cref="CommandException">The command has failed.</exception>
-    /// <exception cref="QuorateException">The changes cannot be told.</exception>
+    /// <exception cref="QuorateException">The watch has failed.</exception>
     public async Task RunAsync(WatchOrder order, CancellationToken cancellationToken)
     {
         var answers = call.StreamAsync(
@@ -56,7 +56,7 @@ internal sealed class Watcher(ClientCall call)
         }
     }
 
-    // etcdctl's are in Go's quotes, and its revision is that of the answer. Ours are what they say.
+    // etcdctl's variables are Go-quoted and have the response's revision. Ours are unquoted and have the event's.
     private static IEnumerable<(string Name, string Value)> Variables(WatchAnswer answer, WatchEvent change)
     {
         var type = change.Kind == WatchEventKind.Put ? "PUT" : "DELETE";

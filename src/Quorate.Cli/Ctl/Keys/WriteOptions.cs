@@ -5,7 +5,7 @@ using Quorate.Client;
 
 namespace Quorate.Cli.Ctl.Keys;
 
-/// <summary>What <c>put</c> writes, and how, in etcdctl's words.</summary>
+/// <summary>The etcdctl-compatible arguments of <c>put</c>.</summary>
 internal sealed class WriteOptions
 {
     private const string StandardInput = "-";
@@ -52,13 +52,13 @@ internal sealed class WriteOptions
         });
     }
 
-    /// <summary>Whether the value does not stand there, so that standard input has it.</summary>
+    /// <summary>Whether the value must be read from standard input.</summary>
     public bool WantsInput(ParseResult parsed) =>
         !parsed.GetValue(_keepsValue) && parsed.GetValue(_value) is null or StandardInput;
 
-    /// <summary>What is to be written.</summary>
-    /// <param name="parsed">The words.</param>
-    /// <param name="input">What standard input has; null where it is for something else.</param>
+    /// <summary>Builds the put operation.</summary>
+    /// <param name="parsed">The parsed arguments.</param>
+    /// <param name="input">The contents of standard input; null if that is used for something else.</param>
     /// <exception cref="CommandException">There is no value.</exception>
     public Op.Put Read(ParseResult parsed, byte[]? input)
     {
@@ -70,7 +70,7 @@ internal sealed class WriteOptions
             IgnoreLease = parsed.GetValue(_keepsLease),
         };
 
-        // An empty input is what a script has that forgot the value; it must say that it means it.
+        // Empty input usually means that a script forgot the value, so it is accepted only with an explicit "-".
         var value = parsed.GetValue(_value) switch
         {
             StandardInput when input is not null => input,

@@ -4,7 +4,7 @@ using Quorate.Client;
 
 namespace Quorate.Cli.Ctl.Leases;
 
-/// <summary><c>quorate lease ...</c>: leases, which keys go with, in etcdctl's words.</summary>
+/// <summary><c>quorate lease ...</c>: manages leases, as in etcdctl.</summary>
 internal static class LeaseCommand
 {
     private const string NotFound = "lease_not_found";
@@ -65,7 +65,7 @@ internal static class LeaseCommand
             }
             catch (QuorateException e) when (e.Code == NotFound)
             {
-                // As etcd answers; it is no error there.
+                // etcd reports an expired lease with a TTL of -1, not as an error.
                 var ended = new LeaseStatusAnswer(default, id, TimeSpan.FromSeconds(-1), TimeSpan.Zero, []);
                 call.NewPrinter().Print(ended, wantsKeys);
             }
@@ -92,7 +92,7 @@ internal static class LeaseCommand
             }
             catch (OperationCanceledException) when (interruption.HasCome)
             {
-                // From here on it lives as long as it was last told.
+                // Renewals stop here, and the lease expires after its remaining TTL.
             }
         });
     }
@@ -108,7 +108,7 @@ internal static class LeaseCommand
             {
                 await Task.Delay(left / 2, call.Context.Time, cancellationToken);
 
-                // It lives on while nobody answers: then there is time to ask again.
+                // The lease survives a short outage, so retry while it has time left.
                 var answer = await Retry.RunAsync(
                     () => call.AskAsync(client => client.Lease.RenewAsync(id, cancellationToken), cancellationToken),
                     fault => fault.IsRejection ? TimeSpan.Zero : left,

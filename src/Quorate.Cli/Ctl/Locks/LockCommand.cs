@@ -7,7 +7,7 @@ namespace Quorate.Cli.Ctl.Locks;
 /// <summary><c>quorate lock NAME [-- COMMAND ARGS]</c></summary>
 internal static class LockCommand
 {
-    // As etcdctl's.
+    // etcdctl's default.
     private const long TimeToLiveSeconds = 10;
 
     public static Command Create(CliContext context)

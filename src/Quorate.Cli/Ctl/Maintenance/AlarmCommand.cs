@@ -5,7 +5,7 @@ using Quorate.Client.Admin;
 
 namespace Quorate.Cli.Ctl.Maintenance;
 
-/// <summary><c>quorate alarm list|disarm</c>, in etcdctl's words.</summary>
+/// <summary><c>quorate alarm list|disarm</c>, as in etcdctl.</summary>
 internal static class AlarmCommand
 {
     private static readonly TableColumn[] Columns = [new("alarm"), new("member"), new("id", 1)];

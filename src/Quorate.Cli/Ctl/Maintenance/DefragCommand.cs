@@ -4,10 +4,10 @@ using Quorate.Cli.Ctl.Printing;
 
 namespace Quorate.Cli.Ctl.Maintenance;
 
-/// <summary><c>quorate defrag</c>, for routines that were written for etcd.</summary>
+/// <summary><c>quorate defrag</c>, for maintenance scripts that were written for etcd.</summary>
 internal static class DefragCommand
 {
-    // In turn, since a member of etcd serves nobody meanwhile.
+    // Runs on one member at a time, because an etcd member blocks all requests while it defragments.
     public static Command Create(CliContext context) => EachEndpoint.Ask(
         new Command("defrag", "Wait until compacted history is freed. Optional: this happens automatically."),
         context,
@@ -34,6 +34,6 @@ internal static class DefragCommand
             },
             cancellationToken);
 
-    /// <summary>A member has finished.</summary>
+    /// <summary>The result for one member.</summary>
     public sealed record Done(string Endpoint, TimeSpan Took);
 }

@@ -4,15 +4,15 @@ using Quorate.Client;
 
 namespace Quorate.Cli.Ctl.Maintenance;
 
-/// <summary>Commands that ask every endpoint by itself: one that fails does not hide what the others say.</summary>
+/// <summary>Runs a command against each endpoint separately, so that one failure does not hide other results.</summary>
 internal static class EachEndpoint
 {
     /// <summary>Gives a command its options and its body.</summary>
     /// <param name="command">The command.</param>
-    /// <param name="context">The process around it.</param>
-    /// <param name="ask">Asks one endpoint, by its name, through a call that knows no other.</param>
-    /// <param name="print">Prints the answers of those that gave one.</param>
-    /// <param name="inTurn">Asks one after the other, and not all at once.</param>
+    /// <param name="context">The process environment.</param>
+    /// <param name="ask">Queries the named endpoint, through a client that uses only that one.</param>
+    /// <param name="print">Prints the successful responses.</param>
+    /// <param name="inTurn">Queries the endpoints sequentially instead of in parallel.</param>
     public static Command Ask<T>(
         Command command, CliContext context,
         Func<ParseResult, ClientCall, string, CancellationToken, Task<T>> ask,
@@ -57,7 +57,7 @@ internal static class EachEndpoint
             ? fault
             : fault.WithMessage($"{name}: {fault.Message}");
 
-    // The list of whoever answers, leader or not: it is needed most when there is no majority.
+    // Accepts a stale member list from any node, because it is needed most when there is no quorum.
     private static async Task<IReadOnlyList<string>> FindAllAsync(ClientCall call, CancellationToken cancellationToken)
     {
         await using var any = new ClientCall(call.Options with { NeedsLeader = false }, call.Context);

@@ -4,7 +4,7 @@ using Quorate.Cli.Ctl.Printing;
 
 namespace Quorate.Cli.Ctl.Maintenance;
 
-/// <summary><c>quorate endpoint health|status|hashkv</c>, as etcdctl has them. They work on etcd too.</summary>
+/// <summary><c>quorate endpoint health|status|hashkv</c>, as in etcdctl. They also work against etcd.</summary>
 internal static class EndpointCommand
 {
     public static Command Create(CliContext context)

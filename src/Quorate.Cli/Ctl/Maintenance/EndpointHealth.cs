@@ -3,15 +3,15 @@ using Quorate.Client;
 
 namespace Quorate.Cli.Ctl.Maintenance;
 
-/// <summary>Whether a member answers a read that a majority has confirmed, and no alarm is raised.</summary>
-/// <param name="Endpoint">Where it was asked.</param>
-/// <param name="Took">How long that took.</param>
-/// <param name="Error">What is wrong; empty when nothing is.</param>
+/// <summary>An endpoint's health. It is healthy if a linearizable read succeeds and no alarm is raised.</summary>
+/// <param name="Endpoint">The endpoint that was checked.</param>
+/// <param name="Took">The duration of the check.</param>
+/// <param name="Error">The error message; empty if the endpoint is healthy.</param>
 internal sealed record EndpointHealth(string Endpoint, TimeSpan Took, string Error)
 {
     public bool IsHealthy => Error.Length == 0;
 
-    /// <summary>Asks the one endpoint of a call.</summary>
+    /// <summary>Checks the call's only endpoint.</summary>
     public static async Task<EndpointHealth> AskAsync(ClientCall call, string name, CancellationToken cancellationToken)
     {
         var startedAt = call.Context.Time.GetTimestamp();

@@ -3,11 +3,11 @@ using Quorate.Client;
 
 namespace Quorate.Cli.Ctl.Mirroring;
 
-/// <summary>Copies keys as they are at one revision, and then every change behind it, in order.</summary>
-/// <param name="source">Where they are read.</param>
-/// <param name="prefix">What they begin with.</param>
-/// <param name="writer">Writes them.</param>
-/// <param name="firstRevision">The revision whose changes come first; up to 1, all keys are copied first.</param>
+/// <summary>Copies the keys at one revision, and then every later change in order.</summary>
+/// <param name="source">The source cluster.</param>
+/// <param name="prefix">The prefix of the keys to mirror.</param>
+/// <param name="writer">Writes to the destination.</param>
+/// <param name="firstRevision">The revision to resume from. With 0 or 1, all keys are copied first.</param>
 internal sealed class Mirror(ClientCall source, Bytes prefix, MirrorWriter writer, long firstRevision)
 {
     private const int PageKeys = 500;
@@ -15,7 +15,7 @@ internal sealed class Mirror(ClientCall source, Bytes prefix, MirrorWriter write
     private readonly KeyRange _keys = KeyRange.Prefix(prefix);
     private long _next = firstRevision;
 
-    /// <summary>How far it has come, for whoever starts it again.</summary>
+    /// <summary>A message that explains how to resume the mirror.</summary>
     public string ResumeHint => HasCopied
         ? $"Mirrored up to revision {_next - 1}; use --rev {_next} to resume"
         : "The initial copy is incomplete; run the command again";
@@ -37,7 +37,7 @@ internal sealed class Mirror(ClientCall source, Bytes prefix, MirrorWriter write
         await foreach (var answer in source.StreamAsync(
             client => client.Watch.WatchAsync(_keys, from, cancellationToken), cancellationToken))
         {
-            // Where nothing changes for long, the last change would be a place to go on from that is compacted.
+            // Advance on progress notifications too, or the resume revision of an idle prefix would get compacted.
             if (answer.Events.Count == 0)
             {
                 _next = Math.Max(_next, answer.Header.Revision + 1);
@@ -52,7 +52,7 @@ internal sealed class Mirror(ClientCall source, Bytes prefix, MirrorWriter write
         }
     }
 
-    // By pages and not as a stream, which etcd has only since 3.7.
+    // Reads pages, because etcd supports RangeStream only since 3.7.
     private async Task<(long Keys, long Revision)> CopyAsync(CancellationToken cancellationToken)
     {
         using var progress = new ProgressDisplay(source.Context, "keys");

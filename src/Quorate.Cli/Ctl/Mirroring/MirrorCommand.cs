@@ -49,7 +49,8 @@ internal sealed class MirrorCommand(CliContext context)
         return command;
     }
 
-    // Addresses do not tell, nor do ids: clusters that were started with the same flags have the same one.
+    // Uses a temporary lease as a marker. Addresses prove nothing, and clusters started with the same flags share an
+    // id.
     private static async Task<bool> AreOneClusterAsync(ClientCall source, ClientCall other, CancellationToken stop)
     {
         await using var mark = await other.AskAsync(client => client.Lease.KeepNewAsync(ElectionWait, stop), stop);

@@ -7,13 +7,13 @@ namespace Quorate.Cli.Ctl.Mirroring;
 /// Writes changes to the destination of a mirror, in one transaction where they fit into one. A write whose outcome is
 /// unknown is not repeated: it could still arrive after later ones, and undo them.
 /// </summary>
-/// <param name="destination">Where to.</param>
-/// <param name="prefixBytes">How much is taken off the front of each key.</param>
-/// <param name="newPrefix">What is put there instead.</param>
+/// <param name="destination">The destination cluster.</param>
+/// <param name="prefixBytes">The length of the prefix to remove from each key.</param>
+/// <param name="newPrefix">The prefix that replaces it.</param>
 /// <param name="operationsMax">The most operations in a transaction.</param>
 internal sealed class MirrorWriter(ClientCall destination, int prefixBytes, byte[] newPrefix, long operationsMax)
 {
-    // Below the 1.5 MiB that servers take by default.
+    // Below the default request limit of 1.5 MiB.
     private const int TxnBytesMax = 1 << 20;
 
     public async Task WriteAsync(IEnumerable<WatchEvent> changes, CancellationToken cancellationToken)

@@ -3,7 +3,7 @@ using Spectre.Console;
 
 namespace Quorate.Cli.Ctl.Printing;
 
-/// <summary>The table of <c>etcdctl -w table</c>, which scripts take apart at its bars.</summary>
+/// <summary>The table format of <c>etcdctl -w table</c>, which scripts split at the vertical bars.</summary>
 internal static class BoxedTable
 {
     public static void Print(TextWriter output, IEnumerable<string> titles, IEnumerable<string[]> rows)

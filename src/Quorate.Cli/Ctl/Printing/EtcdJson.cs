@@ -7,14 +7,15 @@ using Quorate.Client;
 namespace Quorate.Cli.Ctl.Printing;
 
 /// <summary>
-/// The parts of <c>etcdctl -w json</c>: numbers are numbers, bytes are base64, and what is zero or empty is left out.
+/// Writes JSON like <c>etcdctl -w json</c>: numbers are unquoted, bytes are base64, and zero or empty fields are
+/// omitted.
 /// </summary>
 internal static class EtcdJson
 {
-    /// <summary>Text stays readable, and so does the "+" of base64.</summary>
+    /// <summary>Writer options that escape neither non-ASCII text nor the "+" of base64.</summary>
     public static readonly JsonWriterOptions Form = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
-    /// <summary>A document as text.</summary>
+    /// <summary>Writes a JSON document to a string.</summary>
     public static string Text(Action<Utf8JsonWriter> write)
     {
         var buffer = new ArrayBufferWriter<byte>();
@@ -26,7 +27,7 @@ internal static class EtcdJson
         return Encoding.UTF8.GetString(buffer.WrittenSpan);
     }
 
-    /// <summary>An object with these properties as text.</summary>
+    /// <summary>Writes a JSON object with the given properties to a string.</summary>
     public static string Object(Action<Utf8JsonWriter> properties) => Text(json =>
     {
         json.WriteStartObject();
@@ -34,7 +35,7 @@ internal static class EtcdJson
         json.WriteEndObject();
     });
 
-    /// <summary>Texts, if there are any.</summary>
+    /// <summary>Writes an array of strings, unless it is empty.</summary>
     public static void WriteTexts(Utf8JsonWriter json, string name, IReadOnlyList<string> texts)
     {
         if (texts.Count == 0)
@@ -51,7 +52,7 @@ internal static class EtcdJson
         json.WriteEndArray();
     }
 
-    /// <summary>Who answered, and at which revision: an object called <c>header</c>.</summary>
+    /// <summary>Writes the response header as a nested object.</summary>
     public static void WriteHeader(Utf8JsonWriter json, AnswerHeader header, string name = "header")
     {
         json.WriteStartObject(name);
@@ -59,7 +60,7 @@ internal static class EtcdJson
         json.WriteEndObject();
     }
 
-    /// <summary>The fields of a header alone, as answers about leases have them beside their own.</summary>
+    /// <summary>Writes the header's fields without nesting, as in lease responses.</summary>
     public static void WriteHeaderFields(Utf8JsonWriter json, AnswerHeader header)
     {
         WriteIfSet(json, "cluster_id", header.ClusterId);
@@ -68,7 +69,7 @@ internal static class EtcdJson
         WriteIfSet(json, "raft_term", header.Term);
     }
 
-    /// <summary>Keys, if there are any.</summary>
+    /// <summary>Writes an array of key-values, unless it is empty.</summary>
     public static void WriteKeys(Utf8JsonWriter json, string name, IReadOnlyList<KeyValue> keys)
     {
         if (keys.Count == 0)
@@ -85,7 +86,7 @@ internal static class EtcdJson
         json.WriteEndArray();
     }
 
-    /// <summary>One key with its value and history.</summary>
+    /// <summary>Writes one key with its value and metadata.</summary>
     public static void WriteKey(Utf8JsonWriter json, KeyValue key)
     {
         json.WriteStartObject();
@@ -102,7 +103,7 @@ internal static class EtcdJson
         json.WriteEndObject();
     }
 
-    /// <summary>How much a get has found, behind its keys.</summary>
+    /// <summary>Writes the <c>more</c> and <c>count</c> fields that follow the keys.</summary>
     public static void WriteCount(Utf8JsonWriter json, long count, bool more)
     {
         if (more)
@@ -113,7 +114,7 @@ internal static class EtcdJson
         WriteIfSet(json, "count", count);
     }
 
-    /// <summary>The answer to an operation on keys, alone or in a transaction: an object.</summary>
+    /// <summary>Writes the response to a key operation as an object, standalone or within a transaction.</summary>
     public static void WriteAnswer(Utf8JsonWriter json, Answer answer)
     {
         json.WriteStartObject();
@@ -140,7 +141,7 @@ internal static class EtcdJson
         json.WriteEndObject();
     }
 
-    /// <summary>A number, if it is not zero.</summary>
+    /// <summary>Writes a number, unless it is zero.</summary>
     public static void WriteIfSet(Utf8JsonWriter json, string name, long number)
     {
         if (number != 0)
@@ -149,7 +150,7 @@ internal static class EtcdJson
         }
     }
 
-    /// <summary>A text, if it is not empty.</summary>
+    /// <summary>Writes a string, unless it is empty.</summary>
     public static void WriteIfSet(Utf8JsonWriter json, string name, string? text)
     {
         if (!string.IsNullOrEmpty(text))
@@ -158,7 +159,7 @@ internal static class EtcdJson
         }
     }
 
-    /// <summary>A truth value, if it is true.</summary>
+    /// <summary>Writes a boolean, unless it is false.</summary>
     public static void WriteIfSet(Utf8JsonWriter json, string name, bool isTrue)
     {
         if (isTrue)
@@ -167,7 +168,7 @@ internal static class EtcdJson
         }
     }
 
-    /// <summary>An unsigned number, if it is not zero.</summary>
+    /// <summary>Writes an unsigned number, unless it is zero.</summary>
     public static void WriteIfSet(Utf8JsonWriter json, string name, ulong number)
     {
         if (number != 0)

@@ -4,7 +4,7 @@ using Quorate.Client;
 
 namespace Quorate.Cli.Ctl.Printing;
 
-/// <summary>A line for each field, as <c>etcdctl -w fields</c>: <c>"Key" : "a"</c>.</summary>
+/// <summary>Prints one line per field, like <c>etcdctl -w fields</c>: <c>"Key" : "a"</c>.</summary>
 internal sealed class FieldPrinter(TextWriter output) : ResponsePrinter
 {
     /// <inheritdoc/>
@@ -13,7 +13,7 @@ internal sealed class FieldPrinter(TextWriter output) : ResponsePrinter
     /// <inheritdoc/>
     public override void PrintKeys(IReadOnlyList<KeyValue> keys)
     {
-        // One write for all of them: a console is flushed after each.
+        // Buffer the lines, because the console flushes after every write.
         using var lines = new StringWriter();
         foreach (var key in keys)
         {
@@ -121,7 +121,7 @@ internal sealed class FieldPrinter(TextWriter output) : ResponsePrinter
 
     public void Print(string name, object value) => Print(output, name, value);
 
-    /// <summary>A field whose value stands in quotes.</summary>
+    /// <summary>Prints a field with a quoted value.</summary>
     public void PrintText(string name, string text) => Print(name, GoText.Quote(Encoding.UTF8.GetBytes(text)));
 
     private static void PrintKey(TextWriter lines, string prefix, KeyValue key)

@@ -1,6 +1,6 @@
 namespace Quorate.Cli.Ctl.Printing;
 
-/// <summary>Sizes, times and truth values as etcdctl prints them.</summary>
+/// <summary>Formats sizes, durations and booleans like etcdctl.</summary>
 internal static class GoUnits
 {
     private static readonly string[] Units = ["B", "kB", "MB", "GB", "TB", "PB", "EB"];
@@ -13,7 +13,7 @@ internal static class GoUnits
         return unit > 0 && value < 10 ? $"{value:F1} {Units[unit]}" : $"{Math.Round(value)} {Units[unit]}";
     }
 
-    /// <summary>As in <c>1.5ms</c>.</summary>
+    /// <summary>Formats a duration, such as <c>1.5ms</c>.</summary>
     public static string Time(TimeSpan span) =>
         span.TotalSeconds < 1 ? $"{span.TotalMilliseconds:0.####}ms" : $"{span.TotalSeconds:0.#######}s";
 

@@ -3,7 +3,7 @@ using Quorate.Client;
 
 namespace Quorate.Cli.Ctl.Printing;
 
-/// <summary>A line with one document for each answer, as <c>etcdctl -w json</c>.</summary>
+/// <summary>Prints each response as one line of JSON, like <c>etcdctl -w json</c>.</summary>
 internal sealed class JsonPrinter(Stream output) : ResponsePrinter
 {
     private readonly Utf8JsonWriter _json = new(output, EtcdJson.Form);
@@ -160,7 +160,7 @@ internal sealed class JsonPrinter(Stream output) : ResponsePrinter
         EndLine();
     }
 
-    // The writer takes one document, and then has to begin anew.
+    // The writer accepts only one document, so it must be reset for the next.
     private void EndLine()
     {
         _json.Flush();

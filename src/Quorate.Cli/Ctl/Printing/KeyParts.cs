@@ -1,9 +1,9 @@
 namespace Quorate.Cli.Ctl.Printing;
 
-/// <summary>What is printed of each key in lines.</summary>
+/// <summary>Which parts of each key-value are printed.</summary>
 internal enum KeyParts
 {
-    /// <summary>The key on a line, the value on a line, as etcdctl.</summary>
+    /// <summary>The key and the value on separate lines, as in etcdctl.</summary>
     All,
 
     /// <summary>The key on a line.</summary>
@@ -15,6 +15,6 @@ internal enum KeyParts
     /// <summary>The bytes of the value, and nothing else.</summary>
     Bytes,
 
-    /// <summary>Nothing but how many there are.</summary>
+    /// <summary>Only the number of keys.</summary>
     Count,
 }

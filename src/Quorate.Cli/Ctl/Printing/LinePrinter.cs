@@ -4,8 +4,8 @@ using Quorate.Client;
 
 namespace Quorate.Cli.Ctl.Printing;
 
-/// <summary>Lines as <c>etcdctl -w simple</c>: keys and values as they are, for programs.</summary>
-/// <param name="output">Where to: bytes, since values need not be text.</param>
+/// <summary>Prints raw keys and values for scripts, like <c>etcdctl -w simple</c>.</summary>
+/// <param name="output">A byte stream, since values need not be text.</param>
 /// <param name="parts">What is printed of each key.</param>
 /// <param name="isHex">Whether keys and values are written in hexadecimal: <c>\x61\x62</c>.</param>
 internal class LinePrinter(Stream output, KeyParts parts = KeyParts.All, bool isHex = false) : ResponsePrinter
@@ -21,7 +21,7 @@ internal class LinePrinter(Stream output, KeyParts parts = KeyParts.All, bool is
     /// <inheritdoc/>
     public override void PrintKeys(IReadOnlyList<KeyValue> keys)
     {
-        // One write for all of them: the stream has no buffer of its own.
+        // Collect the lines for a single write, because the stream is unbuffered.
         using var lines = new MemoryStream();
         foreach (var key in keys)
         {

@@ -3,16 +3,16 @@ using Quorate.Cli.Common;
 
 namespace Quorate.Cli.Ctl.Printing;
 
-/// <summary>How things of one kind are printed, in each form that etcdctl has for them and in one for people.</summary>
-/// <param name="Columns">etcdctl's columns, with dashes for blanks in their titles.</param>
-/// <param name="Cells">One of them as a row.</param>
-/// <param name="Fields">One of them as fields.</param>
-/// <param name="Json">One of them as the properties of an object.</param>
+/// <summary>Describes how to print a list of items in each etcdctl format and as a readable table.</summary>
+/// <param name="Columns">etcdctl's columns, with dashes in place of the spaces in their titles.</param>
+/// <param name="Cells">Converts an item to a table row.</param>
+/// <param name="Fields">Prints an item as fields.</param>
+/// <param name="Json">Writes an item's JSON properties.</param>
 internal sealed record Listing<T>(
     IReadOnlyList<TableColumn> Columns, Func<T, string[]> Cells, Action<FieldPrinter, T> Fields,
     Action<Utf8JsonWriter, T> Json)
 {
-    /// <summary>Whether there is only ever one: then JSON has no array around it.</summary>
+    /// <summary>Whether there is always exactly one item, so that JSON needs no array.</summary>
     public bool IsSingle { get; init; }
 
     public void Print(CliContext context, OutputFormat form, IReadOnlyList<T> items)

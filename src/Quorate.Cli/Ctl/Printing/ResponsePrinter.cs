@@ -3,18 +3,18 @@ using Quorate.Client;
 namespace Quorate.Cli.Ctl.Printing;
 
 /// <summary>
-/// Prints answers about keys and leases: a class for each form that etcdctl has, and one for people. What a get finds
-/// comes part by part, so that a range of any size takes no more memory than one part.
+/// Prints key and lease responses, with one subclass per output format. A range is printed in parts, so memory use does
+/// not depend on its size.
 /// </summary>
 internal abstract class ResponsePrinter
 {
-    /// <summary>Begins what a get has found.</summary>
+    /// <summary>Starts the output of a range.</summary>
     public abstract void BeginKeys(AnswerHeader header);
 
     /// <summary>Prints some of the keys.</summary>
     public abstract void PrintKeys(IReadOnlyList<KeyValue> keys);
 
-    /// <summary>Ends what a get has found.</summary>
+    /// <summary>Finishes the output of a range.</summary>
     /// <param name="count">How many keys the range holds.</param>
     /// <param name="more">Whether the limit has left keys out.</param>
     public abstract void EndKeys(long count, bool more);
@@ -27,8 +27,8 @@ internal abstract class ResponsePrinter
 
     public abstract void Print(WatchAnswer answer);
 
-    /// <summary>History was given up.</summary>
-    /// <param name="answer">Who did it.</param>
+    /// <summary>Prints the result of a compaction.</summary>
+    /// <param name="answer">The response.</param>
     /// <param name="revision">The oldest revision that is left.</param>
     public abstract void PrintCompacted(Answer answer, long revision);
 
@@ -38,14 +38,14 @@ internal abstract class ResponsePrinter
 
     public abstract void PrintRevoked(Answer answer, LeaseId id);
 
-    /// <summary>Prints how long a lease lives.</summary>
-    /// <param name="answer">The lease; less than nothing remains of one that has ended.</param>
+    /// <summary>Prints a lease's time to live.</summary>
+    /// <param name="answer">The lease's status. The remaining time is negative if it has expired.</param>
     /// <param name="withKeys">Whether its keys were asked for.</param>
     public abstract void Print(LeaseStatusAnswer answer, bool withKeys);
 
     public abstract void Print(LeaseListAnswer answer);
 
-    /// <summary>Prints all that a get has found.</summary>
+    /// <summary>Prints a complete range response.</summary>
     public void Print(GetAnswer answer)
     {
         BeginKeys(answer.Header);
@@ -73,6 +73,6 @@ internal abstract class ResponsePrinter
         }
     }
 
-    /// <summary>Spans are printed as whole seconds.</summary>
+    /// <summary>Converts a duration to whole seconds.</summary>
     protected static long Seconds(TimeSpan span) => (long)span.TotalSeconds;
 }

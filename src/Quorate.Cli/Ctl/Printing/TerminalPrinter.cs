@@ -3,7 +3,7 @@ using Quorate.Client;
 
 namespace Quorate.Cli.Ctl.Printing;
 
-/// <summary>For people: keys as tables, changes as a line each, and the words of etcdctl for the rest.</summary>
+/// <summary>Output for a terminal: tables for keys, one line per change, and etcdctl's text for the rest.</summary>
 internal sealed class TerminalPrinter(ClientCall call, KeyParts parts = KeyParts.All, bool isHex = false)
     : LinePrinter(call.Context.RawOut, parts, isHex)
 {
@@ -13,7 +13,7 @@ internal sealed class TerminalPrinter(ClientCall call, KeyParts parts = KeyParts
         new("created", 3) { IsNumber = true }, new("changed", 1) { IsNumber = true }, new("lease", 4),
     ];
 
-    // The titles are as wide as what stands below them, so that all tables of a watch stand below each other.
+    // Each header is as wide as its values, so that the successive tables of a watch line up.
     private static readonly TableColumn[] ChangeColumns =
     [
         new("revision") { IsNumber = true }, new("change"), new("key"), new("value") { MayBeCut = true },

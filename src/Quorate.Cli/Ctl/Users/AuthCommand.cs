@@ -52,7 +52,7 @@ internal static class AuthCommand
         }
         catch (QuorateException e) when (e.Reason == QuorateErrorReason.RoleExists)
         {
-            // The role only remains to be granted.
+            // The role already exists, so it only needs to be granted.
         }
 
         await call.AskAsync(static (auth, token) => auth.GrantRoleAsync(Root, Root, token));
