@@ -65,7 +65,7 @@ internal static class DevCommand
         return command;
     }
 
-    // Synchronous, since the nodes die with the thread that starts them: that must be the main thread.
+    // Synchronous, because the nodes are killed when the thread that started them exits. It must be the main thread.
     private static int Run(DevPlan plan, DevEnvironment environment, CliContext context)
     {
         using var events = new DevEvents();
@@ -97,7 +97,7 @@ internal static class DevCommand
         return failure is null ? ExitCodes.Ok : throw new CommandException(failure);
     }
 
-    // On the main screen, also where another one is used later, so that it stays when all is over.
+    // Prints to the main screen, before any switch to the alternate one, so that the text remains after exit.
     private static void Start(DevPlan plan, DevNode[] nodes, string dashboardUrl, CliContext context)
     {
         var output = context.Out;

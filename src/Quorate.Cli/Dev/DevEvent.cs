@@ -1,6 +1,6 @@
 namespace Quorate.Cli.Dev;
 
-/// <summary>One thing that can happen to <c>quorate dev</c>. Its loop reacts to nothing else, and to time.</summary>
+/// <summary>An input to the loop of <c>quorate dev</c>, which reacts only to these and to its timer.</summary>
 internal abstract record DevEvent
 {
     private DevEvent()
@@ -19,6 +19,6 @@ internal abstract record DevEvent
     /// <summary>The dashboard sent one of the <see cref="DevControls.Verbs"/>.</summary>
     public sealed record Control(string Verb, string Node, TaskCompletionSource<ControlResult> Result) : DevEvent;
 
-    /// <summary>Somebody wants all this to end.</summary>
+    /// <summary>A shutdown was requested.</summary>
     public sealed record Stop : DevEvent;
 }

@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 
 namespace Quorate.Cli.Dev;
 
-/// <summary>What waits for the loop. When very much does, lines of nodes are no longer shown.</summary>
+/// <summary>The loop's event queue. While it is very long, the nodes' log lines are dropped.</summary>
 internal sealed class DevEvents : IDisposable
 {
     private const int WaitingMax = 4096;
@@ -16,7 +16,7 @@ internal sealed class DevEvents : IDisposable
         }
     }
 
-    /// <summary>The next event, or null when none came in time.</summary>
+    /// <summary>The next event; null on timeout.</summary>
     public DevEvent? Take(TimeSpan limit) => _waiting.TryTake(out var happened, limit) ? happened : null;
 
     public void Dispose() => _waiting.Dispose();

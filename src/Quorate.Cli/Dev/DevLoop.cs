@@ -6,7 +6,7 @@ using Quorate.Cli.Serve.Supervised;
 namespace Quorate.Cli.Dev;
 
 /// <summary>
-/// Runs the cluster on the thread that started its nodes: does what is typed, and leaves no process behind.
+/// The main loop, on the thread that started the nodes. It runs commands, and stops all nodes on exit.
 /// </summary>
 internal sealed class DevLoop(
     DevPlan plan, IReadOnlyList<DevNode> nodes, DevEvents events, IDevFront front, DevDashboard dashboard)
@@ -17,7 +17,7 @@ internal sealed class DevLoop(
     private string _leader = "";
     private bool _stop;
 
-    /// <summary>Why the cluster could not run; null when it ended because somebody wanted it to.</summary>
+    /// <summary>Why the cluster failed; null after a requested shutdown.</summary>
     public string? Failure { get; private set; }
 
     public void Run()

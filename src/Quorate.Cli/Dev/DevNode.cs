@@ -5,8 +5,8 @@ using Quorate.Cli.Serve.Supervised;
 
 namespace Quorate.Cli.Dev;
 
-/// <summary>One node of the cluster: its process, and what it last said of itself.</summary>
-/// <remarks>Touched only by the loop, but for <see cref="Status"/>, which the poller sets.</remarks>
+/// <summary>One node of the development cluster, with its process and its latest status.</summary>
+/// <remarks>Only the loop uses it, except that the poller sets <see cref="Status"/>.</remarks>
 internal sealed class DevNode(
     DevNodePlan plan, IReadOnlyList<string> serveArguments, DevEnvironment environment, DevEvents events,
     TraceFeed feed)
@@ -20,7 +20,7 @@ internal sealed class DevNode(
 
     public DevNodePlan Plan { get; } = plan;
 
-    /// <summary>The process, or null while there is none.</summary>
+    /// <summary>The process id; null if the node is not running.</summary>
     public int? Pid => _process?.Id;
 
     /// <summary>The state of the process, including the faults that were injected.</summary>
@@ -29,17 +29,19 @@ internal sealed class DevNode(
     /// <summary>Whether the last process was ended by <see cref="Kill"/>.</summary>
     public bool WasKilled { get; private set; }
 
-    /// <summary>How the last process ended; null before it did.</summary>
+    /// <summary>The exit code of the last process; null if none has exited.</summary>
     public int? LastExitCode { get; private set; }
 
-    /// <summary>What the node said last; null when it does not answer.</summary>
+    /// <summary>The node's latest status; null if it does not respond.</summary>
     public DevStatus? Status
     {
         get => _isPaused ? null : _status;
         set => _status = value;
     }
 
-    /// <summary>Starts the process, which dies with the thread that calls this: the loop's.</summary>
+    /// <summary>
+    /// Starts the process. Call it on the loop's thread: the process dies when the calling thread exits.
+    /// </summary>
     public void Start()
     {
         var self = SelfCommand.OfThisProcess();
@@ -73,7 +75,7 @@ internal sealed class DevNode(
         (_process, _output, LastExitCode, WasKilled) = (process, output, null, false);
     }
 
-    /// <summary>Ends the process as a power cut would.</summary>
+    /// <summary>Kills the process without a graceful shutdown.</summary>
     public void Kill()
     {
         WasKilled = true;
@@ -105,7 +107,7 @@ internal sealed class DevNode(
         }
     }
 
-    /// <summary>Asks the process to stop in order.</summary>
+    /// <summary>Asks the process to shut down gracefully.</summary>
     public void BeginStop()
     {
         if (_process is null)
@@ -124,7 +126,7 @@ internal sealed class DevNode(
         }
     }
 
-    /// <summary>Notes that a process has ended; false when it is not the present one.</summary>
+    /// <summary>Records a process exit. Returns false if it is not the node's current process.</summary>
     public bool TryNoteExit(int pid, int exitCode)
     {
         if (_process is null || _process.Id != pid)

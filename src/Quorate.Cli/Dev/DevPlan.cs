@@ -4,7 +4,7 @@ using Quorate.Client;
 
 namespace Quorate.Cli.Dev;
 
-/// <summary>One node of the cluster before it runs.</summary>
+/// <summary>The name, ports and directory of one node.</summary>
 internal sealed record DevNodePlan(string Name, int ClientPort, int PeerPort, string Directory)
 {
     public string ClientAddress => $"127.0.0.1:{ClientPort}";
@@ -14,7 +14,7 @@ internal sealed record DevNodePlan(string Name, int ClientPort, int PeerPort, st
     public string LogFile => $"{Directory}.log";
 }
 
-/// <summary>The nodes: names, ports, directories and the command that starts each one alone.</summary>
+/// <summary>The layout of the cluster: each node's name, ports, directory and command line.</summary>
 internal sealed class DevPlan
 {
     private const int PortStep = 10;
@@ -34,10 +34,10 @@ internal sealed class DevPlan
         Cluster = string.Join(',', Nodes.Select(node => $"{node.Name}={Url(node.PeerAddress)}"));
     }
 
-    /// <summary>The highest base at which the last port is still one.</summary>
+    /// <summary>The highest base port for which all of the cluster's ports are valid.</summary>
     public static int PortBaseMax => PortBaseMaxFor(NodeCount.Default);
 
-    /// <summary>The preferred port of the dashboard: the last one of the first node's ten.</summary>
+    /// <summary>The preferred port of the dashboard: the last of the ten ports reserved for the first node.</summary>
     public int DashboardPort => Nodes[0].ClientPort + PortStep - 1;
 
     public string Directory { get; }
@@ -47,7 +47,7 @@ internal sealed class DevPlan
 
     public IReadOnlyList<DevNodePlan> Nodes { get; }
 
-    /// <summary>What follows <c>quorate</c> to go on with the same data; the ports belong to its identity.</summary>
+    /// <summary>The arguments that restart this cluster with its data. The ports are part of its identity.</summary>
     public IReadOnlyList<string> DevArguments { get; }
 
     private string Cluster { get; }
@@ -59,7 +59,7 @@ internal sealed class DevPlan
     public static int PortBaseMaxFor(int nodes) =>
         ushort.MaxValue - Math.Max(PortStep - 1, (PortStep * (nodes - 1)) + 1);
 
-    /// <summary>What follows <c>quorate</c> to start a node alone.</summary>
+    /// <summary>The arguments that start one node.</summary>
     public IReadOnlyList<string> ServeArguments(DevNodePlan node) =>
     [
         "serve",
@@ -83,7 +83,7 @@ internal sealed class DevPlan
         },
     };
 
-    /// <summary>Three commands to try, each complete in itself.</summary>
+    /// <summary>Three self-contained example commands.</summary>
     /// <param name="called">How this program was called.</param>
     public IReadOnlyList<string> LinesToTry(string called = ProgramName.Usual) => Certificates is null
         ?
@@ -99,7 +99,7 @@ internal sealed class DevPlan
             ShellLine.Of(called, ["status", .. Connection(Nodes[2 % Nodes.Count])]),
         ];
 
-    /// <summary>The same for the live screen, which cuts long lines. With TLS, the flags become variables.</summary>
+    /// <summary>Shorter examples for the live screen, which truncates lines. TLS flags become variables.</summary>
     public IReadOnlyList<string> ShortLinesToTry(string called) => Certificates is null
         ? LinesToTry(called)
         :

@@ -5,7 +5,7 @@ namespace Quorate.Cli.Dev;
 /// <summary>A whole screen: as many lines as the terminal has rows, none wider than it, and the cursor.</summary>
 internal sealed record DevFrame(IReadOnlyList<ScreenLine> Lines, int CursorRow, int CursorColumn);
 
-/// <summary>Lays the view out: table above, messages in the middle, input at the foot. Pure; draws nothing.</summary>
+/// <summary>Lays out the screen: the table at the top, then messages, then the input line. It does no I/O.</summary>
 internal static class DevScreen
 {
     private const string Prompt = "> ";
@@ -13,7 +13,7 @@ internal static class DevScreen
         "kill/start NODE | pause/resume NODE | isolate/reconnect NODE | status | quit";
     private const string Margin = "  ";
 
-    // As wide as the name of a node before its line.
+    // The indent of wrapped lines, as wide as the node name that prefixes a log line.
     private const string Hanging = "     ";
 
     private static readonly TableColumn[] Columns =
@@ -32,7 +32,7 @@ internal static class DevScreen
         ];
         var head = Head(view, width);
 
-        // When the window is low, what is to be tried goes first, then messages: table and input stay.
+        // In a short window, drop the messages first, then the header from its bottom. The input line always stays.
         var room = Math.Max(0, height - foot.Length);
         var above = head.Take(room).ToList();
         var left = room - above.Count;
@@ -82,7 +82,7 @@ internal static class DevScreen
         _ => LineStyle.Plain,
     };
 
-    // Between words, so that an address or an id stays whole; what is longer than a line is cut at its end.
+    // Wraps between words, so that addresses and ids stay whole. A word that is longer than a line is truncated.
     private static IEnumerable<ScreenLine> Wrap(ScreenLine line, int width)
     {
         var rest = line.Text;

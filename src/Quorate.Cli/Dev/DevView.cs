@@ -11,7 +11,7 @@ internal sealed record DevRow(
     public const string IsolatedSuffix = ",isolated";
     private const string Unknown = "-";
 
-    /// <summary>The row of a node. Its lag is what the leader says.</summary>
+    /// <summary>Builds a node's row. The lag comes from the leader's status.</summary>
     public static DevRow Of(DevNode node, IReadOnlyList<DevNode> all)
     {
         var (name, clients) = (node.Plan.Name, node.Plan.ClientAddress);

@@ -2,14 +2,14 @@ using Quorate.Cli.Common;
 
 namespace Quorate.Cli.Dev;
 
-/// <summary>The words of the front: what was wrong with a line that was typed, a node's line made short.</summary>
+/// <summary>Explains invalid commands, and shortens log lines for the screen.</summary>
 internal static class DevWords
 {
     private const int DateChars = 10;
     private const int DateTimeChars = 24;
     private static readonly string[] Verbs = [.. DevControls.Verbs, "status", "quit"];
 
-    /// <summary>A log line without the date, which a person at the screen knows.</summary>
+    /// <summary>Removes the date from a log line, and keeps the time.</summary>
     public static string WithoutDate(string line) =>
         line.Length > DateTimeChars && line[DateChars] == 'T' && line[DateTimeChars - 1] == 'Z'
             ? line[(DateChars + 1)..(DateTimeChars - 1)] + line[DateTimeChars..]

@@ -2,18 +2,18 @@ using Quorate.Cli.Common;
 
 namespace Quorate.Cli.Dev;
 
-/// <summary>Where a person, or a file, sees the cluster.</summary>
+/// <summary>The user interface of <c>quorate dev</c>: a live screen or plain lines.</summary>
 internal interface IDevFront : IDisposable
 {
-    /// <summary>Tells something once.</summary>
+    /// <summary>Prints a message.</summary>
     void Say(ScreenLine line);
 
-    /// <summary>Shows how things stand now.</summary>
+    /// <summary>Displays the cluster's current state.</summary>
     void Show(DevPicture picture);
 
-    /// <summary>Takes a key; returns the line that it finished, or null.</summary>
+    /// <summary>Handles a key press. Returns the line if the key completed one, and otherwise null.</summary>
     string? Press(ConsoleKeyInfo key);
 }
 
-/// <summary>How things stand.</summary>
+/// <summary>The cluster's current state, for display.</summary>
 internal sealed record DevPicture(string Title, IReadOnlyList<DevRow> Rows);

@@ -2,7 +2,7 @@ using Quorate.Cli.Common;
 
 namespace Quorate.Cli.Dev;
 
-/// <summary>Lines, for files and pipes. There is nobody to type.</summary>
+/// <summary>Line-based output for files and pipes. It accepts no input.</summary>
 internal sealed class PlainFront(TextWriter output) : IDevFront
 {
     public void Say(ScreenLine line)
@@ -13,7 +13,7 @@ internal sealed class PlainFront(TextWriter output) : IDevFront
 
     public void Show(DevPicture picture)
     {
-        // Nobody looks at a table here. The nodes' own lines tell what changes.
+        // Redirected output gets no table. The nodes' log lines show what changes.
     }
 
     public string? Press(ConsoleKeyInfo key) => null;

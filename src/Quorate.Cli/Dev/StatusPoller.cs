@@ -2,7 +2,7 @@ using Quorate.Client;
 
 namespace Quorate.Cli.Dev;
 
-/// <summary>Asks the nodes again and again how they are.</summary>
+/// <summary>Polls the status of each node.</summary>
 internal sealed class StatusPoller : IDisposable
 {
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(500);
@@ -60,7 +60,7 @@ internal sealed class StatusPoller : IDisposable
             }
             catch (QuorateException)
             {
-                // Down, or not up yet: the table says so.
+                // The node is down or still starting, which the table shows.
                 return null;
             }
         }

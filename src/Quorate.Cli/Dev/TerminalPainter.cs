@@ -4,8 +4,8 @@ using Quorate.Cli.Common;
 namespace Quorate.Cli.Dev;
 
 /// <summary>
-/// Owns the terminal's screen while it lives: the other screen, no line wrap. Draws whole frames, and of those only the
-/// lines that changed.
+/// Switches the terminal to the alternate screen, without line wrapping, until it is disposed. It redraws only the
+/// lines that changed between frames.
 /// </summary>
 internal sealed class TerminalPainter : IDisposable
 {
@@ -49,7 +49,7 @@ internal sealed class TerminalPainter : IDisposable
         Write($"{text}");
     }
 
-    /// <summary>The next frame is drawn whole, as after something else wrote to the terminal.</summary>
+    /// <summary>Forces a full redraw, for example after something else has written to the terminal.</summary>
     public void Forget()
     {
         _shown = [];
