@@ -2,13 +2,11 @@ using Quorate.Cli.Common;
 
 namespace Quorate.Cli.Offline;
 
-/// <summary>
-/// Asks a person to type the name of the member: a yes is typed too easily, and into the wrong window.
-/// </summary>
+/// <summary>Asks the user to type the member's name, because "yes" is too easily typed in the wrong window.</summary>
 internal static class Confirmation
 {
-    /// <summary>Returns when it was given, or is not needed.</summary>
-    /// <exception cref="CommandException">It was not given, or nobody is there to give it.</exception>
+    /// <summary>Returns if the user confirms, or has already passed <c>--yes</c>.</summary>
+    /// <exception cref="CommandException">The user did not confirm, or there is no terminal.</exception>
     public static void Require(CliContext context, string memberName, bool isGiven)
     {
         if (isGiven)

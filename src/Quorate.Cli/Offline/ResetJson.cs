@@ -14,7 +14,7 @@ internal static class ResetJson
         Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
     };
 
-    /// <summary>Whose directory it was, and whose it is.</summary>
+    /// <summary>Formats the directory's identity before and after the reset.</summary>
     public static string Of(string path, DirectoryIdentity before, DirectoryIdentity now)
     {
         var buffer = new ArrayBufferWriter<byte>();

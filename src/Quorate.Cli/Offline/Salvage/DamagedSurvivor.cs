@@ -4,10 +4,10 @@ using Quorate.Storage;
 
 namespace Quorate.Cli.Offline.Salvage;
 
-/// <summary>Lets <c>quorate recover</c> continue past damage that costs no current value.</summary>
+/// <summary>Lets <c>quorate recover</c> continue despite damage, if no current value is lost.</summary>
 internal static class DamagedSurvivor
 {
-    /// <summary>Verifies and loads the directory to recover, and adds its damage to the plan's doubts.</summary>
+    /// <summary>Verifies and loads the directory to recover, and adds any damage to the plan's warnings.</summary>
     /// <exception cref="RecoveryRefusedException">A current value is lost or uncertain.</exception>
     public static SalvagedState Load(RecoveryPlan plan)
     {

@@ -7,7 +7,9 @@ using Command = System.CommandLine.Command;
 
 namespace Quorate.Cli.Offline.Snapshots;
 
-/// <summary>The flags of etcd's <c>snapshot restore</c>: which member of which new cluster is made.</summary>
+/// <summary>
+/// The etcd-compatible flags of <c>snapshot restore</c>, which describe the new member and its cluster.
+/// </summary>
 internal sealed class RestoreOptions
 {
     private readonly Option<string> _name = Text("--name", "NAME", "Name of this member.", "default");
@@ -43,8 +45,8 @@ internal sealed class RestoreOptions
         }
     }
 
-    /// <summary>The member that is to be made.</summary>
-    /// <exception cref="CommandException">The flags do not fit together.</exception>
+    /// <summary>The options of the member to create.</summary>
+    /// <exception cref="CommandException">The flags are invalid or inconsistent.</exception>
     public MemberOptions ReadMember(ParseResult parsed, CliContext context)
     {
         var name = parsed.GetRequiredValue(_name).Trim();
@@ -88,7 +90,7 @@ internal sealed class RestoreOptions
             : $"{at} is not in this snapshot, which holds revisions {first} to {last}");
         var state = backup.ToState(new Revision(at));
 
-        // Half of all revisions are left for what is still to be written.
+        // Leave half of the revision range for future writes.
         var (bump, most) = (parsed.GetValue(_bump), (long.MaxValue / 2) - last);
         if (bump == 0)
         {
