@@ -25,7 +25,7 @@ internal sealed class IdleCollector(Func<LogIndex> commitIndex, IdleCollector.IM
     private long _allocated;
     private long _committedAfterCollection;
 
-    /// <summary>What it needs of the garbage collector.</summary>
+    /// <summary>Abstracts the garbage collector.</summary>
     internal interface IManagedHeap
     {
         /// <summary>The bytes ever allocated, and the sizes as of the last collection.</summary>

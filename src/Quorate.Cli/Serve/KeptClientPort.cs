@@ -7,9 +7,7 @@ using Quorate.Storage;
 
 namespace Quorate.Cli.Serve;
 
-/// <summary>
-/// The port at which a node serves clients that was not told where: a free one of loopback, the same at each start.
-/// </summary>
+/// <summary>The client port of a node that has none configured: a free loopback port, kept across restarts.</summary>
 internal sealed class KeptClientPort
 {
     private static readonly RealFileSystem Files = new();
@@ -26,14 +24,13 @@ internal sealed class KeptClientPort
         Port = _kept is { } same && WhyMoved is null ? same : FreePort();
     }
 
-    /// <summary>The port to serve clients at.</summary>
     public int Port { get; }
 
-    /// <summary>Why the port differs from that of the last start, as a clause; null when it does not.</summary>
+    /// <summary>Why the port has changed since the last startup, as a clause; null if it has not.</summary>
     public string? WhyMoved { get; }
 
-    /// <summary>Chooses; nothing is written.</summary>
-    /// <exception cref="StorageException">What was kept cannot be read.</exception>
+    /// <summary>Chooses the port without saving it.</summary>
+    /// <exception cref="StorageException">The saved port cannot be read.</exception>
     public static KeptClientPort Choose(ServeSettings settings) =>
         new(Path.GetFullPath(settings.DataDirectory), keeps: !settings.Node.InMemory);
 
@@ -42,7 +39,7 @@ internal sealed class KeptClientPort
     {
         string[] urls = [new HostPort("127.0.0.1", Port).Url];
 
-        // An advertised address that was given stays: a proxy may stand in front of this node.
+        // Keep an explicitly advertised address, since the node may be behind a proxy.
         if (node.AdvertiseClientUrls.SequenceEqual(node.ListenClientUrls))
         {
             node.AdvertiseClientUrls = urls;
@@ -51,7 +48,9 @@ internal sealed class KeptClientPort
         node.ListenClientUrls = urls;
     }
 
-    /// <summary>Keeps it for the next start. The node runs, and so the directory is there and locked.</summary>
+    /// <summary>
+    /// Saves the port. Call it while the node is running, so that the directory exists and is locked.
+    /// </summary>
     public void Keep()
     {
         if (_keeps && _kept != Port)

@@ -4,14 +4,14 @@ using Quorate.Cli.Common;
 namespace Quorate.Cli.Serve;
 
 /// <summary>
-/// Ends a node with the process that started it. On Linux the kernel does it, which also reaches a node that is
-/// stopped or hangs; elsewhere the node watches its parent and stops in order.
+/// Stops a node when its parent process exits. On Linux the kernel kills it, even if it is suspended or hung. Elsewhere
+/// the node watches its parent and shuts down gracefully.
 /// </summary>
 internal static class ParentWatch
 {
     /// <summary>
-    /// Completes when the parent is gone. To the kernel the parent is the thread that started us, so that thread
-    /// must live as long as its process.
+    /// Completes when the parent has exited. Linux tracks the parent thread that started this process, so that thread
+    /// must live as long as the parent process.
     /// </summary>
     public static async Task WaitForEndAsync(int parentPid, CancellationToken cancellationToken)
     {
@@ -20,7 +20,7 @@ internal static class ParentWatch
             Posix.DieWithParent();
         }
 
-        // The parent may have ended before this call. Then this process has another parent by now.
+        // If the parent exited before this call, this process has already been reparented.
         if (!OperatingSystem.IsWindows() && Posix.ParentPid() != parentPid)
         {
             return;
@@ -33,7 +33,7 @@ internal static class ParentWatch
         }
         catch (ArgumentException)
         {
-            // No such process: it has gone.
+            // The parent has already exited.
         }
     }
 }

@@ -6,14 +6,14 @@ using Quorate.Server;
 namespace Quorate.Cli.Serve;
 
 /// <summary>
-/// Makes the words after <c>serve</c> such that the parser of all commands reads them as Go's would: one dash is as
-/// good as two, and a switch takes the next word only if it is a boolean such as <c>false</c> or <c>no</c>.
+/// Rewrites the arguments of <c>serve</c> so that they parse like Go flags: one dash is the same as two, and a switch
+/// consumes the next word only if it is a boolean such as <c>false</c> or <c>no</c>.
 /// </summary>
 internal static class ServeArguments
 {
     private const string EndOfOptions = "--";
 
-    /// <summary>Whether a word is one of the flags of <c>serve</c>, in any spelling.</summary>
+    /// <summary>Whether a word is a flag of <c>serve</c>, in any flag style.</summary>
     public static bool IsFlagOfServe(string word) => FlagOf(word) is not null;
 
     public static string[] Normalize(string[] args)
@@ -38,7 +38,7 @@ internal static class ServeArguments
         return [.. words];
     }
 
-    // Returns how many words behind this one are its value.
+    // Returns how many following words were consumed as the flag's value.
     private static int Take(string word, string? next, List<string> words)
     {
         if (!IsFlag(word))
@@ -69,8 +69,8 @@ internal static class ServeArguments
             return 0;
         }
 
-        // Flag and value become one word, so that a value may begin with a dash. An empty value stays a word of its
-        // own: behind "--flag=" the parser would take the next word for the value.
+        // Join the flag and its value, so that the value may start with a dash. An empty value stays separate, because
+        // after "--flag=" the parser would use the next word.
         words.AddRange(next.Length > 0 ? [$"{written}={next}"] : [written, next]);
         return 1;
     }

@@ -6,7 +6,7 @@ using Quorate.Cli.Serve.Supervised;
 
 namespace Quorate.Cli.Serve;
 
-/// <summary><c>quorate serve</c>: one node, started in any of the spellings.</summary>
+/// <summary><c>quorate serve</c>: runs one node, configured in any of the supported flag styles.</summary>
 internal static class ServeCommand
 {
     public const string Name = "serve";
@@ -19,7 +19,7 @@ internal static class ServeCommand
         var dashboard = new Option<string?>(SupervisorLink.Flag) { Hidden = true };
         var command = new Command(Name, "Run one node.") { directory, verbose, parent, dashboard };
 
-        // All options are texts here. They are judged together later, so that all faults are told at once.
+        // All options are parsed as strings and validated later, so that all errors are reported at once.
         foreach (var flag in ServeStart.AllFlags)
         {
             command.Options.Add(new Option<string?>($"--{flag.Name}"));

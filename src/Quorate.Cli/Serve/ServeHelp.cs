@@ -8,7 +8,7 @@ using Quorate.Server;
 
 namespace Quorate.Cli.Serve;
 
-/// <summary>The help of <c>serve</c>, by spelling; that of all other commands is the parser's own.</summary>
+/// <summary>Prints the help of <c>serve</c>, grouped by flag style. Other commands use the default help.</summary>
 internal sealed class ServeHelp(HelpAction usual) : SynchronousCommandLineAction
 {
     private const int Width = 100;

@@ -2,7 +2,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Quorate.Cli.Serve;
 
-/// <summary>Every log message of the start line, in one place. Event ids 3000 to 3099, never reused.</summary>
+/// <summary>The log messages of <c>quorate serve</c>. Event ids are 3000 to 3099, and are never reused.</summary>
 internal static partial class ServeLog
 {
     [LoggerMessage(3000, LogLevel.Information, "{Note}")]

@@ -8,10 +8,10 @@ using Quorate.Storage;
 
 namespace Quorate.Cli.Serve;
 
-/// <summary>Takes the list of the first start from DNS. A later start does not ask: it knows the members.</summary>
+/// <summary>Reads the initial cluster from DNS at bootstrap. After a restart, the members are already known.</summary>
 /// <remarks>
-/// Ids are computed from the list, names included, so all members must find the same names in it: each is named after
-/// its record, whatever <c>--name</c> says.
+/// Ids are derived from the list, including its names, so all members must agree on those. Each member is therefore
+/// named after its record, regardless of <c>--name</c>.
 /// </remarks>
 internal static class SrvStart
 {

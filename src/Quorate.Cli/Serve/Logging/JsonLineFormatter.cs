@@ -9,7 +9,7 @@ using Quorate.Cli.Common;
 
 namespace Quorate.Cli.Serve.Logging;
 
-/// <summary>One JSON object a line: <c>ts level logger msg</c>, then the message's values by their names.</summary>
+/// <summary>Writes one JSON object per line: <c>ts level logger msg</c>, then the message's named values.</summary>
 internal sealed class JsonLineFormatter(IOptions<LineFormatterOptions> options, TimeProvider time)
     : ConsoleFormatter(FormatterName)
 {

@@ -6,7 +6,7 @@ using Quorate.Cli.Common;
 
 namespace Quorate.Cli.Serve.Logging;
 
-/// <summary>One line an entry, for people: <c>2026-01-31T12:00:00.123Z info  became leader in term 3</c></summary>
+/// <summary>Writes one readable line per entry: <c>2026-01-31T12:00:00.123Z info  became leader in term 3</c></summary>
 internal sealed class LineFormatter(IOptions<LineFormatterOptions> options, TimeProvider time)
     : ConsoleFormatter(FormatterName)
 {

@@ -2,9 +2,9 @@ using Microsoft.Extensions.Logging.Console;
 
 namespace Quorate.Cli.Serve.Logging;
 
-/// <summary>Options of both formats.</summary>
+/// <summary>The options of the text and JSON log formats.</summary>
 internal sealed class LineFormatterOptions : ConsoleFormatterOptions
 {
-    /// <summary>Prints the stack of exceptions; without it only their message.</summary>
+    /// <summary>Whether exceptions are logged with their stack traces, and not only their messages.</summary>
     public bool WithStacks { get; set; }
 }

@@ -23,10 +23,10 @@ internal sealed class ConfigFile
         _known = known;
     }
 
-    /// <summary>What is wrong with the file.</summary>
+    /// <summary>The errors in the file.</summary>
     public IReadOnlyList<string> Faults => _faults;
 
-    /// <summary>Its settings.</summary>
+    /// <summary>The file's settings.</summary>
     public SettingLayer Layer => name => _settings.TryGetValue(name, out var raw) ? raw : null;
 
     /// <summary>Reads a file.</summary>

@@ -6,18 +6,18 @@ using Quorate.Server;
 namespace Quorate.Cli.Serve.Settings;
 
 /// <summary>
-/// An address as the flags of raftdb and Permazen have it: <c>host:port</c>, <c>[::1]:port</c>, and <c>:port</c> for
-/// every address of this machine.
+/// An address in the flags of raftdb and Permazen: <c>host:port</c>, <c>[::1]:port</c>, or <c>:port</c> for all local
+/// addresses.
 /// </summary>
 internal readonly record struct HostPort(string Host, int Port)
 {
     private const string Everywhere = "::";
 
-    /// <summary>The same as a URL.</summary>
+    /// <summary>The address as a URL.</summary>
     public string Url => new NodeUrl(Host, Port).ToString();
 
-    /// <summary>Reads an address.</summary>
-    /// <returns>Null, or what is wrong with it.</returns>
+    /// <summary>Parses an address.</summary>
+    /// <returns>An error message, or null on success.</returns>
     public static string? Parse(string text, int? portWhereNone, out HostPort address)
     {
         var fault = portWhereNone is null
@@ -36,7 +36,7 @@ internal readonly record struct HostPort(string Host, int Port)
 
     private static (string Host, int? Port) Split(string text, int? portWhereNone)
     {
-        // An IPv6 address without brackets has no room for a port.
+        // An IPv6 address without brackets cannot include a port.
         if (text.Contains(':', StringComparison.Ordinal) && IPAddress.TryParse(text.Trim('[', ']'), out var literal))
         {
             return (literal.ToString(), portWhereNone);

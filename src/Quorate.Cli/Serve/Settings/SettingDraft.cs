@@ -3,8 +3,8 @@ using Quorate.Server;
 namespace Quorate.Cli.Serve.Settings;
 
 /// <summary>
-/// What one start line says, in the common settings: a spelling fills it from its own flags. What is not said here is
-/// looked for in the environment and the config file; what is not found there is taken from <see cref="Defaults"/>.
+/// A command line, translated from its flag style into the common settings. Settings that it lacks come from the
+/// environment, then the config file, and finally <see cref="Defaults"/>.
 /// </summary>
 internal sealed class SettingDraft
 {
@@ -14,42 +14,40 @@ internal sealed class SettingDraft
     private readonly List<string> _notes = [];
     private readonly List<(string Setting, string Words)> _needs = [];
 
-    /// <summary>What is wrong with the line.</summary>
+    /// <summary>The errors in the command line.</summary>
     public IReadOnlyList<string> Faults => _faults;
 
-    /// <summary>What the operator should know, a sentence each.</summary>
+    /// <summary>Informational messages for the operator.</summary>
     public IReadOnlyList<string> Notes => _notes;
 
-    /// <summary>Settings without a default, and what to say when they are not found.</summary>
+    /// <summary>The required settings, each with the error to report if it is missing.</summary>
     public IReadOnlyList<(string Setting, string Words)> Needs => _needs;
 
-    /// <summary>Without <c>--bootstrap</c>, a new node of this spelling waits to be taken into a cluster.</summary>
+    /// <summary>Whether a new node waits to be added to a cluster, unless <c>--bootstrap</c> is given.</summary>
     public bool StartsUnconfigured { get; set; }
 
     /// <summary>Without <c>--restrict-admin</c>, any host may join, set up and shut down the cluster.</summary>
     public bool AllowsRemoteSetup { get; set; }
 
-    /// <summary>A node without a name is called after its Raft address.</summary>
+    /// <summary>Whether the node's name defaults to its peer address.</summary>
     public bool IsNamedByAddress { get; set; }
 
-    /// <summary>A node that listens on every address is reached under the name of its machine.</summary>
+    /// <summary>Whether a node with a wildcard listener advertises the machine's host name.</summary>
     public bool GuessesHost { get; set; }
 
     /// <summary>Clients are served on loopback at a port that is kept in the data directory.</summary>
     public bool KeepsClientPort { get; set; }
 
-    /// <summary>
-    /// How long a request may take that names no time limit; null for what the server takes by itself.
-    /// </summary>
+    /// <summary>The default request timeout; null for the server's default.</summary>
     public TimeSpan? RequestTimeout { get; set; }
 
-    /// <summary>What was said on the line.</summary>
+    /// <summary>The settings from the command line.</summary>
     public SettingLayer Given => name => _given.TryGetValue(name, out var raw) ? raw : null;
 
-    /// <summary>The defaults of this spelling.</summary>
+    /// <summary>The defaults of this flag style.</summary>
     public SettingLayer Defaults => name => _defaults.TryGetValue(name, out var raw) ? raw : null;
 
-    /// <summary>Takes a setting that was given.</summary>
+    /// <summary>Records a setting, and reports an error if another flag has already set it.</summary>
     public void Set(string setting, RawSetting? given)
     {
         if (given is not { } raw)
@@ -63,7 +61,7 @@ internal sealed class SettingDraft
         }
     }
 
-    /// <summary>Takes an address that was given as <c>host:port</c>, and is a setting that holds URLs.</summary>
+    /// <summary>Records a URL setting that was given as <c>host:port</c>.</summary>
     public void SetAddress(string setting, RawSetting? given)
     {
         if (given is not { } raw)
@@ -80,16 +78,16 @@ internal sealed class SettingDraft
         Set(setting, new RawSetting(address.Url, raw.Source));
     }
 
-    /// <summary>Takes a default; <paramref name="flag"/> is what sets it in this spelling.</summary>
+    /// <summary>Records a default. <paramref name="flag"/> is the flag that overrides it in this flag style.</summary>
     public void Default(string setting, string text, string flag) =>
         _defaults[setting] = new RawSetting(text, flag) { IsDefault = true };
 
-    /// <summary>A setting that must be found somewhere.</summary>
+    /// <summary>Marks a setting as required.</summary>
     public void Need(string setting, string words) => _needs.Add((setting, words));
 
-    /// <summary>What is wrong.</summary>
+    /// <summary>Records an error.</summary>
     public void Fault(string words) => _faults.Add(words);
 
-    /// <summary>What should be known.</summary>
+    /// <summary>Records an informational message.</summary>
     public void Note(string words) => _notes.Add(words);
 }

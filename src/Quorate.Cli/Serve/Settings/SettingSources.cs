@@ -2,7 +2,7 @@ using Quorate.Server;
 
 namespace Quorate.Cli.Serve.Settings;
 
-/// <summary>One place that settings come from, asked by the common name, for example <c>data-dir</c>.</summary>
+/// <summary>A source of settings, queried by their common names, such as <c>data-dir</c>.</summary>
 internal delegate RawSetting? SettingLayer(string name);
 
 /// <summary>Where settings come from. Earlier layers override later ones.</summary>
@@ -29,8 +29,8 @@ internal sealed class SettingSources(params SettingLayer[] layers)
     public bool Overrides(string name, string other) =>
         layers.TakeWhile(layer => layer(other) is null).Any(layer => layer(name) is not null);
 
-    /// <summary>The variables of one prefix.</summary>
-    /// <remarks>An empty one is no setting, as in etcd: compose files often pass empty ones on.</remarks>
+    /// <summary>A layer for the environment variables with a prefix.</summary>
+    /// <remarks>As in etcd, an empty variable counts as unset, because Compose files often pass empty ones.</remarks>
     public static SettingLayer Environment(string prefix, Func<string, string?> environment) => name =>
     {
         var variable = prefix + name.ToUpperInvariant().Replace('-', '_');

@@ -3,26 +3,24 @@ using Quorate.Cli.Common;
 namespace Quorate.Cli.Serve.Settings;
 
 /// <summary>
-/// Looks through the names of the environment for those that were meant as settings and are none: a misspelt one would
-/// be passed over, and the node start otherwise than it was told to.
+/// Finds environment variables that look like settings but are not. A misspelt one would otherwise be ignored, and the
+/// node would start with the wrong configuration.
 /// </summary>
 internal sealed class Variables
 {
-    /// <summary>The prefix of our own.</summary>
     public const string OwnPrefix = "QUORATE_";
 
-    /// <summary>The prefix of etcd's.</summary>
     public const string EtcdPrefix = "ETCD_";
 
-    // Ours that are no settings of a node: those of client commands, and what the launcher says.
+    // QUORATE_ variables that belong to client commands or the launcher, not to a node.
     private static readonly string[] OfOthers =
         [.. ClientVariables.Names.Select(static name => OwnPrefix + name), ProgramName.Variable];
 
     private static readonly string[] Transports = ["TCP", "UDP", "SCTP"];
 
-    /// <summary>Judges names.</summary>
-    /// <param name="names">All names of the environment.</param>
-    /// <param name="valueOf">The value of one.</param>
+    /// <summary>Checks the names in the environment.</summary>
+    /// <param name="names">The names of all environment variables.</param>
+    /// <param name="valueOf">Returns a variable's value.</param>
     /// <param name="settings">The names of the settings that can be given by variables.</param>
     public Variables(IEnumerable<string> names, Func<string, string?> valueOf, IReadOnlyList<string> settings)
     {
@@ -45,13 +43,13 @@ internal sealed class Variables
         Unused = [.. unknown.Where(static name => name.StartsWith(EtcdPrefix, StringComparison.Ordinal))];
     }
 
-    /// <summary>Ours that are no settings, a clause for each.</summary>
+    /// <summary>An error for each unknown QUORATE_ variable.</summary>
     public IReadOnlyList<string> Faults { get; }
 
     /// <summary>Names that differ from a setting's only in letter case or whitespace, a sentence each.</summary>
     public IReadOnlyList<string> Notes { get; }
 
-    /// <summary>etcd's that have no effect here.</summary>
+    /// <summary>The ETCD_ variables that have no effect.</summary>
     public IReadOnlyList<string> Unused { get; }
 
     private static bool IsOwn(string name) => name.StartsWith(OwnPrefix, StringComparison.Ordinal);
@@ -59,7 +57,7 @@ internal sealed class Variables
     private static bool IsSetting(string name, string[] known) => new[] { OwnPrefix, EtcdPrefix }
         .Any(prefix => name.StartsWith(prefix, StringComparison.Ordinal) && known.Contains(name[prefix.Length..]));
 
-    // Kubernetes tells every container of the services around it by variables that begin with their names.
+    // Kubernetes injects variables that are prefixed with each service's name, which may be "quorate" or "etcd".
     private static bool IsOfService(string name, string value) =>
         name.EndsWith("_SERVICE_HOST", StringComparison.Ordinal)
         || name.Contains("_SERVICE_PORT", StringComparison.Ordinal)

@@ -5,7 +5,8 @@ using Quorate.Server;
 namespace Quorate.Cli.Serve.Spellings;
 
 /// <summary>
-/// balsa's start: no flags, but four variables that go together. Everything is on 127.0.0.1, and the node begins alone.
+/// balsa's configuration style: four environment variables and no flags. The node listens on 127.0.0.1 and starts as a
+/// single-node cluster.
 /// </summary>
 internal sealed class BalsaSpelling(Func<string, string?> environment) : Spelling
 {
@@ -14,7 +15,7 @@ internal sealed class BalsaSpelling(Func<string, string?> environment) : Spellin
 
     public override string Owner => "balsa";
 
-    /// <summary>None: what it has is in the environment.</summary>
+    /// <summary>Empty, because balsa uses only environment variables.</summary>
     public override IReadOnlyList<ServeFlag> Flags => [];
 
     public override string? FirstUsed(GivenFlags given) => Variables.FirstOrDefault(name => Find(name) is not null);

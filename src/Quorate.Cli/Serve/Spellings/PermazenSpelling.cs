@@ -5,21 +5,21 @@ using Quorate.Server;
 namespace Quorate.Cli.Serve.Spellings;
 
 /// <summary>
-/// Permazen's start line: <c>--raft-dir D --raft-identity X --raft-address A[:P] --arraydb D2</c>. The node belongs to
-/// no cluster until it is told to begin one, or one takes it.
+/// Permazen's flag style: <c>--raft-dir D --raft-identity X --raft-address A[:P] --arraydb D2</c>. The node stays
+/// unconfigured until it is asked to bootstrap a cluster or is added to one.
 /// </summary>
 internal sealed class PermazenSpelling : Spelling
 {
     /// <summary>The flag that asks for the key/value mode.</summary>
     public const string KvMode = "kv-mode";
 
-    /// <summary>The same in later versions, with a word behind it.</summary>
+    /// <summary>The flag that selects the mode in later Permazen versions. It has a value.</summary>
     public const string SessionMode = "session-mode";
 
     private const int DefaultPort = 9660;
     private const string OnlyMode = "KEY_VALUE";
 
-    // Its commit timeout, which no flag of its sets.
+    // Permazen's commit timeout, for which it has no flag.
     private static readonly TimeSpan CommitTimeout = TimeSpan.FromMilliseconds(5000);
 
     public override string Owner => "Permazen";
@@ -40,7 +40,7 @@ internal sealed class PermazenSpelling : Spelling
         new(SessionMode, OnlyMode, "Same as --kv-mode."),
     ];
 
-    /// <summary>What is wrong with a <c>--session-mode</c>, or null.</summary>
+    /// <summary>Validates <c>--session-mode</c>. Returns an error message, or null.</summary>
     public static string? JudgeMode(string mode) => mode.Equals(OnlyMode, StringComparison.OrdinalIgnoreCase)
         ? null
         : $"--{SessionMode} '{mode}' is not supported; the only mode is {OnlyMode}";
@@ -80,7 +80,7 @@ internal sealed class PermazenSpelling : Spelling
         RefuseStartList(given, draft);
     }
 
-    // The port of the address counts unless there is one of its own, as in Permazen.
+    // As in Permazen, --raft-port overrides the port in --raft-address.
     private RawSetting? Address(GivenFlags given, SettingDraft draft)
     {
         var (address, port) = (Find(given, "raft-address"), Find(given, "raft-port"));

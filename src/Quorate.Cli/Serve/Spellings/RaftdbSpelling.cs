@@ -4,8 +4,8 @@ using Quorate.Server;
 namespace Quorate.Cli.Serve.Spellings;
 
 /// <summary>
-/// raftdb's, hraftd's and EASC's start line: <c>-id X -haddr H -raddr R [-join T] [-inmem] DIR</c>. The node begins
-/// alone, or asks to be added.
+/// The flag style of raftdb, hraftd and EASC: <c>-id X -haddr H -raddr R [-join T] [-inmem] DIR</c>. The node starts a
+/// single-node cluster or joins an existing one.
 /// </summary>
 internal sealed class RaftdbSpelling : Spelling
 {
@@ -38,7 +38,7 @@ internal sealed class RaftdbSpelling : Spelling
         draft.IsNamedByAddress = true;
         draft.GuessesHost = true;
 
-        // A directory argument alone, beside etcd's flags, is not enough to open anything.
+        // A directory argument that is combined only with etcd's flags must not enable remote setup.
         draft.AllowsRemoteSetup = given.FirstOf(Flags) is not null;
         RefuseStartList(given, draft);
     }

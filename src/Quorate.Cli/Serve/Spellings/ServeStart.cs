@@ -12,7 +12,7 @@ internal sealed class ServeStart
 {
     private static readonly string[] Prefixes = [Variables.OwnPrefix, Variables.EtcdPrefix];
 
-    // A variable of these, or a config file, says in another spelling who the node is.
+    // If a flag or variable sets one of these, the node's identity does not come from balsa's variables.
     private static readonly string[] SaysWhoItIs =
         ["name", "data-dir", "listen-client-urls", "listen-peer-urls", "initial-cluster", SettingTable.ConfigFileFlag];
 
@@ -37,9 +37,7 @@ internal sealed class ServeStart
     /// <summary>Whether the default is to log only warnings and errors, and no slow requests or applies.</summary>
     public bool IsQuiet { get; init; }
 
-    /// <summary>
-    /// The names of all variables of the process: those that look like settings and are none are found.
-    /// </summary>
+    /// <summary>The names of all environment variables, for detecting misspelt settings.</summary>
     public IReadOnlyList<string> VariableNames { get; init; } = [];
 
     /// <summary>Every flag that <c>serve</c> knows.</summary>
@@ -57,9 +55,9 @@ internal sealed class ServeStart
         .. EtcdOthers.All.Select(setting => setting.Name),
     ];
 
-    /// <summary>Reads a start line.</summary>
-    /// <param name="given">What stood on it.</param>
-    /// <param name="faults">What is wrong with it, all of it; then the settings mean nothing.</param>
+    /// <summary>Reads and validates the settings.</summary>
+    /// <param name="given">The command line.</param>
+    /// <param name="faults">All errors. If there are any, the returned settings are invalid.</param>
     public ServeSettings Read(GivenFlags given, out IReadOnlyList<string> faults)
     {
         var draft = new SettingDraft();
@@ -75,7 +73,7 @@ internal sealed class ServeStart
             draft.Default("warning-apply-duration", "24h", "--warning-apply-duration");
         }
 
-        // Both spellings are translated into one draft, which notices a setting that was given in both.
+        // Both flag styles are translated into one draft, which detects a setting that was given in both.
         _etcd.Translate(given, draft);
         Pick(given, draft)?.Translate(given, draft);
         var file = ReadConfigFile(draft);
@@ -115,7 +113,7 @@ internal sealed class ServeStart
             : null;
     }
 
-    // The spelling beside etcd's; null for etcd's alone.
+    // Returns the flag style that is used in addition to etcd's, if any.
     private Spelling? Pick(GivenFlags given, SettingDraft draft)
     {
         var (raftdb, permazen) = (_raftdb.FirstUsed(given), _permazen.FirstUsed(given));

@@ -4,27 +4,27 @@ using Quorate.Server;
 namespace Quorate.Cli.Serve.Spellings;
 
 /// <summary>
-/// One system's way of writing the start line. It turns its own flags into the common settings, and nothing more: what
-/// a setting may be is judged once, for all of them.
+/// One system's flag style. It only translates its flags into the common settings, which are validated in one place for
+/// all styles.
 /// </summary>
 internal abstract class Spelling
 {
-    /// <summary>Whose it is, for messages.</summary>
+    /// <summary>The name of the system, for messages.</summary>
     public abstract string Owner { get; }
 
-    /// <summary>Its own flags.</summary>
+    /// <summary>The flags that are specific to this style.</summary>
     public abstract IReadOnlyList<ServeFlag> Flags { get; }
 
-    /// <summary>The first of its own flags on this line, as it is written; null when there is none.</summary>
+    /// <summary>The first of this style's flags on the command line; null if there is none.</summary>
     public virtual string? FirstUsed(GivenFlags given) => given.FirstOf(Flags)?.Written;
 
-    /// <summary>Turns what was given into common settings.</summary>
+    /// <summary>Translates the given flags into common settings.</summary>
     public abstract void Translate(GivenFlags given, SettingDraft draft);
 
-    /// <summary>What was given for one of its flags.</summary>
+    /// <summary>The value of one of this style's flags; null if it was not given.</summary>
     protected RawSetting? Find(GivenFlags given, string name) => given.Find(Flags.First(flag => flag.Name == name));
 
-    /// <summary>A list of members and a node that begins alone, or asks to be added, do not go together.</summary>
+    /// <summary>Rejects the initial cluster flags, in a style whose nodes start alone or join one at a time.</summary>
     protected void RefuseStartList(GivenFlags given, SettingDraft draft)
     {
         if (given.FirstOf(EtcdSpelling.StartListFlags) is { } listed)
