@@ -3,23 +3,23 @@ using Quorate.Cli.Common;
 namespace Quorate.Cli.Shell;
 
 /// <summary>
-/// The lines that were typed, kept for the next shell in a file that only its owner reads: values may be secrets.
-/// Shells that run at the same time add their lines to it one by one.
+/// The shell's history file. Only its owner can read it, since values may be secrets. Concurrent shells append to it
+/// line by line.
 /// </summary>
 internal sealed class HistoryFile(string path)
 {
-    /// <summary>What a file holds at most once a shell has begun with it.</summary>
+    /// <summary>The number of lines to which the file is trimmed when it is loaded.</summary>
     public const int LinesMax = 1000;
 
     private const string Name = ".quorate_history";
 
-    /// <summary>Where it is kept when nobody says; null when the person has no home.</summary>
+    /// <summary>The default path; null if the user has no home directory.</summary>
     public static string? UsualPath(Func<string, string?> environment) =>
         HomePath.Home(environment) is { } home ? Path.Combine(home, Name) : null;
 
-    /// <summary>The lines, the oldest first; of a long file only the newest stay in it.</summary>
+    /// <summary>Returns the lines, oldest first, and trims the file if it is too long.</summary>
     /// <exception cref="IOException">It cannot be read.</exception>
-    /// <exception cref="UnauthorizedAccessException">It may not be read.</exception>
+    /// <exception cref="UnauthorizedAccessException">Access to the file is denied.</exception>
     public IReadOnlyList<string> Load()
     {
         if (!File.Exists(path))
@@ -40,7 +40,7 @@ internal sealed class HistoryFile(string path)
 
     /// <summary>Adds a line.</summary>
     /// <exception cref="IOException">It cannot be written.</exception>
-    /// <exception cref="UnauthorizedAccessException">It may not be written.</exception>
+    /// <exception cref="UnauthorizedAccessException">Access to the file is denied.</exception>
     public void Add(string line) => Write(FileMode.Append, [line]);
 
     private void Write(FileMode mode, IReadOnlyList<string> lines)

@@ -3,24 +3,26 @@ namespace Quorate.Cli.Shell;
 /// <summary>Where the lines of a shell come from.</summary>
 internal interface IReplLines
 {
-    /// <summary>Where the last line stands, for whoever reads an error; empty for a person who sees it.</summary>
+    /// <summary>The position of the last line, for error messages; empty for interactive input.</summary>
     string Place { get; }
 
-    /// <summary>Whether a person types them, and sees each answer before the next line.</summary>
+    /// <summary>Whether the input is interactive, so that the user sees each result before the next line.</summary>
     bool IsTyped => Place.Length == 0;
 
     /// <summary>The lines that can be recalled, the oldest first.</summary>
     IReadOnlyList<string> History => [];
 
-    /// <summary>Whether nothing more is read behind a command that failed.</summary>
+    /// <summary>Whether reading stops after a command fails.</summary>
     bool EndAtFailure { get; }
 
-    /// <summary>The next line; null when there is none any more.</summary>
+    /// <summary>The next line; null at the end of the input.</summary>
     Task<string?> ReadAsync(CancellationToken cancellationToken);
 
-    /// <summary>The next line, even an empty one, for the command that runs; null when there is none.</summary>
+    /// <summary>
+    /// Reads a further line, which may be empty, for the running command; null at the end of the input.
+    /// </summary>
     Task<string?> ReadMoreAsync(string prompt, CancellationToken cancellationToken) => ReadAsync(cancellationToken);
 
-    /// <summary>Begins a line's commands: what is returned is cancelled when the person gives them up.</summary>
+    /// <summary>Returns a token for one line's commands, which is cancelled if the user interrupts them.</summary>
     CancellationToken BeginCommands(CancellationToken cancellationToken);
 }

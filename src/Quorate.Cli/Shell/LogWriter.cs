@@ -2,7 +2,7 @@ using System.Text;
 
 namespace Quorate.Cli.Shell;
 
-/// <summary>Standard error for the log of a node in a shell: its lines never stand in what is typed.</summary>
+/// <summary>Writes the log of a shell's embedded node without disturbing the input line.</summary>
 internal sealed class LogWriter(Action<string> write) : TextWriter
 {
     /// <inheritdoc/>

@@ -8,18 +8,18 @@ using Quorate.Server;
 namespace Quorate.Cli.Shell;
 
 /// <summary>
-/// Permazen's start line on the command line of a shell: with a Raft directory the node runs in the shell's process.
+/// The shell's Permazen-style node flags. With a Raft directory, the shell runs a node in its process.
 /// </summary>
 internal sealed class NodeFlags
 {
-    // The shell has warnings and stacks of its own, so this one goes without a node too.
+    // This flag is valid without a node too, because it also controls the shell's own warnings and stack traces.
     private const string LogLevel = "log-level";
 
-    // Explained by the help of the shell; all others by that of serve.
+    // The shell's help lists these flags. The help of serve lists the others.
     private static readonly string[] Shown =
         [PermazenSpelling.KvMode, "raft-dir", "raft-identity", "raft-address", LogLevel];
 
-    // These say how the shell speaks, and start no node.
+    // These flags select the shell's mode, and do not start a node.
     private static readonly string[] Modes = [PermazenSpelling.KvMode, PermazenSpelling.SessionMode];
 
     private static readonly IReadOnlyList<ServeFlag> Own = new PermazenSpelling().Flags;
@@ -30,8 +30,8 @@ internal sealed class NodeFlags
     private readonly Dictionary<string, Option> _options =
         Own.Concat(Others).ToDictionary(flag => flag.Name, ToOption);
 
-    /// <summary>Whether this is Permazen's own start line, which names no command.</summary>
-    /// <remarks>The options of client commands may stand before a command.</remarks>
+    /// <summary>Whether the arguments are a Permazen command line, which has flags but no command.</summary>
+    /// <remarks>A leading client option does not count, since those may precede a command.</remarks>
     public static bool AreAlone(string[] args) =>
         args.Length > 0 && args[0].StartsWith('-') && !ClientOptions.Names.ContainsKey(args[0].Split('=')[0])
         && Own.Any(flag => args.Any(arg => arg.Split('=')[0] == flag.Written));
@@ -55,7 +55,7 @@ internal sealed class NodeFlags
     /// <summary>Whether a node is to run in the shell.</summary>
     public bool IsWanted(ParseResult parsed) => FirstOfNode(parsed.CommandResult) is not null;
 
-    /// <summary>What was given, for whoever reads start lines.</summary>
+    /// <summary>The given flags, in the form that <c>serve</c> reads.</summary>
     public GivenFlags Given(ParseResult parsed) =>
         new(name => Find(parsed.CommandResult, name), directory: null);
 

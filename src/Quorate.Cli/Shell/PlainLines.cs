@@ -2,7 +2,7 @@ using Quorate.Cli.Common;
 
 namespace Quorate.Cli.Shell;
 
-/// <summary>Lines that a person types where nothing can be drawn: the terminal edits them, and we only ask.</summary>
+/// <summary>Interactive input for terminals without escape sequences. Line editing is left to the terminal.</summary>
 internal sealed class PlainLines(LineReader reader, TextWriter output, ReplPrompt usual) : IReplLines
 {
     /// <inheritdoc/>

@@ -5,12 +5,12 @@ using Quorate.Cli.Common.Typing;
 namespace Quorate.Cli.Shell;
 
 /// <summary>
-/// Lines that a person types behind a prompt, with editing, history and completion. Keys are read all the time: what is
-/// typed while a command runs is the beginning of the next line, and Ctrl-C gives the command up.
+/// Interactive input with editing, history and completion. Keys are read continuously: text that is typed during a
+/// command starts the next line, and Ctrl-C cancels the command.
 /// </summary>
 internal sealed class PromptLines : IReplLines, IDisposable
 {
-    // Whoever pastes more than this waits until it was read.
+    // Limits the queued keys. A longer paste blocks until they have been consumed.
     private const int KeysMax = 64 * 1024;
     private const int CharsMax = 64 * 1024;
 
@@ -21,7 +21,7 @@ internal sealed class PromptLines : IReplLines, IDisposable
     private readonly LinePainter _painter;
     private readonly LineEditor _editor;
 
-    // Null among the keys says that the prompt has changed.
+    // A null item signals that the prompt has changed.
     private readonly Channel<ConsoleKeyInfo?> _keys = Channel.CreateUnbounded<ConsoleKeyInfo?>();
     private readonly SemaphoreSlim _room = new(KeysMax);
     private readonly Lock _gate = new();
@@ -31,9 +31,9 @@ internal sealed class PromptLines : IReplLines, IDisposable
     private CancellationTokenSource? _commands;
 
     /// <param name="context">The terminal.</param>
-    /// <param name="prompt">What stands before each line.</param>
-    /// <param name="history">Where lines are kept; null for nowhere.</param>
-    /// <param name="completion">What the last word of a text may become.</param>
+    /// <param name="prompt">Supplies the prompt.</param>
+    /// <param name="history">The history file; null for none.</param>
+    /// <param name="completion">Provides tab completion.</param>
     /// <param name="colors">The syntax colours.</param>
     /// <param name="passwords">Recognizes the lines that must not be kept.</param>
     public PromptLines(
@@ -109,7 +109,7 @@ internal sealed class PromptLines : IReplLines, IDisposable
     /// <summary>Writes whole lines above what is being typed.</summary>
     public void WriteAbove(TextWriter output, string lines) => _painter.WriteAbove(output, lines);
 
-    /// <summary>Ends what is under way. The thread that waits for a key ends with the process.</summary>
+    /// <summary>Cancels any running command. The thread that reads keys runs until the process exits.</summary>
     public void Dispose()
     {
         EndCommands();
@@ -120,7 +120,7 @@ internal sealed class PromptLines : IReplLines, IDisposable
     {
         while (true)
         {
-            // Drawn when there is nothing more to take in: what is pasted is not drawn letter by letter.
+            // Redraw only when no key is queued, so that pasted text is not drawn one character at a time.
             if (!_keys.Reader.TryRead(out var next) || next is not { } key)
             {
                 _painter.Paint(Prompt, _editor.Text, _editor.Cursor);
@@ -182,7 +182,7 @@ internal sealed class PromptLines : IReplLines, IDisposable
         _keys.Writer.TryWrite(key);
     }
 
-    // False when there will be none: the terminal is gone, or the shell is told to end.
+    // Returns false if the terminal has closed or the shell is stopping.
     private async Task<bool> WaitForKeyAsync(CancellationToken cancellationToken)
     {
         try
@@ -195,7 +195,7 @@ internal sealed class PromptLines : IReplLines, IDisposable
         }
     }
 
-    // Null when there is nothing to do.
+    // Returns the entered line, or null if there is nothing to run.
     private string? Enter()
     {
         _painter.Leave(Prompt, _editor.Text);
@@ -233,7 +233,7 @@ internal sealed class PromptLines : IReplLines, IDisposable
         }
     }
 
-    // A history that cannot be kept is told once, and missed from then on.
+    // If the history file fails, warn once and stop using it.
     private void UseHistory(Action<HistoryFile> use)
     {
         try

@@ -3,32 +3,32 @@ using System.CommandLine;
 namespace Quorate.Cli.Shell;
 
 /// <summary>
-/// One command of the shell: a class, and a place in <see cref="ReplCommands"/>. What it takes is described as behind
-/// <c>quorate</c>, so that both are read, and wrong calls told, in one way.
+/// A shell command, which must be listed in <see cref="ReplCommands"/>. It uses the same parser as the command line, so
+/// that syntax and usage errors are consistent.
 /// </summary>
 internal abstract class ReplCommand
 {
-    /// <summary>Its names, what it does in a few words, and what it takes.</summary>
+    /// <summary>The command's names, description and arguments.</summary>
     public abstract Command Syntax { get; }
 
-    /// <summary>What <c>help</c> says of it, below its usage; lines as they are to be shown.</summary>
+    /// <summary>The preformatted text that <c>help</c> prints below the usage.</summary>
     public abstract string Details { get; }
 
-    /// <summary>Lines that show how it is used, in either notation.</summary>
+    /// <summary>Usage examples that work in both text and hexadecimal notation.</summary>
     public virtual string Examples => Syntax.Name;
 
-    /// <summary>All that it is called.</summary>
+    /// <summary>The command's name and aliases.</summary>
     public IEnumerable<string> Names => Syntax.Aliases.Prepend(Syntax.Name);
 
-    /// <summary>Whether it reads and writes through the open transaction, and is repeated with it.</summary>
+    /// <summary>Whether the command uses the open transaction, and is rerun by <c>retry</c>.</summary>
     public virtual bool JoinsTransaction => false;
 
-    /// <summary>Whether its words are keys and values, for which quotes mean something.</summary>
+    /// <summary>Whether the arguments are keys and values, whose quotes must be preserved.</summary>
     public virtual bool TakesBytes => false;
 
-    /// <summary>Whether it changes keys or members: then a shell that only reads refuses it.</summary>
+    /// <summary>Whether the command changes keys or members. A read-only shell rejects it if so.</summary>
     public virtual bool Changes(ParseResult parsed) => false;
 
-    /// <summary>Does it. What goes wrong is thrown, and ends only this command.</summary>
+    /// <summary>Runs the command. An exception fails the command, not the shell.</summary>
     public abstract Task RunAsync(ParseResult parsed, ReplSession session, CancellationToken cancellationToken);
 }

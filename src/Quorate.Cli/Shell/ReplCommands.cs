@@ -4,7 +4,7 @@ using Quorate.Cli.Shell.Commands;
 
 namespace Quorate.Cli.Shell;
 
-/// <summary>The commands of the shell. A new one is a class, and a line here.</summary>
+/// <summary>The list of all shell commands. Register new ones here.</summary>
 internal sealed class ReplCommands
 {
     public ReplCommands(ReplSession session)
@@ -33,10 +33,10 @@ internal sealed class ReplCommands
         ];
     }
 
-    /// <summary>All of them, as they are listed.</summary>
+    /// <summary>The commands, grouped as in the help.</summary>
     public IReadOnlyList<IReadOnlyList<ReplCommand>> Groups { get; }
 
-    /// <summary>All their names.</summary>
+    /// <summary>The names and aliases of all commands.</summary>
     public IEnumerable<string> Names => Groups.SelectMany(group => group).SelectMany(command => command.Names);
 
     /// <summary>The command of this name; null if there is none.</summary>
@@ -44,7 +44,7 @@ internal sealed class ReplCommands
         .FirstOrDefault(command => command.Names.Contains(name, StringComparer.OrdinalIgnoreCase));
 
     /// <summary>The command of this name.</summary>
-    /// <exception cref="CommandException">There is none.</exception>
+    /// <exception cref="CommandException">The command is unknown.</exception>
     public ReplCommand Find(string name) => TryFind(name) ?? throw new CommandException(
         $"unknown command '{TablePrinter.Printable(name)}'"
         + (Suggestion.For(name.ToLowerInvariant(), Names) is { } meant ? $", did you mean '{meant}'?" : ".")

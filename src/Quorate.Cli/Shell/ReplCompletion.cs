@@ -7,12 +7,12 @@ using Quorate.Client;
 
 namespace Quorate.Cli.Shell;
 
-/// <summary>What the last word of a line may become: a command, an option, one of its choices, or a live key.</summary>
+/// <summary>Tab completion for commands, options, option values and stored keys.</summary>
 internal sealed class ReplCompletion(ReplCommands commands, ReplSession session)
 {
     private const int KeysMax = 50;
 
-    /// <summary>The candidates, as whole words; none when the line cannot be read or no member answers.</summary>
+    /// <summary>Returns the candidates as whole words; none if the line is invalid or no member responds.</summary>
     public async Task<IReadOnlyList<string>> CompleteAsync(string typed, CancellationToken cancellationToken)
     {
         var tokens = ReplParser.Tokens(typed).Select(range => typed[range]).ToList();
@@ -65,7 +65,7 @@ internal sealed class ReplCompletion(ReplCommands commands, ReplSession session)
             return [];
         }
 
-        // From the member's own state: it needs no majority, and is no read of the open transaction.
+        // Read the member's local state, which needs no quorum and does not affect the open transaction.
         await using var view = session.Call.Client.BeginTransaction(new TransactionOptions
         {
             Isolation = Isolation.EventualCommitted,
@@ -82,7 +82,7 @@ internal sealed class ReplCompletion(ReplCommands commands, ReplSession session)
         }
     }
 
-    // Like a directory: all keys that go on behind a slash are one entry, and are skipped.
+    // Lists keys like a directory: all keys that share a prefix up to a slash form one entry.
     private static async Task<List<Bytes>> ListAsync(
         ITransaction view, KeyRange keys, bool hasFolders, CancellationToken cancellationToken)
     {
@@ -90,7 +90,7 @@ internal sealed class ReplCompletion(ReplCommands commands, ReplSession session)
         var found = new List<Bytes>();
         while (found.Count < KeysMax)
         {
-            // The last key of all closes a list that is cut short: what the listed ones share, all of them do.
+            // End a truncated list with the range's last key, so that the list's common prefix holds for all keys.
             var next = new ScanOptions { Limit = 1, KeysOnly = true, IsReverse = found.Count == KeysMax - 1 };
             if (await view.ScanAsync(keys, next, cancellationToken).FirstOrDefaultAsync(cancellationToken)
                 is not { Key: var key })

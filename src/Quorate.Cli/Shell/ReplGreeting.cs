@@ -1,6 +1,6 @@
 namespace Quorate.Cli.Shell;
 
-/// <summary>What a person is told when a shell begins.</summary>
-/// <param name="Where">Which node is spoken to.</param>
-/// <param name="Leaving">What leaving does.</param>
+/// <summary>The banner of an interactive shell.</summary>
+/// <param name="Where">Describes the node that the shell is connected to.</param>
+/// <param name="Leaving">Describes what quitting does.</param>
 internal sealed record ReplGreeting(string Where, string Leaving);

@@ -9,12 +9,14 @@ internal sealed class ReplLocks(ClientCall call, ByteNotation notation, ReplNoti
 {
     private readonly SortedDictionary<Bytes, (IHeldLock Lock, CancellationTokenRegistration Warning)> _taken = [];
 
-    /// <summary>The names of those that are not lost.</summary>
+    /// <summary>The names of the locks that are still held.</summary>
     public IEnumerable<Bytes> Held =>
         _taken.Where(one => !one.Value.Lock.Lost.IsCancellationRequested).Select(one => one.Key);
 
-    /// <summary>Takes a lock.</summary>
-    /// <exception cref="CommandException">This shell has it, or another does and is not waited for.</exception>
+    /// <summary>Acquires a lock.</summary>
+    /// <exception cref="CommandException">
+    /// This shell already holds the lock, or another client does and waiting is off.
+    /// </exception>
     public async Task<IHeldLock> AcquireAsync(
         Bytes name, HoldOptions options, bool waits, CancellationToken cancellationToken)
     {
@@ -34,8 +36,8 @@ internal sealed class ReplLocks(ClientCall call, ByteNotation notation, ReplNoti
         return held;
     }
 
-    /// <summary>Gives a lock back.</summary>
-    /// <exception cref="CommandException">It was not held, or not up to now.</exception>
+    /// <summary>Releases a lock.</summary>
+    /// <exception cref="CommandException">The lock was not held, or has been lost.</exception>
     public async Task ReleaseAsync(Bytes name)
     {
         var fault = Held.Contains(name) ? null

@@ -5,13 +5,13 @@ using Quorate.Client;
 
 namespace Quorate.Cli.Shell;
 
-/// <summary>Reads lines and does what they say. What fails is told in one line, and the next one is read.</summary>
+/// <summary>Reads and runs lines. A failure is printed as one line, and does not end the loop.</summary>
 internal sealed class ReplLoop(ReplSession session, ReplCommands commands)
 {
     private readonly CliContext _context = session.Call.Context;
     private readonly PasswordLines _passwords = new(commands);
 
-    /// <summary>Goes on until there is no line left, or one says to end. False when something failed.</summary>
+    /// <summary>Runs until the input ends or a command quits. Returns false if any command failed.</summary>
     public async Task<bool> RunAsync(IReplLines lines, CancellationToken cancellationToken)
     {
         session.Lines = lines;
@@ -25,11 +25,11 @@ internal sealed class ReplLoop(ReplSession session, ReplCommands commands)
         return isWell;
     }
 
-    /// <summary>Reads the words of one command.</summary>
-    /// <exception cref="CommandException">They are wrong.</exception>
+    /// <summary>Parses the words of one command.</summary>
+    /// <exception cref="CommandException">The syntax is invalid.</exception>
     public static ParseResult Parse(ReplCommand command, IReadOnlyList<ReplWord> words)
     {
-        // The name goes with them: the parser drops a first word that is the name, and so it may also be a key.
+        // The name is prepended below: the parser drops a first word that equals it, which could otherwise be a key.
         string[] args = [.. words.Skip(1).Select(word => command.TakesBytes ? word.Typed : word.Text)];
         if (args.Length > 0 && command.Syntax.Subcommands.Count > 0 && !args[0].StartsWith('-'))
         {
@@ -47,7 +47,7 @@ internal sealed class ReplLoop(ReplSession session, ReplCommands commands)
             : throw new CommandException($"{string.Join("; ", faults)}; usage: {ReplPrinter.UsageOf(at.Command)}");
     }
 
-    // What fails ends the rest of its line, too: that was meant to stand on it.
+    // A failure skips the rest of the line, whose commands may depend on the failed one.
     private async Task<bool> TryRunAsync(IReplLines lines, string line, CancellationToken cancellationToken)
     {
         var interrupt = lines.BeginCommands(cancellationToken);
@@ -157,8 +157,8 @@ internal sealed class ReplLoop(ReplSession session, ReplCommands commands)
         _ => new CommandError("internal", $"{fault.Message} (unexpected error; --verbose prints a stack trace)"),
     };
 
-    // A script goes on after a failure, and nobody looks. Its next lines must be inside or outside a transaction as its
-    // author meant, and a transaction that has lost a command must not commit the others.
+    // A script continues unattended after a failure. Its later lines must still run inside or outside a transaction as
+    // intended, and a transaction with a failed command must not commit.
     private async Task GuardTransactionAsync(IEnumerable<string> notDone)
     {
         var left = notDone.Select(commands.TryFind).ToList();
@@ -178,7 +178,7 @@ internal sealed class ReplLoop(ReplSession session, ReplCommands commands)
         }
     }
 
-    // The first token also ends when the person gives the command up, the second only with the shell.
+    // The first token is also cancelled when the user interrupts the command; the second only when the shell stops.
     private async Task RunAsync(Call call, CancellationToken cancellationToken, CancellationToken ending)
     {
         var (command, words, parsed) = call;
@@ -208,7 +208,7 @@ internal sealed class ReplLoop(ReplSession session, ReplCommands commands)
         }
         catch (Exception) when (isBuffered && session.Transactions.Current is { State: TransactionState.Failed })
         {
-            // It was meant as a part of the transaction, and has only come too late.
+            // The transaction had already failed, but the command belongs to it, so record it for a retry.
             session.Transactions.Record(step);
             throw;
         }

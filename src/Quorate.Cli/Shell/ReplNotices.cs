@@ -3,10 +3,10 @@ using Quorate.Cli.Common;
 namespace Quorate.Cli.Shell;
 
 /// <summary>
-/// What the background has to say. It waits while a command runs, so that it never stands in an answer; since a watch
-/// waits with it, nothing piles up.
+/// Prints messages from background tasks. They wait while a command runs, so that they never mix with its output. A
+/// watch blocks until its message is printed, so they do not accumulate.
 /// </summary>
-/// <param name="context">Where it is said.</param>
+/// <param name="context">Supplies the output streams.</param>
 /// <param name="writeAbove">Writes whole lines, above the one that is being typed.</param>
 internal sealed class ReplNotices(CliContext context, Action<TextWriter, string> writeAbove)
 {
@@ -29,14 +29,14 @@ internal sealed class ReplNotices(CliContext context, Action<TextWriter, string>
         }
     }
 
-    /// <summary>Prints lines on standard output, unless that is cancelled before it is their turn.</summary>
+    /// <summary>Prints lines to standard output, unless it is cancelled while waiting.</summary>
     public Task SayAsync(IEnumerable<ScreenLine> lines, CancellationToken cancellationToken) => WriteAsync(
         context.Out,
         () => string.Concat(lines.Select(line => $"{line.Painted(context.HasColor)}\n")),
         cancellationToken);
 
     /// <summary>Prints a warning on standard error.</summary>
-    /// <param name="words">Asked when it is its turn; null if there is nothing to warn of any more.</param>
+    /// <param name="words">Called just before printing. Returns null if the warning no longer applies.</param>
     public void Warn(Func<string?> words) => _ = WriteAsync(
         context.Error,
         () => !IsQuiet && words() is { } text ? $"warning: {LogText.OneLine(text)}\n" : "",

@@ -4,17 +4,17 @@ using Quorate.Cli.Ctl.Keys;
 namespace Quorate.Cli.Shell;
 
 /// <summary>
-/// Takes lines apart: commands are parted by semicolons, words by blanks, text with blanks stands between
-/// quotes, and a line that begins with <c>#</c> says nothing. What the words mean is for the commands to judge.
+/// Splits lines into commands at semicolons, and into words at spaces outside quotes. A line that starts with <c>#</c>
+/// is a comment. Each command interprets its own words.
 /// </summary>
 internal static class ReplParser
 {
     /// <summary>The commands of a line, each with one word at least.</summary>
-    /// <exception cref="CommandException">The line cannot be read.</exception>
+    /// <exception cref="CommandException">The line has a syntax error.</exception>
     public static IReadOnlyList<IReadOnlyList<ReplWord>> Parse(string line) =>
         [.. Split(line).Select(words => words.ConvertAll(Read))];
 
-    /// <summary>The same as they were typed, also of a line that cannot be read.</summary>
+    /// <summary>Splits a line into commands of raw words, even if it has syntax errors.</summary>
     public static IEnumerable<List<string>> Split(string line)
     {
         List<List<string>> commands = [[]];
@@ -33,10 +33,9 @@ internal static class ReplParser
         return commands.Where(words => words.Count > 0);
     }
 
-    /// <summary>Whether a line says nothing.</summary>
     public static bool IsComment(string line) => line.AsSpan().TrimStart().StartsWith('#');
 
-    /// <summary>Where the words and semicolons are. A quote that is not closed takes the rest of the line.</summary>
+    /// <summary>The positions of the words and semicolons. An unclosed quote extends to the end of the line.</summary>
     public static IEnumerable<Range> Tokens(string line)
     {
         for (var at = IsComment(line) ? line.Length : 0; at < line.Length;)
@@ -57,7 +56,7 @@ internal static class ReplParser
         }
     }
 
-    /// <summary>Where the word begins that a line ends in; its length if it ends in none.</summary>
+    /// <summary>The start of the word at the end of the line; the line's length if it does not end in a word.</summary>
     public static int LastWordStart(string line) =>
         Tokens(line).LastOrDefault() is var last && last.End.Value == line.Length && line[last] != ";"
             ? last.Start.Value

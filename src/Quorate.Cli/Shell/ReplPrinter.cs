@@ -3,13 +3,13 @@ using Quorate.Cli.Common;
 
 namespace Quorate.Cli.Shell;
 
-/// <summary>What the shell itself says: its first lines and its help, in Permazen's layout.</summary>
+/// <summary>Prints the shell's banner and help, in Permazen's layout.</summary>
 internal sealed class ReplPrinter(CliContext context)
 {
     private const int NameWidth = 24;
     private const int TextWidth = 79;
 
-    /// <summary>Greets a person.</summary>
+    /// <summary>Prints the banner.</summary>
     public void Greet(ReplGreeting greeting)
     {
         Line($"Quorate {CliVersion.Number}, {greeting.Where}", LineStyle.Bold);
@@ -56,7 +56,7 @@ internal sealed class ReplPrinter(CliContext context)
         Line($"  {command.Examples.ReplaceLineEndings("\n  ")}");
     }
 
-    /// <summary>A command and what it takes, on one line; the options with two dashes are left to its help.</summary>
+    /// <summary>A command's one-line usage. Options with two dashes appear only in its full help.</summary>
     public static string UsageOf(Command command) => string.Join(
         ' ',
         [

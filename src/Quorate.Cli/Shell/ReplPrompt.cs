@@ -6,8 +6,8 @@ using Quorate.Client.Admin;
 namespace Quorate.Cli.Shell;
 
 /// <summary>
-/// The prompt: <c>n1(leader) t7 r1042 tx&gt; </c> names the member that answers, its role, term and revision, and that
-/// a transaction is open. In Permazen's mode it is Permazen's, and no member is asked.
+/// The prompt. <c>n1(leader) t7 r1042 tx&gt; </c> shows the connected member, its role, term and revision, and that a
+/// transaction is open. Permazen's mode has a fixed prompt and queries no member.
 /// </summary>
 internal sealed class ReplPrompt(ReplSession session)
 {
@@ -19,19 +19,19 @@ internal sealed class ReplPrompt(ReplSession session)
     private string _member = "";
     private bool _isUnreachable;
 
-    /// <summary>As it was last found.</summary>
+    /// <summary>The prompt as of the last update.</summary>
     public string Text => session.Settings.IsKvMode
         ? "KeyValue> "
         : $"{_member}{(session.Transactions.Current is null ? "" : " tx")}> ";
 
     /// <summary>
-    /// Brings it up to date before a line. That may take as long as any request; but a member that did not answer
-    /// last time is not waited for again, and <see cref="FollowWhileAsync"/> notices when it is back.
+    /// Updates the prompt before a line is read, which may take as long as any request. It skips a member that was
+    /// unreachable last time; <see cref="FollowWhileAsync"/> detects when that is back.
     /// </summary>
     public Task UpdateAsync(CancellationToken cancellationToken) =>
         session.Settings.IsKvMode || _isUnreachable ? Task.CompletedTask : LookAsync(cancellationToken);
 
-    /// <summary>Keeps it up to date while a line is typed, and tells of each change.</summary>
+    /// <summary>Keeps the prompt current while a line is typed, and invokes the callback on each change.</summary>
     public async Task<string?> FollowWhileAsync(Task<string?> typing, Action? changed)
     {
         using var typed = new CancellationTokenSource();
@@ -56,7 +56,7 @@ internal sealed class ReplPrompt(ReplSession session)
         }
     }
 
-    // Whether a member without a leader is a follower or a candidate changes by the moment, and helps nobody.
+    // A member without a leader alternates between follower and candidate, so its role is not worth showing.
     private static string RoleOf(NodeStatus status) =>
         status.IsUnconfigured || status.IsRemoved ? status.NodeState!
         : string.IsNullOrEmpty(status.Leader?.Name) ? "no-leader"
@@ -84,7 +84,7 @@ internal sealed class ReplPrompt(ReplSession session)
 
     private void Show(string state, bool isUnreachable)
     {
-        // The line is typed beside it, on one row.
+        // Keep the prompt short, because the input shares its row.
         var name = TableText.Cut(TablePrinter.Printable(_name), width: 24);
         (_member, _isUnreachable) = (name + TablePrinter.Printable(state), isUnreachable);
     }

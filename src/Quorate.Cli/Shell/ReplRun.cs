@@ -5,8 +5,8 @@ using Quorate.Client;
 namespace Quorate.Cli.Shell;
 
 /// <summary>
-/// A whole shell: what was given with the command first, then standard input, which is a person at a terminal and a
-/// script elsewhere.
+/// Runs a shell: first the files and commands from its arguments, then standard input, which is interactive on a
+/// terminal and a script otherwise.
 /// </summary>
 internal sealed class ReplRun(ReplSettings settings, CliContext context)
 {
@@ -14,10 +14,7 @@ internal sealed class ReplRun(ReplSettings settings, CliContext context)
 
     private bool HasGiven => settings.Files.Count + settings.Commands.Count > 0;
 
-    /// <summary>Runs it to its end, and returns the exit code.</summary>
-    /// <param name="node">Whom it asks.</param>
-    /// <param name="greeting">Tells a person where they are.</param>
-    /// <param name="cancellationToken">Ends it.</param>
+    /// <summary>Runs the shell and returns the exit code.</summary>
     /// <exception cref="CommandException">A file with commands cannot be read.</exception>
     public async Task<int> RunAsync(ConnectionOptions node, ReplGreeting greeting, CancellationToken cancellationToken)
     {
@@ -44,7 +41,7 @@ internal sealed class ReplRun(ReplSettings settings, CliContext context)
 
         if (session.Transactions.Current is { WriteCount: > 0, State: not TransactionState.InDoubt } open)
         {
-            // A script that has forgotten its commit must not pass for one that has done its work.
+            // A script that exits without committing must not report success.
             isWell &= session.Lines.IsTyped;
             context.Error.WriteLine(
                 $"{(isWell ? "warning" : "error")}: the shell exited before `commit`; rolled back "
@@ -54,7 +51,7 @@ internal sealed class ReplRun(ReplSettings settings, CliContext context)
         return isWell ? ExitCodes.Ok : ExitCodes.Error;
     }
 
-    /// <summary>Writes whole lines to standard error, and never into what is being typed.</summary>
+    /// <summary>Writes whole lines to standard error, above the input line.</summary>
     public void WriteLog(string lines) => WriteAbove(context.Error, lines);
 
     private void WriteAbove(TextWriter output, string lines)
@@ -69,7 +66,7 @@ internal sealed class ReplRun(ReplSettings settings, CliContext context)
         }
     }
 
-    // Files first, then commands, as in Permazen; what fails ends it all.
+    // As in Permazen, files run before commands. The first failure stops the run.
     private async Task<bool> RunGivenAsync(ReplLoop loop, CancellationToken cancellationToken)
     {
         var files = new List<FileStream>();

@@ -3,7 +3,7 @@ using Quorate.Cli.Ctl;
 
 namespace Quorate.Cli.Shell;
 
-/// <summary>What lasts from one command of a shell to the next. Disposing gives back all that it holds.</summary>
+/// <summary>The shell's state between commands. Disposing it ends its transaction, watches and locks.</summary>
 internal sealed class ReplSession : IAsyncDisposable
 {
     public ReplSession(ClientCall call, ReplSettings settings, ReplNotices notices)
@@ -14,13 +14,12 @@ internal sealed class ReplSession : IAsyncDisposable
         Locks = new ReplLocks(call, Notation, notices);
     }
 
-    /// <summary>The way to the nodes, and to the person.</summary>
+    /// <summary>The client and the console.</summary>
     public ClientCall Call { get; }
 
-    /// <summary>How the shell was started.</summary>
     public ReplSettings Settings { get; }
 
-    /// <summary>What is said between commands.</summary>
+    /// <summary>Prints background messages between commands.</summary>
     public ReplNotices Notices { get; }
 
     /// <summary>The open transaction, and the last one that failed.</summary>
@@ -29,16 +28,16 @@ internal sealed class ReplSession : IAsyncDisposable
     /// <summary>The watches in the background.</summary>
     public ReplWatches Watches { get; }
 
-    /// <summary>The locks that it holds.</summary>
+    /// <summary>The locks that the shell holds.</summary>
     public ReplLocks Locks { get; }
 
-    /// <summary>Where the command that runs came from.</summary>
+    /// <summary>The input that the running command came from.</summary>
     public IReplLines Lines { get; set; } = new ScriptLines(LineReader.Of(""), "");
 
     /// <summary>Whether the time of each command is printed.</summary>
     public bool IsTiming { get; set; }
 
-    /// <summary>Whether the shell is to end.</summary>
+    /// <summary>Whether the shell should exit.</summary>
     public bool IsOver { get; set; }
 
     /// <summary>How keys and values are written.</summary>
@@ -51,8 +50,10 @@ internal sealed class ReplSession : IAsyncDisposable
     public void Say(string text, LineStyle style) =>
         Out.WriteLine(new ScreenLine(text, style).Painted(Call.Context.HasColor));
 
-    /// <summary>Demands that the shell may change keys or members now.</summary>
-    /// <exception cref="CommandException">It may not.</exception>
+    /// <summary>Throws unless the shell may change keys or members now.</summary>
+    /// <exception cref="CommandException">
+    /// The shell is read-only, or a command in its transaction has failed.
+    /// </exception>
     public void RequireWritable(string command)
     {
         if (Settings.IsReadOnly)

@@ -2,7 +2,7 @@ using Quorate.Cli.Common;
 
 namespace Quorate.Cli.Shell;
 
-/// <summary>How a shell was started, as far as its lines are concerned.</summary>
+/// <summary>The startup options that control a shell's input and output.</summary>
 internal sealed record ReplSettings
 {
     /// <summary>Permazen's key/value mode: its prompt, and bytes in hexadecimal.</summary>
@@ -11,24 +11,24 @@ internal sealed record ReplSettings
     /// <summary>How keys and values are written.</summary>
     public ByteNotation Notation => IsKvMode ? ByteNotation.Hexadecimal : ByteNotation.Text;
 
-    /// <summary>Leaves warnings out.</summary>
+    /// <summary>Suppresses warnings.</summary>
     public bool IsQuiet { get; init; }
 
-    /// <summary>Refuses what changes something.</summary>
+    /// <summary>Rejects commands that change anything.</summary>
     public bool IsReadOnly { get; init; }
 
-    /// <summary>Prints the stacks of errors.</summary>
+    /// <summary>Prints stack traces with errors.</summary>
     public bool ShowsStacks { get; init; }
 
-    /// <summary>Does not ask a person for lines.</summary>
+    /// <summary>Disables interactive input.</summary>
     public bool IsBatch { get; init; }
 
-    /// <summary>Files with commands, done first; <c>-</c> is standard input.</summary>
+    /// <summary>The script files, which run first; <c>-</c> is standard input.</summary>
     public IReadOnlyList<string> Files { get; init; } = [];
 
-    /// <summary>Commands, done after the files.</summary>
+    /// <summary>The commands that run after the files.</summary>
     public IReadOnlyList<string> Commands { get; init; } = [];
 
-    /// <summary>Where typed lines are kept; null or empty for nowhere.</summary>
+    /// <summary>The path of the history file; null or empty for none.</summary>
     public string? HistoryFile { get; init; }
 }

@@ -12,11 +12,11 @@ internal sealed class ReplWatches(ClientCall call, ByteNotation notation, ReplNo
     private readonly List<Watch> _all = [];
     private int _last;
 
-    /// <summary>Those that run.</summary>
+    /// <summary>The active watches.</summary>
     public IReadOnlyList<(int Number, KeyRange Keys)> Running =>
         [.. _all.Where(watch => !watch.Printing.IsCompleted).Select(watch => (watch.Number, watch.Keys))];
 
-    /// <summary>Starts a watch. Once it stands, returns its number and the first revision that it tells of.</summary>
+    /// <summary>Starts a watch. Once it is established, returns its number and its start revision.</summary>
     public async Task<(int Number, long Revision)> StartAsync(
         KeyRange keys, long revision, bool isOnce, CancellationToken cancellationToken)
     {
@@ -38,7 +38,7 @@ internal sealed class ReplWatches(ClientCall call, ByteNotation notation, ReplNo
         return (++_last, first);
     }
 
-    /// <summary>Stops one, or with null all.</summary>
+    /// <summary>Stops one watch, or all of them if the number is null.</summary>
     public async Task StopAsync(int? number)
     {
         foreach (var watch in _all.Where(watch => number is null || watch.Number == number))
@@ -49,8 +49,8 @@ internal sealed class ReplWatches(ClientCall call, ByteNotation notation, ReplNo
     }
 
     /// <summary>
-    /// Waits until all that the member has applied is printed, so that a change stands behind the command that made it.
-    /// If the member does not tell in time, it is printed later.
+    /// Waits until the watches have printed everything that the member has applied, so that a change appears right
+    /// after the command that made it. After a timeout, changes are printed later.
     /// </summary>
     public async Task CatchUpAsync(CancellationToken cancellationToken)
     {
@@ -73,7 +73,7 @@ internal sealed class ReplWatches(ClientCall call, ByteNotation notation, ReplNo
             KeyRange.All.Key, new GetOptions { CountOnly = true, IsStaleAllowed = true }, cancellationToken);
         while (_all.Exists(watch => !watch.Printing.IsCompleted && watch.Reached < now.Header.Revision))
         {
-            // A member does not answer this while a watch is behind.
+            // Repeat the request, because the member ignores it while a watch is catching up.
             await call.Client.Watch.RequestProgressAsync(cancellationToken);
             await Task.Delay(AskPause, cancellationToken);
         }
@@ -98,7 +98,7 @@ internal sealed class ReplWatches(ClientCall call, ByteNotation notation, ReplNo
         }
         catch (OperationCanceledException) when (watch.Stop.IsCancellationRequested)
         {
-            // That is how it is stopped.
+            // Cancellation is the normal way to stop a watch.
         }
         catch (QuorateException e)
         {
@@ -124,7 +124,7 @@ internal sealed class ReplWatches(ClientCall call, ByteNotation notation, ReplNo
 
         public Task Printing { get; set; } = Task.CompletedTask;
 
-        /// <summary>The revision up to which all is printed.</summary>
+        /// <summary>The revision up to which all changes have been printed.</summary>
         public long Reached { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
     }
 }

@@ -8,12 +8,12 @@ using Quorate.Server;
 
 namespace Quorate.Cli.Shell;
 
-/// <summary><c>quorate shell</c>: commands typed one after another, at a node elsewhere or at one of its own.</summary>
+/// <summary><c>quorate shell</c>: a command shell for a remote or embedded node.</summary>
 internal sealed class ShellCommand
 {
     public const string Name = "shell";
 
-    // As Permazen, whose commands try again for about as long.
+    // Permazen's commands retry for about as long.
     private static readonly TimeSpan ElectionWait = TimeSpan.FromSeconds(5);
 
     private readonly Option<string[]> _commands = new("--command", "-c")
@@ -73,7 +73,7 @@ internal sealed class ShellCommand
                 return await HostAsync(parsed, shell, client, cancellationToken);
             }
 
-            // A signal ends it in order, so that no lock, pin or half-written file stays behind.
+            // Handle signals gracefully, so that no lock, pin or partial file is left behind.
             using var interruption = new Interruption(_context, cancellationToken);
             var greeting = new ReplGreeting($"node at {string.Join(", ", client.Endpoints)}", "to exit");
             return await shell.RunAsync(client, greeting, interruption.Token);
@@ -90,7 +90,7 @@ internal sealed class ShellCommand
         }
     }
 
-    // The node lives as long as the shell, which speaks to it as to any other.
+    // Runs an embedded node for the lifetime of the shell, which connects to it like to any other node.
     private async Task<int> HostAsync(
         ParseResult parsed, ReplRun shell, ConnectionOptions client, CancellationToken cancellationToken)
     {

@@ -3,7 +3,7 @@ using System.CommandLine.Invocation;
 
 namespace Quorate.Cli.Shell;
 
-/// <summary>The help of <c>shell</c>: that of the parser, and below it how a shell takes its lines.</summary>
+/// <summary>The help of <c>shell</c>: the parser's default help, followed by notes on input.</summary>
 internal sealed class ShellHelp(SynchronousCommandLineAction usual) : SynchronousCommandLineAction
 {
     private const string Notes =

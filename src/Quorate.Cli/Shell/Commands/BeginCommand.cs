@@ -7,7 +7,7 @@ namespace Quorate.Cli.Shell.Commands;
 /// <summary><c>begin [LEVEL]</c></summary>
 internal sealed class BeginCommand : ReplCommand
 {
-    // Nobody types a transaction within the five seconds that programs get.
+    // The default limit of five seconds is too short for typing a transaction.
     private static readonly TimeSpan TypedLimit = TimeSpan.FromMinutes(5);
 
     private readonly Argument<string?> _level = new("LEVEL") { Arity = ArgumentArity.ZeroOrOne };
@@ -48,7 +48,7 @@ internal sealed class BeginCommand : ReplCommand
     public static Option<bool> Priority() =>
         KeyArguments.Flag("--priority", "block other writers of the keys it reads for up to 2s");
 
-    /// <summary>Opens the shell's transaction, and says which level and revision serve it.</summary>
+    /// <summary>Opens the shell's transaction, and prints its isolation level and revision.</summary>
     public static async Task OpenAsync(
         TransactionOptions options, ReplSession session, CancellationToken cancellationToken)
     {
@@ -102,7 +102,7 @@ internal sealed class BeginCommand : ReplCommand
             MaxAge = maxAge ?? TimeSpan.Zero,
             MinRevision = parsed.GetValue(_minRevision),
 
-            // What a script prints must not depend on when the news arrives.
+            // A script's output must not depend on when a conflict notification arrives.
             EarlyConflict = session.Lines.IsTyped ? EarlyConflict.Notify : EarlyConflict.Off,
         };
         return OpenAsync(options, session, cancellationToken);

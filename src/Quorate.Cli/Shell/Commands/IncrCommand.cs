@@ -76,7 +76,7 @@ internal sealed class IncrCommand(KeyArguments keys) : ReplCommand
         }
         catch (QuorateException e)
         {
-            // Not an error: a caller that saw one would add the member again.
+            // Not reported as an error, because the caller might then repeat the increment.
             session.Out.WriteLine($"Added at revision {commit.Revision}; the sum could not be read: {e.Message}");
         }
     }

@@ -5,10 +5,10 @@ using Quorate.Client;
 
 namespace Quorate.Cli.Shell.Commands;
 
-/// <summary>The keys, values and flags of the commands for keys, and what they mean together.</summary>
+/// <summary>Creates and parses the arguments that the shell's key commands share.</summary>
 internal sealed class KeyArguments(ByteNotation notation)
 {
-    /// <summary>A key or a value.</summary>
+    /// <summary>Creates an argument for a key or a value.</summary>
     public Argument<string?> Bytes(string name, bool isOptional = false)
     {
         var argument = new Argument<string?>(name)
@@ -26,18 +26,20 @@ internal sealed class KeyArguments(ByteNotation notation)
         return argument;
     }
 
-    /// <summary>A switch; it takes no word behind it.</summary>
+    /// <summary>Creates a flag that has no value.</summary>
     public static Option<bool> Flag(string name, string description) =>
         new(name) { Arity = ArgumentArity.Zero, Description = description };
 
     /// <summary>The switch for weak reads.</summary>
     public static Option<bool> Weak() => Flag("--weak", "in a transaction, do not check this read for conflicts");
 
-    /// <summary>Whether the keys of the store are worth offering for it.</summary>
+    /// <summary>Whether tab completion should offer stored keys for an argument.</summary>
     public static bool IsKey(Symbol? argument) => argument is Argument { Name: "KEY" or "MINKEY" or "MAXKEY" };
 
-    /// <summary>The keys from one up to another; either may be empty for no bound.</summary>
-    /// <exception cref="CommandException">The end is the least key, which the store would take for no end.</exception>
+    /// <summary>The range between two keys. An empty key means no bound.</summary>
+    /// <exception cref="CommandException">
+    /// The end is a single zero byte, which the store treats as no bound.
+    /// </exception>
     public static KeyRange Between(byte[] first, byte[] end) => end switch
     {
         [] => KeyRange.From(first),
@@ -45,7 +47,7 @@ internal sealed class KeyArguments(ByteNotation notation)
         _ => KeyRange.From(first) with { End = end },
     };
 
-    /// <summary>A number of keys.</summary>
+    /// <summary>Creates the optional LIMIT argument.</summary>
     public static Argument<string?> Limit()
     {
         var argument = new Argument<string?>("LIMIT") { Arity = ArgumentArity.ZeroOrOne };
@@ -62,12 +64,12 @@ internal sealed class KeyArguments(ByteNotation notation)
     public static long? LimitOf(ParseResult parsed, Argument<string?> argument) =>
         parsed.GetValue(argument) is { } text && TryReadLimit(text, out var limit) ? limit : null;
 
-    /// <summary>What was given, or null for nothing.</summary>
+    /// <summary>An argument's bytes; null if it was omitted.</summary>
     public byte[]? Find(ParseResult parsed, Argument<string?> argument) =>
         parsed.GetValue(argument) is { } word && notation.Read(word, out var bytes) is null ? bytes : null;
 
-    /// <summary>The one key that a command is about.</summary>
-    /// <exception cref="CommandException">There are two, or it is empty.</exception>
+    /// <summary>Reads the key of a command that applies to a single key.</summary>
+    /// <exception cref="CommandException">The key is empty, or MAXKEY was also given.</exception>
     public byte[] One(ParseResult parsed, Argument<string?> key, Argument<string?>? maxKey = null)
     {
         var command = parsed.CommandResult.Command.Name;
@@ -81,7 +83,7 @@ internal sealed class KeyArguments(ByteNotation notation)
             : throw new CommandException("the key must not be empty");
     }
 
-    /// <summary>The keys from one to another; without the other, those that begin with the one.</summary>
+    /// <summary>The range from KEY to MAXKEY, or the prefix KEY if there is no MAXKEY.</summary>
     public KeyRange Range(ParseResult parsed, Argument<string?> key, Argument<string?> maxKey)
     {
         var first = Find(parsed, key) ?? [];

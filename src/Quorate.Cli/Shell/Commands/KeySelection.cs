@@ -3,7 +3,7 @@ using Quorate.Client;
 
 namespace Quorate.Cli.Shell.Commands;
 
-/// <summary><c>[-range] KEY [MAXKEY]</c>: the one rule by which keys are read, deleted and watched.</summary>
+/// <summary>The <c>[-range] KEY [MAXKEY]</c> arguments of the commands that read, delete and watch keys.</summary>
 internal sealed class KeySelection(KeyArguments keys, bool isOptional = false)
 {
     private readonly Argument<string?> _key = keys.Bytes("KEY", isOptional);
@@ -13,7 +13,7 @@ internal sealed class KeySelection(KeyArguments keys, bool isOptional = false)
         "-range",
         "all keys with the prefix KEY, or from KEY up to but not including MAXKEY (\"\" for no upper bound)");
 
-    /// <summary>Adds them to a command, before its other arguments.</summary>
+    /// <summary>Adds the arguments to a command, before its other ones.</summary>
     public Command AddTo(Command command)
     {
         command.Options.Add(_range);
@@ -23,10 +23,9 @@ internal sealed class KeySelection(KeyArguments keys, bool isOptional = false)
         return command;
     }
 
-    /// <summary>Whether a range is meant.</summary>
     public bool IsRange(ParseResult parsed) => parsed.GetValue(_range) || parsed.GetValue(_prefix);
 
-    /// <summary>The keys.</summary>
+    /// <summary>The selected key or range.</summary>
     public KeyRange Read(ParseResult parsed) =>
         IsRange(parsed) ? keys.Range(parsed, _key, _maxKey) : keys.One(parsed, _key, _maxKey);
 }

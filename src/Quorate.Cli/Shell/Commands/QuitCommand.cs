@@ -2,7 +2,7 @@ using System.CommandLine;
 
 namespace Quorate.Cli.Shell.Commands;
 
-/// <summary><c>quit</c>, in later versions of Permazen <c>exit</c>.</summary>
+/// <summary><c>quit</c>, or <c>exit</c> as in later versions of Permazen.</summary>
 internal sealed class QuitCommand : ReplCommand
 {
     public QuitCommand() => Syntax.Aliases.Add("exit");

@@ -4,8 +4,8 @@ using Quorate.Client;
 namespace Quorate.Cli.Shell.Commands;
 
 /// <summary>
-/// Prints pairs as Permazen does: a line for the key, one for the value; of bytes 32 a line, in groups of four, with
-/// what of them is text beside them.
+/// Prints key/value pairs like Permazen, with the key and the value on separate lines. Hex dumps have 32 bytes per line
+/// in groups of four, next to their text.
 /// </summary>
 internal sealed class RangePrinter(ReplSession session, bool asText, bool keysOnly)
 {
@@ -24,7 +24,7 @@ internal sealed class RangePrinter(ReplSession session, bool asText, bool keysOn
         _count++;
     }
 
-    /// <summary>Says how many there were.</summary>
+    /// <summary>Prints the number of pairs.</summary>
     public void End() => session.Out.WriteLine($"Displayed {_count} key/value pairs");
 
     private void Print(char what, byte[] bytes)

@@ -7,10 +7,10 @@ using Quorate.Cli.Ctl.Users;
 
 namespace Quorate.Cli.Shell.Commands;
 
-/// <summary>A command that is the same as behind <c>quorate</c>, at the endpoints of the shell.</summary>
+/// <summary>Runs a regular <c>quorate</c> command in the shell, with the shell's connection.</summary>
 /// <param name="syntax">The command.</param>
-/// <param name="examples">Lines that show it.</param>
-/// <param name="reading">The names of it and of its subcommands that change nothing.</param>
+/// <param name="examples">Usage examples.</param>
+/// <param name="reading">The names of the command or subcommands that are read-only.</param>
 internal sealed class SharedCommand(Command syntax, string examples, params string[] reading) : ReplCommand
 {
     /// <inheritdoc/>
@@ -53,7 +53,7 @@ internal sealed class SharedCommand(Command syntax, string examples, params stri
         "get",
         "list");
 
-    /// <summary>Takes away the options that say whom to ask: the shell was told that when it started.</summary>
+    /// <summary>Removes the connection options, which were fixed when the shell started.</summary>
     public static Command WithoutConnection(Command command, CliContext context)
     {
         var connection = new Command(command.Name);
@@ -70,7 +70,7 @@ internal sealed class SharedCommand(Command syntax, string examples, params stri
         return command;
     }
 
-    /// <summary>Runs the body that the parsed command has behind <c>quorate</c>.</summary>
+    /// <summary>Runs the parsed command's regular command-line action.</summary>
     public static async Task RunActionAsync(
         ParseResult parsed, ReplSession session, CancellationToken cancellationToken)
     {

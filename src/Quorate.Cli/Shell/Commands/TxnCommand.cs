@@ -43,7 +43,7 @@ internal sealed class TxnCommand : ReplCommand
             return;
         }
 
-        // All of it is read before any of it is judged: a request that was left over would run as a command.
+        // Read all parts before parsing any: after an error, an unread request would run as a shell command.
         var text = LineReader.Of(await ReadPartsAsync(session, cancellationToken));
         var txn = await new TxnReader(text, session.Call.Context with { IsInteractive = false }, asks: false)
             .ReadAsync(cancellationToken);
