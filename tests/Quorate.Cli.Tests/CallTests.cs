@@ -9,7 +9,7 @@ public sealed class CallTests
     [InlineData("get", "--timeout")]
     [InlineData("get", "a", "-w")]
     [InlineData("check", "perf", "--duration")]
-    public async Task Option_without_its_value_is_a_wrong_call(params string[] words)
+    public async Task Option_without_its_value_is_a_usage_error(params string[] words)
     {
         var run = await TestRun.OfAsync(words);
 
@@ -77,7 +77,7 @@ public sealed class CallTests
     [InlineData("'soon' is not a duration", "get", "a", "--timeout", "soon")]
     [InlineData("--timeout '0s' is not a duration", "get", "a", "--timeout", "0s")]
     [InlineData("'fresh'", "get", "a", "--level", "fresh")]
-    public async Task A_wrong_call_exits_with_2_and_one_line(string expected, params string[] args)
+    public async Task A_usage_error_exits_with_2_and_prints_one_line(string expected, params string[] args)
     {
         var run = await TestRun.OfAsync(args);
 
@@ -114,7 +114,7 @@ public sealed class CallTests
     [Theory]
     [InlineData("-v", "--v")]
     [InlineData("-1", "--1")]
-    public async Task A_short_option_that_does_not_exist_is_no_directory(string word, string option)
+    public async Task An_unknown_short_option_is_not_treated_as_a_directory(string word, string option)
     {
         var run = await TestRun.OfAsync(["serve", word]);
 
@@ -123,7 +123,7 @@ public sealed class CallTests
     }
 
     [Fact]
-    public async Task All_faults_of_a_call_are_named_at_once()
+    public async Task All_usage_errors_are_reported_together()
     {
         var run = await TestRun.OfAsync(["get", "a", "--timeout", "x", "--wait", "y"]);
 

@@ -39,7 +39,7 @@ public sealed class ErrorJsonTests
 
     [Theory]
     [MemberData(nameof(Commands))]
-    public async Task Node_out_of_reach(string[] words)
+    public async Task Unreachable_node_is_a_json_error(string[] words)
     {
         var nobody = FreePorts.TakeAddress();
 
@@ -57,7 +57,7 @@ public sealed class ErrorJsonTests
 
     [Theory]
     [MemberData(nameof(Commands))]
-    public async Task Wrong_call(string[] words)
+    public async Task Usage_error_is_a_json_error(string[] words)
     {
         var plain = await TestRun.OfAsync([.. words, "--frobnicate"]);
         var run = await TestRun.OfAsync([.. words, "--frobnicate", "--json"]);
@@ -74,7 +74,7 @@ public sealed class ErrorJsonTests
     [InlineData(2, "frobnicate")]
     [InlineData(2, "recover", "--data-dir", "d")]
     [InlineData(2, "reset")]
-    public async Task Wrong_call_of_what_prints_no_json_itself(int exitCode, params string[] words)
+    public async Task Usage_error_is_json_even_for_a_command_without_json_output(int exitCode, params string[] words)
     {
         var run = await TestRun.OfAsync([.. words, "--json"]);
 
@@ -84,7 +84,7 @@ public sealed class ErrorJsonTests
     [Theory]
     [InlineData("recover")]
     [InlineData("reset")]
-    public async Task Directory_that_is_none(string command)
+    public async Task Missing_data_directory_is_a_json_error(string command)
     {
         var path = Path.Combine(Path.GetTempPath(), Guid.NewGuid().ToString("N"));
 
@@ -95,7 +95,7 @@ public sealed class ErrorJsonTests
     }
 
     [Fact]
-    public async Task What_the_server_said_is_passed_on()
+    public async Task Server_error_is_passed_through()
     {
         const string body =
             """
@@ -117,7 +117,7 @@ public sealed class ErrorJsonTests
     }
 
     [Fact]
-    public async Task Unknown_outcome()
+    public async Task Unknown_outcome_is_reported_in_the_json_error()
     {
         await using var node = (await FakeStore.StartAsync()).ThatHangsUp();
 
@@ -129,7 +129,7 @@ public sealed class ErrorJsonTests
     }
 
     [Fact]
-    public async Task Status_of_several_nodes_is_one_error()
+    public async Task Status_failures_of_several_nodes_are_combined_into_one_error()
     {
         var (first, second) = (FreePorts.TakeAddress(), FreePorts.TakeAddress());
 
@@ -145,7 +145,7 @@ public sealed class ErrorJsonTests
     [InlineData("-w", "json")]
     [InlineData("-o", "json")]
     [InlineData("--write-out=json")]
-    public async Task Json_by_its_other_names(params string[] words)
+    public async Task Aliases_of_the_json_flag_also_give_json_errors(params string[] words)
     {
         var nobody = FreePorts.TakeAddress();
 
@@ -157,7 +157,7 @@ public sealed class ErrorJsonTests
     }
 
     [Fact]
-    public async Task Json_behind_the_end_of_options_is_a_key()
+    public async Task Json_flag_after_the_end_of_options_is_a_key()
     {
         var run = await TestRun.OfAsync(["get", "--endpoints", FreePorts.TakeAddress(), "--", "--json"]);
 

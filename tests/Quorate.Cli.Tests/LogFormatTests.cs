@@ -15,7 +15,7 @@ public sealed class LogFormatTests
     }
 
     [Fact]
-    public void An_exception_is_its_sentence_unless_stacks_are_asked_for()
+    public void Exception_logs_only_its_message_unless_stack_traces_are_enabled()
     {
         var failed = new InvalidOperationException("the disk is gone");
 
@@ -24,7 +24,7 @@ public sealed class LogFormatTests
     }
 
     [Fact]
-    public void What_a_client_sent_cannot_fake_a_line()
+    public void Client_input_cannot_forge_a_log_line()
     {
         Assert.Equal("2026-01-31T12:00:00.123Z info  key a fatal [31m\n", Line("key a\nfatal\u001b[31m"));
     }

@@ -32,7 +32,7 @@ public sealed class PortOwnerTests
     }
 
     [Fact]
-    public void A_port_in_use_at_one_address_is_taken_for_all_of_both_versions()
+    public void A_port_in_use_at_one_address_is_unavailable_for_wildcard_listeners()
     {
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();
@@ -42,7 +42,7 @@ public sealed class PortOwnerTests
     }
 
     [Fact]
-    public void An_address_of_another_machine_is_no_port_in_use()
+    public void An_address_of_another_machine_is_not_reported_as_a_port_in_use()
     {
         var fault = PortOwner.Judge(IPAddress.Parse("192.0.2.1"), 1);
 

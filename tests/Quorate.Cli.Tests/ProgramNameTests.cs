@@ -22,16 +22,16 @@ public sealed class ProgramNameTests : IDisposable
     [InlineData("quorate")]
     [InlineData("./quorate")]
     [InlineData("/opt/quorate-0.1/quorate")]
-    public void Program_is_called_as_it_was_typed(string typed) =>
+    public void Program_name_is_the_one_that_was_typed(string typed) =>
         Assert.Equal(typed, ProgramName.Of(typed, "/tmp/.net/", _clone));
 
     [Fact]
-    public void Assembly_that_was_installed_is_called_with_its_host() => Assert.Equal(
+    public void Installed_assembly_is_named_with_its_dotnet_host() => Assert.Equal(
         $"dotnet {ShellLine.Quoted(Path.Combine("/opt/quorate", "quorate.dll"))}",
         ProgramName.Of("dotnet", "/opt/quorate", _clone));
 
     [Fact]
-    public void Build_in_a_clone_is_called_by_the_script_that_makes_it()
+    public void Build_in_a_clone_is_named_by_its_launcher_script()
     {
         var here = Path.Combine(".", Script);
         var above = Path.Combine("..", Script);
@@ -44,7 +44,7 @@ public sealed class ProgramNameTests : IDisposable
     }
 
     [Fact]
-    public void Build_without_a_clone_is_called_by_its_name()
+    public void Build_outside_a_clone_uses_the_default_name()
     {
         File.Delete(Path.Combine(_clone, Script));
 

@@ -13,7 +13,7 @@ public sealed class ScreenTests
     [InlineData("status", "status")]
     [InlineData("member-list", "member", "list")]
     [InlineData("leader", "leader")]
-    public async Task Table_is_shown_as_in_its_picture(string file, params string[] words)
+    public async Task Table_matches_its_golden_screen(string file, params string[] words)
     {
         await using var cluster = await ScreenCluster.StartAsync();
 
@@ -23,7 +23,7 @@ public sealed class ScreenTests
     [Theory]
     [InlineData("get", 1, "get", "app/color")]
     [InlineData("get-prefix", 3, "get", "--prefix", "app/")]
-    public async Task Keys_are_shown_as_in_their_picture(string file, int count, params string[] words)
+    public async Task Keys_match_their_golden_screen(string file, int count, params string[] words)
     {
         // One that fits, one that does not, and one with letters that are two cells wide and an escape sequence.
         (string Key, string Value)[] keys =
@@ -39,7 +39,7 @@ public sealed class ScreenTests
     }
 
     [Fact]
-    public async Task Node_that_does_not_answer_is_shown_as_in_its_picture()
+    public async Task Unreachable_node_matches_its_golden_screen()
     {
         await using var cluster = await ScreenCluster.StartAsync();
         string[] words = ["status", "--endpoints", $"{cluster.Endpoints},{FreePorts.TakeAddress()}"];
@@ -53,7 +53,7 @@ public sealed class ScreenTests
     [Theory]
     [InlineData("dev-80x24", 80, 24)]
     [InlineData("dev-120x40", 120, 40)]
-    public void Dev_is_shown_as_in_its_picture(string file, int columns, int rows) => ScreenFile.Demand(
+    public void Dev_matches_its_golden_screen(string file, int columns, int rows) => ScreenFile.Demand(
         file,
         ("with colour", Paint(columns, rows, "")),
         ("NO_COLOR=1", Paint(columns, rows, "1")));

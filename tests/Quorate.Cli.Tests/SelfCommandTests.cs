@@ -16,7 +16,7 @@ public sealed class SelfCommandTests
     }
 
     [Fact]
-    public void Behind_dotnet_the_assembly_is_named()
+    public void Under_dotnet_the_assembly_is_passed_as_an_argument()
     {
         var self = SelfCommand.Of("/usr/bin/dotnet", "/build/");
 

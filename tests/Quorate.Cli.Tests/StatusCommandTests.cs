@@ -49,7 +49,7 @@ public sealed class StatusCommandTests
     [InlineData("\"nodeState\":\"unconfigured\"", " state=unconfigured\n")]
     [InlineData("\"nodeState\":\"removed\"", " state=removed\n")]
     [InlineData("\"waitingFor\":[\"n2\",\"n3\"]", " waiting-for=n2,n3\n")]
-    public async Task Status_says_why_there_is_no_leader_in_the_words_of_the_node(string field, string ending)
+    public async Task Status_prints_the_reason_that_the_node_gives_for_having_no_leader(string field, string ending)
     {
         await using var node = await FakeNode.StartAsync(
             200, $$"""{"me":{"id":"n1"},"role":"follower","trouble":"it waits: do something",{{field}}}""");
@@ -67,7 +67,7 @@ public sealed class StatusCommandTests
     }
 
     [Fact]
-    public async Task Status_says_what_was_found_damaged()
+    public async Task Status_reports_detected_damage()
     {
         await using var node = await FakeNode.StartAsync(
             200, """{"me":{"id":"n1"},"role":"leader","damaged":{"files":2,"latest":"/data/9.snap.damaged"}}""");
@@ -96,7 +96,7 @@ public sealed class StatusCommandTests
     [InlineData("not json")]
     [InlineData("""{"revision":"*"}""")]
     [InlineData("null")]
-    public async Task A_stranger_s_answer_is_an_error(string body)
+    public async Task Response_from_a_foreign_server_is_an_error(string body)
     {
         await using var node = await FakeNode.StartAsync(200, body);
 

@@ -20,11 +20,11 @@ public sealed partial class SurfaceTests
     private readonly HashSet<string> _variablesRead = [];
 
     [Fact]
-    public void Commands_and_their_flags_stay() => GoldenList.Verify(
+    public void Commands_and_their_flags_are_never_removed() => GoldenList.Verify(
         "commands", EntriesOf("", QuorateCommand.Create(NewSurroundings())));
 
     [Fact]
-    public async Task Shell_commands_and_their_flags_stay()
+    public async Task Shell_commands_and_their_flags_are_never_removed()
     {
         var context = NewSurroundings();
         var unused = new ConnectionOptions { Endpoints = [FreePorts.TakeAddress()] };
@@ -39,7 +39,7 @@ public sealed partial class SurfaceTests
 
     // To the parser every flag of serve is a text option; its style and whether it is a switch are recorded here.
     [Fact]
-    public void Flag_styles_of_serve_stay()
+    public void Flag_styles_of_serve_are_never_removed()
     {
         (string Style, IReadOnlyList<ServeFlag> Flags)[] styles =
         [
@@ -54,10 +54,10 @@ public sealed partial class SurfaceTests
     }
 
     [Fact]
-    public void Config_keys_stay() => GoldenList.Verify("config-keys", ServeStart.FileKeys);
+    public void Config_keys_are_never_removed() => GoldenList.Verify("config-keys", ServeStart.FileKeys);
 
     [Fact]
-    public void Environment_variables_stay()
+    public void Environment_variables_are_never_removed()
     {
         var context = NewSurroundings();
         foreach (var option in OptionsBelow(QuorateCommand.Create(context)).Where(one => one.HasDefaultValue))

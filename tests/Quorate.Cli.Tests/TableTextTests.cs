@@ -22,7 +22,7 @@ public sealed class TableTextTests
     [InlineData(30, "name address state")]
     [InlineData(29, "name address")]
     [InlineData(1, "name address")]
-    public void Columns_go_in_the_order_of_their_rank(int width, string titles)
+    public void Columns_are_dropped_in_rank_order(int width, string titles)
     {
         var lines = TableText.Lay(Columns, Rows, width);
 
@@ -31,7 +31,7 @@ public sealed class TableTextTests
     }
 
     [Fact]
-    public void Numbers_stand_at_the_right_and_no_line_ends_with_blanks()
+    public void Numbers_are_right_aligned_and_lines_have_no_trailing_spaces()
     {
         Assert.Equal(
             [
@@ -43,7 +43,7 @@ public sealed class TableTextTests
     }
 
     [Fact]
-    public void Wide_letters_take_their_room()
+    public void Wide_characters_count_by_their_display_width()
     {
         TableColumn[] columns = [new("key"), new("value")];
 
@@ -55,7 +55,7 @@ public sealed class TableTextTests
     [InlineData("日本語日本語日本語日本語日本語日本語", 30, "日本語日本語日本語...")]
     [InlineData("short", 30, "short")]
     [InlineData("a long value that goes on and on", 10, "a long va...")]
-    public void Only_what_may_be_cut_is_cut(string value, int width, string shown)
+    public void Only_truncatable_columns_are_truncated(string value, int width, string shown)
     {
         TableColumn[] columns = [new("key"), new("value") { MayBeCut = true }];
 
@@ -66,7 +66,7 @@ public sealed class TableTextTests
     [InlineData(40, "key value version", "a http://10.0.0.1:2379/ab 3")]
     [InlineData(30, "key value", "a http://10.0.0.1:2379/ab")]
     [InlineData(27, "key value version", "a http://10.... 3")]
-    public void What_fits_without_the_dispensable_columns_is_not_cut(int width, string titles, string cells)
+    public void Optional_columns_are_dropped_before_a_cell_is_truncated(int width, string titles, string cells)
     {
         TableColumn[] columns = [new("key"), new("value") { MayBeCut = true }, new("version", 1)];
 

@@ -30,7 +30,7 @@ public sealed class WordTests
     [InlineData("1e9s")]
     [InlineData("8d")]
     [InlineData("NaN")]
-    public void What_is_no_duration_is_refused(string text) => Assert.False(Duration.TryParse(text, out _));
+    public void Invalid_duration_is_rejected(string text) => Assert.False(Duration.TryParse(text, out _));
 
     [Theory]
     [InlineData("127.0.0.1:2379", "127.0.0.1:2379")]
@@ -52,7 +52,7 @@ public sealed class WordTests
     [InlineData("statu", "status", 1)]
     [InlineData("", "abc", 3)]
     [InlineData("abc", "xyz", 3)]
-    public void Distance_counts_slips(string left, string right, int slips) =>
+    public void Edit_distance_counts_typos(string left, string right, int slips) =>
         Assert.Equal(slips, Suggestion.Distance(left, right));
 
     [Fact]
@@ -60,10 +60,11 @@ public sealed class WordTests
         " 8e9e05c52164694d ...", TablePrinter.Printable(string.Join(' ', Enumerable.Repeat("8e9e05c52164694d", 100))));
 
     [Fact]
-    public void Nothing_near_is_no_suggestion() => Assert.Null(Suggestion.For("frobnicate", ["put", "get"]));
+    public void No_suggestion_is_made_without_a_close_match() =>
+        Assert.Null(Suggestion.For("frobnicate", ["put", "get"]));
 
     [Fact]
-    public void Control_characters_are_shown_not_sent()
+    public void Control_characters_are_escaped()
     {
         Assert.Equal("a\\x1b[2Jb", TablePrinter.Printable("a\u001b[2Jb"));
     }

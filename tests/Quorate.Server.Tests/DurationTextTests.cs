@@ -41,5 +41,5 @@ public sealed class DurationTextTests
     [InlineData("99999999999999999999999999999999999999999999h")]
     [InlineData("infinitys")]
     [InlineData("nans")]
-    public void Anything_else_is_refused(string text) => Assert.False(DurationText.TryParse(text, out _));
+    public void Invalid_duration_is_rejected(string text) => Assert.False(DurationText.TryParse(text, out _));
 }

@@ -36,7 +36,7 @@ public sealed class EntranceTests
     [InlineData("DB.example.com:2379", 200)]
     [InlineData("[::1]:2379", 200)]
     [InlineData("rebound.example.net", 421)]
-    public async Task Only_listed_hosts_are_answered(string host, int status)
+    public async Task Only_listed_hosts_are_served(string host, int status)
     {
         using var response = await AskAsync(
             new WebAccess { Hosts = ["db.example.com", "::1"] }, "GET", "/version", ("Host", host));
@@ -54,7 +54,7 @@ public sealed class EntranceTests
     }
 
     [Fact]
-    public async Task Version_is_that_of_etcd_in_digits_with_ours_beside_it()
+    public async Task Version_reports_a_numeric_etcd_version_and_our_own()
     {
         using var response = await AskAsync(new WebAccess(), "GET", "/version");
 

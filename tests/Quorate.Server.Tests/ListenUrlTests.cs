@@ -13,7 +13,7 @@ public sealed class ListenUrlTests
     [InlineData("http://[::]:2379", "::", 2379, true)]
     [InlineData("HTTP://LOCALHOST:0", "localhost", 0, false)]
     [InlineData("http://raft-cluster-host-01:8091", "raft-cluster-host-01", 8091, false)]
-    public void Addresses_and_names_are_taken(string url, string host, int port, bool isWildcard)
+    public void Addresses_and_host_names_are_accepted(string url, string host, int port, bool isWildcard)
     {
         Assert.Null(ListenUrl.Parse(url, out var parsed));
 
@@ -27,13 +27,13 @@ public sealed class ListenUrlTests
     [InlineData("127.0.0.1:2379", "'127.0.0.1:2379' is not a valid URL (example: http://127.0.0.1:2379)")]
     [InlineData("http://127.0.0.1:2379/path", "'http://127.0.0.1:2379/path' must have the form http://HOST:PORT")]
     [InlineData("", "'' is not a valid URL (example: http://127.0.0.1:2379)")]
-    public void Anything_else_is_named(string url, string fault) => Assert.Equal(fault, ListenUrl.Parse(url, out _));
+    public void Invalid_url_is_reported(string url, string fault) => Assert.Equal(fault, ListenUrl.Parse(url, out _));
 
     [Theory]
     [InlineData("http://127.0.0.1:2379", "127.0.0.1:2379")]
     [InlineData("http://0.0.0.0:2379", "0.0.0.0:2379")]
     [InlineData("http://localhost:0", "127.0.0.1:0")]
-    public void An_address_is_bound_as_it_stands(string url, string bound) =>
+    public void An_ip_address_is_bound_unchanged(string url, string bound) =>
         Assert.Equal(bound, Assert.Single(Resolve(url)).ToString());
 
     [Fact]
@@ -46,7 +46,7 @@ public sealed class ListenUrlTests
     }
 
     [Fact]
-    public void Every_address_of_ipv6_is_every_address_of_ipv4_where_there_is_no_other() =>
+    public void Ipv6_wildcard_falls_back_to_ipv4_without_ipv6_support() =>
         Assert.Equal(
             Socket.OSSupportsIPv6 ? IPAddress.IPv6Any : IPAddress.Any,
             Assert.Single(Resolve("http://[::]:2379")).Address);

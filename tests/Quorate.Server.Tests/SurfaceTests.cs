@@ -8,7 +8,7 @@ namespace Quorate.Server.Tests;
 public sealed class SurfaceTests
 {
     [Fact]
-    public async Task Http_routes_stay()
+    public async Task Http_routes_are_never_removed()
     {
         await using var api = await ApiUnderTest.StartAsync();
 
@@ -17,13 +17,13 @@ public sealed class SurfaceTests
     }
 
     [Fact]
-    public void Gateway_routes_stay() => GoldenList.Verify(
+    public void Gateway_routes_are_never_removed() => GoldenList.Verify(
         "gateway",
         JsonGateway.Beginnings.Select(prefix => $"{prefix}*").Concat(
             GatewayPaths.All.Select(path => $"/v3/{path}").Select(path => $"{path} = {GatewayPaths.Find(path)}")));
 
     [Fact]
-    public async Task Grpc_methods_stay()
+    public async Task Grpc_methods_are_never_removed()
     {
         await using var api = await ApiUnderTest.StartAsync();
 

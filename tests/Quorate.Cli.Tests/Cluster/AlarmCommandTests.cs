@@ -12,7 +12,7 @@ public sealed class AlarmCommandTests
     [Theory]
     [InlineData("list", "GET")]
     [InlineData("disarm", "DELETE")]
-    public async Task Alarms_are_told_as_etcdctl_tells_them(string verb, string method)
+    public async Task Alarms_are_printed_in_etcdctl_format(string verb, string method)
     {
         var asked = "";
         await using var node = await FakeNode.StartAsync((request, response) =>
@@ -30,7 +30,7 @@ public sealed class AlarmCommandTests
     }
 
     [Fact]
-    public async Task Status_tells_of_size_and_alarms()
+    public async Task Status_shows_size_and_alarms()
     {
         await using var node = await FakeNode.StartAsync(
             200,

@@ -15,7 +15,7 @@ public sealed class CatchUpTests
     [InlineData(59.1, "1m")]
     [InlineData(93, "1m33s")]
     [InlineData(12, "12s")]
-    public void Time_left_is_told_in_whole_seconds(double seconds, string text) =>
+    public void Remaining_time_is_shown_in_whole_seconds(double seconds, string text) =>
         Assert.Equal(text, SpanText.Rounded(TimeSpan.FromSeconds(seconds)));
 
     [Theory]
@@ -26,7 +26,7 @@ public sealed class CatchUpTests
     public void Size_has_the_unit_that_fits(long bytes, string text) => Assert.Equal(text, SizeText.Of(bytes));
 
     [Fact]
-    public async Task Add_waits_until_the_member_votes()
+    public async Task Add_waits_until_the_member_is_a_voter()
     {
         await using var node = await NodeAsync(
             FakeCluster.List(FakeCluster.N1, FakeCluster.Learner),
@@ -55,7 +55,7 @@ public sealed class CatchUpTests
     }
 
     [Fact]
-    public async Task Json_holds_the_list_at_the_end_and_nothing_stands_beside_it()
+    public async Task Json_output_is_only_the_final_member_list()
     {
         await using var node = await NodeAsync(
             FakeCluster.List(FakeCluster.N1, FakeCluster.Learner),
@@ -69,7 +69,7 @@ public sealed class CatchUpTests
     }
 
     [Fact]
-    public async Task Leader_is_asked_how_far_it_is_where_the_node_does_not_know()
+    public async Task Progress_is_fetched_from_the_leader_if_the_node_lacks_it()
     {
         await using var leader = await FakeCluster.StartAsync(
             ("GET /members", 200, FakeCluster.List(FakeCluster.N1, FakeCluster.Learner)));
@@ -84,7 +84,7 @@ public sealed class CatchUpTests
     }
 
     [Fact]
-    public async Task Leader_out_of_reach_leaves_only_the_figures_out()
+    public async Task Unreachable_leader_only_hides_the_progress_figures()
     {
         var gone = FakeCluster.N1.Replace("127.0.0.1:2379", FreePorts.TakeAddress(), StringComparison.Ordinal);
         await using var node = await NodeAsync(
@@ -113,7 +113,7 @@ public sealed class CatchUpTests
     }
 
     [Fact]
-    public async Task Time_that_is_over_exits_with_5_and_says_that_it_goes_on()
+    public async Task Timeout_exits_with_5_and_says_that_the_change_continues()
     {
         await using var node = await NodeAsync(FakeCluster.List(FakeCluster.N1, FakeCluster.Learner));
 
@@ -135,7 +135,7 @@ public sealed class CatchUpTests
     }
 
     [Fact]
-    public async Task Node_that_does_not_answer_for_a_while_is_waited_for()
+    public async Task Wait_continues_while_the_node_is_briefly_unreachable()
     {
         await using var node = await NodeAsync("", FakeCluster.List(FakeCluster.N1, FakeCluster.Promoted));
 

@@ -45,7 +45,7 @@ public sealed class LeaderCommandTests
     [Theory]
     [InlineData("leader")]
     [InlineData("leader", "step-down")]
-    public async Task Nobody_leading_exits_with_6(params string[] words)
+    public async Task No_leader_exits_with_6(params string[] words)
     {
         await using var node = await FakeCluster.StartAsync(("GET /leader", 200, NoLeader));
 
@@ -56,7 +56,7 @@ public sealed class LeaderCommandTests
     }
 
     [Fact]
-    public async Task Wait_waits_until_somebody_leads()
+    public async Task Wait_flag_waits_for_a_leader()
     {
         var asked = 0;
         await using var node = await FakeNode.StartAsync((_, response) =>
@@ -72,7 +72,7 @@ public sealed class LeaderCommandTests
     [InlineData("Leadership transferred from n1 to n2\n", "leader", "transfer", "b2")]
     [InlineData("Leadership transferred from n1 to n2\n", "leader", "transfer", "nb2")]
     [InlineData("Leadership transferred from 00000000000000a1 to 00000000000000b2\n", "move-leader", "b2")]
-    public async Task Transfer_names_both(string output, params string[] words)
+    public async Task Transfer_prints_the_old_and_the_new_leader(string output, params string[] words)
     {
         await using var node = await FakeCluster.StartAsync(("POST /leader", 200, FakeCluster.Leader(FakeCluster.N2)));
 
@@ -94,7 +94,7 @@ public sealed class LeaderCommandTests
     }
 
     [Fact]
-    public async Task Transfer_to_a_stranger_names_the_members()
+    public async Task Transfer_to_an_unknown_member_lists_the_members()
     {
         await using var node = await FakeCluster.StartAsync();
 
@@ -117,7 +117,7 @@ public sealed class LeaderCommandTests
     }
 
     [Fact]
-    public async Task Follower_s_redirect_is_followed_with_the_body()
+    public async Task Redirect_from_a_follower_is_followed_with_the_body()
     {
         await using var leader = await FakeCluster.StartAsync(
             ("POST /leader", 200, FakeCluster.Leader(FakeCluster.N2)));
@@ -130,7 +130,7 @@ public sealed class LeaderCommandTests
     }
 
     [Fact]
-    public async Task Leader_that_cannot_be_reached_is_named_with_who_named_it()
+    public async Task Error_for_an_unreachable_leader_names_the_redirecting_node()
     {
         var gone = FreePorts.TakeAddress();
         await using var follower = await RedirectingAsync(gone);
@@ -144,7 +144,7 @@ public sealed class LeaderCommandTests
     }
 
     [Fact]
-    public async Task Nodes_that_send_to_each_other_are_left()
+    public async Task Redirect_loop_ends_with_an_error()
     {
         FakeNode? second = null;
         await using var first = await FakeNode.StartAsync((request, response) =>

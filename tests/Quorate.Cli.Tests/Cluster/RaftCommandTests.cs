@@ -21,7 +21,7 @@ public sealed class RaftCommandTests
         Assert.Equal(url, PeerUrls.OfAddress(address));
 
     [Fact]
-    public async Task Add_takes_a_new_member_in()
+    public async Task Add_adds_a_new_member()
     {
         await using var node = await FakeCluster.StartAsync(
             ("POST /members", 200, FakeCluster.Member(FakeCluster.Learner)));
@@ -36,7 +36,7 @@ public sealed class RaftCommandTests
     }
 
     [Fact]
-    public async Task Add_of_an_unconfigured_node_itself_begins_a_cluster()
+    public async Task Unconfigured_node_that_adds_itself_bootstraps_a_cluster()
     {
         await using var node = await FakeCluster.StartAsync(
             ("GET /members", 200, FakeCluster.List()),
@@ -62,7 +62,7 @@ public sealed class RaftCommandTests
     }
 
     [Fact]
-    public async Task Add_of_a_member_that_is_there_does_no_harm()
+    public async Task Adding_an_existing_member_is_harmless()
     {
         await using var node = await FakeCluster.StartAsync(
             ("POST /members", 200, FakeCluster.Member(FakeCluster.N2)));
@@ -73,7 +73,7 @@ public sealed class RaftCommandTests
     }
 
     [Fact]
-    public async Task Remove_says_whom()
+    public async Task Remove_prints_the_removed_member()
     {
         await using var node = await FakeCluster.StartAsync(
             ("DELETE /members/n2", 200, FakeCluster.Member(FakeCluster.N2)));
@@ -84,7 +84,7 @@ public sealed class RaftCommandTests
     }
 
     [Fact]
-    public async Task Remove_of_nobody_is_an_error_with_those_there_are()
+    public async Task Removing_an_unknown_member_fails_and_lists_the_members()
     {
         var words = """member \"n7\" not found; the members are \"n1\", \"n2\" """.TrimEnd();
         await using var node = await FakeCluster.StartAsync(
@@ -99,7 +99,7 @@ public sealed class RaftCommandTests
     [Theory]
     [InlineData("raft-step-down", "POST /leader/step-down", "Stepping down as Raft cluster leader\n")]
     [InlineData("raft-start-election", "POST /election", "Triggering early Raft election\n")]
-    public async Task Deed_is_told_in_permazen_s_words(string command, string request, string output)
+    public async Task Success_message_matches_Permazen(string command, string request, string output)
     {
         await using var node = await FakeCluster.StartAsync((request, 200, FakeCluster.Leader(FakeCluster.N2)));
 
@@ -132,7 +132,7 @@ public sealed class RaftCommandTests
     [InlineData("raft-step-down", "POST /leader/step-down", 503, "no_leader", "no_leader", 6, "not leader")]
     [InlineData(
         "raft-start-election", "POST /election", 409, "conflict", "leads_already", 1, "not follower or candidate")]
-    public async Task Wrong_role_is_told_in_permazen_s_words(
+    public async Task Wrong_role_error_matches_Permazen(
         string command, string request, int status, string code, string refusal, int exitCode, string role)
     {
         await using var node = await FakeCluster.StartAsync(
@@ -146,7 +146,7 @@ public sealed class RaftCommandTests
     }
 
     [Fact]
-    public async Task Status_of_a_leader_has_permazen_s_layout()
+    public async Task Leader_status_has_the_Permazen_layout()
     {
         await using var node = await FakeCluster.StartAsync(
             ("GET /members", 200, FakeCluster.List(FakeCluster.N1, FakeCluster.N2, FakeCluster.Announced)));
@@ -164,7 +164,7 @@ public sealed class RaftCommandTests
     [InlineData("candidate", "null", "Current Role            : CANDIDATE", "Votes Required          : 2")]
     [InlineData("candidate", "null", "Candidate Info", "Votes Received          : 1")]
     [InlineData("follower", "null", "Follower Info", "Election timer running  : Yes; expires in 812ms")]
-    public async Task Status_shows_what_the_role_has(string role, string vote, params string[] lines)
+    public async Task Status_shows_the_sections_for_the_role(string role, string vote, params string[] lines)
     {
         var status = FakeCluster.Status
             .Replace("\"role\":\"leader\"", $"\"role\":\"{role}\"", StringComparison.Ordinal)
@@ -204,7 +204,7 @@ public sealed class RaftCommandTests
     }
 
     [Fact]
-    public async Task Status_with_json_holds_the_node_s_own_document_and_the_members()
+    public async Task Json_status_contains_the_node_status_and_the_members()
     {
         await using var node = await FakeCluster.StartAsync();
 
@@ -223,7 +223,7 @@ public sealed class RaftCommandTests
     [InlineData(60_000, "1m")]
     [InlineData(93_784_000, "1d2h3m4s")]
     [InlineData(3_600_000, "1h")]
-    public void Span_is_printed_as_permazen_does(long milliseconds, string text) =>
+    public void Durations_are_printed_in_Permazen_format(long milliseconds, string text) =>
         Assert.Equal(text, SpanText.OfMilliseconds(milliseconds));
 
     // The date is that of the test.

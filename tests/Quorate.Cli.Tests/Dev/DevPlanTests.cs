@@ -6,7 +6,7 @@ namespace Quorate.Cli.Tests.Dev;
 public sealed class DevPlanTests
 {
     [Fact]
-    public void Ports_are_those_of_etcd_s_own_local_cluster()
+    public void Default_ports_match_the_local_cluster_of_etcd()
     {
         var plan = new DevPlan("/d", portBase: null);
 
@@ -17,7 +17,7 @@ public sealed class DevPlanTests
     }
 
     [Fact]
-    public void A_base_moves_them()
+    public void Port_base_shifts_all_ports()
     {
         var plan = new DevPlan("/d", portBase: 7000);
 
@@ -27,11 +27,11 @@ public sealed class DevPlanTests
     }
 
     [Fact]
-    public void The_last_port_of_the_highest_base_exists() =>
+    public void Highest_port_base_gives_only_valid_ports() =>
         Assert.Equal(ushort.MaxValue, new DevPlan("/d", DevPlan.PortBaseMax).Nodes[^1].PeerPort);
 
     [Fact]
-    public void A_node_is_started_with_the_whole_list()
+    public void Each_node_is_started_with_the_full_initial_cluster()
     {
         var plan = new DevPlan("/d", portBase: null);
 

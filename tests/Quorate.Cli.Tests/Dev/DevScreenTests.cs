@@ -6,7 +6,7 @@ namespace Quorate.Cli.Tests.Dev;
 public sealed class DevScreenTests
 {
     [Fact]
-    public void The_table_stands_above_the_input()
+    public void The_table_is_above_the_input()
     {
         var frame = DevScreen.Compose(View(), width: 80, height: 16);
 
@@ -33,7 +33,7 @@ public sealed class DevScreenTests
     }
 
     [Fact]
-    public void The_newest_messages_stay_when_there_is_little_room()
+    public void The_newest_messages_stay_in_a_small_window()
     {
         var frame = DevScreen.Compose(View(), width: 80, height: 11);
 

@@ -15,7 +15,7 @@ public sealed class DevWordsTests
     [InlineData("klil n1", "unknown command 'klil', did you mean 'kill'?")]
     [InlineData("status n1", Commands)]
     [InlineData("make coffee", Commands)]
-    public void A_wrong_line_is_explained(string line, string expected) =>
+    public void An_invalid_command_is_explained(string line, string expected) =>
         Assert.Equal(expected, DevWords.Explain(line.Split(' '), ["n1", "n2", "n3"]));
 
     [Theory]

@@ -19,7 +19,7 @@ public sealed class LeaseCommandTests(RealNode node) : IClassFixture<RealNode>
     }
 
     [Fact]
-    public async Task Lease_that_ends_ends_its_renewal()
+    public async Task Keep_alive_stops_when_its_lease_ends()
     {
         var lease = await GrantAsync("3");
         using var renewing = LongRun.Start(node, "lease", "keep-alive", lease);
@@ -33,7 +33,7 @@ public sealed class LeaseCommandTests(RealNode node) : IClassFixture<RealNode>
     }
 
     [Fact]
-    public async Task Lease_that_is_not_there_is_an_error_where_something_is_wanted_of_it()
+    public async Task Commands_that_need_a_lease_fail_if_it_does_not_exist()
     {
         var revoked = await node.RunAsync("lease", "revoke", "1f");
         var renewed = await node.RunAsync("lease", "keep-alive", "--once", "1f");
@@ -50,7 +50,7 @@ public sealed class LeaseCommandTests(RealNode node) : IClassFixture<RealNode>
     [InlineData("'xyz' is not a lease ID", "revoke", "xyz")]
     [InlineData("ID is missing", "timetolive")]
     [InlineData("unknown command 'keepalive', did you mean 'keep-alive'?", "keepalive", "1f")]
-    public async Task Wrong_call_says_what_is_wrong(string expected, params string[] words)
+    public async Task Invalid_arguments_are_explained(string expected, params string[] words)
     {
         var run = await TestRun.OfAsync(["lease", .. words]);
 

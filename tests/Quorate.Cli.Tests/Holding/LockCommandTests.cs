@@ -6,7 +6,7 @@ namespace Quorate.Cli.Tests.Holding;
 public sealed class LockCommandTests(RealNode node) : IClassFixture<RealNode>
 {
     [Fact]
-    public async Task Lock_is_held_until_control_c_and_given_back()
+    public async Task Lock_is_held_until_control_c_and_then_released()
     {
         using var first = LongRun.Start(node, "lock", "door");
         await first.AwaitAsync("door/");
@@ -25,7 +25,7 @@ public sealed class LockCommandTests(RealNode node) : IClassFixture<RealNode>
     }
 
     [Fact]
-    public async Task Who_gives_up_waiting_says_so()
+    public async Task Interrupted_waiter_exits_with_an_error()
     {
         using var first = LongRun.Start(node, "lock", "gate");
         await first.AwaitAsync("gate/");
@@ -68,7 +68,7 @@ public sealed class LockCommandTests(RealNode node) : IClassFixture<RealNode>
     }
 
     [FactNeeding(Needs.Unix, "sleep")]
-    public async Task Command_is_told_to_end_when_the_lock_is_lost()
+    public async Task Command_is_stopped_when_the_lock_is_lost()
     {
         using var held = LongRun.Start(node, "lock", "lost", "--", "sleep", "600");
         await AwaitKeysAsync("lost/", 1);
@@ -82,7 +82,7 @@ public sealed class LockCommandTests(RealNode node) : IClassFixture<RealNode>
     }
 
     [Fact]
-    public async Task Leader_is_elected_seen_and_resigns()
+    public async Task Leader_is_elected_can_be_observed_and_resigns()
     {
         using var listener = LongRun.Start(node, "elect", "-l", "boss");
         using var first = LongRun.Start(node, "elect", "boss", "ada");
@@ -105,7 +105,7 @@ public sealed class LockCommandTests(RealNode node) : IClassFixture<RealNode>
     [InlineData("NAME is missing", "lock")]
     [InlineData("VALUE is missing; use --listen to observe the election", "elect", "boss")]
     [InlineData("--listen does not accept a VALUE", "elect", "boss", "ada", "-l")]
-    public async Task Wrong_call_says_what_is_wrong(string expected, params string[] words)
+    public async Task Invalid_arguments_are_explained(string expected, params string[] words)
     {
         var run = await TestRun.OfAsync(words);
 
@@ -118,7 +118,7 @@ public sealed class LockCommandTests(RealNode node) : IClassFixture<RealNode>
         Assert.Contains("cannot run ''", (await node.RunAsync("lock", "empty", "--", "")).Error);
 
     [FactNeeding(Needs.Unix, "sh")]
-    public async Task What_the_command_has_started_is_told_to_end_too()
+    public async Task Child_processes_of_the_command_are_stopped_too()
     {
         // The outer shell outlives the signal, and ends when its child does.
         const string script = "trap : TERM; sh -c 'rm $0; exec sleep 120' $0; exit 9";

@@ -24,7 +24,7 @@ public sealed class KeyCommandTests(RealNode node) : IClassFixture<RealNode>
     [InlineData("piped", new byte[] { 0, 255, 10 }, "-")]
     [InlineData("not given", new byte[] { 0, 255, 10 })]
     [InlineData("empty", new byte[0], "-")]
-    public async Task Standard_input_has_the_value(string key, byte[] value, params string[] words)
+    public async Task Value_is_read_from_standard_input(string key, byte[] value, params string[] words)
     {
         await using var store = await FakeStore.StartAsync();
 
@@ -51,7 +51,7 @@ public sealed class KeyCommandTests(RealNode node) : IClassFixture<RealNode>
     }
 
     [Fact]
-    public async Task Person_sees_a_table_and_the_revision()
+    public async Task Terminal_shows_a_table_and_the_revision()
     {
         await using var store = await FakeStore.StartAsync("foo");
 
@@ -74,7 +74,7 @@ public sealed class KeyCommandTests(RealNode node) : IClassFixture<RealNode>
     }
 
     [Fact]
-    public async Task What_a_key_was_and_has_may_be_kept()
+    public async Task Put_can_keep_the_existing_value_or_lease()
     {
         await node.RunAsync("put", "kept", "old");
         var lease = (await node.RunAsync("lease", "grant", "600")).Out.Split(' ')[1];
@@ -92,7 +92,7 @@ public sealed class KeyCommandTests(RealNode node) : IClassFixture<RealNode>
     [InlineData("--ignore-lease cannot be combined with --lease", "a", "b", "--ignore-lease", "--lease", "1")]
     [InlineData("'xyz' is not a lease ID", "a", "b", "--lease", "xyz")]
     [InlineData("VALUE is missing", "a")]
-    public async Task Contradictions_of_a_put_are_named(string expected, params string[] words)
+    public async Task Conflicting_put_options_are_reported(string expected, params string[] words)
     {
         var run = await TestRun.OfAsync(["put", .. words]);
 
@@ -118,7 +118,7 @@ public sealed class KeyCommandTests(RealNode node) : IClassFixture<RealNode>
     [InlineData("put", "foo", "bar")]
     [InlineData("get", "foo")]
     [InlineData("del", "foo")]
-    public async Task A_server_that_is_no_node_has_done_nothing_whatever_it_answers(params string[] words)
+    public async Task Response_from_a_foreign_server_never_counts_as_success(params string[] words)
     {
         await using var stranger = await FakeNode.StartAsync(200, "{}");
 
@@ -179,7 +179,7 @@ public sealed class KeyCommandTests(RealNode node) : IClassFixture<RealNode>
     }
 
     [Fact]
-    public async Task A_late_write_exits_with_5()
+    public async Task A_write_that_times_out_exits_with_5()
     {
         await using var store = (await FakeStore.StartAsync()).ThatSays(Late);
 
@@ -190,7 +190,7 @@ public sealed class KeyCommandTests(RealNode node) : IClassFixture<RealNode>
     }
 
     [Fact]
-    public async Task A_node_that_hangs_is_left()
+    public async Task A_write_to_a_hung_node_times_out_with_an_unknown_outcome()
     {
         using var hanging = new SilentNode();
 
@@ -202,7 +202,7 @@ public sealed class KeyCommandTests(RealNode node) : IClassFixture<RealNode>
     }
 
     [Fact]
-    public async Task A_read_leaves_a_node_that_hangs_for_the_next_one()
+    public async Task A_read_fails_over_from_a_hung_node()
     {
         using var hanging = new SilentNode();
         await using var store = await FakeStore.StartAsync("foo");
@@ -233,7 +233,7 @@ public sealed class KeyCommandTests(RealNode node) : IClassFixture<RealNode>
     [InlineData("lease", "list")]
     [InlineData("lock", "foo")]
     [InlineData("elect", "foo", "-l")]
-    public async Task Nobody_there_exits_with_1_and_says_what_to_do(params string[] words)
+    public async Task Unreachable_cluster_exits_with_1_and_gives_advice(params string[] words)
     {
         var run = await TestRun.OfAsync([.. words, "--endpoints", FreePorts.TakeAddress()]);
 

@@ -13,14 +13,14 @@ public sealed class LineWordsTests
     [InlineData("get --prefix=\"a\" b'c", "get", "--prefix=\"a\"", "b'c")]
     [InlineData("put grün \"\\u00e9\\\"\"", "put", "grün", "é\"")]
     [InlineData("")]
-    public void Words_are_those_of_etcdctl(string line, params string[] words) =>
+    public void Line_is_split_as_in_etcdctl(string line, params string[] words) =>
         Assert.Equal(words, LineWords.Split(line));
 
     [Theory]
     [InlineData("put \"no end")]
     [InlineData("put 'no end")]
     [InlineData("put \"\\q\"")]
-    public void Word_without_an_end_is_named(string line)
+    public void Unclosed_quote_is_reported(string line)
     {
         var fault = Assert.Throws<CommandException>(() => LineWords.Split(line));
 

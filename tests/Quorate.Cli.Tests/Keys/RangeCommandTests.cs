@@ -24,7 +24,7 @@ public sealed class RangeCommandTests
     [InlineData(".. Ascend Mod", "get", "--prefix", "", "--sort-by", "modify")]
     [InlineData("a serializable", "get", "a", "--consistency", "s")]
     [InlineData("a serializable", "get", "a", "--level", "stale")]
-    public async Task Words_of_etcdctl_become_one_range(string range, params string[] words)
+    public async Task Etcdctl_arguments_map_to_one_range(string range, params string[] words)
     {
         await using var store = await FakeStore.StartAsync("a");
 
@@ -51,7 +51,7 @@ public sealed class RangeCommandTests
     [InlineData("3\n", "--count-only")]
     [InlineData("a\na\nb\nb\n", "--limit", "2")]
     [InlineData("a\na\nb\nb\nc\nc\n", "-w", "simple")]
-    public async Task Lines_hold_what_is_wanted(string output, params string[] words)
+    public async Task Output_options_select_what_is_printed(string output, params string[] words)
     {
         await using var node = await FakeStore.StartAsync("a", "b", "c");
         var isForm = words[0] == "-w";
@@ -63,7 +63,7 @@ public sealed class RangeCommandTests
     }
 
     [Fact]
-    public async Task Json_is_one_document_of_all_parts()
+    public async Task Json_combines_all_parts_into_one_document()
     {
         await using var node = await FakeStore.StartAsync("a", "b", "c");
 
@@ -78,7 +78,7 @@ public sealed class RangeCommandTests
     }
 
     [Fact]
-    public async Task Json_says_when_the_limit_has_cut()
+    public async Task Json_reports_truncation_by_the_limit()
     {
         await using var node = await FakeStore.StartAsync("a", "b", "c");
 
@@ -91,7 +91,7 @@ public sealed class RangeCommandTests
     [Theory]
     [InlineData("-w", "json")]
     [InlineData("--write-out=json")]
-    public async Task Errors_are_json_where_answers_are(params string[] words)
+    public async Task Errors_are_json_when_the_output_is(params string[] words)
     {
         var run = await TestRun.OfAsync(["get", "a", "--limit", "few", .. words]);
 
@@ -126,7 +126,7 @@ public sealed class RangeCommandTests
     }
 
     [Fact]
-    public async Task Table_is_for_a_terminal_and_for_whoever_asks()
+    public async Task Table_is_printed_on_a_terminal_or_on_request()
     {
         await using var node = await FakeStore.StartAsync("a", "b", "c");
         string[] words = ["get", "--prefix", "", "--endpoints", node.Endpoint];
@@ -158,7 +158,7 @@ public sealed class RangeCommandTests
     }
 
     [Fact]
-    public async Task What_was_deleted_is_told_if_asked()
+    public async Task Deleted_keys_are_printed_on_request()
     {
         await using var node = await FakeStore.StartAsync("a");
         string[] words = ["del", "a", "--prev-kv", "--endpoints", node.Endpoint];
@@ -197,7 +197,7 @@ public sealed class RangeCommandTests
     [InlineData("does not support --write-out fields", "status", "-w", "fields")]
     [InlineData("--prefix must be true or false, not 'maybe'", "get", "a", "--prefix=maybe")]
     [InlineData("--json must be true or false, not 'z'", "get", "a", "--json=z")]
-    public async Task Contradictions_are_named(string words, params string[] args)
+    public async Task Conflicting_options_are_reported(string words, params string[] args)
     {
         var run = await TestRun.OfAsync(args);
 
@@ -211,7 +211,7 @@ public sealed class RangeCommandTests
     [InlineData("--endpoints=NODE", "get", "--prefix", "a")]
     [InlineData("-w", "simple", "--endpoints", "NODE", "get", "--prefix", "a")]
     [InlineData("get", "--endpoints", "NODE", "--prefix", "a")]
-    public async Task Shared_options_may_stand_before_the_command(params string[] words)
+    public async Task Shared_options_may_precede_the_command(params string[] words)
     {
         await using var node = await FakeStore.StartAsync("a");
 
@@ -221,7 +221,7 @@ public sealed class RangeCommandTests
     }
 
     [Fact]
-    public async Task Shared_options_may_stand_before_a_command_of_two_words()
+    public async Task Shared_options_may_precede_a_nested_command()
     {
         await using var node = await FakeCluster.StartAsync();
 
@@ -234,7 +234,7 @@ public sealed class RangeCommandTests
     [Theory]
     [InlineData("unknown command 'gett', did you mean 'get'?", "--endpoints", "x", "gett", "a")]
     [InlineData("unknown option '--endpoints'", "--endpoints", "x", "dev")]
-    public async Task What_is_wrong_behind_them_is_named(string words, params string[] args)
+    public async Task Usage_error_after_shared_options_is_reported(string words, params string[] args)
     {
         var run = await TestRun.OfAsync(args);
 
@@ -257,7 +257,7 @@ public sealed class RangeCommandTests
     [InlineData("/", "; to list the keys with this prefix, run: quorate get --prefix /\n", "/registry")]
     [InlineData("a b", "; to list the keys with this prefix, run: quorate get --prefix 'a b'\n", "a bc")]
     [InlineData("x", "; the store is empty\n")]
-    public async Task Person_who_finds_nothing_is_told_what_there_is(string key, string hint, params string[] keys)
+    public async Task Missing_key_prints_a_hint_on_a_terminal(string key, string hint, params string[] keys)
     {
         var node = new RealNode();
         await node.InitializeAsync();
@@ -279,7 +279,7 @@ public sealed class RangeCommandTests
     [Theory]
     [InlineData("get")]
     [InlineData("del")]
-    public async Task Node_that_knows_no_such_call_says_nothing_of_its_keys(string command)
+    public async Task Unimplemented_call_is_an_error_and_not_an_empty_result(string command)
     {
         await using var older = (await FakeStore.StartAsync()).ThatDoesNotKnow();
 

@@ -5,7 +5,7 @@ namespace Quorate.Cli.Tests.Keys;
 public sealed class RevisionFilterTests(RealNode node) : IClassFixture<RealNode>
 {
     [Fact]
-    public async Task Keys_are_chosen_by_when_they_were_made_or_changed()
+    public async Task Keys_are_filtered_by_create_or_mod_revision()
     {
         await node.RunAsync("put", "a", "made at 2");
         await node.RunAsync("put", "b", "made at 3");

@@ -43,7 +43,7 @@ public sealed class TxnLineTests
     [InlineData("mod(\"key1\") > \"few\"", "\"few\" is not a whole number")]
     [InlineData("lease(\"key1\") = \"xyz\"", "\"xyz\" is not a hexadecimal lease id")]
     [InlineData("val(\"\\q\") = \"a\"", "has an invalid escape")]
-    public void What_is_no_condition_says_what_would_be(string line, string expected)
+    public void Invalid_comparison_shows_the_expected_syntax(string line, string expected)
     {
         var fault = Assert.Throws<CommandException>(() => CompareLine.Read(line));
 
@@ -52,7 +52,7 @@ public sealed class TxnLineTests
     }
 
     [Fact]
-    public void Put_has_the_words_of_the_command()
+    public void Put_accepts_the_arguments_of_the_put_command()
     {
         var put = Assert.IsType<Op.Put>(
             new RequestLine().Read("put key1 \"new \\xff\" --lease=1f --prev-kv"));
@@ -66,7 +66,7 @@ public sealed class TxnLineTests
     [InlineData("put key1 -", "-")]
     [InlineData("put -- --odd -5", "-5")]
     [InlineData("put key1 \"\"", "")]
-    public void Value_is_what_stands_there(string line, string value) =>
+    public void Put_value_is_taken_literally(string line, string value) =>
         Assert.Equal(value, $"{Assert.IsType<Op.Put>(new RequestLine().Read(line)).Value}");
 
     [Fact]
@@ -89,7 +89,7 @@ public sealed class TxnLineTests
     [InlineData("get", "KEY is missing")]
     [InlineData("get a --prefx", "unknown option '--prefx', did you mean '--prefix'?")]
     [InlineData("del --prefix \"\"", "use --all if you mean to delete them all")]
-    public void Wrong_request_says_what_is_wrong(string line, string expected)
+    public void Invalid_request_is_explained(string line, string expected)
     {
         var fault = Assert.Throws<CommandException>(() => new RequestLine().Read(line));
 

@@ -30,7 +30,7 @@ public sealed class WatchCommandTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Json_is_a_document_for_each_answer()
+    public async Task Json_has_one_document_per_response()
     {
         await _node.RunAsync("put", "a", "1");
         using var watch = LongRun.Start(_node, "watch", "a", "--rev", "2", "-w", "json");
@@ -48,7 +48,7 @@ public sealed class WatchCommandTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Person_sees_a_line_for_each_change()
+    public async Task Terminal_shows_one_line_per_change()
     {
         await _node.RunAsync("put", "a", "1");
         await _node.RunAsync("del", "a");
@@ -94,7 +94,7 @@ public sealed class WatchCommandTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Command_that_is_not_there_is_named()
+    public async Task Missing_command_is_reported()
     {
         await _node.RunAsync("put", "a", "1");
         using var watch = LongRun.Start(_node, "watch", "a", "--rev=2", "--", "no-such-command", "");
@@ -106,7 +106,7 @@ public sealed class WatchCommandTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Lines_of_the_input_begin_watches()
+    public async Task Input_lines_start_watches()
     {
         await _node.RunAsync("put", "a", "1");
         await _node.RunAsync("put", "b", "2");
@@ -129,7 +129,7 @@ public sealed class WatchCommandTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task History_that_is_given_up_is_no_silence()
+    public async Task Watch_from_a_compacted_revision_fails_with_an_error()
     {
         await _node.RunAsync("put", "a", "1");
         await _node.RunAsync("put", "a", "2");
@@ -146,7 +146,7 @@ public sealed class WatchCommandTests : IAsyncLifetime
     [InlineData("KEY is missing", "watch")]
     [InlineData("KEY is missing", "watch", "--", "echo")]
     [InlineData("--prefix cannot be combined with RANGE_END", "watch", "a", "b", "--prefix")]
-    public async Task Contradictions_are_named(string expected, params string[] words)
+    public async Task Conflicting_options_are_reported(string expected, params string[] words)
     {
         var run = await TestRun.OfAsync(words);
 

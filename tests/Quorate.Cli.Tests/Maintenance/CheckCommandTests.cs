@@ -7,7 +7,7 @@ namespace Quorate.Cli.Tests.Maintenance;
 public sealed class CheckCommandTests(RealNode node) : IClassFixture<RealNode>
 {
     [Fact]
-    public async Task Check_of_speed_gives_a_verdict_and_leaves_no_key()
+    public async Task Perf_check_gives_a_verdict_and_leaves_no_keys()
     {
         var run = await node.RunAsync("check", "perf", "--duration=200ms", "--auto-compact", "--auto-defrag");
 
@@ -16,7 +16,7 @@ public sealed class CheckCommandTests(RealNode node) : IClassFixture<RealNode>
     }
 
     [Fact]
-    public async Task Keys_of_others_are_never_deleted()
+    public async Task Existing_keys_are_never_deleted()
     {
         await node.RunAsync("put", "mine/1", "kept");
 

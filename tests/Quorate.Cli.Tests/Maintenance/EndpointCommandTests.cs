@@ -20,7 +20,7 @@ public sealed class EndpointCommandTests(RealNode node) : IClassFixture<RealNode
     [InlineData("member list --consistency=l -w table", @"\| STATUS  \| NAME \|.*\n.*\n.*\| started \|   n1 \|")]
     [InlineData("member list -w fields", "\"Name\" : \"n1\"\n\"PeerURL\" : \"http:")]
     [InlineData("defrag", @"^Finished defragmenting etcd member\[\S+\]. took ")]
-    public async Task Answers_have_the_forms_of_etcdctl(string line, string pattern)
+    public async Task Output_matches_the_etcdctl_formats(string line, string pattern)
     {
         // A read waits for a leader, so that no status is of the time before the first election.
         await node.RunAsync("get", "a");

@@ -6,7 +6,7 @@ namespace Quorate.Cli.Tests.Maintenance;
 public sealed class MirrorCommandTests(RealNode node) : IClassFixture<RealNode>
 {
     [Fact]
-    public async Task Mirror_that_was_stopped_goes_on_where_it_says()
+    public async Task Stopped_mirror_resumes_from_the_revision_that_it_printed()
     {
         string[] mirror = ["make-mirror", node.Endpoint, "--prefix=from/", "--no-dest-prefix"];
         await node.RunAsync("put", "from/a", "1");
@@ -27,11 +27,11 @@ public sealed class MirrorCommandTests(RealNode node) : IClassFixture<RealNode>
     [Theory]
     [InlineData("its own writes", "--dest-prefix=copy/")]
     [InlineData("cannot be combined", "--dest-prefix=a", "--no-dest-prefix")]
-    public async Task Mirror_that_cannot_work_is_refused(string words, params string[] flags) =>
+    public async Task Invalid_mirror_is_rejected(string words, params string[] flags) =>
         Assert.Contains(words, (await node.RunAsync(["make-mirror", node.Endpoint, .. flags])).Error);
 
     [Fact]
-    public async Task Same_cluster_is_known_by_any_name()
+    public async Task Same_cluster_is_detected_under_any_address()
     {
         using var mirror = LongRun.Start(node, "make-mirror", $"localhost:{node.Endpoint.Split(':')[1]}");
 

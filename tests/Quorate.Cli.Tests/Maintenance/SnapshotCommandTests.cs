@@ -190,7 +190,7 @@ public sealed class SnapshotCommandTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task What_is_refused_leaves_no_directory()
+    public async Task Rejected_restore_leaves_no_directory()
     {
         await RefusedAsync(2, "must be used together", "--bump-revision=5");
         await RefusedAsync(2, "at most", $"--bump-revision={long.MaxValue}", "--mark-compacted");

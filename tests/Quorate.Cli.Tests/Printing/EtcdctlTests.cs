@@ -33,7 +33,7 @@ public sealed partial class EtcdctlTests : IAsyncLifetime
     [InlineData("json")]
     [InlineData("fields")]
     [InlineData("auth")]
-    public async Task Answers_are_those_of_etcdctl(string name)
+    public async Task Output_matches_etcdctl(string name)
     {
         var file = Path.Combine(Folder(), $"{name}.txt");
         var transcript = await File.ReadAllTextAsync(file);

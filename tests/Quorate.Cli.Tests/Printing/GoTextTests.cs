@@ -18,7 +18,7 @@ public sealed class GoTextTests
         Assert.Equal(quoted, GoText.Quote(Encoding.UTF8.GetBytes(text)));
 
     [Fact]
-    public void Bytes_that_are_no_text_stay_what_they_are() =>
+    public void Non_utf8_bytes_are_preserved() =>
         Assert.Equal("\"a\\xff\\xc3b\"", GoText.Quote([(byte)'a', 0xff, 0xc3, (byte)'b']));
 
     [Theory]
@@ -42,10 +42,10 @@ public sealed class GoTextTests
     [InlineData("\"half an escape \\x4\"")]
     [InlineData("\"half a pair \\ud83d\"")]
     [InlineData("\"nothing behind \\")]
-    public void What_is_no_quoted_text_is_not_read(string text) => Assert.Equal(0, GoText.Read(text, out _));
+    public void Invalid_quoted_text_is_rejected(string text) => Assert.Equal(0, GoText.Read(text, out _));
 
     [Fact]
-    public void Any_bytes_are_read_back()
+    public void Arbitrary_bytes_round_trip()
     {
         byte[] all = [.. Enumerable.Range(0, 256).Select(one => (byte)one), 0xe2, 0x82, 0xac];
         var quoted = GoText.Quote(all);

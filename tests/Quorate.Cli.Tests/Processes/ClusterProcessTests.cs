@@ -17,7 +17,7 @@ public sealed class ClusterProcessTests : IAsyncLifetime
     public ClusterProcessTests() => _cluster = new(_directory, FreePorts.TakeRow(40), nodes: 0, Build.UnderTest);
 
     [FactNeeding(Needs.Unix)]
-    public async Task Cluster_grows_hands_over_replaces_and_shrinks_by_commands()
+    public async Task Commands_add_replace_and_remove_members_and_transfer_leadership()
     {
         var (n1, n2, n3, n4) = (Start(), Start(), Start(), Start());
 

@@ -17,7 +17,7 @@ public sealed partial class DevProcessTests : IDisposable
     private readonly int _base = FreePorts.TakeRow(30);
 
     [FactNeeding(Needs.Unix)]
-    public async Task Three_nodes_run_survive_one_and_end_together()
+    public async Task Three_nodes_run_survive_one_failure_and_stop_together()
     {
         using var dev = StartDev();
         var nodes = ReadPids(dev);
@@ -133,7 +133,7 @@ public sealed partial class DevProcessTests : IDisposable
     [InlineData("0")]
     [InlineData("65530")]
     [InlineData("many")]
-    public async Task A_bad_base_exits_with_1(string portBase)
+    public async Task An_invalid_port_base_exits_with_1(string portBase)
     {
         using var dev = QuorateProcess.Start("dev", "--port-base", portBase);
 

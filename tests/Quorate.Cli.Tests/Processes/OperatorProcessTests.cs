@@ -28,7 +28,7 @@ public sealed class OperatorProcessTests : IDisposable
     }
 
     [FactNeeding(Needs.Unix)]
-    public async Task Nodes_that_were_joined_find_each_other_through_whom_they_had_joined()
+    public async Task Moved_nodes_find_each_other_through_their_join_targets()
     {
         var before = Enumerable.Range(0, 3).Select(_ => NewPlace()).ToArray();
         var nodes = StartJoined(before);
@@ -42,7 +42,7 @@ public sealed class OperatorProcessTests : IDisposable
     }
 
     [FactNeeding(Needs.Unix)]
-    public async Task The_log_begins_with_what_runs_where_and_ends_with_who_ended_it()
+    public async Task The_log_starts_with_the_addresses_and_ends_with_the_shutdown_trigger()
     {
         var place = NewPlace();
         var node = StartAlone(place, "--logger=zap");
@@ -66,7 +66,7 @@ public sealed class OperatorProcessTests : IDisposable
     }
 
     [FactNeeding(Needs.Unix)]
-    public async Task A_directory_of_etcd_is_refused_with_the_way_to_take_its_keys_over()
+    public async Task An_etcd_data_directory_is_rejected_with_migration_advice()
     {
         var place = NewPlace();
         Directory.CreateDirectory(Path.Combine(_directory, "alone", "member", "wal"));
@@ -81,7 +81,7 @@ public sealed class OperatorProcessTests : IDisposable
     }
 
     [FactNeeding(Needs.Unix)]
-    public async Task A_certificate_without_its_key_ends_the_start()
+    public async Task A_certificate_without_its_key_fails_startup()
     {
         var node = Keep(QuorateProcess.StartWith(
             [("ETCD_CERT_FILE", "/pki/server.crt")],
@@ -101,7 +101,7 @@ public sealed class OperatorProcessTests : IDisposable
     }
 
     [FactNeeding(Needs.Unix)]
-    public async Task Watch_ends_when_nobody_reads_it()
+    public async Task Watch_exits_when_its_output_is_closed()
     {
         var place = NewPlace();
         StartAlone(place).AwaitLine("Serving clients");

@@ -19,7 +19,7 @@ public sealed class RecoverProcessTests : IAsyncLifetime
     public RecoverProcessTests() => _cluster = new(_directory, FreePorts.TakeRow(30), nodes: 3, Build.UnderTest);
 
     [FactNeeding(Needs.Unix)]
-    public async Task Last_directory_of_three_brings_all_its_data_back_and_deleted_ones_are_refused()
+    public async Task Last_directory_of_three_recovers_all_its_data_and_deleted_members_are_rejected()
     {
         await RunAndKillAllAsync();
         Directory.Delete(PathOf(0), recursive: true);
@@ -51,7 +51,7 @@ public sealed class RecoverProcessTests : IAsyncLifetime
     }
 
     [FactNeeding(Needs.Unix)]
-    public async Task Emptied_voter_is_refused_by_name_and_comes_back_by_what_it_says_to_type()
+    public async Task Wiped_voter_is_rejected_and_rejoins_with_the_suggested_commands()
     {
         var (first, _, _) = (Serve(0), Serve(1), Serve(2));
         await _cluster.WaitForHealthAsync(Limit);
@@ -73,7 +73,7 @@ public sealed class RecoverProcessTests : IAsyncLifetime
     }
 
     [FactNeeding(Needs.Unix)]
-    public async Task Reset_directory_starts_unconfigured_with_the_same_line()
+    public async Task Reset_directory_starts_unconfigured_with_the_same_command_line()
     {
         await RunAndKillAllAsync();
         Assert.Equal(0, (await TestRun.OfAsync(["reset", "--data-dir", PathOf(0), "--yes"])).ExitCode);
@@ -89,7 +89,7 @@ public sealed class RecoverProcessTests : IAsyncLifetime
     }
 
     [FactNeeding(Needs.Unix)]
-    public async Task Node_of_an_existing_cluster_waits_and_answers_meanwhile()
+    public async Task Node_for_an_existing_cluster_responds_while_it_waits_to_be_added()
     {
         _cluster.Flags = ["--initial-cluster-state", "existing"];
         var node = Serve(0);

@@ -15,7 +15,7 @@ public sealed class ServeProcessTests : IDisposable
     private readonly int _peers = FreePorts.Take();
 
     [FactNeeding(Needs.Unix)]
-    public async Task A_node_answers_keeps_what_it_was_told_and_stops_in_order()
+    public async Task A_node_serves_requests_persists_writes_and_stops_gracefully()
     {
         using (var node = Serve())
         {
@@ -84,7 +84,7 @@ public sealed class ServeProcessTests : IDisposable
     [TheoryNeeding(Needs.Linux)]
     [InlineData("clients")]
     [InlineData("peers")]
-    public async Task A_port_in_use_at_one_address_is_named_by_who_asks_for_all(string whom)
+    public async Task A_wildcard_listener_reports_a_port_that_is_in_use_at_one_address(string whom)
     {
         using var listener = new TcpListener(IPAddress.Loopback, _clients);
         listener.Start();
@@ -99,7 +99,7 @@ public sealed class ServeProcessTests : IDisposable
     }
 
     [FactNeeding(Needs.Unix)]
-    public async Task A_client_address_that_this_machine_has_not_is_refused_before_anything_is_made()
+    public async Task A_non_local_client_address_is_rejected_before_any_file_is_created()
     {
         using var node = QuorateProcess.Start(
             "serve", "--data-dir", _directory, "--listen-client-urls", $"http://192.0.2.1:{_clients}",
@@ -112,7 +112,7 @@ public sealed class ServeProcessTests : IDisposable
     }
 
     [FactNeeding(Needs.Unix)]
-    public async Task A_name_of_two_lines_is_refused_before_anything_is_made()
+    public async Task A_multiline_name_is_rejected_before_any_file_is_created()
     {
         using var node = Serve("--name", "n1\nn2");
 
@@ -144,7 +144,7 @@ public sealed class ServeProcessTests : IDisposable
     }
 
     [FactNeeding(Needs.Unix)]
-    public async Task An_unknown_flag_ends_the_start_with_1()
+    public async Task An_unknown_flag_exits_with_1()
     {
         using var node = Serve("--data-dri=x");
 

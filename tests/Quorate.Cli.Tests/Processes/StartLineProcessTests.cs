@@ -37,7 +37,7 @@ public sealed class StartLineProcessTests : IDisposable
     }
 
     [FactNeeding(Needs.Unix)]
-    public async Task Empty_value_is_told_and_takes_no_word_behind_it()
+    public async Task Empty_flag_value_is_rejected_and_does_not_consume_the_next_argument()
     {
         var data = Path.Combine(_directory, "empty");
 
@@ -49,7 +49,7 @@ public sealed class StartLineProcessTests : IDisposable
     }
 
     [FactNeeding(Needs.Unix, "curl")]
-    public async Task Balsa_s_scripts_start_three_nodes_that_join_and_are_pumped()
+    public async Task Balsa_scripts_start_three_nodes_that_join_and_accept_writes()
     {
         var ports = FreePorts.Take(6);
         var (clients, peers) = (ports[..3], ports[3..]);
@@ -72,7 +72,7 @@ public sealed class StartLineProcessTests : IDisposable
     }
 
     [FactNeeding(Needs.Unix)]
-    public async Task Balsa_s_script_empties_only_what_it_has_made()
+    public async Task Balsa_script_clears_only_what_it_has_created()
     {
         var precious = Path.Combine(_directory, "node1", "precious");
         Directory.CreateDirectory(precious);
@@ -105,7 +105,7 @@ public sealed class StartLineProcessTests : IDisposable
     }
 
     [FactNeeding(Needs.Unix)]
-    public async Task A_config_file_says_what_the_line_does_not()
+    public async Task A_config_file_supplies_settings_that_the_command_line_omits()
     {
         var (client, peer) = Pair();
         var file = Path.Combine(_directory, "node.yml");
@@ -122,7 +122,7 @@ public sealed class StartLineProcessTests : IDisposable
     }
 
     [FactNeeding(Needs.Unix)]
-    public async Task In_memory_leaves_nothing_and_says_so()
+    public async Task In_memory_node_writes_no_files_and_logs_that()
     {
         var (client, peer) = Pair();
         var data = Path.Combine(_directory, "never");

@@ -11,7 +11,7 @@ public sealed class ByteNotationTests
     [InlineData("\"\"", "")]
     [InlineData("\"\\\\\\\"\\b\\f\\t\\n\\r\\x00\\xfF\"", "5c22080c090a0d00ff")]
     [InlineData("\"é\"", "c3a9")]
-    public void Permazen_s_words_are_hexadecimal_or_text_in_quotes(string word, string hexadecimal)
+    public void Permazen_mode_accepts_hexadecimal_or_quoted_text(string word, string hexadecimal)
     {
         Assert.Null(ByteNotation.Hexadecimal.Read(word, out var bytes));
 
@@ -22,7 +22,7 @@ public sealed class ByteNotationTests
     [InlineData("1")]
     [InlineData("xy")]
     [InlineData("0102x")]
-    public void What_is_neither_is_refused_with_what_would_do(string word) => Assert.Equal(
+    public void Invalid_word_is_rejected_with_the_valid_forms(string word) => Assert.Equal(
         $"'{word}' is not hexadecimal (such as 01af); to use it as text, quote it: \"{word}\"",
         ByteNotation.Hexadecimal.Read(word, out _));
 
@@ -30,7 +30,7 @@ public sealed class ByteNotationTests
     [InlineData("color", "color")]
     [InlineData("1234", "1234")]
     [InlineData("\"a b\"", "a b")]
-    public void Elsewhere_a_word_is_the_text_that_it_is(string word, string text)
+    public void Text_mode_takes_a_word_literally(string word, string text)
     {
         Assert.Null(ByteNotation.Text.Read(word, out var bytes));
 
@@ -42,7 +42,7 @@ public sealed class ByteNotationTests
     [InlineData("00ff7f1b", "\"\\x00\\xff\\x7f\\x1b\"", "\"\\x00\\xff\\x7f\\x1b\"")]
     [InlineData("e280ae61", "\"\\xe2\\x80\\xaea\"", "\"\\xe2\\x80\\xaea\"")]
     [InlineData("5c220a", "\"\\\\\\\"\\n\"", "\"\\\\\\\"\\n\"")]
-    public void Text_shows_what_can_be_read_and_escapes_the_rest(string hexadecimal, string permazen, string ours)
+    public void Text_output_escapes_only_unprintable_bytes(string hexadecimal, string permazen, string ours)
     {
         var bytes = Convert.FromHexString(hexadecimal);
 
@@ -51,7 +51,7 @@ public sealed class ByteNotationTests
     }
 
     [Fact]
-    public void What_is_written_is_read_again()
+    public void Formatted_bytes_round_trip()
     {
         byte[] all = [.. Enumerable.Range(0, 256).Select(i => (byte)i), .. "é日👍"u8];
 

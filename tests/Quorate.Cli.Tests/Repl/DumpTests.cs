@@ -83,7 +83,7 @@ public sealed class DumpTests(RealNode node) : IClassFixture<RealNode>, IAsyncLi
     }
 
     [Fact]
-    public async Task Large_file_is_checked_whole_and_goes_in_batches_with_progress()
+    public async Task Large_file_is_validated_first_and_loaded_in_batches_with_progress()
     {
         var random = new Random(1);
         var pairs = string.Concat(Enumerable.Range(0, 300).Select(
@@ -102,7 +102,7 @@ public sealed class DumpTests(RealNode node) : IClassFixture<RealNode>, IAsyncLi
     }
 
     [Fact]
-    public async Task Both_are_part_of_an_open_transaction()
+    public async Task Save_and_load_join_an_open_transaction()
     {
         await File.WriteAllTextAsync(FilePath, Xml);
 

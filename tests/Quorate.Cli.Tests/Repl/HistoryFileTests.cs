@@ -9,7 +9,7 @@ public sealed class HistoryFileTests : IDisposable
     private string Path => System.IO.Path.Combine(_directory, "history");
 
     [Fact]
-    public void Lines_are_there_for_the_next_shell_and_for_nobody_else()
+    public void History_persists_and_only_its_owner_can_read_it()
     {
         Assert.Empty(new HistoryFile(Path).Load());
 
@@ -34,7 +34,7 @@ public sealed class HistoryFileTests : IDisposable
     }
 
     [Fact]
-    public void A_line_that_would_drive_the_terminal_is_left_out()
+    public void A_line_with_control_characters_is_skipped()
     {
         File.WriteAllLines(Path, ["\u001b[2J", "", "kvget 01"]);
 

@@ -13,7 +13,7 @@ public sealed class ReplParserTests
     [InlineData("kvput 12 34;kvget 12 ; ", "kvput|12|34/kvget|12")]
     [InlineData("kvput \"a; b\" \"\"", "kvput|a; b|")]
     [InlineData("kvput \"a\\\"b\\\\\" #", "kvput|a\"b\\|#")]
-    public void A_line_is_commands_of_words(string line, string expected) => Assert.Equal(
+    public void A_line_splits_into_commands_and_words(string line, string expected) => Assert.Equal(
         expected,
         string.Join('/', ReplParser.Parse(line).Select(words => string.Join('|', words.Select(word => word.Text)))));
 
@@ -27,6 +27,6 @@ public sealed class ReplParserTests
     [InlineData("kvget \"a\"b", "missing space after \"a\"")]
     [InlineData("kvget \"a\\q\"", "'\\q' is not a valid escape")]
     [InlineData("kvget \"\\x1\"", "'\\x' is not a valid escape")]
-    public void What_cannot_be_read_is_named(string line, string expected) => Assert.Contains(
+    public void Syntax_errors_are_reported(string line, string expected) => Assert.Contains(
         expected, Assert.Throws<CommandException>(() => ReplParser.Parse(line)).Message, StringComparison.Ordinal);
 }

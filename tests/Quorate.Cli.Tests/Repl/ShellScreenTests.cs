@@ -16,7 +16,7 @@ public sealed class ShellScreenTests : IAsyncLifetime
     public Task DisposeAsync() => Task.WhenAll(_nodes.Select(node => node.DisposeAsync()));
 
     [Fact]
-    public async Task Session_is_shown_as_in_its_pictures()
+    public async Task Session_matches_its_golden_screens()
     {
         var sessions = await Task.WhenAll(Places.Select(place => PlayAsync(place.Variable).ToListAsync().AsTask()));
 
@@ -27,7 +27,7 @@ public sealed class ShellScreenTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Lost_leader_is_shown_as_in_its_picture()
+    public async Task Lost_leader_matches_its_golden_screen()
     {
         var (node, other) = (await StartNodeAsync(), new RealNode { Name = "n2", IsUnconfigured = true });
         await other.InitializeAsync();

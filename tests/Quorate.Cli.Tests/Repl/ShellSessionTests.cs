@@ -45,7 +45,7 @@ public sealed class ShellSessionTests(RealNode node) : IClassFixture<RealNode>, 
     [InlineData("watch a; watch b; unwatch 1; put a 1; put b 2", @"it\n\[watch 2\] r\d+ PUT b 2\n$")]
     [InlineData("\\timing; get a; \\timing off; get a", @"on.\nnull\nTime: [\d.]+ ms\nTiming is off.\nnull\n$")]
     [InlineData("lease grant 600; member list; status", @"granted(.*\n).*started, n1.*\n.*role=leader")]
-    public async Task Commands_answer(string script, string pattern)
+    public async Task Commands_print_the_expected_output(string script, string pattern)
     {
         var run = await node.RunScriptAsync(script, "--log-level", "debug");
 
@@ -61,7 +61,7 @@ public sealed class ShellSessionTests(RealNode node) : IClassFixture<RealNode>, 
     [InlineData("member remove n1")]
     [InlineData("begin --priority")]
     [InlineData("txn\n\nput a 1")]
-    public async Task Read_only_shell_refuses(string script) =>
+    public async Task Read_only_shell_rejects_writes(string script) =>
         Assert.Contains("--read-only", (await node.RunScriptAsync(script, "--read-only")).Error);
 
     [Fact]
@@ -82,7 +82,7 @@ public sealed class ShellSessionTests(RealNode node) : IClassFixture<RealNode>, 
     }
 
     [Fact]
-    public async Task Retry_takes_in_what_was_typed_after_the_transaction_had_failed()
+    public async Task Retry_includes_commands_typed_after_the_transaction_failed()
     {
         await using var shell = await LiveShell.StartAsync(node, "NO_COLOR");
         await shell.EnterAsync($"{Begin}; put a 1");
@@ -137,7 +137,7 @@ public sealed class ShellSessionTests(RealNode node) : IClassFixture<RealNode>, 
     }
 
     [Fact]
-    public async Task Prompt_names_who_answers_or_that_nobody_does()
+    public async Task Prompt_shows_the_connected_member_or_that_it_is_unreachable()
     {
         Assert.EndsWith("\nquorate(unreachable)>\n", await PromptAsync(FreePorts.TakeAddress()));
         Assert.Matches(
@@ -151,7 +151,7 @@ public sealed class ShellSessionTests(RealNode node) : IClassFixture<RealNode>, 
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task Every_help_fits_80_columns_and_its_examples_can_be_read(bool isKvMode)
+    public async Task Every_help_text_fits_80_columns_and_its_examples_parse(bool isKvMode)
     {
         var help = new StringWriter { NewLine = "\n" };
         var around = CliContext.OfThisProcess() with { Out = help, OutputIsTerminal = false };

@@ -29,7 +29,7 @@ public sealed class ShellTests(RealNode node) : IClassFixture<RealNode>
         """;
 
     [Fact]
-    public async Task Lines_of_a_script_are_done_one_after_another()
+    public async Task Script_lines_run_in_order()
     {
         var run = await RunAsync(
             """
@@ -46,7 +46,7 @@ public sealed class ShellTests(RealNode node) : IClassFixture<RealNode>
     }
 
     [Fact]
-    public async Task Without_the_mode_words_are_text()
+    public async Task Without_kv_mode_words_are_text()
     {
         var run = await RunAsync(
             "put color green\nget color\nget \"no such\"\nkvput color \"a \\\"b\\\"\"; kvget color");
@@ -96,7 +96,7 @@ public sealed class ShellTests(RealNode node) : IClassFixture<RealNode>
     [InlineData("kvsave /no/such/file", "cannot be written")]
     [InlineData("help kvgt", "unknown command 'kvgt', did you mean 'kvget'?")]
     [InlineData("kvget \"12", "has no closing quote")]
-    public async Task A_wrong_line_is_told_in_one_with_what_would_be_right(string line, string expected)
+    public async Task An_invalid_line_gets_a_one_line_error_with_the_correct_usage(string line, string expected)
     {
         // Whoever asked a node would tell that there is none.
         var run = await TestRun.OfAsync(
@@ -108,7 +108,7 @@ public sealed class ShellTests(RealNode node) : IClassFixture<RealNode>
     }
 
     [Fact]
-    public async Task A_range_has_permazen_s_layout()
+    public async Task A_range_has_the_Permazen_layout()
     {
         await RunAsync(
             "kvput 1234 5678; kvput 1235 \"hello world, this is more than one row.\\x00\\xff\"", "--kv-mode");
@@ -126,7 +126,7 @@ public sealed class ShellTests(RealNode node) : IClassFixture<RealNode>
     [InlineData("kvremove -range 12", "12..13")]
     [InlineData("kvremove -range 12 14", "12..14")]
     [InlineData("kvremove -range \"\"", "00..00")]
-    public async Task A_range_means_the_same_keys_for_both(string line, string expected)
+    public async Task Get_and_remove_select_the_same_range(string line, string expected)
     {
         await using var store = await FakeStore.StartAsync();
 
@@ -143,7 +143,7 @@ public sealed class ShellTests(RealNode node) : IClassFixture<RealNode>
     [Theory]
     [InlineData("kvget -range 12 13 1", 1, false)]
     [InlineData("kvget -n -range 12", 0, true)]
-    public async Task What_is_not_shown_is_not_asked_for(string line, int limit, bool keysOnly)
+    public async Task Range_requests_only_the_data_that_is_displayed(string line, int limit, bool keysOnly)
     {
         await using var store = await FakeStore.StartAsync();
 
@@ -154,7 +154,7 @@ public sealed class ShellTests(RealNode node) : IClassFixture<RealNode>
     }
 
     [Fact]
-    public async Task What_changes_something_is_refused_where_only_reading_is_allowed()
+    public async Task Read_only_mode_rejects_changes()
     {
         await RunAsync("kvput 77 05", "--kv-mode");
 
@@ -165,7 +165,7 @@ public sealed class ShellTests(RealNode node) : IClassFixture<RealNode>
     }
 
     [Fact]
-    public async Task Files_come_before_commands_and_the_first_failure_ends_all()
+    public async Task Files_run_before_commands_and_the_first_failure_stops_the_run()
     {
         var file = Path.GetTempFileName();
         await File.WriteAllTextAsync(file, "kvput 01 02\nkvget 01\n");
@@ -179,7 +179,7 @@ public sealed class ShellTests(RealNode node) : IClassFixture<RealNode>
     }
 
     [Fact]
-    public async Task A_file_that_is_not_there_is_named()
+    public async Task A_missing_file_is_reported()
     {
         var run = await RunAsync("", "-f", "/no/such/file");
 
@@ -188,7 +188,7 @@ public sealed class ShellTests(RealNode node) : IClassFixture<RealNode>
     }
 
     [Fact]
-    public async Task Advice_speaks_of_what_can_be_typed_here()
+    public async Task Advice_suggests_shell_commands()
     {
         var unconfigured = new RealNode { IsUnconfigured = true };
         await unconfigured.InitializeAsync();
@@ -202,7 +202,7 @@ public sealed class ShellTests(RealNode node) : IClassFixture<RealNode>
     }
 
     [Fact]
-    public async Task Words_that_say_what_to_do_get_no_advice_behind_them()
+    public async Task Error_that_already_has_advice_gets_no_more()
     {
         await using var follower = await FakeCluster.StartAsync(
             ("POST /leader/step-down", 503, FakeCluster.Refusal("no_leader", "no_leader", "because")));
@@ -214,7 +214,7 @@ public sealed class ShellTests(RealNode node) : IClassFixture<RealNode>
     }
 
     [Fact]
-    public async Task An_election_is_waited_out()
+    public async Task A_command_waits_for_an_election_to_finish()
     {
         const string noLeader = "etcdserver: no leader";
         await using var store = (await FakeStore.StartAsync()).ThatSays(noLeader, noLeader);
@@ -226,7 +226,7 @@ public sealed class ShellTests(RealNode node) : IClassFixture<RealNode>
     }
 
     [Fact]
-    public async Task What_is_typed_is_recalled_completed_given_up_and_kept()
+    public async Task Typed_lines_can_be_recalled_completed_cancelled_and_saved()
     {
         var history = Path.GetTempFileName();
         await File.WriteAllTextAsync(history, "kvput 01 02\n");
@@ -246,7 +246,7 @@ public sealed class ShellTests(RealNode node) : IClassFixture<RealNode>
     }
 
     [Fact]
-    public async Task A_command_is_given_up_with_control_c()
+    public async Task Control_c_cancels_a_command()
     {
         await using var store = (await FakeStore.StartAsync()).ThatHangs();
         var keys = new TypedKeys("put 01 02\n\u0003get 03\n\u0004") { BeforeInterrupt = store.IsAsked };
@@ -259,7 +259,7 @@ public sealed class ShellTests(RealNode node) : IClassFixture<RealNode>
     }
 
     [Fact]
-    public async Task Its_start_and_help_are_shown_as_in_their_picture()
+    public async Task Banner_and_help_match_their_golden_screen()
     {
         const string typed = "help\nhelp kvget\nquit\n";
 

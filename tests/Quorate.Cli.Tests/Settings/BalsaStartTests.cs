@@ -15,7 +15,7 @@ public sealed class BalsaStartTests
     [Theory]
     [InlineData("")]
     [InlineData("--log-level debug")]
-    public void Four_variables_are_a_node_of_its_own_on_loopback(string line)
+    public void Four_variables_configure_a_single_node_on_loopback(string line)
     {
         var (settings, faults) = StartLineRun.Of(line, Whole);
 
@@ -30,7 +30,7 @@ public sealed class BalsaStartTests
     [InlineData("--name other")]
     [InlineData("-id other d")]
     [InlineData("--raft-identity other --raft-dir d")]
-    public void Flags_of_another_spelling_leave_them_aside(string line)
+    public void Flags_of_another_style_override_the_balsa_variables(string line)
     {
         var (settings, faults) = StartLineRun.Of(line, Whole);
 
@@ -40,7 +40,7 @@ public sealed class BalsaStartTests
     }
 
     [Fact]
-    public void So_do_variables_of_another_spelling()
+    public void Variables_of_another_style_override_the_balsa_variables()
     {
         var (settings, faults) = StartLineRun.Of("", [.. Whole, ("ETCD_NAME", "other")]);
 
@@ -49,7 +49,7 @@ public sealed class BalsaStartTests
     }
 
     [Fact]
-    public void Some_of_them_are_not_enough()
+    public void Incomplete_variables_are_rejected()
     {
         Assert.Equal(
             "HTTP_SERVER_PORT is set, but RAFT_NODE_ID, RAFT_VOLUME_DIR are not: set all four variables, or none",
@@ -63,7 +63,7 @@ public sealed class BalsaStartTests
     [InlineData("x")]
     [InlineData("0")]
     [InlineData("65536")]
-    public void A_port_must_be_one(string port) =>
+    public void An_invalid_port_is_rejected(string port) =>
         Assert.Equal(
             $"HTTP_SERVER_PORT '{port}' is not a port from 1 to 65535",
             StartLineRun.Of("", [("HTTP_SERVER_PORT", port), .. Whole[1..]]).Fault);

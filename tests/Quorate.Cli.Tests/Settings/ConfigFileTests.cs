@@ -9,7 +9,7 @@ public sealed class ConfigFileTests : IDisposable
     private readonly string _directory = Directory.CreateTempSubdirectory("quorate-config-").FullName;
 
     [Fact]
-    public void Words_numbers_and_lists_are_taken_and_what_is_empty_is_not()
+    public void Strings_numbers_and_lists_are_read_and_empty_values_are_ignored()
     {
         var path = Write(
             "# etcd's own sample begins with a comment\nname: 'n 1'\nsnapshot-count: 7\ndata-dir:\n"
@@ -27,7 +27,7 @@ public sealed class ConfigFileTests : IDisposable
     [InlineData("# nothing\n")]
     [InlineData("---\n")]
     [InlineData("{}")]
-    public void An_empty_file_says_nothing(string text)
+    public void An_empty_file_sets_nothing(string text)
     {
         var (settings, faults) = StartLineRun.Of("", ("QUORATE_CONFIG_FILE", Write(text)));
 
@@ -47,15 +47,15 @@ public sealed class ConfigFileTests : IDisposable
     [InlineData("name: a\n---\nname: b", "a second document; only one is allowed")]
     [InlineData("name: *nowhere", "f.yml:1: ")]
     [InlineData("name: 'a", "f.yml:1: invalid YAML")]
-    public void What_is_wrong_is_named_with_its_line(string text, string expected) =>
+    public void Errors_are_reported_with_their_line(string text, string expected) =>
         Assert.Contains(Of(text).Faults, fault => fault.Contains(expected, StringComparison.Ordinal));
 
     [Fact]
-    public void However_deep_a_file_is_it_is_only_wrong() =>
+    public void Deeply_nested_file_is_an_error_and_not_a_crash() =>
         Assert.NotEmpty(Of($"name: {new string('[', 100_000)}").Faults);
 
     [Fact]
-    public void Flags_and_variables_go_before_it_and_it_before_the_defaults()
+    public void File_overrides_defaults_but_not_flags_or_variables()
     {
         var path = Write("name: file\ndata-dir: /file\nsnapshot-count: 7\nelection-timeout: 900\n");
 
@@ -70,7 +70,7 @@ public sealed class ConfigFileTests : IDisposable
     }
 
     [Fact]
-    public void A_variable_may_name_it_and_its_faults_are_told_with_all_others()
+    public void A_variable_can_name_the_file_and_its_errors_are_reported_with_the_others()
     {
         var path = Write("name: n1\nsnapshot-count: many\nlog-levle: info\n");
 

@@ -12,7 +12,8 @@ public sealed class ForeignSettingsTests : IDisposable
     [Theory]
     [InlineData("discovery", "https://example.com/token", "list the members in --initial-cluster")]
     [InlineData("force-new-cluster", "true", "quorate recover")]
-    public void What_asks_for_safety_ends_the_start_wherever_it_stands(string name, string value, string expected)
+    public void Setting_that_is_unsafe_to_ignore_fails_startup_from_any_source(
+        string name, string value, string expected)
     {
         var variable = name.ToUpperInvariant().Replace('-', '_');
         var file = Write($"{name}: {value}\n");
@@ -24,7 +25,7 @@ public sealed class ForeignSettingsTests : IDisposable
     }
 
     [Fact]
-    public void Settings_that_ask_for_the_same_are_told_together()
+    public void Settings_for_the_same_unsupported_feature_share_one_error()
     {
         var run = StartLineRun.Of("--proxy=on --discovery=d", ("ETCD_DISCOVERY_ENDPOINTS", "e"));
 
@@ -34,7 +35,7 @@ public sealed class ForeignSettingsTests : IDisposable
     }
 
     [Fact]
-    public void Values_that_ask_for_nothing_are_taken()
+    public void Neutral_values_are_accepted()
     {
         var (settings, faults) = StartLineRun.Of(
             "--client-cert-auth=false --quota-backend-bytes=0 --host-whitelist=* --cert-file=",
@@ -45,7 +46,7 @@ public sealed class ForeignSettingsTests : IDisposable
     }
 
     [Fact]
-    public void What_does_no_harm_is_taken_and_named_with_its_place()
+    public void Harmless_settings_are_accepted_and_listed_with_their_source()
     {
         var file = Write("name: n1\nenable-pprof: true\nlog-outputs: [stderr]\n");
 
@@ -64,7 +65,7 @@ public sealed class ForeignSettingsTests : IDisposable
     }
 
     [Fact]
-    public void A_config_file_as_etcd_has_it_starts_a_node()
+    public void An_etcd_config_file_starts_a_node()
     {
         var file = Write(
             """
@@ -107,13 +108,13 @@ public sealed class ForeignSettingsTests : IDisposable
     [InlineData("peer-transport-security: {client-cert-auth: 7}", "peer-transport-security.client-cert-auth '7' is")]
     [InlineData("peer-transport-security: [a]", ":1: 'peer-transport-security' is a section")]
     [InlineData("peer-transport-security:\n  key-fiel: k", "did you mean 'peer-transport-security.key-file'?")]
-    public void Sections_of_a_config_file_are_judged_too(string text, string expected) =>
+    public void Sections_of_a_config_file_are_validated_too(string text, string expected) =>
         Assert.Contains(expected, StartLineRun.Of($"--config-file {Write(text)}").Fault, StringComparison.Ordinal);
 
     [Theory]
     [InlineData("QUORATE_DATADIR", "unknown setting QUORATE_DATADIR, did you mean QUORATE_DATA_DIR?")]
     [InlineData("QUORATE_WHATEVER_THIS_IS", "unknown setting QUORATE_WHATEVER_THIS_IS: unset it")]
-    public void A_variable_of_ours_that_is_no_setting_is_refused(string variable, string expected) =>
+    public void An_unknown_quorate_variable_is_rejected(string variable, string expected) =>
         Assert.StartsWith(expected, StartLineRun.Of("", (variable, "x")).Fault, StringComparison.Ordinal);
 
     [Fact]

@@ -7,7 +7,7 @@ namespace Quorate.Cli.Tests.Settings;
 public sealed class MonitoringSettingsTests
 {
     [Fact]
-    public void Without_a_word_nothing_is_traced_and_no_page_may_call()
+    public void Tracing_and_cors_are_off_by_default()
     {
         var (settings, faults) = StartLineRun.Of("--cors= --listen-metrics-urls= --discovery-srv=");
 
@@ -52,6 +52,6 @@ public sealed class MonitoringSettingsTests
     [InlineData("--enable-distributed-tracing --distributed-tracing-address=a:b", "'a:b' is not HOST:PORT")]
     [InlineData("--enable-distributed-tracing --distributed-tracing-sampling-rate=1000001", "from 0 to 1000000")]
     [InlineData("--discovery-srv=a.test --initial-cluster=default=http://127.0.0.1:2380", "cannot be used together")]
-    public void What_cannot_be_is_named(string line, string expected) =>
+    public void Invalid_values_are_reported(string line, string expected) =>
         Assert.Contains(expected, StartLineRun.Of(line).Fault, StringComparison.Ordinal);
 }

@@ -9,7 +9,7 @@ public sealed class PermazenLineTests
     private const string Least = "--raft-dir /r --raft-identity nodeA ";
 
     [Fact]
-    public void The_line_of_the_how_to_is_a_node_that_belongs_to_no_cluster()
+    public void The_command_line_from_the_how_to_gives_an_unconfigured_node()
     {
         var (settings, faults) = StartLineRun.Of(
             "--kv-mode --raft-dir /r --raft-identity nodeA --raft-address 10.0.0.1:1001 --arraydb /r/kvstore");
@@ -36,7 +36,7 @@ public sealed class PermazenLineTests
     [InlineData("--raft-address [::1]:1001", "http://[::1]:1001")]
     [InlineData("--raft-port 1002", "http://[::]:1002")]
     [InlineData("", "http://[::]:9660")]
-    public void The_address_may_have_its_port_or_not(string line, string expected)
+    public void The_port_in_the_address_is_optional(string line, string expected)
     {
         var (settings, faults) = StartLineRun.Of(Least + line);
 
@@ -45,7 +45,7 @@ public sealed class PermazenLineTests
     }
 
     [Fact]
-    public void The_flags_of_later_versions_are_the_same()
+    public void Flags_of_later_Permazen_versions_are_equivalent()
     {
         var (settings, faults) = StartLineRun.Of("--raft /r --raft-identity a --array /r/kv");
 
@@ -55,7 +55,7 @@ public sealed class PermazenLineTests
     }
 
     [Fact]
-    public void A_client_address_that_is_said_is_not_kept()
+    public void An_explicit_client_port_is_not_saved()
     {
         var (settings, faults) = StartLineRun.Of(Least + "--listen-client-urls http://127.0.0.1:7");
 
@@ -75,7 +75,7 @@ public sealed class PermazenLineTests
     [InlineData(Least + "--election-timeout 5 --raft-min-election-timeout 6", "are the same setting")]
     [InlineData(Least + "--initial-cluster a=http://a:1", "cannot be used with --raft-dir (Permazen)")]
     [InlineData(Least + "DIR", "DIR (raftdb, hraftd, EASC) and --raft-dir (Permazen) belong to different")]
-    public void A_wrong_line_is_named(string line, string expected) =>
+    public void An_invalid_command_line_is_reported(string line, string expected) =>
         Assert.Contains(
             StartLineRun.Of(line).Faults, fault => fault.Contains(expected, StringComparison.Ordinal));
 }

@@ -28,7 +28,7 @@ public sealed class RaftdbLineTests
     [InlineData("-id node01 -haddr h:8091 -raddr r:8089 /var/raftdb")]
     [InlineData("--id node01 --haddr h:8091 --raddr r:8089 /var/raftdb")]
     [InlineData("-id=node01 -haddr=h:8091 --raddr=r:8089 /var/raftdb")]
-    public void A_line_is_a_node_of_its_own(string line)
+    public void Raftdb_flags_configure_a_single_node(string line)
     {
         var (settings, faults) = StartLineRun.Of(line);
 
@@ -58,7 +58,7 @@ public sealed class RaftdbLineTests
     [InlineData("-id a -haddr :7150 -raddr :7151 d", "http://[::]:7150", "http://box:7151")]
     [InlineData("-id a -haddr 0.0.0.0:7150 -raddr 0.0.0.0:7151 d", "http://0.0.0.0:7150", "http://box:7151")]
     [InlineData("-id a -haddr [::]:7150 -raddr [::]:7151 d", "http://[::]:7150", "http://box:7151")]
-    public void Every_address_is_reached_under_the_name_of_the_machine(string line, string clients, string advertised)
+    public void Wildcard_listener_advertises_the_host_name(string line, string clients, string advertised)
     {
         var (settings, faults) = StartLineRun.Of(line);
 
@@ -70,7 +70,7 @@ public sealed class RaftdbLineTests
     }
 
     [Fact]
-    public void Every_address_needs_a_word_where_the_machine_has_no_name()
+    public void Wildcard_listener_needs_an_advertised_url_if_there_is_no_host_name()
     {
         var run = StartLineRun.Of("-raddr :7151 d", hostName: null);
 
@@ -80,7 +80,7 @@ public sealed class RaftdbLineTests
     }
 
     [Fact]
-    public void A_port_that_is_told_beside_an_assumed_host_is_tried_at_the_calling_address_too()
+    public void Join_tries_the_bare_port_after_the_derived_host_name()
     {
         var (settings, _) = StartLineRun.Of("-raddr :7151 -join h:1,:2 d");
 
@@ -97,7 +97,7 @@ public sealed class RaftdbLineTests
     [InlineData("-inmem=true d", true)]
     [InlineData("-inmem=false d", false)]
     [InlineData("--inmem d", true)]
-    public void In_memory_is_said_and_takes_no_word(string line, bool inMemory)
+    public void In_memory_flag_does_not_consume_the_next_argument(string line, bool inMemory)
     {
         var (settings, faults) = StartLineRun.Of(line);
 
@@ -119,12 +119,12 @@ public sealed class RaftdbLineTests
     [InlineData("-id a --initial-cluster a=http://a:1 d", "--initial-cluster cannot be used with -id (raftdb")]
     [InlineData("-id a --bootstrap-quorum d", "--bootstrap-quorum cannot be used with -id (raftdb")]
     [InlineData("-id a --raft-dir d", "-id (raftdb, hraftd, EASC) and --raft-dir (Permazen) belong to different")]
-    public void A_wrong_line_is_named(string line, string expected) =>
+    public void An_invalid_command_line_is_reported(string line, string expected) =>
         Assert.Contains(
             StartLineRun.Of(line).Faults, fault => fault.Contains(expected, StringComparison.Ordinal));
 
     [Fact]
-    public void What_is_common_goes_with_it()
+    public void Common_settings_combine_with_raftdb_flags()
     {
         var (settings, faults) = StartLineRun.Of(
             "-id a d --compat none --snapshot-count 7", ("QUORATE_HEARTBEAT_INTERVAL", "50"));

@@ -47,7 +47,7 @@ public sealed class SrvStartTests
     [InlineData(Peers, "--initial-advertise-peer-urls must be exactly one of them")]
     [InlineData("_etcd-server-ssl._tcp.example.test", "list https://localhost:1: --initial-advertise-peer-urls must")]
     [InlineData("other.test", $"DNS has no SRV record {Peers}")]
-    public void Node_without_a_record_does_not_begin_alone(string known, string expected)
+    public void Node_without_a_record_does_not_bootstrap_its_own_cluster(string known, string expected)
     {
         using var dns = new NameServer(known, ("localhost", 1));
 

@@ -7,7 +7,7 @@ public sealed class LineEditorTests
     private readonly LineEditor _editor = new();
 
     [Fact]
-    public void What_is_typed_is_the_line()
+    public void Typed_characters_form_the_line()
     {
         Type("kill n2");
 
@@ -18,7 +18,7 @@ public sealed class LineEditorTests
     }
 
     [Fact]
-    public void Text_is_put_in_and_taken_out_at_the_cursor()
+    public void Text_is_inserted_and_deleted_at_the_cursor()
     {
         Type("kll n2x");
         Press(ConsoleKey.Backspace);
@@ -34,7 +34,7 @@ public sealed class LineEditorTests
     }
 
     [Fact]
-    public void Edges_hold()
+    public void Editing_an_empty_line_is_safe_and_long_input_is_truncated()
     {
         Press(ConsoleKey.Backspace);
         Press(ConsoleKey.Delete);
@@ -50,7 +50,7 @@ public sealed class LineEditorTests
     }
 
     [Fact]
-    public void Up_and_down_walk_through_what_was_entered()
+    public void Up_and_down_navigate_the_history()
     {
         foreach (var line in new[] { "status", "kill n1", "kill n1" })
         {
@@ -69,7 +69,7 @@ public sealed class LineEditorTests
     }
 
     [Fact]
-    public void Lines_of_an_earlier_time_come_first()
+    public void Loaded_history_precedes_new_lines()
     {
         var editor = new LineEditor(["old", "older than this"]);
         editor.Press(KeyOf(ConsoleKey.UpArrow));
@@ -79,7 +79,7 @@ public sealed class LineEditorTests
     }
 
     [Fact]
-    public void Control_c_gives_up_and_control_d_leaves_an_empty_line()
+    public void Control_c_cancels_and_control_d_quits_on_an_empty_line()
     {
         Assert.Equal(EditResult.Quit, Control(ConsoleKey.D));
         Type("xy");
@@ -93,7 +93,7 @@ public sealed class LineEditorTests
     [InlineData(ConsoleKey.U, " n2")]
     [InlineData(ConsoleKey.K, "kill n1")]
     [InlineData(ConsoleKey.W, "kill  n2")]
-    public void What_was_cut_can_be_put_in_again(ConsoleKey cut, string left)
+    public void Cut_text_can_be_pasted(ConsoleKey cut, string left)
     {
         Type("kill n1 n2");
         for (var i = 0; i < 3; i++)
@@ -111,7 +111,7 @@ public sealed class LineEditorTests
     [Theory]
     [InlineData(ConsoleKey.LeftArrow, ConsoleKey.LeftArrow, "a _b c")]
     [InlineData(ConsoleKey.LeftArrow, ConsoleKey.RightArrow, "a b c_")]
-    public void Words_are_jumped_over(ConsoleKey first, ConsoleKey second, string expected)
+    public void Cursor_moves_by_words(ConsoleKey first, ConsoleKey second, string expected)
     {
         Type("a b c");
         Control(first);
@@ -122,7 +122,7 @@ public sealed class LineEditorTests
     }
 
     [Fact]
-    public void A_character_of_several_units_is_one()
+    public void A_grapheme_cluster_is_edited_as_one_character()
     {
         Type("a👍é");
         Press(ConsoleKey.LeftArrow);
@@ -139,7 +139,7 @@ public sealed class LineEditorTests
     [InlineData("k", "kv", "kvget", "kvput")]
     [InlineData("help kvp", "help kvput ", "kvput")]
     [InlineData("x", "x")]
-    public void A_word_is_completed_as_far_as_all_agree(string typed, string expected, params string[] candidates)
+    public void A_word_is_completed_to_the_common_prefix(string typed, string expected, params string[] candidates)
     {
         Type(typed);
         Assert.Equal(EditResult.Completing, Press(ConsoleKey.Tab));
@@ -150,7 +150,7 @@ public sealed class LineEditorTests
     }
 
     [Fact]
-    public void Nothing_is_doubled_behind_a_completed_word()
+    public void Completion_does_not_add_a_second_space()
     {
         Type("kvp 12");
         for (var i = 0; i < 3; i++)

@@ -31,7 +31,7 @@ public sealed class LinePainterTests
     }
 
     [Fact]
-    public void What_others_write_stands_above_the_line()
+    public void Other_output_appears_above_the_input_line()
     {
         _painter.WriteAbove(_output, "before\n");
         _painter.Paint("> ", "kvp", 3);

@@ -11,7 +11,7 @@ namespace Quorate.Server.Tests.Grpc;
 public sealed class DirectMethodTests(GrpcNode node) : IClassFixture<GrpcNode>
 {
     [Fact]
-    public async Task Answers_and_refusals_are_those_of_the_package()
+    public async Task Responses_and_errors_match_the_grpc_library()
     {
         await node.PutAsync("a", "1");
         var range = new RangeRequest { Key = Bytes("a") };
@@ -38,7 +38,7 @@ public sealed class DirectMethodTests(GrpcNode node) : IClassFixture<GrpcNode>
     [InlineData(8_100)]
     [InlineData(8_150)]
     [InlineData(100_000)]
-    public async Task Get_returns_the_same_bytes_as_the_package(int valueBytes)
+    public async Task Get_returns_the_same_bytes_as_the_grpc_library(int valueBytes)
     {
         await node.PutAsync("get", new string('v', valueBytes));
         var get = new RangeRequest { Key = Bytes("get") };

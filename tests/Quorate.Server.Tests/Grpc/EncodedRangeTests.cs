@@ -13,7 +13,7 @@ public sealed class EncodedRangeTests
     private static readonly int[] Lengths = [0, 1, 127, 128, 16_384, 100_000];
 
     [Fact]
-    public void It_is_read_as_the_message_that_it_stands_for()
+    public void Encoded_range_parses_as_the_equivalent_message()
     {
         var wanted = new RangeResponse { Header = new ResponseHeader { Revision = 5 }, Count = 9, More = true };
         var (whole, streamed, asked) = (Begin(wanted), Begin(wanted), Begin(wanted));
@@ -41,7 +41,7 @@ public sealed class EncodedRangeTests
     }
 
     [Fact]
-    public void One_key_fits_always_and_the_next_only_where_there_is_room()
+    public void First_key_always_fits_and_later_keys_only_within_the_limit()
     {
         var range = new EncodedRange(bytesMax: 100);
 

@@ -30,7 +30,7 @@ public sealed class GatewayTests(GrpcNode node) : IClassFixture<GrpcNode>, IDisp
     }
 
     [Fact]
-    public async Task Answers_have_original_names_no_defaults_and_no_spaces()
+    public async Task Responses_use_proto_field_names_and_omit_defaults_and_spaces()
     {
         var at = await node.PutAsync("foo", "bar");
 
@@ -58,7 +58,7 @@ public sealed class GatewayTests(GrpcNode node) : IClassFixture<GrpcNode>, IDisp
     [InlineData("""{"range_end":"+/8=","limit":"9007199254740993","sort_order":"DESCEND"}""")]
     [InlineData("""{"rangeEnd":"-_8","limit":9007199254740993,"sortOrder":2,"key":null,"other":[{}]}""")]
     [InlineData("""{"range_end":"+\/8","limit":9.007199254740993e15,"sort_order":2.0}""")]
-    public void Requests_are_taken_in_every_form_and_numbers_to_the_last_digit(string text)
+    public void Requests_are_accepted_in_every_form_and_numbers_keep_full_precision(string text)
     {
         using var json = JsonDocument.Parse(text);
 
@@ -68,7 +68,7 @@ public sealed class GatewayTests(GrpcNode node) : IClassFixture<GrpcNode>, IDisp
     }
 
     [Fact]
-    public async Task Values_are_found_at_every_cut()
+    public async Task Values_are_parsed_wherever_the_input_is_split()
     {
         var bytes = Encoding.UTF8.GetBytes("""{"a":["}\"é",12]} {}""" + "\n");
         for (var cut = 0; cut <= bytes.Length; cut++)
@@ -112,7 +112,7 @@ public sealed class GatewayTests(GrpcNode node) : IClassFixture<GrpcNode>, IDisp
     }
 
     [Fact]
-    public async Task What_is_too_large_or_too_deep_is_refused()
+    public async Task Oversized_or_deeply_nested_request_is_rejected()
     {
         var large = await PostAsync("/v3/kv/put", $$"""{"key":"YQ==","value":"{{new string('A', 2_200_000)}}"}""");
         var larger = await PostAsync("/v3/kv/put", $$"""{"key":"YQ==","value":"{{new string('A', 3_000_000)}}"}""");
@@ -150,7 +150,7 @@ public sealed class GatewayTests(GrpcNode node) : IClassFixture<GrpcNode>, IDisp
     }
 
     [Fact]
-    public async Task Each_renewal_of_a_body_is_answered()
+    public async Task Each_renewal_in_a_body_gets_a_response()
     {
         await PostAsync("/v3/lease/grant", """{"ID":7587862094875213825,"TTL":3600}""");
 

@@ -39,7 +39,7 @@ public sealed class GrpcEdgeTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Caller_that_wants_a_leader_is_refused_where_none_is_known()
+    public async Task Call_that_requires_a_leader_is_rejected_without_one()
     {
         _api.Member.Status = FakeMember.StatusOf(leader: 0);
 
@@ -53,7 +53,7 @@ public sealed class GrpcEdgeTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Stream_that_wants_a_leader_ends_when_there_was_none_for_a_while()
+    public async Task Stream_that_requires_a_leader_ends_after_a_period_without_one()
     {
         var client = new Watch.WatchClient(_channel);
         using var wants = client.Watch(WantsLeader);
@@ -107,7 +107,7 @@ public sealed class GrpcEdgeTests : IAsyncLifetime
     [InlineData("\u00c3\u00a9", StatusCode.OK)]
     [InlineData("\u00e9", StatusCode.InvalidArgument)]
     [InlineData("\u00c3", StatusCode.InvalidArgument)]
-    public async Task Version_of_the_client_is_any_text(string version, StatusCode expected)
+    public async Task Client_version_header_may_be_any_text(string version, StatusCode expected)
     {
         using var wire = await ConnectAsync(_api.Url);
 
@@ -119,7 +119,7 @@ public sealed class GrpcEdgeTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Writes_are_refused_when_too_much_is_not_applied_and_renewals_are_not()
+    public async Task Apply_backlog_rejects_writes_but_not_renewals()
     {
         var tooMany = (StatusCode.Unknown, "etcdserver: too many requests");
         var put = new PutRequest { Key = Bytes("a") };
@@ -142,7 +142,7 @@ public sealed class GrpcEdgeTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Renewal_waits_for_room_and_a_put_does_not()
+    public async Task Renewal_waits_during_overload_and_a_put_does_not()
     {
         var refusals = 3;
         _api.Member.Propose = () => refusals-- > 0
@@ -159,7 +159,7 @@ public sealed class GrpcEdgeTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Nothing_waits_longer_than_its_caller()
+    public async Task No_wait_outlasts_the_deadline_of_its_caller()
     {
         await Kv.PutAsync(new PutRequest { Key = Bytes("a") });
         var usual = _api.Member.LastTimeout;
@@ -173,7 +173,7 @@ public sealed class GrpcEdgeTests : IAsyncLifetime
     [InlineData(1000, 0, "")]
     [InlineData(1000, 500, ", possibly due to connection lost")]
     [InlineData(0, 0, ", possibly due to previous leader failure")]
-    public async Task Timeout_tells_what_may_be_its_cause(int ticksInTerm, int sinceFollower, string cause)
+    public async Task Timeout_reports_its_likely_cause(int ticksInTerm, int sinceFollower, string cause)
     {
         var status = FakeMember.StatusOf(FakeMember.Self);
         _api.Member.Status = status with
@@ -192,7 +192,7 @@ public sealed class GrpcEdgeTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Leadership_that_is_not_taken_in_time_is_told_as_etcd_tells_it()
+    public async Task Leadership_transfer_timeout_has_the_etcd_error()
     {
         _api.Member.Transfer = static _ => TransferRefusal.UnderWay;
         var move = new MoveLeaderRequest { TargetID = _api.Member.Status.Raft.Followers[0].Id.Value };
@@ -203,7 +203,7 @@ public sealed class GrpcEdgeTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Member_that_has_not_applied_what_a_majority_confirmed_says_so()
+    public async Task Member_that_has_not_applied_the_read_index_reports_that()
     {
         _api.Member.ReadIndex = static () => new ReadOutcome(Confirmed: false, Refused: null, new LogIndex(50));
 
@@ -220,7 +220,7 @@ public sealed class GrpcEdgeTests : IAsyncLifetime
     [InlineData(RefusalReason.FeatureLevel, StatusCode.FailedPrecondition, "etcdserver: not capable")]
     [InlineData(RefusalReason.NotLeader, StatusCode.Unavailable, "etcdserver: leader changed")]
     [InlineData(RefusalReason.ShuttingDown, StatusCode.Unavailable, "etcdserver: server stopped")]
-    public void Refusal_of_the_member_has_the_words_of_etcd(RefusalReason reason, StatusCode code, string text) =>
+    public void Member_rejections_map_to_etcd_errors(RefusalReason reason, StatusCode code, string text) =>
         Assert.Equal(new Status(code, text), GrpcErrors.Of(Failures.Of(reason)).Status);
 
     private void SetBacklog(ulong entries)

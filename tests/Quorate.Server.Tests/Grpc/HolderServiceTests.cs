@@ -10,7 +10,7 @@ namespace Quorate.Server.Tests.Grpc;
 public sealed class HolderServiceTests(GrpcNode node) : IClassFixture<GrpcNode>
 {
     [Fact]
-    public async Task Lock_is_held_by_one_at_a_time_in_the_order_in_which_they_came()
+    public async Task Lock_is_granted_to_one_waiter_at_a_time_in_arrival_order()
     {
         var (first, second, third) = (await GrantAsync(), await GrantAsync(), await GrantAsync());
         var held = await node.Lock.LockAsync(new LockRequest { Name = Bytes("job"), Lease = first });
@@ -58,7 +58,7 @@ public sealed class HolderServiceTests(GrpcNode node) : IClassFixture<GrpcNode>
     }
 
     [Fact]
-    public async Task Who_waits_no_more_leaves_no_key_behind()
+    public async Task Cancelled_waiter_leaves_no_key_behind()
     {
         await node.Lock.LockAsync(new LockRequest { Name = Bytes("left"), Lease = await GrantAsync() });
         using var patience = new CancellationTokenSource();
@@ -136,7 +136,7 @@ public sealed class HolderServiceTests(GrpcNode node) : IClassFixture<GrpcNode>
     }
 
     [Fact]
-    public async Task Leader_proclaims_and_resigns_and_everybody_can_follow()
+    public async Task Observers_see_the_leader_proclaim_and_resign()
     {
         var name = Bytes("chair");
         using var observed = node.Election.Observe(new LeaderRequest { Name = name });
@@ -160,7 +160,7 @@ public sealed class HolderServiceTests(GrpcNode node) : IClassFixture<GrpcNode>
     }
 
     [Fact]
-    public async Task Resigning_from_what_is_lost_changes_nothing_and_names_the_revision()
+    public async Task Resigning_a_lost_leadership_changes_nothing_and_returns_the_revision()
     {
         var lost = new LeaderKey { Name = Bytes("gone"), Key = Bytes("gone/1"), Rev = 1 };
         var before = await node.PutAsync("resigned", "1");
@@ -171,7 +171,7 @@ public sealed class HolderServiceTests(GrpcNode node) : IClassFixture<GrpcNode>
     }
 
     [Fact]
-    public async Task Missing_leaders_are_said_in_the_words_of_etcd()
+    public async Task Missing_leader_errors_match_etcd()
     {
         Assert.Equal(
             (StatusCode.Unknown, "election: no leader"),

@@ -39,7 +39,7 @@ public sealed class HostileInputTests(GrpcNode node) : IClassFixture<GrpcNode>
 
     [Theory]
     [MemberData(nameof(Messages))]
-    public async Task Message_that_is_none_is_refused(string what, byte[] sent, string? encoding, StatusCode expected)
+    public async Task Malformed_message_is_rejected(string what, byte[] sent, string? encoding, StatusCode expected)
     {
         using var wire = await ConnectAsync(node.Node.ClientUrl);
         var headers = encoding is null ? HeadersOf(Put) : HeadersOf(Put, ("grpc-encoding", encoding));
@@ -96,7 +96,7 @@ public sealed class HostileInputTests(GrpcNode node) : IClassFixture<GrpcNode>
     }
 
     [Fact]
-    public async Task Garbage_behind_the_preface_ends_the_connection_with_a_word()
+    public async Task Garbage_after_the_preface_closes_the_connection_with_a_protocol_error()
     {
         using var wire = await ConnectAsync(node.Node.ClientUrl);
 
@@ -108,7 +108,7 @@ public sealed class HostileInputTests(GrpcNode node) : IClassFixture<GrpcNode>
     }
 
     [Fact]
-    public async Task Client_that_goes_in_the_middle_leaves_nothing_behind()
+    public async Task Client_that_disconnects_mid_request_leaks_nothing()
     {
         for (var i = 0; i < 50; i++)
         {
@@ -122,7 +122,7 @@ public sealed class HostileInputTests(GrpcNode node) : IClassFixture<GrpcNode>
     }
 
     [Fact]
-    public async Task Streams_that_are_opened_and_reset_hold_up_nobody()
+    public async Task Rapidly_reset_streams_do_not_block_other_clients()
     {
         const int Streams = 5_000;
         using var wire = await ConnectAsync(node.Node.ClientUrl);
@@ -161,7 +161,7 @@ public sealed class HostileInputTests(GrpcNode node) : IClassFixture<GrpcNode>
     }
 
     [Fact]
-    public async Task Ranges_wait_for_a_reader_that_takes_nothing_and_are_all_answered_when_it_does()
+    public async Task Ranges_wait_for_a_stalled_reader_and_complete_when_it_resumes()
     {
         using var wire = await AskWithoutReadingAsync(Range, new RangeRequest { Key = Bytes("unread") });
         await AssertOthersAreServedAsync();
@@ -178,7 +178,7 @@ public sealed class HostileInputTests(GrpcNode node) : IClassFixture<GrpcNode>
     [InlineData("HTTP API")]
     [InlineData("gateway")]
     [Trait("Tier", "System")]
-    public async Task So_do_reads_of_every_kind_and_door(string way)
+    public async Task Reads_of_every_kind_and_api_wait_for_a_stalled_reader(string way)
     {
         var revision = await node.PutAsync("unread", new string('x', 1 << 20));
         var range = new RangeRequest { Key = Bytes("unread") };
@@ -203,7 +203,7 @@ public sealed class HostileInputTests(GrpcNode node) : IClassFixture<GrpcNode>
     }
 
     [Fact]
-    public async Task Answers_to_writes_cannot_wait_and_are_dropped_as_of_unknown_outcome()
+    public async Task Unread_write_responses_are_dropped_with_an_unknown_outcome()
     {
         var read = new RequestOp { RequestRange = new RangeRequest { Key = Bytes("unread") } };
         var txn = new TxnRequest { Success = { read, new RequestOp { RequestPut = new() { Key = Bytes("w") } } } };
@@ -247,7 +247,7 @@ public sealed class HostileInputTests(GrpcNode node) : IClassFixture<GrpcNode>
     }
 
     [Fact]
-    public async Task Unread_answers_that_are_reset_leave_room()
+    public async Task Resetting_unread_responses_frees_their_memory()
     {
         var range = new RangeRequest { Key = Bytes("unread") };
         using var wire = await AskWithoutReadingAsync(Range, range);

@@ -18,7 +18,7 @@ public sealed class KvServiceTests(GrpcNode node) : IClassFixture<GrpcNode>
     private static readonly ByteString All = ByteString.CopyFrom(0);
 
     [Fact]
-    public async Task Put_tells_its_revision_and_what_was_there_before()
+    public async Task Put_returns_its_revision_and_the_previous_value()
     {
         var first = await node.PutAsync("put/a", "1");
 
@@ -32,7 +32,7 @@ public sealed class KvServiceTests(GrpcNode node) : IClassFixture<GrpcNode>
     }
 
     [Fact]
-    public async Task Range_pages_counts_and_orders()
+    public async Task Range_supports_paging_counting_and_sorting()
     {
         foreach (var key in (string[])["a", "b", "c"])
         {
@@ -62,7 +62,7 @@ public sealed class KvServiceTests(GrpcNode node) : IClassFixture<GrpcNode>
     }
 
     [Fact]
-    public async Task Stream_is_the_range_in_pieces_with_the_header_in_the_last()
+    public async Task Range_stream_sends_pieces_with_the_header_in_the_last()
     {
         var value = ByteString.CopyFrom(new byte[700_000]);
         for (var i = 0; i < 4; i++)
@@ -88,7 +88,7 @@ public sealed class KvServiceTests(GrpcNode node) : IClassFixture<GrpcNode>
     }
 
     [Fact]
-    public async Task Transaction_names_the_revision_behind_each_operation()
+    public async Task Transaction_returns_the_revision_after_each_operation()
     {
         var before = await node.PutAsync("txn/a", "1");
         var request = new TxnRequest();
@@ -124,7 +124,7 @@ public sealed class KvServiceTests(GrpcNode node) : IClassFixture<GrpcNode>
     }
 
     [Fact]
-    public async Task Delete_counts_and_shows_what_went()
+    public async Task Delete_returns_the_count_and_the_deleted_keys()
     {
         await node.PutAsync("del/a", "1");
         await node.PutAsync("del/b", "2");
@@ -137,7 +137,7 @@ public sealed class KvServiceTests(GrpcNode node) : IClassFixture<GrpcNode>
     }
 
     [Fact]
-    public async Task Wrong_requests_are_refused_in_the_words_of_etcd()
+    public async Task Invalid_requests_get_etcd_errors()
     {
         Assert.Equal(
             (StatusCode.InvalidArgument, "etcdserver: key is not provided"),
@@ -169,7 +169,7 @@ public sealed class KvServiceTests(GrpcNode node) : IClassFixture<GrpcNode>
     }
 
     [Fact]
-    public async Task Large_requests_are_refused_in_words_and_larger_ones_by_the_transport()
+    public async Task Large_requests_are_rejected_by_the_service_and_larger_ones_by_the_transport()
     {
         var large = new PutRequest { Key = Bytes("a"), Value = ByteString.CopyFrom(new byte[1_600_000]) };
         var larger = new PutRequest { Key = Bytes("a"), Value = ByteString.CopyFrom(new byte[2_200_000]) };
@@ -204,7 +204,7 @@ public sealed class KvServiceTests(GrpcNode node) : IClassFixture<GrpcNode>
     }
 
     [Fact]
-    public async Task Physical_compaction_is_answered_when_the_room_is_there()
+    public async Task Physical_compaction_responds_after_the_space_is_reclaimed()
     {
         var own = new GrpcNode();
         await own.InitializeAsync();
@@ -272,7 +272,7 @@ public sealed class KvServiceTests(GrpcNode node) : IClassFixture<GrpcNode>
     }
 
     [Fact]
-    public async Task Everything_is_from_the_zero_byte_on()
+    public async Task Range_from_the_zero_byte_covers_all_keys()
     {
         await node.PutAsync("everything", "1");
 
@@ -285,7 +285,8 @@ public sealed class KvServiceTests(GrpcNode node) : IClassFixture<GrpcNode>
     [Theory]
     [InlineData(RangeRequest.Types.SortOrder.Descend, 0, "custom sort orders")]
     [InlineData(RangeRequest.Types.SortOrder.None, 2, "revision filters")]
-    public async Task Stream_has_no_order_and_no_filter(RangeRequest.Types.SortOrder order, long from, string what)
+    public async Task Range_stream_rejects_sorting_and_filters(
+        RangeRequest.Types.SortOrder order, long from, string what)
     {
         var request = new RangeRequest { Key = Bytes("a"), SortOrder = order, MinModRevision = from };
         using var call = node.Kv.RangeStream(request);

@@ -44,7 +44,7 @@ public sealed class LeaderRelayTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Leader_answers_for_keys_and_leases_and_its_refusals_come_back()
+    public async Task Key_and_lease_calls_are_relayed_to_the_leader_and_its_errors_are_returned()
     {
         _leader.Member.Store([.. "a"u8], [.. "the leader's"u8]);
 
@@ -99,7 +99,7 @@ public sealed class LeaderRelayTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Nothing_guarded_is_passed_on_and_nothing_to_another_cluster()
+    public async Task Relay_forwards_no_admin_call_and_nothing_to_another_cluster()
     {
         var compact = await RefusalOfAsync(Kv.CompactAsync(new CompactionRequest { Revision = 1 }));
         _full.Member.Status = _full.Member.Status with { ClusterId = _leader.Member.Status.ClusterId + 1 };

@@ -10,7 +10,7 @@ namespace Quorate.Server.Tests.Grpc;
 public sealed class LeaseServiceTests(GrpcNode node) : IClassFixture<GrpcNode>
 {
     [Fact]
-    public async Task Lease_that_nobody_renews_takes_its_keys_along()
+    public async Task Expired_lease_deletes_its_keys()
     {
         using var watch = node.Watch.Watch();
         await watch.RequestStream.WriteAsync(new WatchRequest
@@ -35,7 +35,7 @@ public sealed class LeaseServiceTests(GrpcNode node) : IClassFixture<GrpcNode>
     }
 
     [Fact]
-    public async Task Renewed_lease_lives_on()
+    public async Task Renewed_lease_does_not_expire()
     {
         var lease = await node.Lease.LeaseGrantAsync(new LeaseGrantRequest { TTL = 2 });
         await PutAsync("renewed", lease.ID);
@@ -52,7 +52,7 @@ public sealed class LeaseServiceTests(GrpcNode node) : IClassFixture<GrpcNode>
     }
 
     [Fact]
-    public async Task Renewal_of_no_lease_is_answered_with_no_time()
+    public async Task Renewal_of_a_missing_lease_returns_a_zero_ttl()
     {
         using var renewals = node.Lease.LeaseKeepAlive();
         await renewals.RequestStream.WriteAsync(new LeaseKeepAliveRequest { ID = 4711 });
@@ -62,7 +62,7 @@ public sealed class LeaseServiceTests(GrpcNode node) : IClassFixture<GrpcNode>
     }
 
     [Fact]
-    public async Task Lease_is_looked_at_listed_and_revoked()
+    public async Task Lease_can_be_read_listed_and_revoked()
     {
         await node.Lease.LeaseGrantAsync(new LeaseGrantRequest { TTL = 100, ID = 77 });
         await PutAsync("looked", 77);
@@ -80,7 +80,7 @@ public sealed class LeaseServiceTests(GrpcNode node) : IClassFixture<GrpcNode>
     }
 
     [Fact]
-    public async Task Wrong_requests_are_refused_in_the_words_of_etcd()
+    public async Task Invalid_requests_get_etcd_errors()
     {
         await node.Lease.LeaseGrantAsync(new LeaseGrantRequest { TTL = 100, ID = 5 });
 
@@ -96,7 +96,7 @@ public sealed class LeaseServiceTests(GrpcNode node) : IClassFixture<GrpcNode>
     }
 
     [Fact]
-    public async Task Leases_that_end_first_are_listed_first()
+    public async Task Leases_are_listed_in_expiry_order()
     {
         await node.Lease.LeaseGrantAsync(new LeaseGrantRequest { TTL = 9000, ID = 81 });
         await node.Lease.LeaseGrantAsync(new LeaseGrantRequest { TTL = 1000, ID = 82 });

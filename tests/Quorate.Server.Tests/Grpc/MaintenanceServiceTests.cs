@@ -41,7 +41,7 @@ public sealed class MaintenanceServiceTests(GrpcNode node) : IClassFixture<GrpcN
     }
 
     [Fact]
-    public async Task Hash_follows_the_content()
+    public async Task Hash_depends_on_the_content()
     {
         var before = await _maintenance.HashAsync(new HashRequest());
         var again = await _maintenance.HashAsync(new HashRequest());

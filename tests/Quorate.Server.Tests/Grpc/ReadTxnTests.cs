@@ -29,7 +29,7 @@ public sealed class ReadTxnTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task They_are_confirmed_by_a_majority_and_take_no_place_in_the_log()
+    public async Task Read_only_transactions_are_confirmed_by_a_quorum_without_a_log_entry()
     {
         var txn = new TxnRequest { Success = { Read("a") }, Failure = { Read("b", serializable: true) } };
         txn.Compare.Add(new Compare { Key = Bytes("a"), Target = Compare.Types.CompareTarget.Version, Version = 1 });
@@ -44,7 +44,7 @@ public sealed class ReadTxnTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Nobody_is_asked_where_all_reads_may_be_stale()
+    public async Task Serializable_transactions_need_no_quorum()
     {
         _api.Member.Status = FakeMember.StatusOf(leader: 0);
 
@@ -57,7 +57,7 @@ public sealed class ReadTxnTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task What_cannot_be_read_is_refused_as_in_the_log()
+    public async Task Invalid_reads_get_the_same_errors_as_in_a_write_transaction()
     {
         var future = Read("a");
         future.RequestRange.Revision = 3;
@@ -71,7 +71,7 @@ public sealed class ReadTxnTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Transaction_in_a_transaction_goes_through_the_log()
+    public async Task Nested_transaction_goes_through_the_log()
     {
         var inner = new RequestOp { RequestTxn = new TxnRequest { Success = { Read("a", serializable: true) } } };
         _api.Member.Propose = static () => Quorate.Node.ProposeOutcome.Done(

@@ -13,7 +13,7 @@ public sealed class TransactionServiceTests(GrpcNode node) : IClassFixture<GrpcN
     private readonly Transactions.TransactionsClient _client = new(node.Channel);
 
     [Fact]
-    public async Task Second_of_two_loses_and_the_conflict_is_kept_with_both_labels()
+    public async Task Second_conflicting_commit_fails_and_is_recorded_with_both_labels()
     {
         var read = (await _client.BeginAsync(new BeginRequest())).Basis.Revision;
         var check = new CheckRequest { BaseRevision = read, Reads = { Prefix("skew") } };
@@ -57,7 +57,7 @@ public sealed class TransactionServiceTests(GrpcNode node) : IClassFixture<GrpcN
     }
 
     [Fact]
-    public async Task Put_of_etcd_waits_for_the_end_of_a_reservation()
+    public async Task Etcd_put_waits_for_a_reservation_to_end()
     {
         await _client.ReserveAsync(new ReserveRequest { TransactionId = 5, Spans = { Prefix("hot") }, TtlMs = 200 });
 
@@ -83,7 +83,7 @@ public sealed class TransactionServiceTests(GrpcNode node) : IClassFixture<GrpcN
     }
 
     [Fact]
-    public async Task Commit_of_exactly_the_size_limit_is_taken_once_and_a_byte_more_is_refused()
+    public async Task Commit_at_the_size_limit_is_applied_once_and_one_byte_more_is_rejected()
     {
         var limits = (await _client.BeginAsync(new BeginRequest())).Limits;
         var value = ByteString.CopyFrom(new byte[limits.CommitBytes - limits.ItemBytes - 1]);

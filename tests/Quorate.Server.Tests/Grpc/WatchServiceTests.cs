@@ -11,7 +11,7 @@ namespace Quorate.Server.Tests.Grpc;
 public sealed class WatchServiceTests(GrpcNode node) : IClassFixture<GrpcNode>
 {
     [Fact]
-    public async Task Watchers_of_one_stream_are_numbered_from_0_and_told_what_changes()
+    public async Task Watchers_of_a_stream_are_numbered_from_0_and_receive_changes()
     {
         using var stream = new Stream(node);
         var first = await stream.CreateAsync(new WatchCreateRequest { Key = Bytes("w/a") });
@@ -36,7 +36,7 @@ public sealed class WatchServiceTests(GrpcNode node) : IClassFixture<GrpcNode>
     }
 
     [Fact]
-    public async Task History_is_told_from_the_revision_that_is_asked_for()
+    public async Task History_is_replayed_from_the_requested_revision()
     {
         var first = await node.PutAsync("history", "1");
         await node.PutAsync("history", "2");
@@ -48,7 +48,7 @@ public sealed class WatchServiceTests(GrpcNode node) : IClassFixture<GrpcNode>
     }
 
     [Fact]
-    public async Task Cancelled_watcher_says_so_and_is_silent()
+    public async Task Cancelled_watcher_gets_a_confirmation_and_no_more_events()
     {
         using var stream = new Stream(node);
         await stream.CreateAsync(new WatchCreateRequest { Key = Bytes("cancelled"), WatchId = 7 });
@@ -65,7 +65,7 @@ public sealed class WatchServiceTests(GrpcNode node) : IClassFixture<GrpcNode>
     }
 
     [Fact]
-    public async Task Wrong_watchers_are_created_and_cancelled_with_a_reason()
+    public async Task Invalid_watchers_are_created_and_cancelled_with_a_reason()
     {
         using var stream = new Stream(node);
         await stream.CreateAsync(new WatchCreateRequest { Key = Bytes("a"), WatchId = 3 });
@@ -80,7 +80,7 @@ public sealed class WatchServiceTests(GrpcNode node) : IClassFixture<GrpcNode>
     }
 
     [Fact]
-    public async Task Progress_is_told_on_request_for_the_whole_stream()
+    public async Task Progress_request_is_answered_for_the_whole_stream()
     {
         using var stream = new Stream(node);
         await stream.CreateAsync(new WatchCreateRequest { Key = Bytes("progress") });
@@ -95,7 +95,7 @@ public sealed class WatchServiceTests(GrpcNode node) : IClassFixture<GrpcNode>
     }
 
     [Fact]
-    public async Task Compacted_history_cancels_behind_the_creation()
+    public async Task Watcher_at_a_compacted_revision_is_created_and_then_cancelled()
     {
         var own = new GrpcNode();
         await own.InitializeAsync();
@@ -116,7 +116,7 @@ public sealed class WatchServiceTests(GrpcNode node) : IClassFixture<GrpcNode>
     }
 
     [Fact]
-    public async Task Large_revision_comes_in_fragments_where_the_client_takes_them()
+    public async Task Large_revision_is_fragmented_if_the_client_accepts_fragments()
     {
         var puts = new TxnRequest();
         for (var i = 0; i < 2; i++)
@@ -181,7 +181,7 @@ public sealed class WatchServiceTests(GrpcNode node) : IClassFixture<GrpcNode>
     }
 
     [Fact]
-    public async Task Consumer_that_stands_still_hears_of_everything_later()
+    public async Task Stalled_consumer_receives_all_events_later()
     {
         using var stream = new Stream(node);
         await stream.CreateAsync(new WatchCreateRequest { Key = Bytes("slow") });
@@ -217,7 +217,7 @@ public sealed class WatchServiceTests(GrpcNode node) : IClassFixture<GrpcNode>
     }
 
     [Fact]
-    public async Task Stopping_node_ends_what_waits()
+    public async Task Shutdown_ends_waiting_calls()
     {
         var own = new GrpcNode();
         await own.InitializeAsync();

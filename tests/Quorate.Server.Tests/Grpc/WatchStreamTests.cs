@@ -10,7 +10,7 @@ namespace Quorate.Server.Tests.Grpc;
 public sealed class WatchStreamTests
 {
     [Fact]
-    public async Task Requests_wait_while_the_client_takes_no_answers()
+    public async Task Requests_wait_while_the_client_reads_no_responses()
     {
         await using var api = await ApiUnderTest.StartAsync();
         var client = new Client();
@@ -59,7 +59,7 @@ public sealed class WatchStreamTests
     }
 
     [Fact]
-    public async Task Notes_go_to_those_who_want_them_and_that_of_a_cancelled_watcher_to_nobody()
+    public async Task Progress_notifications_reach_only_active_watchers_that_requested_them()
     {
         await using var api = await ApiUnderTest.StartAsync();
         var (client, hub) = (new Client(), api.Member.Watches);

@@ -21,7 +21,7 @@ public sealed class BodyTextTests
 
     [Theory]
     [MemberData(nameof(Marked))]
-    public async Task Keys_are_taken_behind_a_mark(string form, byte[] body)
+    public async Task Keys_are_accepted_after_a_byte_order_mark(string form, byte[] body)
     {
         await using var api = await ApiUnderTest.StartAsync();
 
@@ -38,7 +38,7 @@ public sealed class BodyTextTests
     [InlineData("/join", "nodeId=n9&raftPort=22380")]
     [InlineData("/compact", """{"revision":1}""")]
     [InlineData("/leader", """{"to":"n2"}""")]
-    public async Task All_texts_are_taken_behind_a_mark(string target, string text)
+    public async Task All_text_bodies_accept_a_byte_order_mark(string target, string text)
     {
         await using var api = await ApiUnderTest.StartAsync();
 
@@ -48,7 +48,7 @@ public sealed class BodyTextTests
     }
 
     [Fact]
-    public async Task Value_that_begins_like_a_mark_is_stored_as_it_is()
+    public async Task Value_that_starts_with_a_byte_order_mark_is_stored_unchanged()
     {
         await using var api = await ApiUnderTest.StartAsync();
         byte[] value = [0xef, 0xbb, 0xbf, 1];
@@ -63,6 +63,6 @@ public sealed class BodyTextTests
     [InlineData(new byte[] { 0xff, 0xfe, (byte)'{', 0, (byte)'}' })]
     [InlineData(new byte[] { 0xff, 0xfe })]
     [InlineData(new byte[] { 0xef, 0xbb, 0xbf })]
-    public void Broken_text_behind_a_mark_is_a_fault_and_never_an_exception(byte[] body) =>
+    public void Invalid_text_after_a_byte_order_mark_is_an_error_and_not_an_exception(byte[] body) =>
         Assert.NotNull(KeyPairReader.Read(BodyText.ToUtf8(body), base64: false, []));
 }

@@ -71,7 +71,8 @@ public sealed class ClusterTests
 
     [Theory]
     [MemberData(nameof(Changes))]
-    public async Task Request_asks_for_its_change(string method, string target, string body, MemberChange change)
+    public async Task Request_maps_to_its_membership_change(
+        string method, string target, string body, MemberChange change)
     {
         await using var api = await ApiUnderTest.StartAsync();
 
@@ -82,7 +83,7 @@ public sealed class ClusterTests
     }
 
     [Fact]
-    public async Task Name_that_an_heir_shares_is_still_the_members_whose_place_it_takes()
+    public async Task Name_shared_with_a_replacement_still_refers_to_the_old_member()
     {
         await using var api = await ApiUnderTest.StartAsync();
         var before = new MemberInfo(new NodeId(1), "n2", ["http://127.0.0.1:1"]) { Replaces = Other };
@@ -126,7 +127,7 @@ public sealed class ClusterTests
     [InlineData("GET", "/set?key=a", "", "the value is missing")]
     [InlineData("GET", "/set?value=a", "", "the key is missing")]
     [InlineData("POST", "/setup", """{"leaderId":"1"}""", "the field \"leaderAddr\" is missing")]
-    public async Task Wrong_request_is_told_what_is_wrong(string method, string target, string body, string words)
+    public async Task Invalid_request_is_explained(string method, string target, string body, string words)
     {
         await using var api = await ApiUnderTest.StartAsync();
 
@@ -138,7 +139,7 @@ public sealed class ClusterTests
     }
 
     [Fact]
-    public async Task Node_of_no_cluster_says_so_when_a_member_is_named()
+    public async Task Member_lookup_on_an_unconfigured_node_reports_that_state()
     {
         await using var api = await ApiUnderTest.StartAsync();
         api.Member.Status = FakeMember.StatusOf(leader: 0) with { NodeState = NodeState.Unconfigured, Members = [] };
@@ -155,7 +156,7 @@ public sealed class ClusterTests
     [InlineData("/members")]
     [InlineData("/leader")]
     [InlineData("/setup")]
-    public async Task Body_that_is_too_large_is_told_to_be(string target)
+    public async Task Oversized_body_is_rejected(string target)
     {
         await using var api = await ApiUnderTest.StartAsync();
 
@@ -177,7 +178,7 @@ public sealed class ClusterTests
     [InlineData(ChangeRefusal.NoLeader, 503, "no_leader", "no_leader", true)]
     [InlineData(ChangeRefusal.Unconfigured, 503, "unconfigured", "unconfigured", true)]
     [InlineData(ChangeRefusal.NoSuchMember, 404, "not_found", "no_such_member", false)]
-    public async Task Refusal_has_code_status_and_word(
+    public async Task Rejection_has_a_code_a_status_and_a_reason(
         ChangeRefusal why, int status, string code, string word, bool retryable)
     {
         await using var api = await ApiUnderTest.StartAsync();
@@ -192,7 +193,7 @@ public sealed class ClusterTests
     }
 
     [Fact]
-    public async Task Outcome_that_is_not_known_is_told_as_such()
+    public async Task Unknown_outcome_is_reported_as_unknown()
     {
         await using var api = await ApiUnderTest.StartAsync();
         api.Member.Change = _ => ChangeOutcome.Unknown(Other);
@@ -204,7 +205,7 @@ public sealed class ClusterTests
     }
 
     [Fact]
-    public async Task Stranger_is_told_who_the_members_are()
+    public async Task Error_for_an_unknown_member_lists_the_members()
     {
         await using var api = await ApiUnderTest.StartAsync();
 
@@ -257,7 +258,7 @@ public sealed class ClusterTests
     [InlineData("/shutdown")]
     [InlineData("/election")]
     [InlineData("/leader/step-down")]
-    public async Task Looking_at_a_deed_does_not_do_it(string target)
+    public async Task Get_on_an_action_route_does_not_run_the_action(string target)
     {
         await using var api = await ApiUnderTest.StartAsync();
 
@@ -268,7 +269,7 @@ public sealed class ClusterTests
     }
 
     [Fact]
-    public async Task Unconfigured_node_that_adds_itself_begins_a_cluster()
+    public async Task Unconfigured_node_that_adds_itself_bootstraps_a_cluster()
     {
         await using var api = await ApiUnderTest.StartAsync();
         api.Member.Status = FakeMember.StatusOf(leader: 0) with { NodeState = NodeState.Unconfigured };
@@ -281,7 +282,7 @@ public sealed class ClusterTests
     }
 
     [Fact]
-    public async Task Leadership_goes_where_it_is_told_to()
+    public async Task Leadership_is_transferred_to_the_named_member()
     {
         await using var api = await ApiUnderTest.StartAsync();
         var targets = new List<NodeId>();

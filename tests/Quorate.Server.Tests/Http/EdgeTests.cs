@@ -46,7 +46,7 @@ public sealed class EdgeTests
     }
 
     [Fact]
-    public async Task Head_answers_as_get_does_and_without_a_body_on_every_route()
+    public async Task Head_matches_get_without_a_body_on_every_route()
     {
         await using var api = await ApiUnderTest.StartAsync();
         api.Member.Store("a"u8.ToArray(), "1"u8.ToArray());
@@ -144,7 +144,7 @@ public sealed class EdgeTests
     [InlineData("/key/a%00b")]
     [InlineData("/key/é")]
     [InlineData("/key/a b")]
-    public async Task What_the_parser_refuses_is_still_told_in_json(string target)
+    public async Task Http_parser_rejections_have_a_json_body(string target)
     {
         await using var api = await ApiUnderTest.StartAsync();
 
@@ -157,7 +157,7 @@ public sealed class EdgeTests
     }
 
     [Fact]
-    public async Task Broken_percent_sign_is_named_with_its_place()
+    public async Task Invalid_percent_escape_is_reported_with_its_position()
     {
         await using var api = await ApiUnderTest.StartAsync();
 
@@ -174,7 +174,7 @@ public sealed class EdgeTests
     [InlineData("POST /key HTTP/1.1\r\nHost: h\r\nContent-Length: x\r\n\r\n", "400")]
     [InlineData("POST /key HTTP/1.1\r\nHost: h\r\nTransfer-Encoding: chunked\r\n\r\nzz\r\n", "400")]
     [InlineData("\u0016\u0003\u0001 this is no HTTP\r\n\r\n", "400")]
-    public async Task Broken_requests_are_told_in_json(string request, string status)
+    public async Task Malformed_requests_get_json_errors(string request, string status)
     {
         await using var api = await ApiUnderTest.StartAsync();
 
@@ -185,7 +185,7 @@ public sealed class EdgeTests
     }
 
     [Fact]
-    public async Task Long_lines_and_headers_are_told_in_json()
+    public async Task Oversized_request_lines_and_headers_get_json_errors()
     {
         await using var api = await ApiUnderTest.StartAsync();
 
@@ -215,7 +215,7 @@ public sealed class EdgeTests
     }
 
     [Fact]
-    public async Task Fault_of_ours_is_never_an_empty_answer()
+    public async Task Internal_error_never_has_an_empty_body()
     {
         await using var api = await ApiUnderTest.StartAsync();
         api.Member.Propose = static () => throw new InvalidOperationException("Nobody foresaw this.");
@@ -228,7 +228,7 @@ public sealed class EdgeTests
     }
 
     [Fact]
-    public async Task Broken_law_stops_the_node()
+    public async Task Violated_invariant_stops_the_node()
     {
         await using var api = await ApiUnderTest.StartAsync();
         api.Member.Propose = static () => throw new InvariantViolationException("a test may break it");
@@ -240,7 +240,7 @@ public sealed class EdgeTests
     }
 
     [Fact]
-    public async Task Stopping_server_refuses_and_closes()
+    public async Task Stopping_server_rejects_requests_and_closes_the_connection()
     {
         await using var api = await ApiUnderTest.StartAsync();
 

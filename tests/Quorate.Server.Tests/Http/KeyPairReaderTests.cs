@@ -48,7 +48,7 @@ public sealed class KeyPairReaderTests
         "the value of \"a\" at line 1, column 6 is not valid UTF-8; send bytes with ?encoding=base64")]
     [InlineData(
         "{\"\\udc00\":\"\"}", "the key at line 1, column 2 is not valid UTF-8; pass binary keys as ?key=<base64url>")]
-    public void Faults_are_named_with_their_place(string body, string fault) =>
+    public void Errors_include_their_position(string body, string fault) =>
         Assert.Equal(fault, KeyPairReader.Read(Encoding.UTF8.GetBytes(body), base64: false, []));
 
     [Theory]
@@ -69,12 +69,12 @@ public sealed class KeyPairReaderTests
         "{\"a\":\"b\nc\"}", "a line break or tab in a string must be escaped as \\n or \\t (line 1, column 8)")]
     [InlineData(" \n", "no JSON object found (line 2, column 1)")]
     [InlineData("/*", "unexpected / (line 1, column 1)")]
-    public void Broken_json_is_told_in_plain_words_with_its_place(string body, string fault) => Assert.Equal(
+    public void Invalid_json_is_explained_with_its_position(string body, string fault) => Assert.Equal(
         $"the body is not valid JSON: {fault}",
         KeyPairReader.Read(Encoding.UTF8.GetBytes(body), base64: false, []));
 
     [Fact]
-    public void Bytes_that_are_no_text_are_refused()
+    public void Invalid_utf8_is_rejected()
     {
         byte[] body = [.. "{\"a\":\""u8, 0xff, .. "\"}"u8];
 
@@ -87,12 +87,12 @@ public sealed class KeyPairReaderTests
     [InlineData("{\"a\":\"A\"}")]
     [InlineData("{\"a\":\"AP8\"}")]
     [InlineData("{\"a\":\"A_8=\"}")]
-    public void Wrong_base64_is_named(string body) => Assert.Equal(
+    public void Invalid_base64_is_reported(string body) => Assert.Equal(
         "the value of \"a\" at line 1, column 6 is not base64",
         KeyPairReader.Read(Encoding.UTF8.GetBytes(body), base64: true, []));
 
     [Fact]
-    public void A_body_cut_anywhere_is_a_fault_and_never_an_exception()
+    public void A_body_truncated_anywhere_is_an_error_and_not_an_exception()
     {
         var whole = "{\"a\\u0062\":\"\\ud83d\\ude00é\",\"c\":\"AP8=\"}"u8.ToArray();
 

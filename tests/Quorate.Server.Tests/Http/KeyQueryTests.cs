@@ -8,7 +8,7 @@ public sealed class KeyQueryTests
     private static readonly TimeSpan Max = TimeSpan.FromMinutes(10);
 
     [Fact]
-    public void Nothing_said_means_the_defaults()
+    public void Empty_query_gives_the_defaults()
     {
         Assert.Null(KeyQuery.Parse("", Max, out var query));
 
@@ -32,7 +32,7 @@ public sealed class KeyQueryTests
     }
 
     [Fact]
-    public void All_parameters_go_together()
+    public void All_parameters_can_be_combined()
     {
         const string Text = "encoding=base64&verbose&redirect=true&wait=5s&timeout=500ms&key=AP8_-w";
 
@@ -61,5 +61,6 @@ public sealed class KeyQueryTests
     [InlineData("key=a/b", "key must be base64url (letters, digits, '-' and '_')")]
     [InlineData("key=a", "key must be base64url (letters, digits, '-' and '_')")]
     [InlineData("level=%zz", "the query parameter 'level' is not percent-encoded ASCII")]
-    public void Faults_are_named(string text, string fault) => Assert.Equal(fault, KeyQuery.Parse(text, Max, out _));
+    public void Invalid_parameters_are_reported(
+        string text, string fault) => Assert.Equal(fault, KeyQuery.Parse(text, Max, out _));
 }

@@ -77,7 +77,7 @@ public sealed class OtherSystemsTests
     }
 
     [Fact]
-    public async Task Kill_ends_the_node_and_init_empties_its_place()
+    public async Task Init_resets_the_node_and_kill_stops_it()
     {
         await using var api = await ApiUnderTest.StartAsync();
 
@@ -110,7 +110,7 @@ public sealed class OtherSystemsTests
     }
 
     [Fact]
-    public async Task Shutdown_ends_the_others_first_and_tells_who_was_gone()
+    public async Task Shutdown_stops_the_others_first_and_reports_those_that_were_down()
     {
         await using var other = await ApiUnderTest.StartAsync();
         await using var api = await LeaderBesideAsync(other);
@@ -141,7 +141,7 @@ public sealed class OtherSystemsTests
     // An address that a member once had, or that somebody mistyped, is somebody else's now.
     [Theory]
     [MemberData(nameof(Strangers))]
-    public async Task Shutdown_reaches_no_strangers_and_names_them(string who, string words)
+    public async Task Shutdown_skips_and_reports_foreign_nodes(string who, string words)
     {
         await using var other = await ApiUnderTest.StartAsync();
         await using var api = await LeaderBesideAsync(other);
@@ -163,7 +163,7 @@ public sealed class OtherSystemsTests
     [Theory]
     [InlineData("n7", "127.0.0.1:2380")]
     [InlineData("n1", "127.0.0.1:9")]
-    public async Task Shutdown_with_the_body_of_another_cluster_ends_nobody(string id, string raftAddress)
+    public async Task Shutdown_with_the_body_of_another_cluster_stops_no_node(string id, string raftAddress)
     {
         await using var other = await ApiUnderTest.StartAsync();
         await using var api = await LeaderBesideAsync(other);
@@ -185,7 +185,7 @@ public sealed class OtherSystemsTests
     [InlineData("""{"clusterId":"00000000000000000000000000000063"}""", 409)]
     [InlineData("""{"memberId":"00000000000000b2"}""", 409)]
     [InlineData("""{"memberID":"00000000000000a1"}""", 400)]
-    public async Task Kill_that_means_another_node_ends_nobody(string body, int status)
+    public async Task Kill_for_another_node_stops_no_node(string body, int status)
     {
         await using var api = await ApiUnderTest.StartAsync();
 
@@ -196,7 +196,7 @@ public sealed class OtherSystemsTests
     }
 
     [Fact]
-    public async Task Setup_takes_in_the_nodes_that_it_has_looked_at_and_no_others()
+    public async Task Setup_adds_only_the_nodes_that_it_has_checked()
     {
         await using var other = await ApiUnderTest.StartAsync();
         other.Member.Status = FakeMember.StatusOfOther() with { NodeState = NodeState.Unconfigured };
@@ -217,7 +217,7 @@ public sealed class OtherSystemsTests
     [InlineData("""["1"]""", """["h:1"]""", """["h:2"]""", "duplicate id \"1\"")]
     [InlineData("""["2","3"]""", """["h:1","h:2"]""", """["h:3","h:3"]""", "duplicate Raft address http://h:3")]
     [InlineData("""[]""", """[]""", """[]""", "send the setup request to the intended leader")]
-    public async Task Setup_is_checked_before_anything_is_begun(
+    public async Task Setup_is_validated_before_anything_changes(
         string ids, string clients, string peers, string words)
     {
         await using var api = await ApiUnderTest.StartAsync();
@@ -232,7 +232,7 @@ public sealed class OtherSystemsTests
     }
 
     [Fact]
-    public async Task Setup_with_a_node_down_begins_nothing_and_names_it()
+    public async Task Setup_with_a_node_down_changes_nothing_and_names_the_node()
     {
         await using var gone = await ApiUnderTest.StartAsync();
         var url = gone.Client.BaseAddress!.Authority;
@@ -253,7 +253,7 @@ public sealed class OtherSystemsTests
     }
 
     [Fact]
-    public async Task Setup_that_fails_in_the_middle_does_not_call_itself_not_done()
+    public async Task Partly_failed_setup_is_not_reported_as_not_done()
     {
         await using var other = await ApiUnderTest.StartAsync();
         other.Member.Status = FakeMember.StatusOf(leader: 0) with { NodeState = NodeState.Unconfigured };
@@ -273,7 +273,7 @@ public sealed class OtherSystemsTests
     }
 
     [Fact]
-    public async Task Setup_of_which_one_part_is_unknown_does_not_call_itself_not_done()
+    public async Task Setup_with_a_step_of_unknown_outcome_is_not_reported_as_not_done()
     {
         await using var second = await ApiUnderTest.StartAsync();
         await using var third = await ApiUnderTest.StartAsync();

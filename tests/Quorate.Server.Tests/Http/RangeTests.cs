@@ -26,7 +26,7 @@ public sealed class RangeTests
     [InlineData("/range?sort_by=modify&limit=2", "c b3")]
     [InlineData("/range?sort_by=modify&order=descend", "a b1 b2 b3 c")]
     [InlineData("/range?revision=4", "b2 b3 c")]
-    public async Task Range_is_what_was_asked_for(string target, string keys)
+    public async Task Range_returns_the_requested_keys(string target, string keys)
     {
         await using var api = await StartAsync("c", "b3", "b2", "b1", "a");
 
@@ -39,7 +39,7 @@ public sealed class RangeTests
     }
 
     [Fact]
-    public async Task Answer_tells_as_much_as_is_wanted()
+    public async Task Response_has_the_requested_level_of_detail()
     {
         await using var api = await StartAsync("a", "b", "c");
 
@@ -71,7 +71,7 @@ public sealed class RangeTests
     [InlineData("sort_by=value", "limit=2")]
     [InlineData("", "max_bytes=1")]
     [InlineData("prefix=k&encoding=base64", "max_bytes=100")]
-    public async Task Pages_are_the_whole_whatever_is_written_between_them(string range, string size)
+    public async Task Pages_form_one_snapshot_despite_writes_between_them(string range, string size)
     {
         await using var api = await StartAsync([.. Enumerable.Range(10, 9).Select(number => $"k{number}")]);
         var whole = KeysOf((await api.GetAsync($"/range?{range}")).Json);
@@ -107,7 +107,7 @@ public sealed class RangeTests
     }
 
     [Fact]
-    public async Task Head_reads_no_more_than_it_tells()
+    public async Task Head_reads_only_the_first_piece()
     {
         await using var api = await StartAsync([.. Enumerable.Range(0, 9_000).Select(number => $"key{number:d5}")]);
         var views = 0;
@@ -124,7 +124,7 @@ public sealed class RangeTests
     }
 
     [Fact]
-    public async Task Compaction_that_passes_a_reading_ends_it_and_the_next_request_says_why()
+    public async Task Compaction_ends_a_read_in_progress_and_the_next_request_says_why()
     {
         await using var api = await StartAsync("a", "b", "c");
         var page = (await api.GetAsync("/range?limit=1")).Json;
@@ -142,7 +142,7 @@ public sealed class RangeTests
     }
 
     [Fact]
-    public async Task Answer_under_way_ends_early_when_it_cannot_go_on()
+    public async Task Response_in_progress_ends_early_if_the_read_fails()
     {
         await using var api = await StartAsync([.. Enumerable.Range(0, 5_000).Select(number => $"key{number:d5}")]);
         var views = 0;
@@ -168,7 +168,7 @@ public sealed class RangeTests
     }
 
     [Fact]
-    public async Task Node_that_stops_ends_its_answers_in_order()
+    public async Task Shutdown_ends_a_response_in_progress_with_valid_json()
     {
         await using var api = await StartAsync([.. Enumerable.Range(0, 5_000).Select(number => $"key{number:d5}")]);
         var views = 0;
@@ -188,7 +188,7 @@ public sealed class RangeTests
     }
 
     [Fact]
-    public async Task Caller_that_is_gone_is_read_for_no_longer()
+    public async Task Reading_stops_when_the_client_disconnects()
     {
         await using var api = await StartAsync([.. Enumerable.Range(0, 9_000).Select(number => $"key{number:d5}")]);
         var views = 0;
@@ -204,7 +204,7 @@ public sealed class RangeTests
     }
 
     [Fact]
-    public async Task Bytes_that_are_no_text_need_base64_and_the_message_names_the_key()
+    public async Task Binary_data_needs_base64_and_the_error_names_the_key()
     {
         await using var api = await StartAsync("a");
         api.Member.Store("pic"u8.ToArray(), [0xff, 0x00]);
@@ -225,7 +225,7 @@ public sealed class RangeTests
     }
 
     [Fact]
-    public async Task Key_of_an_answer_in_base64_can_be_asked_for_as_it_stands_there()
+    public async Task Base64_key_from_a_response_can_be_used_in_a_request()
     {
         await using var api = await ApiUnderTest.StartAsync();
         api.Member.Store([0xff, 0x01], "1"u8.ToArray());
@@ -237,7 +237,7 @@ public sealed class RangeTests
     }
 
     [Fact]
-    public async Task Stale_range_needs_nobody_and_says_how_old_it_is()
+    public async Task Stale_range_needs_no_quorum_and_reports_its_age()
     {
         await using var api = await StartAsync("a", "b");
         api.Member.ReadIndex = static () => throw new InvalidOperationException("A stale read asks nobody.");
@@ -276,7 +276,7 @@ public sealed class RangeTests
     [InlineData("/range?count&revision=99", "revision 99 is a future revision; this member is at revision 2")]
     [InlineData("/key/", "list keys with GET /range")]
     [InlineData("/key", "list keys with GET /range")]
-    public async Task Wrong_question_is_told_what_is_wrong(string target, string message)
+    public async Task Invalid_query_is_explained(string target, string message)
     {
         await using var api = await StartAsync("a");
 
@@ -289,7 +289,7 @@ public sealed class RangeTests
     }
 
     [Fact]
-    public async Task Broken_percent_sign_is_told_where_it_stands()
+    public async Task Invalid_percent_escape_is_reported_with_its_position()
     {
         await using var api = await StartAsync("a");
 
@@ -300,7 +300,7 @@ public sealed class RangeTests
     }
 
     [Fact]
-    public async Task Cursor_goes_on_with_its_own_range_only()
+    public async Task Cursor_is_valid_only_for_its_own_range()
     {
         await using var api = await StartAsync("a1", "a2", "b");
         var cursor = (await api.GetAsync("/range?prefix=a&limit=1")).Json.GetProperty("cursor").GetString();
@@ -323,7 +323,7 @@ public sealed class RangeTests
     [InlineData("all=true", "\0", "\0")]
     [InlineData("all&prefix=", "\0", "\0")]
     [InlineData("start=%00", "\0", "\0")]
-    public async Task Deletion_says_how_many_there_were(string query, string key, string end)
+    public async Task Delete_returns_the_number_of_deleted_keys(string query, string key, string end)
     {
         await using var api = await ApiUnderTest.StartAsync();
         api.Member.Propose = static () => ProposeOutcome.Done(
@@ -347,7 +347,7 @@ public sealed class RangeTests
     [InlineData("all=true&prefix=a", "all=true cannot be combined")]
     [InlineData("prefix=a&limit=1", "unknown query parameter 'limit'")]
     [InlineData("prefix=a&prev_kv", "prev_kv requires encoding=base64")]
-    public async Task Deletion_that_does_not_say_what_is_not_done(string query, string message)
+    public async Task Delete_without_a_selection_is_rejected(string query, string message)
     {
         await using var api = await ApiUnderTest.StartAsync();
 
@@ -359,7 +359,7 @@ public sealed class RangeTests
     }
 
     [Fact]
-    public async Task Deletion_tells_what_there_was_if_asked()
+    public async Task Delete_returns_previous_values_on_request()
     {
         await using var api = await ApiUnderTest.StartAsync();
         var before = new KeyValue { Key = "a"u8.ToArray(), Value = new byte[] { 0xff } };

@@ -11,7 +11,7 @@ public sealed class ReadTests
     private static readonly byte[] Odd = [0xff, 0x00, 0x2f];
 
     [Fact]
-    public async Task Value_comes_under_its_key()
+    public async Task Value_is_returned_under_its_key()
     {
         await using var api = await StartAsync("a/b", "1 \"é\""u8.ToArray());
 
@@ -38,7 +38,7 @@ public sealed class ReadTests
     }
 
     [Fact]
-    public async Task Verbose_tells_the_revisions()
+    public async Task Verbose_includes_the_revisions()
     {
         await using var api = await StartAsync("a", "1"u8.ToArray());
 
@@ -51,7 +51,7 @@ public sealed class ReadTests
     }
 
     [Fact]
-    public async Task Stale_read_needs_nobody_and_says_how_old_it_is()
+    public async Task Stale_read_needs_no_quorum_and_reports_its_age()
     {
         await using var api = await StartAsync("a", "1"u8.ToArray());
         api.Member.ReadIndex = static () => throw new InvalidOperationException("A stale read asks nobody.");
@@ -67,7 +67,7 @@ public sealed class ReadTests
     }
 
     [Fact]
-    public async Task Read_that_waits_outlives_a_leader_that_is_gone()
+    public async Task Read_with_wait_survives_the_loss_of_the_leader()
     {
         await using var api = await StartAsync("a", "1"u8.ToArray());
         var (refusals, confirmed) = (2, api.Member.ReadIndex);
@@ -95,7 +95,7 @@ public sealed class ReadTests
     }
 
     [Fact]
-    public async Task Bytes_that_are_no_text_need_another_form()
+    public async Task Binary_value_needs_a_non_text_format()
     {
         await using var api = await StartAsync("a", Odd);
 
@@ -111,7 +111,7 @@ public sealed class ReadTests
     }
 
     [Fact]
-    public async Task Key_that_is_no_text_can_be_named_in_base64url()
+    public async Task Binary_key_can_be_given_in_base64url()
     {
         await using var api = await ApiUnderTest.StartAsync();
         api.Member.Store(Odd, "1"u8.ToArray());
@@ -127,7 +127,7 @@ public sealed class ReadTests
     }
 
     [Fact]
-    public async Task Value_that_looks_like_an_answer_stays_a_value()
+    public async Task Value_that_looks_like_an_http_response_is_returned_unchanged()
     {
         var value = "HTTP/1.1 400 Bad Request\r\nContent-Length: 0\r\nConnection: close\r\n\r\n"u8.ToArray();
         await using var api = await StartAsync("a", value);
@@ -138,7 +138,7 @@ public sealed class ReadTests
     }
 
     [Fact]
-    public async Task Large_values_come_whole()
+    public async Task Large_values_are_returned_in_full()
     {
         var value = Encoding.ASCII.GetBytes(new string('x', 1_500_000));
         await using var api = await StartAsync("a", value);
@@ -157,7 +157,7 @@ public sealed class ReadTests
     [InlineData("/key/a?key=YQ")]
     [InlineData("/key/a?level=stael")]
     [InlineData("/key/a?unknown=1")]
-    public async Task Wrong_reads_have_no_data(string target)
+    public async Task Failed_reads_return_no_data(string target)
     {
         await using var api = await StartAsync("a", "1"u8.ToArray());
 
@@ -189,7 +189,7 @@ public sealed class ReadTests
     }
 
     [Fact]
-    public async Task Status_tells_what_a_member_does_about_who_leads()
+    public async Task Status_reports_the_election_state()
     {
         await using var api = await ApiUnderTest.StartAsync();
         var asking = FakeMember.StatusOf(leader: 0);
@@ -218,7 +218,7 @@ public sealed class ReadTests
     }
 
     [Fact]
-    public async Task Member_without_a_timer_or_a_vote_says_so()
+    public async Task Status_shows_a_missing_election_timer_or_vote()
     {
         await using var api = await ApiUnderTest.StartAsync();
 
@@ -246,7 +246,7 @@ public sealed class ReadTests
     }
 
     [Fact]
-    public async Task Status_says_what_was_found_damaged()
+    public async Task Status_reports_detected_damage()
     {
         await using var api = await ApiUnderTest.StartAsync();
         var whole = (await api.GetAsync("/status")).Json;
@@ -259,7 +259,7 @@ public sealed class ReadTests
     }
 
     [Fact]
-    public async Task Health_is_what_checks_made_for_etcd_expect()
+    public async Task Health_response_has_the_etcd_format()
     {
         await using var api = await ApiUnderTest.StartAsync();
 
@@ -300,7 +300,7 @@ public sealed class ReadTests
     }
 
     [Fact]
-    public async Task Version_says_when_nothing_is_decided()
+    public async Task Version_reports_an_undecided_cluster_version()
     {
         await using var api = await ApiUnderTest.StartAsync();
 

@@ -76,7 +76,7 @@ public sealed class RequestTargetTests
     }
 
     [Fact]
-    public void Every_byte_but_zero_can_be_said()
+    public void Every_byte_except_zero_can_be_percent_encoded()
     {
         for (var value = 1; value < 256; value++)
         {
@@ -93,7 +93,7 @@ public sealed class RequestTargetTests
     [InlineData("aé", "NotAscii", 1)]
     [InlineData("aa%00", "Zero", 2)]
     [InlineData("a\0", "Zero", 1)]
-    public void Faults_are_named_with_their_place(string text, string fault, int at)
+    public void Errors_include_their_position(string text, string fault, int at)
     {
         Assert.Equal(fault, PercentDecoder.Decode(text, out var bytes, out var faultAt).ToString());
         Assert.Equal(at, faultAt);

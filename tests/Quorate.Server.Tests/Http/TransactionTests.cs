@@ -42,7 +42,7 @@ public sealed class TransactionTests(GrpcNode node) : IClassFixture<GrpcNode>
     [InlineData("""{"writes":[{"op":"adjust","key":"a","by":1.5}]}""", "integer")]
     [InlineData("""{"conditions":[{"key":"a"}]}""", "exactly one")]
     [InlineData("""{"reads":[{"key":"a"}]}""", "must specify its base revision")]
-    public async Task Body_that_is_wrong_is_told_where(string body, string words)
+    public async Task Invalid_body_is_reported_with_the_location_of_the_error(string body, string words)
     {
         var answer = await SendAsync("POST /txn", body);
 
@@ -85,7 +85,7 @@ public sealed class TransactionTests(GrpcNode node) : IClassFixture<GrpcNode>
     }
 
     [Fact]
-    public async Task Watch_tells_whole_revisions_and_goes_on_behind_the_last_id_unless_that_is_compacted()
+    public async Task Watch_sends_whole_revisions_and_resumes_after_the_last_id_unless_compacted()
     {
         var start = await node.PutAsync("elsewhere", "1");
         using var live = await WatchAsync(header: null);

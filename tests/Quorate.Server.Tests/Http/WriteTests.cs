@@ -40,7 +40,7 @@ public sealed class WriteTests
     }
 
     [Fact]
-    public async Task More_keys_than_a_foreign_transaction_may_have_still_fit()
+    public async Task Post_is_not_bound_by_the_etcd_transaction_limit()
     {
         await using var api = await ApiUnderTest.StartAsync();
         var pairs = Enumerable.Range(0, 1000).Select(number => $"\"k{number}\":\"v\"");
@@ -69,7 +69,7 @@ public sealed class WriteTests
     }
 
     [Fact]
-    public async Task Put_takes_base64_when_told()
+    public async Task Put_accepts_base64_on_request()
     {
         await using var api = await ApiUnderTest.StartAsync();
 
@@ -103,7 +103,7 @@ public sealed class WriteTests
     [InlineData(RefusalReason.Unconfigured, 503, "unconfigured")]
     [InlineData(RefusalReason.ShuttingDown, 503, "shutting_down")]
     [InlineData(RefusalReason.Overloaded, 429, "too_many_requests")]
-    public async Task What_was_refused_was_not_done_and_may_be_repeated(RefusalReason reason, int status, string code)
+    public async Task Rejected_write_is_not_done_and_retryable(RefusalReason reason, int status, string code)
     {
         await using var api = await ApiUnderTest.StartAsync();
         api.Member.Propose = () => ProposeOutcome.NotDone(reason);
@@ -136,7 +136,7 @@ public sealed class WriteTests
     }
 
     [Fact]
-    public async Task What_a_new_leader_dropped_was_not_done()
+    public async Task Write_dropped_by_a_new_leader_is_not_done()
     {
         await using var api = await ApiUnderTest.StartAsync();
         api.Member.Propose = static () => ProposeOutcome.NotDone(refused: null);
@@ -147,7 +147,7 @@ public sealed class WriteTests
     }
 
     [Fact]
-    public async Task What_was_proposed_and_not_known_in_time_is_unknown()
+    public async Task Proposal_that_times_out_has_an_unknown_outcome()
     {
         await using var api = await ApiUnderTest.StartAsync();
         api.Member.Propose = static () => ProposeOutcome.Unknown();
@@ -168,7 +168,7 @@ public sealed class WriteTests
     [InlineData("?timeout=30s", 30)]
     [InlineData("?wait=4s", 11)]
     [InlineData("?wait=4s&timeout=20s", 20)]
-    public async Task Time_limit_is_the_callers_or_the_usual_one(string query, int seconds)
+    public async Task Timeout_comes_from_the_request_or_the_default(string query, int seconds)
     {
         await using var api = await ApiUnderTest.StartAsync();
 
@@ -178,7 +178,7 @@ public sealed class WriteTests
     }
 
     [Fact]
-    public async Task Waiting_for_a_leader_comes_first_and_only_when_there_is_none()
+    public async Task Write_waits_for_a_leader_first_only_if_there_is_none()
     {
         await using var api = await ApiUnderTest.StartAsync();
 
@@ -195,7 +195,7 @@ public sealed class WriteTests
     [InlineData(RefusalReason.NotLeader)]
     [InlineData(RefusalReason.Transferring)]
     [InlineData(null)]
-    public async Task Caller_who_waits_outlives_a_leader_that_is_gone(RefusalReason? refused)
+    public async Task Write_with_wait_survives_the_loss_of_the_leader(RefusalReason? refused)
     {
         await using var api = await ApiUnderTest.StartAsync();
         var (refusals, done) = (2, api.Member.Propose);
@@ -207,7 +207,7 @@ public sealed class WriteTests
     }
 
     [Fact]
-    public async Task Member_without_room_says_whose_disk_it_is_or_sends_callers_to_a_leader_that_has_some()
+    public async Task Member_with_a_full_disk_reports_it_or_redirects_to_the_leader()
     {
         await using var api = await ApiUnderTest.StartAsync();
         api.Member.Propose = static () => ProposeOutcome.NotDone(RefusalReason.NoSpace);
@@ -235,7 +235,7 @@ public sealed class WriteTests
     [InlineData(RefusalReason.Overloaded)]
     [InlineData(RefusalReason.Unconfigured)]
     [InlineData(RefusalReason.NoSpace)]
-    public async Task What_a_leader_would_not_mend_is_not_tried_again(RefusalReason refused)
+    public async Task Rejection_that_a_new_leader_would_not_fix_is_not_retried(RefusalReason refused)
     {
         await using var api = await ApiUnderTest.StartAsync();
         api.Member.Propose = () => ProposeOutcome.NotDone(refused);
@@ -246,7 +246,7 @@ public sealed class WriteTests
     }
 
     [Fact]
-    public async Task What_may_be_done_is_never_tried_again()
+    public async Task Write_with_an_unknown_outcome_is_never_retried()
     {
         await using var api = await ApiUnderTest.StartAsync();
         api.Member.Propose = ProposeOutcome.Unknown;
@@ -274,7 +274,7 @@ public sealed class WriteTests
     }
 
     [Fact]
-    public async Task Command_above_the_limit_is_refused_and_one_at_the_limit_taken()
+    public async Task Command_above_the_limit_is_rejected_and_one_at_the_limit_is_accepted()
     {
         await using var api = await ApiUnderTest.StartAsync();
         var room = CommandLimits.BytesMax - CommandCodec.EncodedLength(new PutCommand("a"u8.ToArray(), default));
@@ -342,7 +342,7 @@ public sealed class WriteTests
     [InlineData("/compact", "{\"rev\":1}")]
     [InlineData("/compact", "{\"revision\":1}x")]
     [InlineData("/compact", "x")]
-    public async Task Wrong_requests_are_not_done(string target, string body)
+    public async Task Invalid_requests_are_not_applied(string target, string body)
     {
         await using var api = await ApiUnderTest.StartAsync();
 
@@ -368,7 +368,7 @@ public sealed class WriteTests
     }
 
     [Fact]
-    public async Task Compacting_what_cannot_be_compacted_is_said()
+    public async Task Invalid_compaction_is_reported()
     {
         await using var api = await ApiUnderTest.StartAsync();
         api.Member.Propose = static () => ProposeOutcome.Done(

@@ -45,7 +45,7 @@ public sealed class ConnectionTests : IDisposable
 
     [Theory]
     [MemberData(nameof(Breaches))]
-    public async Task Breach_ends_the_connection_with_its_code(string what, byte[] sent, int code)
+    public async Task Protocol_violation_closes_the_connection_with_its_code(string what, byte[] sent, int code)
     {
         using var wire = await OpenAsync();
 
@@ -71,7 +71,7 @@ public sealed class ConnectionTests : IDisposable
     }
 
     [Fact]
-    public async Task Same_block_twice_enters_the_table_twice()
+    public async Task Repeated_header_block_is_added_to_the_hpack_table_twice()
     {
         byte[] remembered = [0x40, .. Header("a", "1")[1..]];
         using var wire = await OpenAsync();
@@ -83,7 +83,7 @@ public sealed class ConnectionTests : IDisposable
 
     // As clients of etcd 3.4 send it.
     [Fact]
-    public async Task Url_in_place_of_a_host_is_taken()
+    public async Task Url_in_place_of_a_host_is_accepted()
     {
         using var wire = await OpenAsync();
 
@@ -106,7 +106,7 @@ public sealed class ConnectionTests : IDisposable
     }
 
     [Fact]
-    public async Task No_more_is_sent_than_the_window_of_the_stream_takes()
+    public async Task Sending_respects_the_stream_window()
     {
         using var wire = await OpenAsync(window: 10);
         await wire.SendAsync(Get(1, "/bytes?100"));
@@ -119,7 +119,7 @@ public sealed class ConnectionTests : IDisposable
     }
 
     [Fact]
-    public async Task Nor_more_than_that_of_the_connection()
+    public async Task Sending_respects_the_connection_window()
     {
         using var wire = await OpenAsync(window: 1 << 20, takesAll: false);
         await wire.SendAsync(Get(1, "/bytes?100000"));
@@ -135,7 +135,7 @@ public sealed class ConnectionTests : IDisposable
     }
 
     [Fact]
-    public async Task Client_that_passes_its_window_loses_that_stream()
+    public async Task Stream_that_exceeds_its_window_is_reset()
     {
         using var wire = await OpenAsync();
 
@@ -146,7 +146,7 @@ public sealed class ConnectionTests : IDisposable
     }
 
     [Fact]
-    public async Task Many_large_bodies_pass_each_other_unharmed()
+    public async Task Many_interleaved_large_bodies_arrive_intact()
     {
         _serving = ServeAsync();
         using var http = new HttpClient
@@ -184,7 +184,7 @@ public sealed class ConnectionTests : IDisposable
 
     // A client repeats what lies behind the stream that is named, so none of that may have been begun.
     [Fact]
-    public async Task Drain_names_the_last_stream_taken_and_answers_it()
+    public async Task Drain_names_the_last_accepted_stream_and_serves_it()
     {
         using var wire = await OpenAsync();
         await wire.SendAsync(Get(5, "/hold"));
@@ -204,7 +204,7 @@ public sealed class ConnectionTests : IDisposable
     }
 
     [Fact]
-    public async Task Silent_client_is_asked_and_then_given_up()
+    public async Task Silent_client_is_pinged_and_then_disconnected()
     {
         _limits = new ClientLimits { KeepAliveInterval = TimeSpan.FromSeconds(5) };
         using var wire = await OpenAsync();
@@ -233,7 +233,7 @@ public sealed class ConnectionTests : IDisposable
     }
 
     [Fact]
-    public async Task Answer_that_is_not_taken_is_dropped_only_when_it_keeps_another_waiting()
+    public async Task Unread_response_is_dropped_only_if_it_blocks_another()
     {
         using var wire = await OpenAsync(window: 0);
         await wire.SendAsync(Get(1, $"/bytes?{SendBacklog.CrowdedBytes}"), Get(3, "/hold"));

@@ -30,7 +30,7 @@ public sealed class HeaderCodingTests
     }
 
     [Fact]
-    public void Every_byte_has_its_word()
+    public void Huffman_code_decodes_every_byte_value()
     {
         const string AllInOrder = """
             /8f//Y///+L///4////k///+X///5v///n///+j//+r////z///6f///q////9///+v///7P///t///+7///7////w////H///8v
@@ -59,11 +59,11 @@ public sealed class HeaderCodingTests
     [InlineData("0484ffffffff", "Huffman")]
     [InlineData("3fe21f", "table size exceeds the limit")]
     [InlineData("8220", "after a header field")]
-    public void Broken_block_is_named(string block, string words) =>
+    public void Malformed_block_is_reported(string block, string words) =>
         Assert.Contains(words, Assert.Throws<Http2Exception>(() => Read(block)).Message, StringComparison.Ordinal);
 
     [Fact]
-    public void Few_bytes_cannot_stand_for_many()
+    public void Hpack_bomb_is_rejected()
     {
         var large = HeaderEncoder.Encode(new HeaderField("a", new string('x', 4000)));
         byte[] block = [0x40, .. large[1..], .. Enumerable.Repeat((byte)0xbe, 20)];
@@ -72,7 +72,7 @@ public sealed class HeaderCodingTests
     }
 
     [Fact]
-    public void What_is_written_is_read_at_every_length()
+    public void Headers_of_every_length_round_trip()
     {
         foreach (var length in Enumerable.Range(0, 300).Concat([16_510, 16_511, 40_000]))
         {

@@ -26,7 +26,7 @@ public sealed class JoinAskerTests : IDisposable
     [InlineData(409, "{\"message\":\"?\",\"refusal\":\"unreachable\"}", JoinAnswerKind.Unreachable, "?")]
     [InlineData(404, "[1]", JoinAnswerKind.Refused, "HTTP status 404")]
     [InlineData(400, "{\"message\":7,\"retryable\":\"x\"}", JoinAnswerKind.Refused, "HTTP status 400")]
-    public void An_answer_is_judged_by_what_can_be_done_about_it(int status, string body, object kind, string words) =>
+    public void Join_responses_are_classified_by_the_next_action(int status, string body, object kind, string words) =>
         Assert.Equal(
             new JoinAnswer((JoinAnswerKind)kind, words),
             JoinCall.Judge((HttpStatusCode)status, Encoding.UTF8.GetBytes(body)));
@@ -49,11 +49,11 @@ public sealed class JoinAskerTests : IDisposable
     [InlineData("host:")]
     [InlineData("host:0")]
     [InlineData("ftp://host:1")]
-    public void Anything_else_is_no_target(string target) =>
+    public void Invalid_target_is_rejected(string target) =>
         Assert.Equal($"'{target}' is not HOST:PORT or :PORT", JoinOptions.ParseTarget(target, out _));
 
     [Fact]
-    public async Task It_asks_until_it_is_a_member_and_tells_each_hindrance_once()
+    public async Task Join_retries_until_it_succeeds_and_logs_each_failure_once()
     {
         const string Answer = "{\"message\":\"no leader\",\"retryable\":true}";
         using var target = new JoinTarget(3, 503, Answer, () => Become(NodeState.Member));
@@ -71,7 +71,7 @@ public sealed class JoinAskerTests : IDisposable
     }
 
     [Fact]
-    public async Task Where_it_cannot_be_reached_it_tries_its_next_address()
+    public async Task Unreachable_node_tries_its_next_address()
     {
         const string Answer = "{\"message\":\"nobody there\",\"retryable\":true,\"refusal\":\"unreachable\"}";
         using var target = new JoinTarget(1, 409, Answer, () => Become(NodeState.Member));
@@ -85,7 +85,7 @@ public sealed class JoinAskerTests : IDisposable
     [Theory]
     [InlineData(NodeState.Member)]
     [InlineData(NodeState.Removed)]
-    public async Task Who_is_a_member_already_or_was_removed_asks_nobody(NodeState state)
+    public async Task Existing_or_removed_member_sends_no_join_request(NodeState state)
     {
         Become(state);
 
@@ -95,7 +95,7 @@ public sealed class JoinAskerTests : IDisposable
     }
 
     [Fact]
-    public async Task A_member_without_a_leader_asks_to_be_looked_for_until_it_has_one()
+    public async Task Member_without_a_leader_sends_its_address_until_it_has_one()
     {
         const string Answer = "{\"message\":\"no leader\",\"retryable\":true}";
         _member.Status = FakeMember.StatusOf(leader: 0) with { Name = "n1" };
@@ -110,7 +110,7 @@ public sealed class JoinAskerTests : IDisposable
     }
 
     [Fact]
-    public async Task A_member_that_may_not_ask_says_so_once()
+    public async Task Rejected_address_is_logged_once()
     {
         _member.Status = FakeMember.StatusOf(leader: 0) with { Name = "n1" };
         using var target = new JoinTarget(3, 403, "{\"message\":\"only members\"}", () => Become(NodeState.Member));
@@ -122,7 +122,7 @@ public sealed class JoinAskerTests : IDisposable
     }
 
     [Fact]
-    public async Task A_refusal_is_told_and_asking_goes_on_until_the_node_stops()
+    public async Task Rejection_is_logged_and_retried_until_the_node_stops()
     {
         using var target = new JoinTarget(int.MaxValue, 409, "{\"message\":\"name taken\"}", () => { });
         var asking = AskAsync([target.Address], ["me:12000"]);

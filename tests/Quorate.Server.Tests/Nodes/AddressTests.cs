@@ -11,7 +11,7 @@ namespace Quorate.Server.Tests.Nodes;
 public sealed class AddressTests
 {
     [Fact]
-    public async Task Every_address_means_both_ip_versions_where_the_system_has_them()
+    public async Task Wildcard_listener_serves_both_ip_versions_if_available()
     {
         await using var node = await StartAsync("http://[::]:0", "http://[::]:0");
 
@@ -24,7 +24,7 @@ public sealed class AddressTests
     }
 
     [Fact]
-    public async Task A_name_that_is_this_machine_is_looked_up_at_start()
+    public async Task A_local_host_name_is_resolved_at_startup()
     {
         await using var node = await StartAsync("http://localhost:0", "http://localhost:0");
 
@@ -34,7 +34,7 @@ public sealed class AddressTests
     [Theory]
     [InlineData("http://no-such-host.invalid:1", "http://127.0.0.1:0")]
     [InlineData("http://127.0.0.1:0", "http://no-such-host.invalid:1")]
-    public async Task A_name_that_nobody_knows_is_refused_and_leaves_nothing_behind(string clients, string peers)
+    public async Task An_unresolvable_name_is_rejected_and_leaves_no_files(string clients, string peers)
     {
         using var directory = new TempDirectory();
 
@@ -47,7 +47,7 @@ public sealed class AddressTests
     }
 
     [Fact]
-    public async Task Peers_are_heard_on_both_ip_versions()
+    public async Task Peers_can_connect_over_both_ip_versions()
     {
         await using var transport = TcpParts.Bind("http://[::]:0");
         transport.Listen(_ => null);
@@ -63,7 +63,7 @@ public sealed class AddressTests
     }
 
     [Fact]
-    public async Task A_node_that_does_not_know_where_it_is_reached_takes_a_setup_for_any_address_it_has()
+    public async Task A_node_without_an_advertised_url_accepts_setup_at_any_local_address()
     {
         using var directory = new TempDirectory();
         await using var node = RunningNode.Cluster(directory.Path, "n1")[0];

@@ -118,7 +118,7 @@ public sealed class ClusterTests(ThreeNodes cluster) : IClassFixture<ThreeNodes>
     }
 
     [Fact]
-    public async Task Compaction_keeps_what_is_and_refuses_what_is_not_yet()
+    public async Task Compaction_keeps_current_values_and_rejects_a_future_revision()
     {
         var node = cluster.Nodes[2];
         await node.PostAsync("/key?wait=1m", "{\"c\":\"1\"}");

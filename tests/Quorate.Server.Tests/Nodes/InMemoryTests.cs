@@ -9,7 +9,7 @@ namespace Quorate.Server.Tests.Nodes;
 public sealed class InMemoryTests
 {
     [Fact]
-    public async Task Nothing_is_left_and_the_next_start_is_a_new_empty_node()
+    public async Task Restart_gives_a_new_empty_node_and_leaves_no_files()
     {
         using var directory = new TempDirectory();
         await using var node = RunningNode.Cluster(Path.Combine(directory.Path, "never"), "n1")[0];
@@ -30,7 +30,7 @@ public sealed class InMemoryTests
     }
 
     [Fact]
-    public async Task Three_of_them_agree_and_two_that_started_anew_are_no_quorum_for_the_one_that_remembers()
+    public async Task Two_restarted_in_memory_nodes_do_not_form_a_quorum_with_the_survivor()
     {
         using var directory = new TempDirectory();
         var nodes = RunningNode.Cluster(directory.Path, "n1", "n2", "n3");

@@ -20,7 +20,7 @@ public sealed class JoinTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_node_is_taken_in_by_the_first_target_that_can_and_needs_none_afterwards()
+    public async Task A_node_joins_through_the_first_working_target_and_needs_none_afterwards()
     {
         await StartAsync(_nodes[0], []);
         await StartAsync(_nodes[1], [Authority(_nodes[2]), Authority(_nodes[0])]);
@@ -40,7 +40,7 @@ public sealed class JoinTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_node_that_was_alone_is_taken_in_as_well()
+    public async Task A_single_node_cluster_can_join_another()
     {
         await StartAsync(_nodes[0], []);
         await StartAsync(_nodes[1], [Authority(_nodes[0])], waits: false);
@@ -51,7 +51,7 @@ public sealed class JoinTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Asking_ends_with_the_node()
+    public async Task Join_attempts_stop_with_the_node()
     {
         await StartAsync(_nodes[0], ["127.0.0.1:1"], waits: true);
 

@@ -14,7 +14,7 @@ namespace Quorate.Server.Tests.Nodes;
 public sealed class LoneNodeTests
 {
     [Fact]
-    public async Task Node_keeps_its_data_over_an_orderly_stop()
+    public async Task Node_keeps_its_data_across_a_graceful_shutdown()
     {
         using var directory = new TempDirectory();
         await using var node = RunningNode.Cluster(directory.Path, "n1")[0];
@@ -54,7 +54,7 @@ public sealed class LoneNodeTests
     }
 
     [Fact]
-    public async Task Wrong_settings_are_all_named_before_anything_starts()
+    public async Task All_invalid_settings_are_reported_before_startup()
     {
         using var directory = new TempDirectory();
         await using var node = RunningNode.Cluster(directory.Path, "n1")[0];

@@ -7,7 +7,7 @@ namespace Quorate.Server.Tests.Nodes;
 public sealed class MinorityTests
 {
     [Fact]
-    public async Task Lone_survivor_refuses_clearly_reads_stale_and_recovers()
+    public async Task Lone_survivor_gives_clear_errors_serves_stale_reads_and_recovers()
     {
         var cluster = new ThreeNodes();
         await cluster.InitializeAsync();

@@ -18,7 +18,7 @@ public sealed class MonitoringTests(GrpcNode node) : IClassFixture<GrpcNode>
     private const string Watch = """grpc_method="Watch",grpc_service="etcdserverpb.Watch",grpc_type="bidi_stream"}""";
 
     [Fact]
-    public async Task Writes_are_counted_through_every_door()
+    public async Task Writes_are_counted_through_every_api()
     {
         await node.PutAsync("first", "");
         var before = await ScrapeAsync();
@@ -74,7 +74,7 @@ public sealed class MonitoringTests(GrpcNode node) : IClassFixture<GrpcNode>
     }
 
     [Fact]
-    public async Task Watch_that_its_caller_ends_is_no_failure_and_leaves_nothing()
+    public async Task Watch_cancelled_by_its_client_is_not_a_failure_and_leaks_nothing()
     {
         using (var call = node.Watch.Watch())
         {
@@ -118,7 +118,7 @@ public sealed class MonitoringTests(GrpcNode node) : IClassFixture<GrpcNode>
     }
 
     [Fact]
-    public async Task Time_on_a_bound_is_counted_under_it_and_a_longer_one_above()
+    public async Task Histogram_bucket_bounds_are_inclusive()
     {
         var (times, page) = (new Durations(), new MetricsPage());
         foreach (var bound in Durations.Bounds)

@@ -28,7 +28,7 @@ public sealed class PortMixUpTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Client_at_the_raft_port_is_told_where_clients_are_served_and_the_log_says_it_once()
+    public async Task Client_at_the_peer_port_gets_the_client_urls_and_is_logged_once()
     {
         using var client = new HttpClient(new SocketsHttpHandler { UseProxy = false });
         var answers = new List<Answer>();
@@ -54,7 +54,7 @@ public sealed class PortMixUpTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Member_at_the_client_port_is_told_where_members_are_served()
+    public async Task Member_at_the_client_port_gets_the_peer_urls()
     {
         using var directory = new TempDirectory();
         await using var second = RunningNode.Cluster(directory.Path, "n2")[0];
@@ -100,7 +100,7 @@ public sealed class PortMixUpTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Join_at_the_raft_port_says_which_port_it_is_and_which_to_give()
+    public async Task Join_at_the_peer_port_explains_which_port_to_use()
     {
         using var directory = new TempDirectory();
         await using var second = RunningNode.Cluster(directory.Path, "n2")[0];

@@ -22,7 +22,7 @@ public sealed class StrayRequestTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Key_named_like_a_node_does_not_redirect_anybody()
+    public async Task Key_named_like_a_node_does_not_affect_redirects()
     {
         var (first, second, _) = await JoinedAsync(Compat.Raftdb);
         var body = $$"""{"{{first.Name}}":"evil.example:80","n0":"evil.example:80"}""";
@@ -57,7 +57,7 @@ public sealed class StrayRequestTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Node_that_began_a_cluster_of_its_own_gives_it_up_whole_or_not_at_all()
+    public async Task Single_node_cluster_joins_another_only_if_it_has_no_data()
     {
         var nodes = await StartLoneAsync(Compat.Balsa, "n1", "n2", "n3");
         await ServesAsync(nodes[2]);
@@ -77,7 +77,7 @@ public sealed class StrayRequestTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Port_that_is_no_number_does_not_end_the_node()
+    public async Task Non_numeric_port_does_not_crash_the_node()
     {
         var nodes = await StartLoneAsync(Compat.Balsa, "n1");
 
@@ -88,7 +88,7 @@ public sealed class StrayRequestTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Wrong_address_on_a_lone_node_costs_no_quorum()
+    public async Task Wrong_address_does_not_cost_a_single_node_its_quorum()
     {
         var nodes = await StartLoneAsync(Compat.None, "n1");
 
@@ -122,7 +122,7 @@ public sealed class StrayRequestTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Setup_with_a_node_down_begins_nothing_and_goes_on_when_it_is_up()
+    public async Task Setup_with_a_node_down_changes_nothing_and_succeeds_once_it_is_up()
     {
         var nodes = await StartLoneAsync(Compat.Raftdb, "node1", "node2", "node3");
         await nodes[2].StopAsync();
@@ -144,7 +144,7 @@ public sealed class StrayRequestTests : IAsyncLifetime
     [InlineData("\"clientIds\":[\"2\",\"3\"]", "\"clientIds\":[\"2\",\"2\"]", "duplicate")]
     [InlineData("\"leaderId\":\"1\"", "\"leaderId\":\"2\"", "duplicate")]
     [InlineData("\"leaderRaftAddr\":\"", "\"leaderRaftAddr\":\"127.0.0.1:1\",\"x\":\"", "leaderRaftAddr")]
-    public async Task Setup_that_contradicts_itself_begins_nothing(string right, string wrong, string words)
+    public async Task Inconsistent_setup_changes_nothing(string right, string wrong, string words)
     {
         var nodes = await StartLoneAsync(Compat.Raftdb, "node1", "node2", "node3");
 
@@ -159,7 +159,7 @@ public sealed class StrayRequestTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Shutdown_with_a_node_gone_ends_the_others_in_order()
+    public async Task Shutdown_with_a_node_down_stops_the_others_gracefully()
     {
         var (first, second, third) = await JoinedAsync(Compat.None);
         await third.StopAsync();

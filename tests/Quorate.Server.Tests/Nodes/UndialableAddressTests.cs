@@ -104,7 +104,7 @@ public sealed class UndialableAddressTests : IDisposable
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task Stored_url_stops_no_leader_and_its_member_can_be_updated_and_removed(bool isAnnounced)
+    public async Task Undialable_stored_url_does_not_stop_the_leader_and_can_be_updated_or_removed(bool isAnnounced)
     {
         await using var node = RunningNode.Cluster(_directory.Path, "n1")[0];
         var (moved, removed) = (new NodeId(2), new NodeId(3));

@@ -3,7 +3,7 @@ namespace Quorate.Server.Tests.Peer;
 public sealed class BufferTests
 {
     [Fact]
-    public void Output_gathers_while_it_sends_and_keeps_its_bound()
+    public void Output_buffers_during_a_send_and_respects_its_limit()
     {
         var output = new OutputBuffer(bytesMax: 10);
         Assert.True(output.TryAdd([1, 2, 3]));
@@ -40,7 +40,7 @@ public sealed class BufferTests
     }
 
     [Fact]
-    public void Input_keeps_what_is_not_used_through_moves()
+    public void Input_keeps_unconsumed_bytes_when_it_moves_them()
     {
         var input = new InputBuffer(bytesMax: InputBuffer.FirstBytes);
         byte next = 0;

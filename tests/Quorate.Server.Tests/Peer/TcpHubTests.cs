@@ -10,7 +10,7 @@ public sealed class TcpHubTests
     private static readonly UInt128 Cluster = 0xC1;
 
     [Fact]
-    public async Task Two_members_meet_talk_and_notice_an_end()
+    public async Task Two_members_connect_exchange_messages_and_detect_a_disconnect()
     {
         await using var one = new TcpHub(1, Cluster);
         var two = new TcpHub(2, Cluster);
@@ -45,7 +45,8 @@ public sealed class TcpHubTests
     [Theory]
     [InlineData(0xC2, 1, RefusedBecause.ForeignCluster)]
     [InlineData(0xC1, 2, RefusedBecause.NewerProtocol)]
-    public async Task Stranger_is_refused_and_both_say_so(int cluster, ushort protocol, RefusedBecause because)
+    public async Task Foreign_peer_is_rejected_and_both_sides_report_it(
+        int cluster, ushort protocol, RefusedBecause because)
     {
         await using var one = new TcpHub(1, Cluster);
         await using var two = new TcpHub(2, (UInt128)cluster, protocol);

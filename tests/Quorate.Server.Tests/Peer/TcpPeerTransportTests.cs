@@ -43,7 +43,7 @@ public sealed class TcpPeerTransportTests
     }
 
     [Fact]
-    public async Task The_line_is_measured_where_the_system_does_it()
+    public async Task Round_trip_time_is_measured_on_linux()
     {
         await using var transport = TcpParts.Bind();
         var (_, far, nearEnd, _) = await PairAsync(transport);
@@ -54,7 +54,7 @@ public sealed class TcpPeerTransportTests
     }
 
     [Fact]
-    public async Task What_is_not_used_is_offered_again_with_more_behind_it()
+    public async Task Unconsumed_input_is_offered_again_with_later_bytes()
     {
         await using var transport = TcpParts.Bind();
         var far = new Recorder { Uses = static count => count < 1_000_000 ? 0 : 1_000_000 };
@@ -68,7 +68,7 @@ public sealed class TcpPeerTransportTests
     }
 
     [Fact]
-    public async Task Input_that_is_never_understood_ends_the_connection_at_its_bound()
+    public async Task Unconsumed_input_closes_the_connection_at_the_buffer_limit()
     {
         await using var transport = TcpParts.Bind(inputBytesMax: 128 * 1024);
         var far = new Recorder { Uses = static _ => 0 };
@@ -80,7 +80,7 @@ public sealed class TcpPeerTransportTests
     }
 
     [Fact]
-    public async Task Slow_reader_bounds_the_output_and_takes_nothing_in_part()
+    public async Task Output_to_a_slow_reader_is_bounded_and_sends_are_never_partial()
     {
         await using var transport = TcpParts.Bind(outputBytesMax: 1_000_000);
         var accepted = new TaskCompletionSource<IPeerConnection>();
@@ -112,7 +112,7 @@ public sealed class TcpPeerTransportTests
     }
 
     [Fact]
-    public async Task Closed_connection_takes_nothing_and_tells_both_ends_once()
+    public async Task Closed_connection_rejects_sends_and_notifies_both_ends_once()
     {
         await using var transport = TcpParts.Bind();
         var (near, far, nearEnd, _) = await PairAsync(transport);
@@ -138,7 +138,7 @@ public sealed class TcpPeerTransportTests
     }
 
     [Fact]
-    public async Task Closing_ends_a_connection_whose_other_side_never_does()
+    public async Task Close_completes_even_if_the_peer_never_closes()
     {
         await using var transport = TcpParts.Bind();
         var accepted = new TaskCompletionSource<IPeerConnection>();
@@ -156,7 +156,7 @@ public sealed class TcpPeerTransportTests
     }
 
     [Fact]
-    public async Task Dial_where_nobody_listens_is_refused()
+    public async Task Dial_to_a_closed_port_is_refused()
     {
         var gone = TcpParts.Bind();
         var url = TcpParts.UrlOf(gone);
@@ -173,7 +173,7 @@ public sealed class TcpPeerTransportTests
     [InlineData("not a url")]
     [InlineData("https://127.0.0.1:1")]
     [InlineData("http://no-such-host.invalid:2380")]
-    public async Task Dial_that_cannot_be_is_not_refused_but_closed(string url)
+    public async Task Invalid_dial_is_reported_as_closed_and_not_as_refused(string url)
     {
         await using var transport = TcpParts.Bind();
         var handler = new Recorder();
@@ -189,7 +189,7 @@ public sealed class TcpPeerTransportTests
     [InlineData("http://[::1]:0", "http://[::1]")]
     [InlineData("http://[::]:0", "http://127.0.0.1")]
     [InlineData("http://0.0.0.0:0", "http://localhost")]
-    public async Task Both_kinds_of_address_are_heard(string listen, string dial)
+    public async Task Listener_accepts_ipv4_and_ipv6(string listen, string dial)
     {
         if (!Socket.OSSupportsIPv6 && listen.Contains('['))
         {
@@ -220,7 +220,7 @@ public sealed class TcpPeerTransportTests
     }
 
     [Fact]
-    public void Setting_that_cannot_be_is_named()
+    public void Invalid_setting_is_reported()
     {
         var exception = Assert.Throws<ArgumentException>(() => TcpParts.Bind("here", outputBytesMax: 0));
 
@@ -244,7 +244,7 @@ public sealed class TcpPeerTransportTests
     }
 
     [Fact]
-    public async Task Room_is_given_back_when_a_connection_ends()
+    public async Task Closed_connection_frees_its_slot()
     {
         await using var transport = TcpParts.Bind(acceptedMax: 1);
         var ends = new Queue<Recorder>(Enumerable.Range(0, 5).Select(static _ => new Recorder()));
@@ -262,7 +262,7 @@ public sealed class TcpPeerTransportTests
     }
 
     [Fact]
-    public async Task Handler_that_breaks_a_law_is_seen()
+    public async Task Invariant_violation_in_a_handler_is_reported()
     {
         var transport = TcpParts.Bind();
         transport.Listen(static _ => new Recorder { Uses = static count => count + 1 });

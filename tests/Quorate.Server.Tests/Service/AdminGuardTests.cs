@@ -13,7 +13,7 @@ public sealed class AdminGuardTests
     [InlineData("127.0.0.1", true, false, FailureCode.Forbidden)]
     [InlineData("192.0.2.9", false, false, FailureCode.Forbidden)]
     [InlineData("192.0.2.9", false, true, null)]
-    public async Task Strangers_compact_by_the_api_of_etcd_only(
+    public async Task Remote_hosts_may_compact_only_through_the_etcd_api(
         string address, bool isWebPage, bool isEtcdClient, object? refusal)
     {
         await using var api = await ApiUnderTest.StartAsync();

@@ -31,7 +31,7 @@ public sealed class IsolationLevelTests : IAsyncLifetime
     [InlineData("Eventual", 3, "ab")]
     [InlineData("EventualCommitted", 2, "a")]
     [InlineData("BoundedStaleness", 2, "a")]
-    public async Task Weak_level_needs_no_majority_and_its_basis_stays(string name, long revision, string keys)
+    public async Task Weak_level_needs_no_quorum_and_reads_a_stable_snapshot(string name, long revision, string keys)
     {
         var (basis, served) = (await BeginAsync(Enum.Parse<IsolationLevel>(name))).Value;
         _api.Member.Append(Put("c"));
@@ -44,7 +44,8 @@ public sealed class IsolationLevelTests : IAsyncLifetime
     [Theory]
     [InlineData(false, "ab")]
     [InlineData(true, "BasisLost")]
-    public async Task Eventual_transaction_ends_as_the_next_leader_decides(bool isReplaced, string read)
+    public async Task Eventual_transaction_fails_only_if_the_next_leader_replaces_its_entries(
+        bool isReplaced, string read)
     {
         var basis = (await BeginAsync(IsolationLevel.Eventual)).Value.Basis;
         var confirmed = Calls.Reads.ConfirmAsync(basis, Within(HourMs));
@@ -59,7 +60,7 @@ public sealed class IsolationLevelTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Age_is_bounded_only_by_what_a_majority_has_confirmed()
+    public async Task Only_quorum_confirmations_bound_staleness()
     {
         Assert.NotNull((await BeginAsync(IsolationLevel.BoundedStaleness, HourMs)).Refused);
         _hasMajority = true;
@@ -76,7 +77,7 @@ public sealed class IsolationLevelTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Least_revision_is_waited_for()
+    public async Task Transaction_waits_for_its_minimum_revision()
     {
         var hasty = await Calls.BeginAsync(IsolationLevel.EventualCommitted, new Revision(3), 0, Within(1));
         var patient = Calls.BeginAsync(IsolationLevel.EventualCommitted, new Revision(3), 0, Within(HourMs));

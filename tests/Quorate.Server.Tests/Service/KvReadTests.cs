@@ -14,7 +14,7 @@ public sealed class KvReadTests
     [InlineData(SortOrder.None, 4, "d c b a", false)]
     [InlineData(SortOrder.None, 0, "d c b a", false)]
     [InlineData(SortOrder.Ascend, 2, "d c", true)]
-    public async Task Order_that_is_left_open_cuts_before_it_sorts_as_etcd_does(
+    public async Task Without_an_order_the_limit_applies_before_sorting_as_in_etcd(
         SortOrder order, int limit, string keys, bool more)
     {
         await using var api = await ApiUnderTest.StartAsync();
@@ -42,7 +42,7 @@ public sealed class KvReadTests
     }
 
     [Fact]
-    public async Task Hash_tells_what_it_covers_or_why_there_is_none()
+    public async Task Hash_reports_its_revision_range_or_an_error()
     {
         await using var api = await ApiUnderTest.StartAsync();
         api.Member.Apply(new PutCommand(Bytes("a"), Bytes("1")));

@@ -8,7 +8,7 @@ namespace Quorate.Server.Tests.Service;
 public sealed class LineDoorTests
 {
     [Fact]
-    public async Task Put_get_and_members_come_through_a_door_of_lines()
+    public async Task Put_get_and_members_work_through_a_line_protocol_frontend()
     {
         using var directory = new TempDirectory();
         await using var node = RunningNode.Cluster(directory.Path, "n1")[0];
@@ -23,7 +23,7 @@ public sealed class LineDoorTests
     }
 
     [Fact]
-    public async Task Limits_and_refusals_are_those_of_every_door()
+    public async Task Limits_and_errors_are_the_same_for_every_frontend()
     {
         await using var api = await ApiUnderTest.StartAsync();
         var door = DoorOf(api.Services);

@@ -68,7 +68,7 @@ public sealed class QuotaTests
     }
 
     [Fact]
-    public async Task Write_under_an_alarm_of_corruption_is_refused_in_the_words_of_etcd()
+    public async Task Write_during_a_corruption_alarm_gets_the_etcd_error()
     {
         await using var api = await ApiUnderTest.StartAsync();
         api.Member.Propose = () => ProposeOutcome.Done(new ApplyResult { Error = ApplyError.Corrupt }, default);

@@ -8,7 +8,7 @@ namespace Quorate.Server.Tests.Service;
 public sealed class RestartingMemberTests
 {
     [Fact]
-    public async Task Read_is_refused_and_may_be_repeated()
+    public async Task Read_is_rejected_as_retryable()
     {
         await using var api = await ApiUnderTest.StartAsync();
         api.Member.IsRestarting = true;
@@ -19,7 +19,7 @@ public sealed class RestartingMemberTests
     }
 
     [Fact]
-    public async Task Change_that_is_done_stays_done()
+    public async Task Completed_change_is_still_reported_as_successful()
     {
         await using var api = await ApiUnderTest.StartAsync();
         api.Member.IsRestarting = true;
@@ -31,7 +31,7 @@ public sealed class RestartingMemberTests
     }
 
     [Fact]
-    public async Task Health_check_says_what_is_the_matter()
+    public async Task Health_check_reports_the_cause()
     {
         await using var api = await ApiUnderTest.StartAsync();
         api.Member.IsRestarting = true;
@@ -43,7 +43,7 @@ public sealed class RestartingMemberTests
     }
 
     [Fact]
-    public async Task Node_ends_although_the_caller_that_asked_for_it_has_gone()
+    public async Task Node_stops_even_if_the_requester_has_disconnected()
     {
         await using var api = await ApiUnderTest.StartAsync();
         var member = new Caller(new Credentials(IPAddress.Parse("192.0.2.1")));

@@ -130,7 +130,7 @@ public sealed class ChainTests : IDisposable
     [Theory]
     [InlineData("CN=root", "revoked", 1)]
     [InlineData("CN=other", null, 0)]
-    public void List_applies_unless_it_is_from_another_trusted_CA(string issuer, string? reason, int warnings)
+    public void CRL_applies_unless_it_is_from_another_trusted_CA(string issuer, string? reason, int warnings)
     {
         var list = new CertificateRevocationListBuilder();
         list.AddEntry([1]);

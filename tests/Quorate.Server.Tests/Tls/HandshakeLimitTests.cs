@@ -64,7 +64,7 @@ public sealed class HandshakeLimitTests : IDisposable
     }
 
     [Fact]
-    public void Among_equal_addresses_the_oldest_handshake_goes()
+    public void Among_equal_addresses_the_oldest_handshake_is_evicted()
     {
         var pending = new PendingHandshakes(max: 2);
 

@@ -123,7 +123,7 @@ public sealed class TlsListenerTests(TlsListenerTests.Node node) : IClassFixture
     [InlineData("unix", "1.1", "http  127.0.0.1")]
     [InlineData("unix", "2.0", "http  127.0.0.1")]
     [InlineData("unixs", "1.1", "https alice 127.0.0.1")]
-    public async Task Handler_sees_the_scheme_the_certificate_and_a_departure(
+    public async Task Handler_sees_the_scheme_the_certificate_and_a_disconnect(
         string scheme, string version, string expected)
     {
         var left = new TaskCompletionSource();
