@@ -24,7 +24,7 @@ using Quorate.Node;
 
 namespace Quorate.Cli;
 
-/// <summary>The tree of commands, and how a wrong call is answered.</summary>
+/// <summary>Builds the command tree and reports usage errors.</summary>
 internal static class QuorateCommand
 {
     private const string Description =
@@ -114,7 +114,7 @@ internal static class QuorateCommand
         root.Subcommands.Add(HelpCommands.Create(root, context));
         root.Subcommands.Add(HelpCommands.CreateVersion(context));
 
-        // Without the spellings of Windows: "/h" is a good key.
+        // Omit the Windows-style aliases, because "/h" is a valid key.
         var help = new HelpOption("--help", "-h") { Recursive = true };
         help.Action = new ShellHelp(new ServeHelp((HelpAction)help.Action!));
         root.Options.Add(help);

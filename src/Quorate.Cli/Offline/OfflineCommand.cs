@@ -5,13 +5,13 @@ using Quorate.Storage;
 
 namespace Quorate.Cli.Offline;
 
-/// <summary>What the commands on the files of a node that does not run have in common.</summary>
+/// <summary>Code shared by the commands that work on a stopped node's files.</summary>
 internal static class OfflineCommand
 {
     /// <summary>The file system for changing a data directory. Under sudo, the service user still owns it.</summary>
     public static RealFileSystem Files { get; } = new() { InheritsOwner = true };
 
-    /// <summary>The directory that is worked on; there is no default for what cannot be taken back.</summary>
+    /// <summary>The <c>--data-dir</c> option. It has no default, because these commands cannot be undone.</summary>
     public static Option<string> DataDirectory() => new("--data-dir")
     {
         Description = "The data directory of a stopped node.",
@@ -31,7 +31,9 @@ internal static class OfflineCommand
 
     public static Option<bool> Json() => new("--json") { Description = "Print one JSON object; requires --yes." };
 
-    /// <summary>Refuses <c>--json</c> alone: a program cannot be asked for the member's name.</summary>
+    /// <summary>
+    /// Rejects <c>--json</c> without <c>--yes</c>, because a script cannot confirm the member's name.
+    /// </summary>
     public static void RequireYes(Command command, Option<bool> yes, Option<bool> json) =>
         command.Validators.Add(result =>
         {
@@ -56,7 +58,7 @@ internal static class OfflineCommand
             }
         });
 
-    // Files that cannot be read or written may be half changed; what is refused is left as it was.
+    // An I/O error may leave the files partly changed. A rejection leaves them untouched.
     private static CommandError ErrorOf(Exception fault)
     {
         var message = LogText.OneLine(fault.Message);
@@ -68,7 +70,7 @@ internal static class OfflineCommand
         };
     }
 
-    /// <summary>Opens and locks a directory; who uses it is named where the system tells.</summary>
+    /// <summary>Opens and locks a directory. If it is in use, the error names the process when possible.</summary>
     public static DataDirectory Open(IFileSystem files, string path, string advice = "stop the node first")
     {
         try

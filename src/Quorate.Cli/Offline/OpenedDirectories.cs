@@ -5,8 +5,8 @@ using Quorate.Storage;
 namespace Quorate.Cli.Offline;
 
 /// <summary>
-/// The directories that a recovery looks at, all under their locks until it is over. Those that are only surveyed are
-/// read through an overlay, so that not a byte of them changes.
+/// The directories of a recovery, which stay locked until it ends. Those that are only surveyed are read through an
+/// overlay, so that they are never modified.
 /// </summary>
 internal sealed class OpenedDirectories : IDisposable
 {
@@ -40,8 +40,8 @@ internal sealed class OpenedDirectories : IDisposable
         }
     }
 
-    /// <summary>Looks into all of them and judges whether the first is the one to go on from.</summary>
-    /// <exception cref="RecoveryRefusedException">It is not.</exception>
+    /// <summary>Surveys all directories, and checks that the first is the right one to recover from.</summary>
+    /// <exception cref="RecoveryRefusedException">The first directory is not the right one.</exception>
     public RecoveryPlan Judge() =>
         RecoveryPlan.Judge(DirectorySurvey.Read(Own, verifiesSegments: false), [.. _all.Skip(1).Select(ReadOther)]);
 

@@ -7,8 +7,8 @@ using Quorate.Storage;
 namespace Quorate.Cli.Offline;
 
 /// <summary>
-/// <c>quorate readdress</c>: tells a node that does not run where the members of its cluster are reached now. For
-/// clusters of which all members have moved, and whose start lines have no list.
+/// <c>quorate readdress</c>: gives a stopped node the new addresses of its cluster's members. It is for clusters whose
+/// members have all moved and whose command lines have no member list.
 /// </summary>
 internal static class ReaddressCommand
 {
@@ -62,7 +62,7 @@ internal static class ReaddressCommand
             throw new CommandException(invalid);
         }
 
-        // A node that was just taken in knows nobody yet.
+        // A node that has only just joined does not know any members yet.
         var names = roster.Members.Select(static member => member.Name).ToArray();
         if (names.Length > 0 && members.FirstOrDefault(member => !names.Contains(member.Name)) is { } stranger)
         {

@@ -8,7 +8,7 @@ using Quorate.Storage;
 namespace Quorate.Cli.Offline;
 
 /// <summary>
-/// <c>quorate recover</c>: a cluster of one from what is left when the quorum is lost for good.
+/// <c>quorate recover</c>: forms a single-member cluster from a survivor after permanent quorum loss.
 /// </summary>
 internal static class RecoverCommand
 {

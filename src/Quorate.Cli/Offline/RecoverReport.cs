@@ -4,7 +4,7 @@ using Quorate.Raft;
 
 namespace Quorate.Cli.Offline;
 
-/// <summary>Prints what a recovery goes on from, what may be lost, and what came of it, for people.</summary>
+/// <summary>Prints a recovery's starting point, possible data loss and result as text.</summary>
 internal static class RecoverReport
 {
     /// <summary>What "nothing is lost" rests on: a directory does not record that it was rolled back.</summary>

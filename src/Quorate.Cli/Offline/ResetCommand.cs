@@ -5,7 +5,7 @@ using Quorate.Storage;
 
 namespace Quorate.Cli.Offline;
 
-/// <summary><c>quorate reset</c>: a directory becomes that of a new node that belongs to no cluster.</summary>
+/// <summary><c>quorate reset</c>: turns a data directory into that of a new, unconfigured node.</summary>
 internal static class ResetCommand
 {
     public static Command Create(CliContext context)

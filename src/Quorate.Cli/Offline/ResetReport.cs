@@ -5,7 +5,7 @@ using Quorate.Storage;
 
 namespace Quorate.Cli.Offline;
 
-/// <summary>Prints whose directory it is and what is in it, before all of that goes.</summary>
+/// <summary>Prints a directory's identity and contents before they are erased.</summary>
 internal static class ResetReport
 {
     public static void Print(TextWriter output, DataDirectory directory)
@@ -36,7 +36,7 @@ internal static class ResetReport
         }
         catch (StorageException e)
         {
-            // Damage is often the reason for a reset, so it is told and does not end the command.
+            // Damage is often the reason for a reset, so it is reported without failing the command.
             return [$"contents   cannot be read: {TablePrinter.Printable(e.Message)}"];
         }
 

@@ -5,13 +5,10 @@ namespace Quorate.Cli.Serve;
 /// <summary>Recognizes an etcd data directory, and explains how to migrate it.</summary>
 internal static class EtcdDirectory
 {
-    /// <summary>Whether it is one.</summary>
     public static bool IsAt(string path) =>
         Directory.Exists(Path.Join(path, "member", "wal")) || File.Exists(Path.Join(path, "member", "snap", "db"));
 
-    /// <summary>What to do with it, as one line: the commands can be copied from it.</summary>
-    /// <param name="path">Where it is.</param>
-    /// <param name="clientUrl">Where the node was to serve its clients.</param>
+    /// <summary>A one-line message with the commands that migrate the data.</summary>
     public static string Explain(string path, string clientUrl) =>
         $"{path} is an etcd data directory, which Quorate cannot read. Leave it in place, and migrate to another "
         + "--data-dir with `quorate snapshot save` and `quorate snapshot restore`. To copy only the keys, without "

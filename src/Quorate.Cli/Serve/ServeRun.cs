@@ -10,18 +10,18 @@ using Quorate.Storage;
 
 namespace Quorate.Cli.Serve;
 
-/// <summary>One node from start to stop: in order with 0, or with one line that says why and 1.</summary>
+/// <summary>Runs one node. It exits with 0 after a graceful shutdown, or prints the error and exits with 1.</summary>
 internal sealed class ServeRun(ServeSettings start, bool verbose, TextWriter error)
 {
     private const string Category = "Quorate.Cli";
     private ServeSettings _settings = start;
 
-    /// <summary>The command that it is part of, for messages.</summary>
+    /// <summary>The name of the running command, for messages.</summary>
     public string Command { get; init; } = "serve";
 
     /// <summary>
-    /// What runs beside the node, if anything does. When it ends the node stops, and its exit code is that of the
-    /// process; when the node is stopped it is told, and ends.
+    /// An optional task, such as the shell, that runs alongside the node. When it completes, the node stops and its
+    /// result becomes the exit code. It is cancelled when the node stops.
     /// </summary>
     public Func<QuorateServer, CancellationToken, Task<int>>? Guest { get; init; }
 
@@ -52,15 +52,14 @@ internal sealed class ServeRun(ServeSettings start, bool verbose, TextWriter err
             await Task.WhenAny(server.Stopped, guest ?? parentGone);
             if (guest is not null)
             {
-                // It may still be saying something; how it ended is asked for once the node has stopped.
+                // Let the guest finish its output. Its result is read after the node has stopped.
                 await stop.CancelAsync();
                 await Task.WhenAny(guest);
             }
 
             if (server.Stopped.Exception is { } failed)
             {
-                // A node whose disk or state is in doubt does nothing more, least of all a stop in order: the
-                // process is the unit of failure.
+                // A node whose disk or state is in doubt must do nothing more, so exit without a graceful shutdown.
                 return Refuse(failed.InnerException ?? failed);
             }
 
@@ -133,7 +132,7 @@ internal sealed class ServeRun(ServeSettings start, bool verbose, TextWriter err
         return listened.SequenceEqual(advertised) ? here : $"{here} (advertised: {string.Join(" and ", advertised)})";
     }
 
-    // A request that ends the node names its caller itself.
+    // Names the trigger of the shutdown. A stop request through the API logs its own caller.
     private static string AskerOf(StopSignals signals, Task parentGone) =>
         signals.First ?? (parentGone.IsCompletedSuccessfully ? "the exit of the parent process" : "the caller");
 

@@ -68,7 +68,7 @@ internal static class StartFault
         }
         catch (IOException)
         {
-            // The name itself is the fault, and is told as such.
+            // The host name itself is invalid, which the original error already reports.
             return [];
         }
     }

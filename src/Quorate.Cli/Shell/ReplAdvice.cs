@@ -3,18 +3,15 @@ using Quorate.Client;
 
 namespace Quorate.Cli.Shell;
 
-/// <summary>
-/// What to do about a refusal where it is another thing in the shell than behind <c>quorate</c>: there are the shell's
-/// own commands, and no options.
-/// </summary>
+/// <summary>Adapts error advice to the shell, which has its own commands and no connection options.</summary>
 internal static class ReplAdvice
 {
-    // Also in place of the node's own words, which speak of commands that are not typed here.
+    // Replaces the node's own message, which suggests commands that the shell does not have.
     private const string Unconfigured =
         "this node belongs to no cluster yet: run `raft-add ID ADDRESS` with its own id and address, either here to "
         + "create a cluster or on a member to join one";
 
-    /// <summary>The same fault with the advice for the shell, if there is any.</summary>
+    /// <summary>Converts an error, with the shell's advice if there is any.</summary>
     public static CommandError ErrorOf(QuorateException fault)
     {
         var words = fault.Code == "unconfigured" ? Unconfigured

@@ -5,13 +5,13 @@ using Quorate.Client;
 namespace Quorate.Cli.Shell;
 
 /// <summary>A command that ran in a transaction.</summary>
-/// <param name="Typed">As it was typed.</param>
+/// <param name="Typed">The command as it was typed.</param>
 /// <param name="RunAsync">Runs it again, in whichever transaction is open then.</param>
 internal sealed record ReplStep(string Typed, Func<CancellationToken, Task> RunAsync);
 
 /// <summary>
-/// The transaction of a shell. It stays until a command ends it, also when it has failed: otherwise the writes that
-/// were meant for it would be committed one by one.
+/// The shell's transaction. Even after a failure it stays current until a command ends it, because later writes that
+/// were meant for it would otherwise be committed individually.
 /// </summary>
 internal sealed class ReplTransactions(ClientCall call, ReplNotices notices)
 {
@@ -24,20 +24,22 @@ internal sealed class ReplTransactions(ClientCall call, ReplNotices notices)
     /// <summary>The transaction, in whatever state; null between transactions.</summary>
     public ITransaction? Current { get; private set; }
 
-    /// <summary>The transaction that reads and writes go to; null when each is its own.</summary>
-    /// <exception cref="CommandException">It takes none any more.</exception>
+    /// <summary>The transaction for reads and writes; null if each command commits by itself.</summary>
+    /// <exception cref="CommandException">
+    /// The outcome of its commit is unknown, so it accepts no more commands.
+    /// </exception>
     public ITransaction? FindOpen() => Current is { State: TransactionState.InDoubt }
         ? throw new CommandException(
             "the outcome of the commit is unknown; `commit` retries it without applying it twice, and `rollback` "
             + "stops retrying")
         : Current;
 
-    /// <summary>The transaction.</summary>
-    /// <exception cref="CommandException">There is none.</exception>
+    /// <summary>Returns the current transaction.</summary>
+    /// <exception cref="CommandException">No transaction is open.</exception>
     public ITransaction Require() => Current ?? throw new CommandException("no transaction is open; `begin` opens one");
 
-    /// <summary>Opens a transaction in place of the one there is, and settles its revision.</summary>
-    /// <returns>Null at a node without a cluster, where as in Permazen an empty read-only one passes.</returns>
+    /// <summary>Replaces the current transaction with a new one, and fixes its read revision.</summary>
+    /// <returns>Null on an unconfigured node, where an empty read-only transaction succeeds, as in Permazen.</returns>
     public async Task<BasisAnswer?> BeginAsync(TransactionOptions options, CancellationToken cancellationToken)
     {
         ITransaction transaction;
@@ -60,7 +62,7 @@ internal sealed class ReplTransactions(ClientCall call, ReplNotices notices)
         return transaction.Basis;
     }
 
-    /// <summary>Reads in the open transaction, or else in one of its own without a time limit.</summary>
+    /// <summary>Reads in the open transaction, or else in a temporary one without a time limit.</summary>
     public async Task ReadAsync(
         TransactionOptions options, Func<ITransaction, Task> read, CancellationToken cancellationToken)
     {
@@ -85,7 +87,7 @@ internal sealed class ReplTransactions(ClientCall call, ReplNotices notices)
         return await call.CommitAsync(own, cancellationToken);
     }
 
-    /// <summary>Commits. The transaction stays where asking again may still commit it.</summary>
+    /// <summary>Commits. After an error, the transaction stays current if retrying the commit could succeed.</summary>
     public async Task<CommitAnswer> CommitAsync(CancellationToken cancellationToken)
     {
         var transaction = Require();
@@ -124,7 +126,7 @@ internal sealed class ReplTransactions(ClientCall call, ReplNotices notices)
     }
 
     /// <summary>The open transaction, or else the last one if it failed.</summary>
-    /// <exception cref="CommandException">There is none that is safe to repeat.</exception>
+    /// <exception cref="CommandException">No transaction can be retried safely.</exception>
     public (TransactionOptions Options, IReadOnlyList<ReplStep> Steps) FindRepeatable()
     {
         RequireUnspoiled();
@@ -135,10 +137,10 @@ internal sealed class ReplTransactions(ClientCall call, ReplNotices notices)
             : throw new CommandException($"the transaction had more than {StepsMax} commands and cannot be retried");
     }
 
-    /// <summary>A part of the transaction, perhaps its very beginning, has failed: the rest must not commit.</summary>
+    /// <summary>Prevents the commit, because a command of the transaction, possibly <c>begin</c>, has failed.</summary>
     public void Spoil() => (Current, _isSpoiled) = (Current ?? call.Client.BeginTransaction(), true);
 
-    /// <exception cref="CommandException">The transaction is spoiled.</exception>
+    /// <exception cref="CommandException">An earlier command of the transaction has failed.</exception>
     public void RequireUnspoiled()
     {
         if (_isSpoiled)

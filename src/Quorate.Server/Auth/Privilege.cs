@@ -29,10 +29,10 @@ internal readonly struct Privilege
     /// <summary>Any user.</summary>
     public static Privilege AnyUser => new(Kind.User);
 
-    /// <summary>Whether only the root role has it.</summary>
+    /// <summary>Whether only the root role has this privilege.</summary>
     public bool NeedsRoot => _kind == Kind.Root;
 
-    /// <summary>Whether it is to run a command. No other kind needs a view.</summary>
+    /// <summary>Whether this is the privilege to run a command. No other kind needs a view.</summary>
     public bool IsForCommand => _kind == Kind.Run;
 
     /// <summary>The keys that it covers, for the message of a denial.</summary>
@@ -44,30 +44,30 @@ internal readonly struct Privilege
         _ => [],
     };
 
-    /// <summary>To read a key or a range.</summary>
+    /// <summary>The privilege to read a key or a range.</summary>
     public static Privilege Read(ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> rangeEnd = default) =>
         new(Kind.Read, new KeySpan(key, rangeEnd));
 
-    /// <summary>To read the range of a query.</summary>
+    /// <summary>The privilege to read the range of a query.</summary>
     public static Privilege Read(in RangeQuery query) => Read(query.Key, query.RangeEnd);
 
-    /// <summary>To read several ranges.</summary>
+    /// <summary>The privilege to read several ranges.</summary>
     public static Privilege Read(IReadOnlyList<KeySpan> spans) => new(Kind.ReadAll, subject: spans);
 
-    /// <summary>To run a command, by the policy that apply uses too.</summary>
+    /// <summary>The privilege to run a command. Apply checks the same policy.</summary>
     public static Privilege Run(Command command) => new(Kind.Run, subject: command);
 
-    /// <summary>To see a user: that user, or the root role.</summary>
+    /// <summary>The privilege to view a user, which that user and the root role have.</summary>
     public static Privilege SeeUser(string name) => new(Kind.SeeUser, subject: name);
 
-    /// <summary>To see a role: a user who has it, or the root role.</summary>
+    /// <summary>The privilege to view a role, which its users and the root role have.</summary>
     public static Privilege SeeRole(string name) => new(Kind.SeeRole, subject: name);
 
     /// <summary>Whether <see cref="IsHeldBy"/> needs a view for this user.</summary>
     public bool NeedsView(UserPermissions user) =>
         _subject is Command command && CommandPolicy.NeedsView(user, command);
 
-    /// <summary>Whether a user has it.</summary>
+    /// <summary>Whether a user has this privilege.</summary>
     public bool IsHeldBy(AuthUser account, UserPermissions user, ReadView? view) => _kind switch
     {
         Kind.User => true,

@@ -1,25 +1,24 @@
 namespace Quorate.Server.Services;
 
 /// <summary>The caller and the options of a call, for every API.</summary>
-/// <param name="Deadline">When it wants an answer at the latest.</param>
-/// <param name="Caller">Who makes the call.</param>
 internal sealed record CallOptions(Deadline Deadline, Caller Caller)
 {
     /// <summary>
-    /// How long it waits for a leader, from the beginning of the call on; meanwhile what was certainly not done is
-    /// tried again. Zero: not at all.
+    /// How long after its start the call may wait for a leader, and retry attempts that definitely had no effect. Zero
+    /// disables both.
     /// </summary>
     public TimeSpan Wait { get; init; }
 
     /// <summary>
-    /// Waits as long for room where too much is waiting: for what must not end because others write much.
+    /// Also retries while the member is overloaded, for requests such as lease renewals that heavy writes must not
+    /// fail.
     /// </summary>
     public bool WaitsForRoom { get; init; }
 
     /// <summary>How fresh a read must be.</summary>
     public ReadLevel Level { get; init; }
 
-    /// <summary>Names a write, so that it is applied once however often it comes. Empty: none.</summary>
+    /// <summary>An idempotency key, with which a repeated write is applied only once. Empty for none.</summary>
     public ReadOnlyMemory<byte> RequestId { get; init; }
 
     /// <summary>The id of a put, delete or transaction, as the client sent it; see <see cref="WriteIds"/>.</summary>
@@ -28,7 +27,7 @@ internal sealed record CallOptions(Deadline Deadline, Caller Caller)
     /// <summary>Overrides <c>--max-txn-ops</c> for an API that has a limit of its own.</summary>
     public int? MaxTxnOps { get; init; }
 
-    /// <summary>The answers that the caller has not taken yet; a read waits while they are many.</summary>
+    /// <summary>The connection's unsent responses. Large reads wait while there are too many.</summary>
     public SendBacklog? Unsent { get; init; }
 
     /// <summary>
@@ -46,6 +45,6 @@ internal sealed record CallOptions(Deadline Deadline, Caller Caller)
     /// <summary>Whether an earlier read of the same call has confirmed that this member is fresh enough.</summary>
     public bool IsConfirmed { get; init; }
 
-    /// <summary>Says that nobody waits for the answer any more.</summary>
+    /// <summary>Cancelled when the client cancels the call or disconnects.</summary>
     public CancellationToken CallerGone { get; init; }
 }

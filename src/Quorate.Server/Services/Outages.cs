@@ -5,17 +5,17 @@ using Quorate.Raft;
 namespace Quorate.Server.Services;
 
 /// <summary>
-/// Finds out why this node serves nobody. The one place that says so: refusals, status and health have their words from
-/// here, and so none of them speaks of an election where nobody can be elected.
+/// Diagnoses why this node cannot serve requests. Errors, the status and health checks all use this diagnosis, so none
+/// of them blames an election when no leader can be elected.
 /// </summary>
-/// <param name="member">Who is asked.</param>
-/// <param name="settings">The member's settings: its directory and addresses stand in the commands to type.</param>
-/// <param name="joining">What a node that asks to be taken in was answered last; empty when it asks nobody.</param>
+/// <param name="member">The local member.</param>
+/// <param name="settings">Supplies the data directory and addresses for suggested commands.</param>
+/// <param name="joining">Returns the latest response to this node's join request; empty if it is not joining.</param>
 internal sealed class Outages(IHostedMember member, MemberOptions settings, Func<string> joining)
 {
     /// <summary>
-    /// A refusal for want of a leader or a majority, with the words that tell why there is none. What it says of the
-    /// outcome stays.
+    /// Adds the cause to a failure that is due to a missing leader or quorum, or to a lack of space. The reported
+    /// outcome is unchanged.
     /// </summary>
     public Failure Explain(Failure refusal)
     {
@@ -62,7 +62,7 @@ internal sealed class Outages(IHostedMember member, MemberOptions settings, Func
         };
     }
 
-    /// <summary>What is wrong in a picture of the member; null when nothing is, or an election settles it.</summary>
+    /// <summary>Diagnoses a status. Returns null if nothing is wrong or an election will fix it.</summary>
     public Outage? Of(MemberStatus status) => status.NodeState switch
     {
         NodeState.Removed => new Outage(
@@ -140,7 +140,7 @@ internal sealed class Outages(IHostedMember member, MemberOptions settings, Func
                     + "lets a majority start an empty cluster"));
     }
 
-    // Whoever leads may not have noticed yet.
+    // This also applies while there is a leader, which may not have noticed the loss of quorum yet.
     private Outage? WithoutQuorum(MemberStatus status)
     {
         var config = status.Raft.Config;

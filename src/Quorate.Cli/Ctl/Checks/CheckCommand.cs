@@ -6,7 +6,7 @@ using Quorate.Client;
 
 namespace Quorate.Cli.Ctl.Checks;
 
-/// <summary><c>quorate check perf|datascale</c>, with etcdctl's loads, limits and lines.</summary>
+/// <summary><c>quorate check perf|datascale</c>, with etcdctl's workloads, limits and output.</summary>
 internal static class CheckCommand
 {
     private const string MemoryMetric = "process_resident_memory_bytes ";
@@ -149,7 +149,7 @@ internal static class CheckCommand
         }
     }
 
-    // Not to be cancelled: it runs after Ctrl-C too.
+    // Cannot be cancelled, because it must also run after Ctrl-C.
     private static async Task CleanUpAsync(ClientCall call, string prefix, bool compact, bool defrag)
     {
         var never = CancellationToken.None;

@@ -14,7 +14,7 @@ internal static class ConsoleLogging
         builder.ClearProviders();
         builder.SetMinimumLevel(level);
 
-        // What the framework says at "info" about itself is not about the cluster.
+        // The frameworks' info messages are not about the cluster, so hide them by default.
         builder.AddFilter("Microsoft", level < LogLevel.Information ? level : LogLevel.Warning);
         builder.AddFilter("Grpc", level < LogLevel.Information ? level : LogLevel.Warning);
         builder.AddFilter("System", level < LogLevel.Information ? level : LogLevel.Warning);

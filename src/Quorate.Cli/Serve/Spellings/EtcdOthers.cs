@@ -4,8 +4,8 @@ using Quorate.Server;
 namespace Quorate.Cli.Serve.Spellings;
 
 /// <summary>
-/// etcd's settings that Quorate does not have, so that a start line, a config file and an environment made for etcd
-/// work here. Most make no difference. Those that select another way to bootstrap are rejected, because a node that
+/// The etcd settings that Quorate recognizes but does not implement, so that etcd's command lines, config files and
+/// variables work. Most are ignored. Those that select another way to bootstrap are rejected, because a node that
 /// ignored them would start the wrong cluster.
 /// </summary>
 internal static class EtcdOthers
@@ -56,7 +56,7 @@ internal static class EtcdOthers
         "next-cluster-version-compatible", "socket-options.reuse-port", "socket-options.reuse-address",
     ];
 
-    // Harmless as well. Older versions of etcd have them under the name "experimental-...".
+    // Also safe to ignore. Older versions of etcd prefix these names with "experimental-".
     private static readonly string[] Experiments =
     [
         "corrupt-check-time", "compact-hash-check-time", "compaction-batch-limit", "compaction-sleep-interval",
@@ -71,7 +71,7 @@ internal static class EtcdOthers
         "memory-mlock",
     ];
 
-    /// <summary>All of them, by the names of flags; those that stand in a section of the config file with it.</summary>
+    /// <summary>All such settings by flag name. Those in a config file section are prefixed with its name.</summary>
     public static IReadOnlyList<ForeignSetting> All { get; } =
     [
         new("wal-dir") { Warning = WalWarning },

@@ -7,7 +7,7 @@ using Quorate.Server.Services;
 
 namespace Quorate.Server.Api.Grpc;
 
-/// <summary>etcd's service KV.</summary>
+/// <summary>etcd's KV service.</summary>
 internal sealed class KvService(ServiceLayer services, GrpcCalls calls) : KV.KVBase
 {
     private const int RangeAttemptsMax = 3;
@@ -25,11 +25,11 @@ internal sealed class KvService(ServiceLayer services, GrpcCalls calls) : KV.KVB
                 new RangeStreamResponse { RangeResponse = piece.ToMessage() }, context.CancellationToken),
             context);
 
-    /// <summary>Reads a range into bytes.</summary>
+    /// <summary>Reads a range directly into its protobuf encoding.</summary>
     public Task<EncodedRange> RangeEncodedAsync(RangeRequest request, ServerCallContext context) =>
         RangeEncodedAsync(request, context, OptionsOfRead(context, request.Serializable));
 
-    /// <summary>The same with the options for its first attempt.</summary>
+    /// <summary>Reads and encodes a range, with the given options for the first attempt.</summary>
     public async Task<EncodedRange> RangeEncodedAsync(
         RangeRequest request, ServerCallContext context, Services.CallOptions options)
     {
@@ -63,11 +63,11 @@ internal sealed class KvService(ServiceLayer services, GrpcCalls calls) : KV.KVB
         }
     }
 
-    /// <summary>The same in pieces. Only the last one says what holds for all.</summary>
+    /// <summary>Streams a range in pieces. Only the last piece has the fields that describe the whole range.</summary>
     public async Task StreamEncodedAsync(
         RangeRequest request, Func<EncodedRange, Task> writeAsync, ServerCallContext context)
     {
-        // What is wrong with the request is said before what cannot be had as a stream.
+        // Validation errors take precedence over options that streaming does not support.
         if (CommandValidator.Validate(KvRequests.ToQuery(request)) is null
             && KvRequests.FindUnstreamable(request) is { } why)
         {

@@ -18,19 +18,21 @@ internal sealed class LeaderRelay(ServiceLayer services, TimeProvider time) : ID
     private readonly System.Threading.Lock _gate = new();
     private readonly Dictionary<string, NodeConnection?> _connections = [];
 
-    /// <summary>Whether it is forwarded. Admin calls are not: with auth off, the leader trusts members.</summary>
+    /// <summary>
+    /// Whether a method may be forwarded. Admin calls may not, because with auth off the leader trusts all members.
+    /// </summary>
     public static bool Carries(IMethod method) => method.ServiceName == Lease.Descriptor.FullName
         || (method.ServiceName == KV.Descriptor.FullName && method.Name != nameof(KV.KVBase.Compact));
 
-    /// <summary>Has the leader answer a call with one request and one answer.</summary>
+    /// <summary>Forwards a unary call to the leader.</summary>
     public Task<TResponse> AskAsync<TRequest, TResponse>(
         DiskFullException own, ServerCallContext context, Method<TRequest, TResponse> method, TRequest request)
         where TRequest : class
         where TResponse : class => AskAsync(
             own, context, (leader, options) => leader.AsyncUnaryCall(method, null, options, request).ResponseAsync);
 
-    /// <summary>Has the leader answer one request.</summary>
-    /// <exception cref="RpcException">The leader's refusal; our own where it could not be asked.</exception>
+    /// <summary>Forwards one request to the leader.</summary>
+    /// <exception cref="RpcException">The leader's error, or this member's if the leader cannot be reached.</exception>
     public async Task<T> AskAsync<T>(
         DiskFullException own, ServerCallContext context, Func<CallInvoker, CallOptions, Task<T>> askAsync)
     {
@@ -78,7 +80,7 @@ internal sealed class LeaderRelay(ServiceLayer services, TimeProvider time) : ID
         }
     }
 
-    // Those to earlier leaders stay, because calls may still use them. Their sockets close when they are idle.
+    // Connections to earlier leaders are kept, because calls may still use them. Their sockets close when idle.
     private NodeConnection? ConnectionTo(string url)
     {
         lock (_gate)

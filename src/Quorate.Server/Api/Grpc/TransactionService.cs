@@ -118,7 +118,7 @@ internal sealed class TransactionService(ServiceLayer services, GrpcCalls calls)
     public override Task<ConflictsResponse> Conflicts(ConflictsRequest request, ServerCallContext context) =>
         Task.FromResult(Of(_transactions.Conflicts.Report(), calls.HeaderNow()));
 
-    // What a transaction must expect is an answer, and no error.
+    // Expected failures, such as conflicts, are returned as verdicts and not as errors.
     private (Verdict Verdict, ApplyResult Result) Settle(in Outcome<ApplyResult> outcome) =>
         outcome.Refused?.Result switch
         {

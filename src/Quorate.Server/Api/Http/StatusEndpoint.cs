@@ -8,7 +8,7 @@ using Quorate.Storage;
 
 namespace Quorate.Server.Api.Http;
 
-/// <summary><c>GET /status</c>: this member, the leader and the others; answers before there is a leader.</summary>
+/// <summary><c>GET /status</c>: this member, the leader and the other members. It works without a leader.</summary>
 internal sealed class StatusEndpoint(
     ClusterCalls cluster,
     TransactionCalls transactions,
@@ -19,7 +19,6 @@ internal sealed class StatusEndpoint(
     SecurityStatus? security,
     BackupScheduler? backups)
 {
-    /// <summary>Answers the request.</summary>
     public Task GetAsync(HttpContext http, ReadOnlySpan<char> rest, ReadOnlySpan<char> query)
     {
         var status = cluster.Status;
@@ -53,7 +52,7 @@ internal sealed class StatusEndpoint(
         json.WriteString("address"u8, LeaderInfo.PeerAddressOf(status, status.Raft.Self));
         json.WriteEndObject();
 
-        // Without a leader the fields are empty and not left out, as callers of the earlier systems expect.
+        // Without a leader, the fields are empty rather than omitted, as clients of the imitated systems expect.
         var leader = LeaderInfo.Of(status);
         json.WriteStartObject("leader"u8);
         json.WriteString("id"u8, leader?.Name ?? "");
@@ -133,7 +132,7 @@ internal sealed class StatusEndpoint(
         json.WriteNumber("hashTerm"u8, status.State.At.Term);
     }
 
-    // How large the store is, and what keeps it from growing for ever.
+    // Writes the store's size and the limits on its growth.
     private static void WriteStore(Utf8JsonWriter json, MemberStatus status)
     {
         json.WriteNumber("compactRevision"u8, status.CompactRevision.Value);
@@ -166,7 +165,7 @@ internal sealed class StatusEndpoint(
         }
     }
 
-    // What this member does about who leads: what it has said itself, and what it waits for.
+    // Writes this member's election state, such as its vote and its election timer.
     private void WriteElection(Utf8JsonWriter json, RaftStatus raft, string votedFor)
     {
         json.WriteNumber("termMs"u8, Milliseconds(raft.TicksInTerm));

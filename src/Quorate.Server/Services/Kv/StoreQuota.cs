@@ -12,7 +12,7 @@ namespace Quorate.Server.Services;
 /// <param name="member">The local member.</param>
 /// <param name="auth">Keeps callers without permission from raising the alarm.</param>
 /// <param name="proposer">Proposes the alarm.</param>
-/// <param name="attempts">Waits.</param>
+/// <param name="attempts">Pauses between checks of the quota.</param>
 /// <param name="quota">The quota in bytes; null for none.</param>
 internal sealed class StoreQuota(
     IHostedMember member, Authorizer auth, Proposer proposer, Attempts attempts, long? quota)
@@ -23,7 +23,7 @@ internal sealed class StoreQuota(
 
     private readonly Lock _gate = new();
 
-    // The stored values that puts with ignore_value in flight will copy. The limits on queued bytes do not see them.
+    // The bytes that in-flight puts with ignore_value will copy. The limits on queued bytes do not include them.
     private long _reserved;
 
     /// <summary>Admits a command. Pass the result to <see cref="Release"/> once the proposal has ended.</summary>
@@ -94,7 +94,8 @@ internal sealed class StoreQuota(
         }
     }
 
-    // Not an alarm that an operator disarms: the next put must then succeed even if this member has not applied that.
+    // Only alarms that clear themselves count. After an operator disarms one, the next put must succeed even if this
+    // member has not applied the disarm yet.
     private static bool IsShortage(AlarmTable alarms) =>
         alarms.Alarms.Any(alarm => alarm.Kind == AlarmKind.NoSpace && alarms.ClearsItself(alarm));
 

@@ -4,15 +4,9 @@ using Quorate.Node;
 namespace Quorate.Server.Services;
 
 /// <summary>
-/// Optimistic transactions: any member takes every call. The caller keeps the transaction; see
+/// Optimistic transactions. The client holds the transaction's state, so any member accepts every call; see
 /// docs/adr/0017-transactions-validated-at-apply.md.
 /// </summary>
-/// <param name="member">Who decides.</param>
-/// <param name="auth">Authorizes calls.</param>
-/// <param name="kv">The way to the replicated state.</param>
-/// <param name="attempts">Waits.</param>
-/// <param name="bounds">What a command may be at most.</param>
-/// <param name="time">The clock.</param>
 internal sealed class TransactionCalls(
     IHostedMember member, Authorizer auth, KvCalls kv, Attempts attempts, CommandBounds bounds, TimeProvider time)
 {
@@ -24,10 +18,10 @@ internal sealed class TransactionCalls(
     /// <summary>The conflicts that this member has seen.</summary>
     public ConflictBook Conflicts => member.Conflicts;
 
-    /// <summary>The size of a commit at most.</summary>
+    /// <summary>The maximum size of a commit.</summary>
     public int CommitBytesMax => TransactionLimits.CommitBytesMax(bounds);
 
-    /// <summary>When a linearizable transaction last got through here; null before the first.</summary>
+    /// <summary>When a linearizable transaction last succeeded on this member; null if none has.</summary>
     public DateTimeOffset? LastLinearizable => Volatile.Read(ref _lastLinearizableUnixMs) is var unixMs and > 0
         ? DateTimeOffset.FromUnixTimeMilliseconds(unixMs)
         : null;
@@ -36,11 +30,13 @@ internal sealed class TransactionCalls(
     public IEnumerable<Claim> ListClaims(Caller caller) =>
         (member.CheckServing() ?? auth.Check(caller, Privilege.Root)) is null ? member.Status.Claims.Claims : [];
 
-    /// <summary>Settles what a transaction reads, and says which level that is.</summary>
-    /// <param name="level">The level that is wanted.</param>
-    /// <param name="least">The least revision that will do.</param>
-    /// <param name="ageMsMax">For bounded staleness: the greatest age that will do; 0 is any.</param>
-    /// <param name="options">How the caller wants it.</param>
+    /// <summary>
+    /// Chooses the state that a transaction reads, and returns it with the effective isolation level.
+    /// </summary>
+    /// <param name="level">The requested level.</param>
+    /// <param name="least">The minimum acceptable revision.</param>
+    /// <param name="ageMsMax">The maximum age for bounded staleness; 0 for no limit.</param>
+    /// <param name="options">The caller and the options of the call.</param>
     public async ValueTask<Outcome<(Basis Basis, IsolationLevel Level)>> BeginAsync(
         IsolationLevel level, Revision least, long ageMsMax, CallOptions options)
     {
@@ -79,7 +75,7 @@ internal sealed class TransactionCalls(
         }
     }
 
-    /// <summary>Commits. A conflict is a refusal, with the result that tells of it.</summary>
+    /// <summary>Commits a transaction. A conflict is returned as a failure whose result describes it.</summary>
     public async ValueTask<Outcome<ApplyResult>> CommitAsync(CommitCommand commit, CallOptions options)
     {
         var outcome = await kv.WriteAsync(commit, options);
@@ -91,10 +87,10 @@ internal sealed class TransactionCalls(
         return outcome;
     }
 
-    /// <summary>Judges the reads of a commit without a log entry, and answers as the commit would.</summary>
-    /// <param name="commit">Its base, reads and label.</param>
-    /// <param name="isCounted">The transaction gives up if it has lost, so that no commit will count it.</param>
-    /// <param name="options">How the caller wants it.</param>
+    /// <summary>Checks a commit's reads for conflicts without a log entry, and responds as the commit would.</summary>
+    /// <param name="commit">Supplies the base revision, the reads and the label.</param>
+    /// <param name="isCounted">Records a conflict in the statistics, because no commit will follow to count it.</param>
+    /// <param name="options">The caller and the options of the call.</param>
     public async ValueTask<Outcome<ApplyResult>> CheckAsync(CommitCommand commit, bool isCounted, CallOptions options)
     {
         if (CommandValidator.Validate(commit, bounds) is { } fault)
@@ -120,7 +116,9 @@ internal sealed class TransactionCalls(
         }
     }
 
-    /// <summary>Reserves spans, with 0 for the longest time, and says from which revision on.</summary>
+    /// <summary>
+    /// Reserves key spans, and returns the revision at which that took effect. A TTL of 0 selects the maximum.
+    /// </summary>
     public async ValueTask<Outcome<Revision>> ReserveAsync(
         ulong transactionId, IReadOnlyList<KeySpan> spans, long timeToLiveMs, string label, CallOptions options)
     {
@@ -130,7 +128,7 @@ internal sealed class TransactionCalls(
             : await ClaimAsync(new ClaimCommand(transactionId, Revision.None, timeToLiveMs, label, spans), options);
     }
 
-    /// <summary>Pins a revision, or (none) the newest, with 0 for the longest time, and says which it is.</summary>
+    /// <summary>Pins a revision, by default the latest, and returns it. A TTL of 0 selects the maximum.</summary>
     public ValueTask<Outcome<Revision>> PinAsync(
         ulong transactionId, Revision revision, long timeToLiveMs, string label, CallOptions options)
     {
@@ -138,7 +136,7 @@ internal sealed class TransactionCalls(
         return ClaimAsync(new ClaimCommand(transactionId, revision, timeToLiveMs, label, []), options);
     }
 
-    /// <summary>Ends the claims of a transaction.</summary>
+    /// <summary>Releases the pins and reservations of a transaction.</summary>
     public ValueTask<Outcome<ApplyResult>> ReleaseAsync(ulong transactionId, CallOptions options) =>
         kv.WriteAsync(new ReleaseCommand(transactionId), options);
 

@@ -3,10 +3,12 @@ using Quorate.Raft;
 
 namespace Quorate.Server.Api.Http.Metrics;
 
-/// <summary>The series of consensus, disk, store and peers.</summary>
+/// <summary>The metrics of Raft, the disk, the store and peers.</summary>
 internal static class MemberSeries
 {
-    /// <summary>Writes them; while the member is restarted there are no figures, and their series pause.</summary>
+    /// <summary>
+    /// Writes the metrics. Those from <paramref name="figures"/> are omitted while the member restarts.
+    /// </summary>
     public static void Write(MetricsPage page, MemberStatus status, NodeMetrics node, MemberFigures? figures)
     {
         WriteIdentity(page, status);

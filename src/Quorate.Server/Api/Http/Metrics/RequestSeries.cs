@@ -3,10 +3,9 @@ using Quorate.Server.Services;
 
 namespace Quorate.Server.Api.Http.Metrics;
 
-/// <summary>The series of what clients ask.</summary>
+/// <summary>The metrics of client requests.</summary>
 internal static class RequestSeries
 {
-    /// <summary>Writes them.</summary>
     public static void Write(MetricsPage page, ServiceLayer services, ServerMetrics metrics, IEnumerable<Route> routes)
     {
         WriteFloor(page, services);
