@@ -29,6 +29,9 @@ internal sealed class CalmNodes : IAsyncDisposable
         {
             (options.Name, options.InitialCluster, options.Limits) = (name, [], Limits);
             options.ListenPeerUrls = options.AdvertisePeerUrls = [peerUrl];
+
+            // Without a client URL for the leader, a follower cannot redirect to it.
+            options.AdvertiseClientUrls = [];
             options.HeartbeatInterval = TimeSpan.FromMilliseconds(20);
             options.ElectionTimeout = TimeSpan.FromSeconds(50);
         });
