@@ -6,7 +6,7 @@ public sealed class DiskSeedTests
 {
     [Theory]
     [InlineData("rot", 12, "bit-flipped", "sector-zeroed", "write-lost", "write-misdirected")]
-    [InlineData("damage", 3, "block-unreadable", "damage-repaired", "value-lost")]
+    [InlineData("damage", 12, "block-unreadable", "damage-repaired", "value-lost", "watch-failed")]
     [InlineData("lost-log", 12, "log-lost", "slot-lost")]
     [InlineData("spoiled-snapshots", 12, "snapshot-spoiled")]
     [InlineData("corruption", 3, "record-spoiled", "entry-misapplied", "state-repaired")]
