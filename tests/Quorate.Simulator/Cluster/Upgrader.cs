@@ -6,6 +6,8 @@ namespace Quorate.Simulator;
 /// </summary>
 internal sealed class Upgrader(SimCluster cluster, SimRandom random)
 {
+    private const long PollUs = 1000;
+
     private bool IsAsked => cluster.Plan.Has(FaultKind.MachineUpgraded);
 
     /// <summary>
@@ -19,6 +21,10 @@ internal sealed class Upgrader(SimCluster cluster, SimRandom random)
         if (IsAsked)
         {
             cluster.Events.After(random.Between(1_000_000L, cluster.Plan.FaultUs), Step);
+            if (cluster.Plan.Has(FaultKind.OldBuildStarted) && random.Chance(0.5))
+            {
+                cluster.Events.After(PollUs, RollBackWhenLevelRises);
+            }
         }
     }
 
@@ -61,8 +67,7 @@ internal sealed class Upgrader(SimCluster cluster, SimRandom random)
         var goesBack = cluster.Checker.Features.HasRisen ? old.Count == 0 : random.Chance(0.2);
         if (goesBack && cluster.Plan.Has(FaultKind.OldBuildStarted))
         {
-            cluster.Table.Count(FaultKind.OldBuildStarted);
-            random.Pick(cluster.Nodes).Install(isNextBuild: false);
+            RollBack();
         }
         else if (old.Count > 0)
         {
@@ -71,6 +76,25 @@ internal sealed class Upgrader(SimCluster cluster, SimRandom random)
 
         // Short enough for a machine to be gone again before it has heard of anything.
         cluster.Events.After(random.Between(100_000L, 8_000_000L), Step);
+    }
+
+    // Only a machine that has not learned of the new level can start the old build and be rejected by its peers.
+    private void RollBackWhenLevelRises()
+    {
+        if (cluster.IsFaulty && cluster.Checker.Features.HasRisen)
+        {
+            RollBack();
+        }
+        else if (cluster.IsFaulty)
+        {
+            cluster.Events.After(PollUs, RollBackWhenLevelRises);
+        }
+    }
+
+    private void RollBack()
+    {
+        cluster.Table.Count(FaultKind.OldBuildStarted);
+        random.Pick(cluster.Nodes).Install(isNextBuild: false);
     }
 
     private void Upgrade(SimNode node)
