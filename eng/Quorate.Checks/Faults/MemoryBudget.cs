@@ -23,7 +23,7 @@ internal sealed class MemoryBudget(CheckContext context) : ICheck
     public async Task<bool> RunAsync()
     {
         var limited = new Build(
-            ["env", $"DOTNET_GCHeapHardLimit=0x{(long)_heapMiB << 20:x}", .. context.Build.Command]);
+            ["env", $"DOTNET_GCHeapHardLimit={(long)_heapMiB << 20:x}", .. context.Build.Command]);
         var failed = false;
         Console.WriteLine(
             "| load | peak RSS, MiB | budget used, MiB | afterwards, MiB | modest client | greedy calls |");

@@ -18,8 +18,10 @@ public sealed class LargeResponseProcessTests
     public async Task Txn_that_reads_more_than_the_heap_gets_an_error_and_the_node_keeps_serving()
     {
         var port = FreePorts.Take();
+
+        // The limit is hexadecimal. The native executable ignores a value that starts with 0x.
         using var node = QuorateProcess.StartWith(
-            [("DOTNET_GCHeapHardLimit", "0x18000000")],
+            [("DOTNET_GCHeapHardLimit", "18000000")],
             "serve", "--in-memory", $"--listen-peer-urls=http://127.0.0.1:{FreePorts.Take()}",
             $"--listen-client-urls=http://127.0.0.1:{port}");
         node.AwaitLine("ready to serve client requests");
