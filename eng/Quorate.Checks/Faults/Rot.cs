@@ -175,11 +175,10 @@ internal sealed class Rot(CheckContext context) : ICheck
             await lone.StartAllAsync();
         }
 
-        await DamageAsync(node, kind, value);
+        var damaged = await DamageAsync(node, kind, value);
         if (isRunning)
         {
-            if (!await EndsInTimeAsync(
-                Cluster.WaitAsync("report", Patience, () => FindReport(node, 0) is not null)))
+            if (!await EndsInTimeAsync(WaitForReportAsync(node, kind, value, damaged)))
             {
                 return ("had not noticed", false);
             }
@@ -211,6 +210,16 @@ internal sealed class Rot(CheckContext context) : ICheck
             lost == 0 && kind.IsValue && await ReadAsync(lone, node, value));
     }
 
+    // A checkpoint that merges small segments may replace the file before the scrubber reads it.
+    private static Task WaitForReportAsync(ClusterNode node, Kind kind, string value, string damaged) =>
+        Cluster.WaitAsync("report", Patience, async () =>
+        {
+            var isReplaced = kind.Pattern != Segments && string.CompareOrdinal(Choose(node, kind, value), damaged) > 0;
+            var isReported = FindReport(node, 0) is not null;
+            damaged = isReplaced && !isReported ? await DamageAsync(node, kind, value) : damaged;
+            return isReported;
+        });
+
     // Writes a value that can be found in the files.
     private async Task<string> MarkAsync(Cluster cluster, ClusterNode node)
     {
@@ -234,24 +243,29 @@ internal sealed class Rot(CheckContext context) : ICheck
         }
     }
 
-    // A running node may replace a file at any time.
-    private Task DamageAsync(ClusterNode node, Kind kind, string value) => Cluster.WaitAsync(kind.Name, Patience, () =>
+    // Returns the damaged path. A running node may replace a file at any time.
+    private static async Task<string> DamageAsync(ClusterNode node, Kind kind, string value)
     {
-        try
+        string? path = null;
+        await Cluster.WaitAsync(kind.Name, Patience, () =>
         {
-            var path = Choose(node, kind, value);
-            if (path is not null)
+            try
             {
-                kind.Damage(path, value);
-            }
+                path = Choose(node, kind, value);
+                if (path is not null)
+                {
+                    kind.Damage(path, value);
+                }
 
-            return path is not null;
-        }
-        catch (FileNotFoundException)
-        {
-            return false;
-        }
-    });
+                return path is not null;
+            }
+            catch (FileNotFoundException)
+            {
+                return false;
+            }
+        });
+        return path!;
+    }
 
     private static string? Choose(ClusterNode node, Kind kind, string value)
     {
