@@ -1,9 +1,8 @@
 namespace Quorate.Node;
 
 /// <summary>Capped exponential backoff, measured in ticks.</summary>
-internal sealed class BackOff(int firstTicks)
+internal sealed class BackOff(int firstTicks, int doublingsMax = 5)
 {
-    private const int DoublingsMax = 5;
     private int _failures;
     private long _ticksLeft;
 
@@ -16,7 +15,7 @@ internal sealed class BackOff(int firstTicks)
     public void Tick() => _ticksLeft = Math.Max(0, _ticksLeft - 1);
 
     /// <summary>Records a failure and starts the next delay.</summary>
-    public void Failed() => _ticksLeft = (long)firstTicks << Math.Min(_failures++, DoublingsMax);
+    public void Failed() => _ticksLeft = (long)firstTicks << Math.Min(_failures++, doublingsMax);
 
     /// <summary>The cause of the failure may be gone: ends the wait.</summary>
     public void Skip() => _ticksLeft = 0;

@@ -13,10 +13,11 @@ internal sealed class SnapshotTaker(
     : IDisposable
 {
     // Rewriting segments needs more free space than a plain checkpoint, so it backs off longer after a failure.
+    // The delay has a low cap, because a repaired value stays only in memory until its segment is rewritten.
     private const int RewriteBackOffElections = 10;
 
     private readonly BackOff _backOff = new(options.ElectionTicks);
-    private readonly BackOff _rewriteBackOff = new(RewriteBackOffElections * options.ElectionTicks);
+    private readonly BackOff _rewriteBackOff = new(RewriteBackOffElections * options.ElectionTicks, doublingsMax: 3);
     private readonly CheckpointPacer _pacer = new(options, store.StateOptions.SegmentBytes);
     private StateCheckpoint? _checkpoint;
     private SnapshotMetadata? _metadata;
