@@ -29,7 +29,7 @@ public sealed partial class RaftCore
 
     /// <summary>
     /// Rejects forwarded proposals for which the node had no queue space. They are still deduplicated in order: their
-    /// sender is told that they are not done, so a duplicate must never be accepted later.
+    /// sender is notified that they were not applied, so a duplicate must never be accepted later.
     /// </summary>
     public void RefuseForwards(Message.ForwardedProposals request)
     {
