@@ -1,4 +1,5 @@
 using System.Net;
+using Microsoft.AspNetCore.Http;
 using Quorate.Node;
 using Quorate.Server.Api.Dashboard;
 using Quorate.Server.Tests.Http;
@@ -67,6 +68,24 @@ public sealed class DashboardRoutesTests
             using var reader = new StreamReader(stream);
             Assert.StartsWith("event: ", await reader.ReadToEndAsync().WaitAsync(TimeSpan.FromMinutes(1)));
         }
+    }
+
+    [Fact]
+    public async Task Closing_a_stream_completes_the_event_that_is_being_sent()
+    {
+        using var body = new MemoryStream();
+        using var closing = new CancellationTokenSource();
+        var http = new DefaultHttpContext { Response = { Body = body } };
+        http.Features.Set(Caller.Node);
+        using var stream = new EventStream(http, closing.Token);
+
+        await stream.SendAsync("last", json =>
+        {
+            closing.Cancel();
+            json.WriteNumberValue(1);
+        });
+
+        Assert.Equal("event: last\ndata: 1\n\n"u8.ToArray(), body.ToArray());
     }
 
     [Fact]

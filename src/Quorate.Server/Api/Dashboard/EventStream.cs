@@ -12,6 +12,8 @@ namespace Quorate.Server.Api.Dashboard;
 /// <param name="closing">Cancelled when the stream ends, which releases the sources that are waiting.</param>
 internal sealed class EventStream(HttpContext http, CancellationToken closing) : IDisposable
 {
+    private static readonly TimeSpan ClosingGrace = TimeSpan.FromSeconds(1);
+
     private readonly SemaphoreSlim _writing = new(1);
 
     /// <summary>The request.</summary>
@@ -36,7 +38,11 @@ internal sealed class EventStream(HttpContext http, CancellationToken closing) :
             }
 
             Encoding.UTF8.GetBytes("\n\n", body);
-            await body.FlushAsync(closing);
+
+            // Cancelling a flush resets the connection, so only a client that has stopped reading is cut off.
+            using var stalled = new CancellationTokenSource();
+            using var grace = closing.Register(() => stalled.CancelAfter(ClosingGrace));
+            await body.FlushAsync(stalled.Token);
         }
         finally
         {
