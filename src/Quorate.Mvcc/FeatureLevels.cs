@@ -12,5 +12,5 @@ public static class FeatureLevels
     public const uint Current = 3;
 
     /// <summary>The highest level that this build supports.</summary>
-    public static uint Latest => 7;
+    public static uint Latest => 8;
 }

@@ -149,7 +149,7 @@ public sealed class FixtureTests
         next.Apply(new FeatureLevelCommand(NextLevelTable.NextLevel));
         next.Gather(CommittedKind.Command, NextLevelTable.Add(5));
         next.Flush();
-        HexFile.Demand("next-level-state", "a state at feature level 8", SnapshotOf(next.State), Sources());
+        HexFile.Demand("next-level-state", "a state at feature level 9", SnapshotOf(next.State), Sources());
         HexFile.Demand("next-level-command", "a command of kind 200", NextLevelTable.Add(5), Sources());
 
         using var store = new StoreDriver();
@@ -157,7 +157,7 @@ public sealed class FixtureTests
 
         Assert.Contains("kind 200", Assert.Throws<UnknownCommandException>(store.Flush).Message);
         Assert.Contains(
-            "feature level 8",
+            "feature level 9",
             Assert.Throws<StateFormatException>(() => Load(HexFile.Read("next-level-state"))).Message);
     }
 
