@@ -3,8 +3,8 @@ using Quorate.Mvcc;
 namespace Quorate.Node;
 
 /// <summary>
-/// Reads the values of watch events from disk, so that the hub's pump never has to. Batches take turns of a few reads
-/// each, so a small one does not wait for a large one. Any number of threads may pump it.
+/// Reads the values of watch events from disk, so that the hub's pump never has to. Watchers take turns of a few
+/// reads each, oldest batch first, so a short read does not wait for a long one. Any number of threads may pump it.
 /// </summary>
 /// <param name="loaded">Called on the pumping thread with each batch that is complete or has failed.</param>
 internal sealed class BatchLoader(Action<PendingBatch> loaded)
@@ -12,7 +12,8 @@ internal sealed class BatchLoader(Action<PendingBatch> loaded)
     private const int EventsPerTurn = 4;
 
     private readonly Lock _gate = new();
-    private readonly Queue<(PendingBatch Batch, ReadView View)> _queue = new();
+    private readonly Queue<Watcher> _turns = new();
+    private readonly Dictionary<Watcher, PriorityQueue<(PendingBatch, ReadView), long>> _batches = [];
 
     // For each view that is shared, how many users it has besides the last one.
     private readonly Dictionary<ReadView, int> _sharers = [];
@@ -27,7 +28,7 @@ internal sealed class BatchLoader(Action<PendingBatch> loaded)
         lock (_gate)
         {
             _sharers[view] = _sharers.GetValueOrDefault(view) + 1;
-            _queue.Enqueue((batch, view));
+            Enqueue(batch, view);
         }
 
         Signal?.Invoke();
@@ -94,11 +95,37 @@ internal sealed class BatchLoader(Action<PendingBatch> loaded)
         }
     }
 
+    private void Enqueue(PendingBatch batch, ReadView view)
+    {
+        if (!_batches.TryGetValue(batch.Watcher, out var batches))
+        {
+            _batches[batch.Watcher] = batches = new();
+            _turns.Enqueue(batch.Watcher);
+        }
+
+        batches.Enqueue((batch, view), batch.Next);
+    }
+
     private (PendingBatch, ReadView)? Dequeue()
     {
         lock (_gate)
         {
-            return _queue.TryDequeue(out var next) ? next : null;
+            if (!_turns.TryDequeue(out var watcher))
+            {
+                return null;
+            }
+
+            var batches = _batches[watcher];
+            if (batches.Count > 1)
+            {
+                _turns.Enqueue(watcher);
+            }
+            else
+            {
+                _batches.Remove(watcher);
+            }
+
+            return batches.Dequeue();
         }
     }
 
@@ -108,7 +135,7 @@ internal sealed class BatchLoader(Action<PendingBatch> loaded)
         {
             if (!_isClosed)
             {
-                _queue.Enqueue((batch, view));
+                Enqueue(batch, view);
             }
 
             return !_isClosed;

@@ -15,6 +15,9 @@ internal sealed class EventCollector(int bytesMax)
     // A watcher reads the log alone as long as at least one record in this many is its own.
     private const int RecordsPerEventMax = 32;
 
+    // A batch is delivered only when all its values have been read, so this bounds the wait on a slow disk.
+    private const int ColdEventsMax = 64;
+
     private readonly List<Watcher> _matches = [];
 
     /// <summary>The units of work in one step. A unit is one record, or one event for one watcher.</summary>
@@ -28,11 +31,12 @@ internal sealed class EventCollector(int bytesMax)
     /// <returns>The first revision that was not read.</returns>
     public long Collect(ChangeReader changes, long last, WatcherIndex watchers, List<Watcher> recipients)
     {
-        var (revision, records, bytes, deliveries) = (0L, 0, 0L, 0L);
+        var (revision, records, bytes, deliveries, cold) = (0L, 0, 0L, 0L, 0);
         while (changes.MoveNext() && changes.Revision <= last)
         {
             // A response costs far more than one more event in it, so a large audience gets larger steps.
-            if (changes.Revision != revision && (records >= WorkMax || bytes >= bytesMax || deliveries >= 64 * WorkMax))
+            if (changes.Revision != revision
+                && (records >= WorkMax || bytes >= bytesMax || deliveries >= 64 * WorkMax || cold >= ColdEventsMax))
             {
                 return changes.Revision;
             }
@@ -57,6 +61,7 @@ internal sealed class EventCollector(int bytesMax)
                 }
 
                 watcher.Collect(change);
+                cold = Math.Max(cold, watcher.FoundCold);
             }
         }
 
@@ -77,7 +82,8 @@ internal sealed class EventCollector(int bytesMax)
         {
             if (changes.Revision != revision)
             {
-                if (watcher.FoundBytes >= bytesMax || (!watcher.IsSparse && start - budget >= 4 * WorkMax))
+                if (watcher.FoundBytes >= bytesMax || watcher.FoundCold >= ColdEventsMax
+                    || (!watcher.IsSparse && start - budget >= 4 * WorkMax))
                 {
                     return changes.Revision;
                 }

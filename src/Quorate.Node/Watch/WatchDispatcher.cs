@@ -215,7 +215,7 @@ internal sealed class WatchDispatcher(int batchBytesMax, Action<Watcher> remove,
     // Returns false if the collected events can be delivered at once.
     private bool TryDefer(Watcher watcher, ReadView view, long next)
     {
-        var isCold = watcher.HasFoundCold;
+        var isCold = watcher.FoundCold > 0;
         if ((!isCold && watcher.Pending is null) || watcher.Found is not { Count: > 0 })
         {
             return false;

@@ -91,15 +91,15 @@ public sealed class Watcher(WatchQuery query, IWatchOwner owner)
     /// <summary>Its batches that wait for values from disk, oldest first; null if there are none.</summary>
     internal List<PendingBatch>? Pending { get; set; }
 
-    /// <summary>Whether an event in <see cref="Found"/> needs a value from disk.</summary>
-    internal bool HasFoundCold { get; private set; }
+    /// <summary>How many events in <see cref="Found"/> need a value from disk.</summary>
+    internal int FoundCold { get; private set; }
 
     /// <summary>Adds an event to <see cref="Found"/>.</summary>
     internal void Collect(WatchEvent change)
     {
         (Found ??= []).Add(change);
         FoundBytes += change.SizeFor(this);
-        HasFoundCold |= change.IsColdFor(this);
+        FoundCold += change.IsColdFor(this) ? 1 : 0;
         HasOverflowed = FoundBytes > FoundBytesMax;
     }
 
@@ -107,7 +107,7 @@ public sealed class Watcher(WatchQuery query, IWatchOwner owner)
     internal List<WatchEvent>? TakeFound()
     {
         var found = Found;
-        (Found, FoundBytes, HasFoundCold) = (null, 0, false);
+        (Found, FoundBytes, FoundCold) = (null, 0, 0);
         return found;
     }
 }

@@ -74,6 +74,35 @@ public sealed class ColdWatchTests : IDisposable
     }
 
     [Fact]
+    public void Resuming_watcher_gets_its_first_events_before_the_rest_are_read()
+    {
+        Watch(_cold, from: 2);
+
+        _hub.Loader.Pump(16);
+        PumpWithoutReading();
+
+        Assert.InRange(_cold.Events.Count(), 1, Keys - 1);
+    }
+
+    [Fact]
+    public void Watcher_with_many_batches_gets_no_more_turns_than_another()
+    {
+        Watch(_cold, withBefore: true);
+        for (var key = 0; key < 40; key += 10)
+        {
+            Put(key);
+        }
+
+        Watch(_other, withBefore: true);
+        Put(key: 50);
+        _hub.Loader.Pump(2);
+        PumpWithoutReading();
+
+        Assert.Equal([Keys + 2L], _cold.Revisions);
+        Assert.Single(_other.Events);
+    }
+
+    [Fact]
     public void Loaded_events_that_the_owner_rejects_are_offered_again()
     {
         Watch(_cold, withBefore: true);

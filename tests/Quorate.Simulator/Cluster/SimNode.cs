@@ -389,10 +389,8 @@ internal sealed partial class SimNode : ISimHost, ISimLogDiskOwner, IDisposable
         }
 
         state.IsScheduled = true;
-
-        // A watcher's reads are sometimes slow. If they always were, no watcher could keep up with the writes.
         var diskUs = pump == Pump.Background ? _backgroundUs
-            : pump == Pump.WatchReads && _cluster.IsFaulty ? _pumpRandom.Below(_pumpRandom.Chance(0.03) ? 20_000 : 100)
+            : pump == Pump.WatchReads && _cluster.IsFaulty ? _pumpRandom.Below(20_000)
             : 0;
         Later(DrawPumpDelay() + diskUs, () => RunPump(pump));
     }
