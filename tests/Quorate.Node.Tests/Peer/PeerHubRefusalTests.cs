@@ -80,7 +80,7 @@ public sealed class PeerHubRefusalTests
     }
 
     [Fact]
-    public void Rejected_member_connects_and_is_logged_once_its_cluster_id_is_corrected()
+    public void Rejection_is_logged_again_after_the_member_has_connected_in_between()
     {
         var one = new HubMember(_network, 1);
         var foreign = new HubMember(_network, 2, static options => Stranger(options, "cluster"));
@@ -95,6 +95,15 @@ public sealed class PeerHubRefusalTests
 
         Assert.Equal(["n2 up"], one.News);
         Assert.Equal(2, one.Lines.Count);
+
+        two.Hub.Close();
+        _network.Tick(5, one);
+        var logged = one.Lines.Count;
+        foreign = new HubMember(_network, 2, static options => Stranger(options, "cluster"));
+        foreign.Link.SetPeers([one.Info]);
+        _network.Tick(200, one, foreign);
+
+        Assert.Equal(logged + 1, one.Lines.Count);
     }
 
     [Fact]

@@ -198,6 +198,25 @@ public sealed class ValueRepairTests
         AssertHasAll(node);
     }
 
+    [Fact]
+    public void A_repaired_value_is_saved_soon_however_often_its_rewrite_has_failed()
+    {
+        using var cluster = Filled(3);
+        var disk = new FullDisk();
+        var victim = Restart(cluster.Follower, disk);
+        var path = Segments(victim)[0];
+        Damage(victim, key: 3);
+
+        for (var failures = 0; failures < 6; failures++)
+        {
+            disk.Forgets = ".seg";
+            cluster.Until(() => disk.Forgets is null, 2 * Minute);
+        }
+
+        cluster.Until(() => !victim.Files.FileExists(path), 2 * Minute);
+        AssertHasAll(Restart(victim));
+    }
+
     private static TestCluster Filled(int members, int snapshotCount = 100_000)
     {
         var cluster = Start(members, snapshotCount);
