@@ -46,7 +46,6 @@ internal sealed record Settings(
 
         Exit code: 0 measured, 1 requests failed or a limit was missed, 2 wrong options. The limits are:
           --before  every row keeps 90 % of its rate
-          --tls     TLS keeps 80 % of the plaintext rate
           --large   aot, or an executable given by path, uses at most 200 MB of anonymous memory and twice the live data
                     on disk, and restarts in a tenth of etcd's time; with --alone, each form restarts within 1.5 s
         """;

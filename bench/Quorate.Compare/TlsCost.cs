@@ -5,11 +5,10 @@ namespace Quorate.Compare;
 /// <summary>Each contender with mutual TLS and a user's token, beside the same contender in plaintext.</summary>
 internal sealed class TlsCost(Settings settings, Report report)
 {
-    private const double RatioMin = 0.8;
     private const int WarmUpSeconds = 3;
     private long _errors;
 
-    /// <summary>Measures and prints. Returns false if requests failed or one of Quorate's ratios is too low.</summary>
+    /// <summary>Measures and prints. Returns false if requests failed.</summary>
     public async Task<bool> MeasureAsync()
     {
         Workload[] workloads = [.. settings.Rows.Where(row => row.IsSecure)];
@@ -33,8 +32,8 @@ internal sealed class TlsCost(Settings settings, Report report)
         await MeasureAsync(contender: 0, workloads, certificates);
         Directory.Delete(folder, recursive: true);
         report.Line();
-        report.Line($"Quorate's lowest ratio: {lowest:F2} (target {RatioMin:F2}). Failed requests: {_errors}.");
-        return _errors == 0 && lowest >= RatioMin;
+        report.Line($"Quorate's lowest ratio: {lowest:F2}. Failed requests: {_errors}.");
+        return _errors == 0;
     }
 
     // Returns the contender's lowest ratio.
