@@ -390,9 +390,16 @@ internal sealed partial class SimNode : ISimHost, ISimLogDiskOwner, IDisposable
 
         state.IsScheduled = true;
         var diskUs = pump == Pump.Background ? _backgroundUs
-            : pump == Pump.WatchReads && _cluster.IsFaulty ? _pumpRandom.Below(20_000)
+            : pump == Pump.WatchReads && _cluster.IsFaulty ? DrawWatchReadDelay()
             : 0;
         Later(DrawPumpDelay() + diskUs, () => RunPump(pump));
+    }
+
+    // A watcher on a disk that is always slow falls ever further behind, and a compaction then rightly cancels it.
+    private int DrawWatchReadDelay()
+    {
+        var compacts = _cluster.Plan.Has(FaultKind.Compaction) || _cluster.Plan.Has(FaultKind.OwnCompaction);
+        return _pumpRandom.Below(!compacts || _pumpRandom.Chance(0.03) ? 20_000 : 100);
     }
 
     // A thread wakes when the scheduler lets it; sometimes that is long after.
