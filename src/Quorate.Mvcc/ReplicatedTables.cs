@@ -12,7 +12,14 @@ internal sealed class ReplicatedTables
     [
         MemberTable.Empty, AlarmTable.Empty, LeaseTable.Empty, SessionTable.Empty, ClaimTable.Empty,
         DowngradeTable.Empty, LeaseCheckpoints.Empty, AuthTable.Empty, WriteSlots.Empty,
+        ClockTable.Empty,
     ];
+
+    /// <summary>The index of <see cref="Clock"/>.</summary>
+    public static int ClockAt { get; } = All.ToList().IndexOf(ClockTable.Empty);
+
+    /// <summary>The replicated corrections of stamps.</summary>
+    public ClockTable Clock => (ClockTable)_tables[ClockAt];
 
     public int Count => _tables.Length;
 

@@ -179,8 +179,9 @@ public sealed class StateMachine : IDisposable
     /// </summary>
     public bool Allows(ReadOnlySpan<byte> encodedCommand)
     {
-        // A member of an earlier level would apply such a command twice.
+        // A member of an earlier level would apply such a command twice, or stop.
         if ((CommandHead.NamesRequest(encodedCommand) && FeatureLevel < SessionTable.Empty.Level)
+            || (CommandHead.HasStamp(encodedCommand) && FeatureLevel < Stamp.FirstLevel)
             || (CommandHead.HasWriteId(encodedCommand) && FeatureLevel < WriteSlots.FirstLevel))
         {
             return false;
@@ -351,6 +352,8 @@ public sealed class StateMachine : IDisposable
             FeatureLevel = _batch.FeatureLevel,
             Limits = _batch.Limits,
             BumpMarker = _batch.BumpMarker,
+            LastStampMs = _batch.LastStampMs,
+            Authors = _table.Authors,
             Tables = _batch.Tables,
             Stats = _table.Stats,
             IsUnloaded = IsUnloaded,

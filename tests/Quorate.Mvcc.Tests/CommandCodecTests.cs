@@ -141,10 +141,10 @@ public sealed class CommandCodecTests
         var operation = Assert.Throws<UnknownCommandException>(() => CommandCodec.TryRead(
             [2, 3, 0, 0, 0, 0, 0, 1, 0, 0, 0, 0, 0, 0, 0, 55, 0, 0, 0, 0], out _, out _));
 
-        var flags = Assert.Throws<UnknownCommandException>(() => CommandCodec.TryRead([2, 1, 8], out _, out _));
+        var flags = Assert.Throws<UnknownCommandException>(() => CommandCodec.TryRead([2, 1, 16], out _, out _));
 
         Assert.Contains("version 9", version.Message);
-        Assert.Contains("flags 8", flags.Message);
+        Assert.Contains("flags 16", flags.Message);
         Assert.Contains("kind 77", kind.Message);
         Assert.Contains("kind 55", operation.Message);
     }

@@ -30,6 +30,7 @@ public sealed class FixtureTests
         },
         ["claim"] = new ClaimCommand(9, Revision.None, 2000, "move", [new(Bytes("a"), Bytes("b"))]),
         ["release"] = new ReleaseCommand(9, GrantedAt: 42),
+        ["correct-clock"] = new CorrectClockCommand(LastStampMs: 1L << 42, NowMs: 1L << 41),
         ["forget"] = new ForgetCommand(42),
         ["auth-enable"] = new AuthCommand.Enable(),
         ["auth-disable"] = new AuthCommand.Disable(),
@@ -140,6 +141,24 @@ public sealed class FixtureTests
         using var loaded = new StoreDriver(Load(HexFile.Read("state-level-7")));
         Assert.Equal(head, CommandCodec.HeadOf(HexFile.Read("command-write-id")));
         Assert.Equal(1, loaded.Apply(head, delete).Deleted);
+    }
+
+    [Fact]
+    public void Stamps_keep_their_format_in_a_store_that_was_upgraded_from_level_1()
+    {
+        const long Now = 1L << 41, Ahead = 1L << 42;
+        using var store = new StoreDriver(Load(HexFile.Read("state")));
+        var command = CommandCodec.ToBytes(Examples["put"], new("bob", 3), new Stamp(Ahead, AuthorKind.User, "bob"u8));
+        Assert.False(store.State.Allows(command));
+        store.Apply(new FeatureLevelCommand(8));
+        Assert.True(store.State.Allows(command));
+        store.Gather(CommittedKind.Command, command);
+        store.Apply(Examples["correct-clock"]);
+
+        HexFile.Demand("command-stamp", "a put by bob, with a stamp", command, Sources());
+        HexFile.Demand("state-level-8", "one stamp, one gap, one cap", SnapshotOf(store.State), Sources());
+        using var loaded = Load(HexFile.Read("state-level-8"));
+        Assert.Equal([0, 0, 0, Now], StampTests.StampsOf(loaded).Select(static one => one.Stamp.UnixMs));
     }
 
     [Fact]

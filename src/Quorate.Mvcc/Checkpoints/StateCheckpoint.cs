@@ -142,7 +142,7 @@ internal sealed unsafe class StateCheckpoint : IDisposable
             {
                 var ordinal = segment.OrdinalOf(record->Row);
                 dead[ordinal >> 3] &= (byte)~(1 << (ordinal & 7));
-                liveBytes += SegmentRow.BytesOf(record->KeyLength, record->ValueLength);
+                liveBytes += SegmentRow.BytesOf(record, Owner.Table.Authors);
                 liveRows++;
             }
         }
@@ -187,11 +187,11 @@ internal sealed unsafe class StateCheckpoint : IDisposable
                 return;
             }
 
-            var bytes = SegmentRow.BytesOf(record->KeyLength, record->ValueLength);
+            var bytes = SegmentRow.BytesOf(record, Owner.Table.Authors);
             if (Record.IsKept(record, Compact))
             {
                 var value = ReadLost(record) is { } remains ? remains : ReadVerified(record);
-                _writer.Add(SegmentRow.Of(record), value, record->Row);
+                _writer.Add(SegmentRow.Of(record, Owner.Table.Authors), value, record->Row);
                 WrittenBytes += bytes;
                 read += bytes;
             }

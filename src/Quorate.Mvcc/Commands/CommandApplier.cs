@@ -291,6 +291,11 @@ internal sealed class CommandApplier(WriteBatch batch)
             return LeaseApplier.Apply(batch, kind, bytes, index);
         }
 
+        if (batch.Tables[at] is ClockTable clock)
+        {
+            return clock.Apply(batch, new CommandReader(bytes).ReadWhole(kind) as CorrectClockCommand);
+        }
+
         if (batch.Tables[at] is ClaimTable)
         {
             var command = UserIds.ScopeClaims(batch, principal, new CommandReader(bytes).ReadWhole(kind));

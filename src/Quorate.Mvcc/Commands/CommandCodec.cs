@@ -5,7 +5,7 @@ namespace Quorate.Mvcc;
 
 /// <summary>
 /// Encodes and decodes commands; see docs/format/commands.md.
-/// <code>| version 2 | kind | head flags | principal, request id ... | body ... |  little endian</code>
+/// <code>| version 2 | kind | head flags | stamp, principal, request id ... | body ... |  little endian</code>
 /// </summary>
 public static class CommandCodec
 {
@@ -30,10 +30,14 @@ public static class CommandCodec
     public static void Write(Command command, Span<byte> target) => Write(command, default, target);
 
     /// <summary>Writes a command with a header that carries its principal and request id.</summary>
-    public static void Write(Command command, in CommandHead head, Span<byte> target)
+    public static void Write(Command command, in CommandHead head, Span<byte> target) =>
+        Write(command, head, stamp: default, target);
+
+    /// <summary>Writes a command with a stamp, which adds its own length.</summary>
+    internal static void Write(Command command, in CommandHead head, in Stamp stamp, Span<byte> target)
     {
         ArgumentNullException.ThrowIfNull(command);
-        var headBytes = head.Write(target, CommandWriter.KindOf(command));
+        var headBytes = head.Write(target, CommandWriter.KindOf(command), stamp);
         var writer = new CommandWriter(target[headBytes..]);
         writer.WriteBody(command);
         StoreInvariant.Holds(writer.Remaining == 0, "the length computed for a command is the length written");
@@ -43,10 +47,13 @@ public static class CommandCodec
     public static byte[] ToBytes(Command command) => ToBytes(command, default);
 
     /// <summary>Encodes a command into a new array, with a header that carries its principal and request id.</summary>
-    public static byte[] ToBytes(Command command, in CommandHead head)
+    public static byte[] ToBytes(Command command, in CommandHead head) => ToBytes(command, head, stamp: default);
+
+    /// <summary>Encodes a command with a stamp into a new array.</summary>
+    internal static byte[] ToBytes(Command command, in CommandHead head, in Stamp stamp)
     {
-        var bytes = new byte[EncodedLength(command, head)];
-        Write(command, head, bytes.AsSpan());
+        var bytes = new byte[EncodedLength(command, head) + stamp.Length];
+        Write(command, head, stamp, bytes.AsSpan());
         return bytes;
     }
 

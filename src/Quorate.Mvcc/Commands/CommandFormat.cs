@@ -11,7 +11,8 @@ internal static class CommandFormat
     public const byte PrincipalFlag = 1;
     public const byte RequestFlag = 2;
     public const byte WriteIdFlag = 4;
-    public const byte HeadFlags = PrincipalFlag | RequestFlag | WriteIdFlag;
+    public const byte StampFlag = 8;
+    public const byte HeadFlags = PrincipalFlag | RequestFlag | WriteIdFlag | StampFlag;
 
     public const byte Put = 1;
     public const byte DeleteRange = 2;
@@ -42,6 +43,7 @@ internal static class CommandFormat
     public const byte Auth = 28;
     public const byte IssueToken = 29;
     public const byte RenewTokens = 30;
+    public const byte CorrectClock = 34;
 
     public const byte IgnoreValueFlag = 1;
     public const byte IgnoreLeaseFlag = 2;

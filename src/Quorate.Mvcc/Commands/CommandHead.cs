@@ -30,9 +30,17 @@ public readonly record struct CommandHead(
     internal static bool HasWriteId(ReadOnlySpan<byte> source) =>
         source.Length >= CommandFormat.HeadBytes && (source[2] & CommandFormat.WriteIdFlag) != 0;
 
+    /// <summary>Whether a command has a stamp.</summary>
+    internal static bool HasStamp(ReadOnlySpan<byte> source) =>
+        source.Length >= CommandFormat.HeadBytes && (source[2] & CommandFormat.StampFlag) != 0;
+
+    /// <summary>The stamp of a command; unknown if it has none, or a malformed one.</summary>
+    internal static Stamp StampOf(ReadOnlySpan<byte> source) =>
+        HasStamp(source) ? Stamp.Read(source[CommandFormat.HeadBytes..]) : default;
+
     /// <summary>Whether header flags are known and include no request id.</summary>
     internal static bool ArePlain(byte flags) =>
-        (flags & ~(CommandFormat.PrincipalFlag | CommandFormat.WriteIdFlag)) == 0;
+        (flags & ~(CommandFormat.PrincipalFlag | CommandFormat.WriteIdFlag | CommandFormat.StampFlag)) == 0;
 
     /// <summary>Whether an encoded command has a request id.</summary>
     internal static bool NamesRequest(ReadOnlySpan<byte> source) =>
@@ -76,13 +84,15 @@ public readonly record struct CommandHead(
         return flags == 0 ? CommandFormat.HeadBytes : TryReadParts(source, flags, out head, out principal);
     }
 
-    internal int Write(Span<byte> target, byte kind)
+    internal int Write(Span<byte> target, byte kind, in Stamp stamp = default)
     {
         target[0] = CommandFormat.Version;
         target[1] = kind;
         target[2] = (byte)((Principal is null ? 0 : CommandFormat.PrincipalFlag)
+            | (stamp.IsKnown ? CommandFormat.StampFlag : 0)
             | (Session == 0 ? 0 : Floor == 0 ? CommandFormat.RequestFlag : CommandFormat.WriteIdFlag));
-        var at = CommandFormat.HeadBytes;
+        stamp.Write(target[CommandFormat.HeadBytes..]);
+        var at = CommandFormat.HeadBytes + stamp.Length;
         if (Principal is not null)
         {
             var length = Encoding.UTF8.GetBytes(Principal, target[(at + sizeof(ushort))..]);
@@ -118,7 +128,12 @@ public readonly record struct CommandHead(
             throw UnknownCommandException.HeadFlags(flags);
         }
 
-        var at = CommandFormat.HeadBytes;
+        var at = CommandFormat.HeadBytes + StampOf(source).Length;
+        if (HasStamp(source) && at == CommandFormat.HeadBytes)
+        {
+            return 0;
+        }
+
         if ((flags & CommandFormat.PrincipalFlag) != 0)
         {
             if (source.Length < at + sizeof(ushort))

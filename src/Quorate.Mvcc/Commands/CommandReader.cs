@@ -47,6 +47,7 @@ internal partial struct CommandReader(ReadOnlyMemory<byte> source)
         CommandFormat.Commit => ReadCommit(),
         CommandFormat.Claim => ReadClaim(),
         CommandFormat.Release => new ReleaseCommand((ulong)Int64(), (ulong)Int64()),
+        CommandFormat.CorrectClock => new CorrectClockCommand(Int64(), Int64()),
         CommandFormat.Forget => new ForgetCommand((ulong)Int64()),
         CommandFormat.Compact => ReadCompact(),
         CommandFormat.MemberPublish => ReadPublish(),

@@ -17,7 +17,7 @@ internal ref partial struct CommandWriter(Span<byte> target)
         TxnCommand txn => TxnLength(txn),
         CommitCommand commit => CommitLength(commit),
         ClaimCommand claim => ClaimLength(claim),
-        ReleaseCommand => 2 * sizeof(ulong),
+        ReleaseCommand or CorrectClockCommand => 2 * sizeof(ulong),
         ForgetCommand => sizeof(ulong),
         CompactCommand => CommandFormat.CompactBytes,
         MemberPublishCommand publish => PublishLength(publish),
@@ -57,6 +57,10 @@ internal ref partial struct CommandWriter(Span<byte> target)
             case ReleaseCommand release:
                 Int64((long)release.TransactionId);
                 Int64((long)release.GrantedAt);
+                break;
+            case CorrectClockCommand correction:
+                Int64(correction.LastStampMs);
+                Int64(correction.NowMs);
                 break;
             case ForgetCommand forget:
                 Int64((long)forget.UpTo);
@@ -125,6 +129,7 @@ internal ref partial struct CommandWriter(Span<byte> target)
         CommitCommand => CommandFormat.Commit,
         ClaimCommand => CommandFormat.Claim,
         ReleaseCommand => CommandFormat.Release,
+        CorrectClockCommand => CommandFormat.CorrectClock,
         ForgetCommand => CommandFormat.Forget,
         CompactCommand => CommandFormat.Compact,
         DowngradeCommand => CommandFormat.Downgrade,

@@ -5,15 +5,16 @@ namespace Quorate.Mvcc;
 
 /// <summary>
 /// The in-memory entry for one version of a key: this header, the key, the value unless a segment holds it, padding to
-/// a multiple of 8, and the <see cref="Lifetime"/> unless it is implied. The version itself never changes once its
-/// batch is published. Only its links to other versions do: a newer version sets <see cref="Successor"/> and
+/// a multiple of 8, the <see cref="Lifetime"/> unless it is implied, and the author unless it is interned.
+/// The version itself never changes once its batch is published.
+/// Only its links to other versions do: a newer version sets <see cref="Successor"/> and
 /// <see cref="SupersededAt"/>, and the compactor updates <see cref="Previous"/> and <see cref="Successor"/>, each with
 /// one aligned 8-byte store. Links are never written to a file.
 /// </summary>
 [StructLayout(LayoutKind.Sequential)]
 internal unsafe struct Record
 {
-    public const int HeadBytes = 64;
+    public const int HeadBytes = 72;
     public const int LifetimeBytesMax = 3 * sizeof(long);
     public const int Alignment = 8;
 
@@ -46,6 +47,9 @@ internal unsafe struct Record
     /// ascend with revisions, and are local to one state machine.
     /// </summary>
     public long Row;
+
+    /// <summary>The time and author as they were written. Readers use <see cref="StoreRoot.StampOf"/>.</summary>
+    public PackedStamp Stamp;
 
     /// <summary>The place among the changes of its revision, from 0.</summary>
     public uint SubRevision;
@@ -91,7 +95,7 @@ internal unsafe struct Record
         : new KeyLifetime(ModRevision, Version: 1, Lease: 0);
 
     /// <summary>Bytes from this record to the next.</summary>
-    public readonly int Bytes => BodyBytes + LifetimeBytes;
+    public readonly int Bytes => BodyBytes + LifetimeBytes + Stamp.InlineBytes;
 
     /// <summary>The size of the stored lifetime. It ends before the lease if there is none.</summary>
     public readonly int LifetimeBytes => (HasLifetime ? 2 * sizeof(long) : 0) + (HasLease ? sizeof(long) : 0);
@@ -121,6 +125,10 @@ internal unsafe struct Record
     /// <summary>The value of a record without a <see cref="Row"/>. Use a <see cref="ValueReader"/> instead.</summary>
     public static ReadOnlySpan<byte> InlineValue(Record* record) =>
         new((byte*)record + HeadBytes + record->KeyLength, record->ValueLength);
+
+    /// <summary>The author's name in a record whose <see cref="Stamp"/> is not interned.</summary>
+    public static Span<byte> InlineAuthor(Record* record) =>
+        new((byte*)record + record->BodyBytes + record->LifetimeBytes, record->Stamp.Name);
 
     /// <summary>
     /// Whether a version survives a compaction at <paramref name="compact"/>. It does if it is newer, or if it is its

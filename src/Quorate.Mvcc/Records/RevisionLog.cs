@@ -32,10 +32,11 @@ internal sealed unsafe class RevisionLog(IRecordChunks chunks, int chunkBytes) :
     /// <summary>Begins a batch; what is written from now on belongs to its root.</summary>
     public void BeginBatch(long batch) => _batch = batch;
 
-    /// <summary>Appends a record with its key and value; all other fields are zero and the caller's to fill.</summary>
-    public ulong Append(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, out Record* record)
+    /// <summary>Appends a record with key, value and stamp; the caller fills the other fields.</summary>
+    public ulong Append(
+        ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, out Record* record, PackedStamp stamp = default)
     {
-        var bytes = Record.BytesOf(key.Length, value.Length);
+        var bytes = Record.BytesOf(key.Length, value.Length) + stamp.InlineBytes;
         var tail = Count == 0 ? null : _parts[Count - 1].Chunk;
         if (tail is null || tail.Capacity - tail.Used < bytes + Record.LifetimeBytesMax)
         {
@@ -49,7 +50,7 @@ internal sealed unsafe class RevisionLog(IRecordChunks chunks, int chunkBytes) :
         RecordBytes += bytes;
 
         record = (Record*)address;
-        *record = new Record(key.Length, value.Length);
+        *record = new Record(key.Length, value.Length) { Stamp = stamp };
         key.CopyTo(new Span<byte>(address + Record.HeadBytes, key.Length));
         value.CopyTo(new Span<byte>(address + Record.HeadBytes + key.Length, value.Length));
         return position;

@@ -28,10 +28,8 @@ internal static class IndexCorrection
     // Wider damage can have the checksum of a single flip by chance, but rarely leaves the structure intact.
     private static bool IsWellFormed(SegmentInfo info, ReadOnlySpan<byte> index)
     {
-        var fixedBytes = SegmentRow.BytesOf(keyLength: 0, valueLength: 0);
         var (rows, valuesEnd, previous) = (0, (long)SegmentInfo.Magic.Length, (0L, 0u));
-        while (index.Length >= fixedBytes
-            && KvRow.KeyLengthOf(index[(fixedBytes - StateFormat.KvFixedBytes)..]) <= index.Length - fixedBytes)
+        while (SegmentRow.CanRead(index))
         {
             var row = SegmentRow.Read(index);
             var version = row.Version;

@@ -21,11 +21,18 @@ internal readonly ref struct SegmentRow
     public uint Checksum { get; init; }
 
     /// <summary>The length of this entry.</summary>
-    public int Length => BytesOf(Version.Key.Length, valueLength: 0);
+    public int Length => OwnBytes + Version.HeadLength;
 
-    /// <summary>What a version takes in a segment file: its entry and its value.</summary>
+    /// <summary>What a version without a stamp takes in a segment file: its entry and its value.</summary>
     public static int BytesOf(int keyLength, int valueLength) =>
         OwnBytes + StateFormat.KvFixedBytes + keyLength + valueLength;
+
+    /// <summary>What a record takes in a segment file.</summary>
+    public static unsafe int BytesOf(Record* record, AuthorNames authors) =>
+        BytesOf(record->KeyLength, record->ValueLength) + authors.Unpack(record).Length;
+
+    /// <summary>Whether unverified bytes begin with an entry that can be decoded.</summary>
+    public static bool CanRead(ReadOnlySpan<byte> index) => index.Length > OwnBytes && KvRow.HasHead(index[OwnBytes..]);
 
     /// <summary>
     /// Converts a size in segment files to a size in a snapshot, where a length prefix replaces each entry's value
@@ -34,6 +41,14 @@ internal readonly ref struct SegmentRow
     public static long ToSnapshotBytes(long bytes, int rows) => bytes - ((long)rows * (OwnBytes - sizeof(uint)));
 
     /// <summary>The entry for a record.</summary>
+    public static unsafe SegmentRow Of(Record* record, AuthorNames authors) => new()
+    {
+        Version = KvRow.Of(record, []) with { Stamp = authors.Unpack(record) },
+        ValueLength = record->ValueLength,
+        Checksum = record->Checksum,
+    };
+
+    /// <summary>The entry without its stamp, which is enough to identify and verify the value.</summary>
     public static unsafe SegmentRow Of(Record* record) =>
         new() { Version = KvRow.Of(record, []), ValueLength = record->ValueLength, Checksum = record->Checksum };
 
@@ -43,8 +58,7 @@ internal readonly ref struct SegmentRow
     {
         ValueLength = BinaryPrimitives.ReadInt32LittleEndian(index),
         Checksum = BinaryPrimitives.ReadUInt32LittleEndian(index[sizeof(int)..]),
-        Version = KvRow.Read(
-            index.Slice(OwnBytes, StateFormat.KvFixedBytes + (int)KvRow.KeyLengthOf(index[OwnBytes..]))),
+        Version = KvRow.Read(index[OwnBytes..]) with { Value = [] },
     };
 
     /// <summary>Encodes the entry.</summary>

@@ -38,7 +38,7 @@ internal sealed class SegmentTable(RevisionLog log, StateMachineOptions options)
     public void BeginBatch(long batch) => _batch = batch;
 
     /// <summary>Appends the value of a new version, and returns its row number.</summary>
-    public long Append(int keyLength, ReadOnlySpan<byte> value)
+    public long Append(int keyAndStampBytes, ReadOnlySpan<byte> value)
     {
         var row = TailEnd.Row;
         while (Current.Tail is not [.., var last] || !last.TryAppend(row, value))
@@ -47,7 +47,7 @@ internal sealed class SegmentTable(RevisionLog log, StateMachineOptions options)
             Current = Current with { Tail = [.. Current.Tail, new TailBlock(chunk, row)] };
         }
 
-        TailEnd = (row + 1, TailEnd.Bytes + SegmentRow.BytesOf(keyLength, value.Length));
+        TailEnd = (row + 1, TailEnd.Bytes + SegmentRow.BytesOf(keyAndStampBytes, value.Length));
         return row;
     }
 

@@ -14,7 +14,8 @@ internal struct MetaRow
     private const ushort FeatureLevelTag = 4;
     private const ushort LimitsTag = 5;
     private const ushort BumpMarkerTag = 6;
-    private static readonly int[] ValueBytes = [0, 16, 16, 8, 4, 4, 8];
+    private const ushort LastStampTag = 7;
+    private static readonly int[] ValueBytes = [0, 16, 16, 8, 4, 4, 8, 8];
 
     private int _seen;
 
@@ -33,8 +34,12 @@ internal struct MetaRow
     /// <inheritdoc cref="StateImport.BumpMarker"/>
     public long BumpMarker { get; set; }
 
-    /// <summary>How many rows there are. The bump marker has one only if it is set.</summary>
-    public readonly int Count => BumpMarker == 0 ? LimitsTag : BumpMarkerTag;
+    /// <inheritdoc cref="StoreRoot.LastStampMs"/>
+    public long LastStampMs { get; set; }
+
+    /// <summary>The rows to write, counted from 0. An optional field has one only if it is set.</summary>
+    public readonly IEnumerable<int> Rows => Enumerable.Range(0, BumpMarker == 0 ? LimitsTag : BumpMarkerTag)
+        .Concat(LastStampMs == 0 ? [] : [LastStampTag - 1]);
 
     /// <summary>Whether all required fields were read.</summary>
     public readonly bool IsWhole => _seen >= LimitsTag;
@@ -49,6 +54,7 @@ internal struct MetaRow
         FeatureLevel = root.FeatureLevel,
         Limits = root.Limits,
         BumpMarker = root.BumpMarker,
+        LastStampMs = root.LastStampMs,
     };
 
     /// <summary>The length of a row, its tag included.</summary>
@@ -78,6 +84,9 @@ internal struct MetaRow
             case BumpMarkerTag:
                 BinaryPrimitives.WriteInt64LittleEndian(value, BumpMarker);
                 break;
+            case LastStampTag:
+                BinaryPrimitives.WriteInt64LittleEndian(value, LastStampMs);
+                break;
             default:
                 BinaryPrimitives.WriteUInt32LittleEndian(value, Limits.PublishersMax);
                 break;
@@ -92,14 +101,15 @@ internal struct MetaRow
     {
         Require(row.Length >= sizeof(ushort), "has rows with a tag");
         var tag = BinaryPrimitives.ReadUInt16LittleEndian(row);
-        if (tag > BumpMarkerTag)
+        if (tag > LastStampTag)
         {
             throw new StateFormatException(
                 $"The snapshot contains field {tag} of table '{StateFormat.Meta}', which this version does not "
                 + "support: upgrade this node.");
         }
 
-        Require(tag == _seen + 1 && row.Length == LengthOf(tag - 1), "has each field once, in order and whole");
+        var isNext = IsWhole ? tag > _seen : tag == _seen + 1;
+        Require(isNext && row.Length == LengthOf(tag - 1), "has each field once, in order and whole");
         _seen = tag;
         TakeValue(tag, row[sizeof(ushort)..], levelKnown);
     }
@@ -132,6 +142,12 @@ internal struct MetaRow
             case BumpMarkerTag:
                 BumpMarker = BinaryPrimitives.ReadInt64LittleEndian(value);
                 Require(BumpMarker > 0 && BumpMarker <= Revision.Value, "has a bump marker up to the revision");
+                break;
+            case LastStampTag:
+                LastStampMs = BinaryPrimitives.ReadInt64LittleEndian(value);
+                Require(
+                    LastStampMs is > 0 and <= PackedStamp.UnixMsMax && FeatureLevel >= Stamp.FirstLevel,
+                    "has a valid last stamp");
                 break;
             default:
                 Limits = new StateLimits(BinaryPrimitives.ReadUInt32LittleEndian(value));

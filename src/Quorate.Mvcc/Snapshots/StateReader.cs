@@ -101,8 +101,10 @@ internal sealed class StateReader : FrameReader.IRows
     {
         Require(row.Length >= StateFormat.KvFixedBytes, "has rows with all fields");
         Require(KvRow.KeyLengthOf(row) <= row.Length - StateFormat.KvFixedBytes, "has keys that end within their rows");
-        Require(row[12] <= StateFormat.TombstoneFlag, "has no flags but the one for a delete");
+        var flags = StateFormat.TombstoneFlag | (_meta.FeatureLevel < Stamp.FirstLevel ? 0 : StateFormat.StampFlag);
+        Require(row[12] <= flags, "has no flags but those of its feature level");
         var version = KvRow.Read(row);
+        Require(row[12] < StateFormat.StampFlag || version.Stamp.IsKnown, "has well-formed stamps");
         Judge(version);
         _versions?.Add(version);
     }

@@ -69,7 +69,8 @@ public sealed class StateSnapshot : IDisposable
             read += record->Cost;
             if (Record.IsKept(record, compact))
             {
-                writer.WriteVersion(target, KvRow.Of(record, _values.Read(record)));
+                var stamp = _view.Root.Authors.Unpack(record);
+                writer.WriteVersion(target, KvRow.Of(record, _values.Read(record)) with { Stamp = stamp });
             }
         }
 

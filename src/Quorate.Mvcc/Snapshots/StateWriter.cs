@@ -23,7 +23,7 @@ internal sealed class StateWriter
     {
         Begin(target);
         BeginTable(target, StateFormat.Meta, StateFormat.MetaVersion);
-        for (var at = 0; at < meta.Count; at++)
+        foreach (var at in meta.Rows)
         {
             var row = Row(target, MetaRow.LengthOf(at), out var body);
             meta.Write(at, body);
@@ -36,9 +36,9 @@ internal sealed class StateWriter
 
     public void WriteVersion(IBufferWriter<byte> target, in KvRow kv)
     {
-        var row = Row(target, StateFormat.KvFixedBytes + kv.Key.Length + kv.Value.Length, out var body);
+        var row = Row(target, kv.HeadLength + kv.Value.Length, out var body);
         kv.WriteWithoutValue(body);
-        kv.Value.CopyTo(body[(StateFormat.KvFixedBytes + kv.Key.Length)..]);
+        kv.Value.CopyTo(body[kv.HeadLength..]);
         Commit(target, row);
     }
 

@@ -22,8 +22,14 @@ internal readonly ref struct KvRow
 
     public ReadOnlySpan<byte> Value { get; init; }
 
+    public Stamp Stamp { get; init; }
+
+    /// <summary>The encoded length without the value.</summary>
+    public int HeadLength => StateFormat.KvFixedBytes + Key.Length + Stamp.Length;
+
     public KeyLifetime Lifetime => new(CreateRevision, Version, Lease);
 
+    /// <summary>The row of a record, without its stamp.</summary>
     public static unsafe KvRow Of(Record* record, ReadOnlySpan<byte> value) =>
         Of(Record.Show(record, value), record->SubRevision, record->IsTombstone);
 
@@ -42,21 +48,29 @@ internal readonly ref struct KvRow
     /// <summary>The length of the key, from the fixed fields of an encoded row.</summary>
     public static uint KeyLengthOf(ReadOnlySpan<byte> row) => BinaryPrimitives.ReadUInt32LittleEndian(row[37..]);
 
-    /// <summary>Decodes a row. All bytes after the key are its value.</summary>
+    /// <summary>Whether the bytes begin with all that precedes a row's value, so that it can be decoded.</summary>
+    public static bool HasHead(ReadOnlySpan<byte> row) =>
+        row.Length >= StateFormat.KvFixedBytes && KeyLengthOf(row) <= row.Length - StateFormat.KvFixedBytes
+        && ((row[12] & StateFormat.StampFlag) == 0 || Read(row).Stamp.IsKnown);
+
+    /// <summary>Decodes a row. All bytes after the key and the stamp are its value.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static KvRow Read(ReadOnlySpan<byte> row)
     {
         var keyLength = (int)KeyLengthOf(row);
+        var rest = row[(StateFormat.KvFixedBytes + keyLength)..];
+        var stamp = (row[12] & StateFormat.StampFlag) == 0 ? default : Stamp.Read(rest);
         return new KvRow
         {
             ModRevision = BinaryPrimitives.ReadInt64LittleEndian(row),
             SubRevision = BinaryPrimitives.ReadUInt32LittleEndian(row[8..]),
-            IsTombstone = row[12] == StateFormat.TombstoneFlag,
+            IsTombstone = (row[12] & ~StateFormat.StampFlag) == StateFormat.TombstoneFlag,
             CreateRevision = BinaryPrimitives.ReadInt64LittleEndian(row[13..]),
             Version = BinaryPrimitives.ReadInt64LittleEndian(row[21..]),
             Lease = BinaryPrimitives.ReadInt64LittleEndian(row[29..]),
             Key = row.Slice(StateFormat.KvFixedBytes, keyLength),
-            Value = row[(StateFormat.KvFixedBytes + keyLength)..],
+            Stamp = stamp,
+            Value = rest[stamp.Length..],
         };
     }
 
@@ -65,12 +79,14 @@ internal readonly ref struct KvRow
     {
         BinaryPrimitives.WriteInt64LittleEndian(target, ModRevision);
         BinaryPrimitives.WriteUInt32LittleEndian(target[8..], SubRevision);
-        target[12] = IsTombstone ? StateFormat.TombstoneFlag : (byte)0;
+        target[12] = (byte)((IsTombstone ? StateFormat.TombstoneFlag : 0)
+            | (Stamp.IsKnown ? StateFormat.StampFlag : 0));
         BinaryPrimitives.WriteInt64LittleEndian(target[13..], CreateRevision);
         BinaryPrimitives.WriteInt64LittleEndian(target[21..], Version);
         BinaryPrimitives.WriteInt64LittleEndian(target[29..], Lease);
         BinaryPrimitives.WriteInt32LittleEndian(target[37..], Key.Length);
         Key.CopyTo(target[StateFormat.KvFixedBytes..]);
+        Stamp.Write(target[(StateFormat.KvFixedBytes + Key.Length)..]);
     }
 }
 

@@ -39,6 +39,8 @@ internal sealed unsafe class KvTable : IVersionSink, IDisposable
     /// <summary>The keys attached to each lease.</summary>
     public LeaseKeys Leased { get; } = new();
 
+    public AuthorNames Authors { get; } = new();
+
     public long Keys { get; private set; }
 
     public long LiveBytes { get; private set; }
@@ -86,24 +88,27 @@ internal sealed unsafe class KvTable : IVersionSink, IDisposable
     }
 
     /// <summary>Writes the next version of a key.</summary>
-    public Record* Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long lease, long revision, uint sub)
+    public Record* Put(
+        ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long lease, long revision, uint sub, in Stamp stamp = default)
     {
-        var position = Append(key, value, out var record);
+        var position = Append(key, value, stamp, out var record);
         record->ModRevision = revision;
         record->SubRevision = sub;
         var before = Supersede(record, position);
         var lives = before is not null && !before->IsTombstone;
         var last = lives ? before->Lifetime : new KeyLifetime(revision, Version: 0, Lease: 0);
         Log.SetLifetime(record, last with { Version = last.Version + 1, Lease = lease });
+        SetAuthor(record, stamp);
         Leased.Move(key, last.Lease, lease);
         Count(record, position);
         return record;
     }
 
     /// <summary>Writes a tombstone for an existing key.</summary>
-    public Record* Delete(ReadOnlySpan<byte> key, long revision, uint sub)
+    public Record* Delete(ReadOnlySpan<byte> key, long revision, uint sub, in Stamp stamp = default)
     {
-        var position = Append(key, [], out var record);
+        var position = Append(key, [], stamp, out var record);
+        SetAuthor(record, stamp);
         record->ModRevision = revision;
         record->SubRevision = sub;
         record->IsTombstone = true;
@@ -121,7 +126,7 @@ internal sealed unsafe class KvTable : IVersionSink, IDisposable
     /// </summary>
     public void Add(in KvRow row)
     {
-        var position = Append(row.Key, row.Value, out var record);
+        var position = Append(row.Key, row.Value, row.Stamp, out var record);
         Restore(record, position, row);
     }
 
@@ -129,7 +134,7 @@ internal sealed unsafe class KvTable : IVersionSink, IDisposable
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public void Add(in SegmentRow row, long number)
     {
-        var position = Log.Append(row.Version.Key, [], out var record);
+        var position = Log.Append(row.Version.Key, [], out var record, Authors.Pack(row.Version.Stamp));
         (record->Row, record->ValueLength, record->Checksum) = (number, row.ValueLength, row.Checksum);
         Restore(record, position, row.Version);
     }
@@ -200,12 +205,21 @@ internal sealed unsafe class KvTable : IVersionSink, IDisposable
         Segments?.Dispose();
     }
 
-    private ulong Append(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, out Record* record)
+    // The name follows the lifetime, so that must be set first.
+    private static void SetAuthor(Record* record, in Stamp stamp)
     {
-        var position = Log.Append(key, Segments is null ? value : [], out record);
+        if (record->Stamp.InlineBytes > 0)
+        {
+            stamp.Name.CopyTo(Record.InlineAuthor(record));
+        }
+    }
+
+    private ulong Append(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, in Stamp stamp, out Record* record)
+    {
+        var position = Log.Append(key, Segments is null ? value : [], out record, Authors.Pack(stamp));
         if (Segments is not null)
         {
-            record->Row = Segments.Append(key.Length, value);
+            record->Row = Segments.Append(key.Length + stamp.Length, value);
             (record->ValueLength, record->Checksum) = (value.Length, StateFormat.Checksum(0, value));
         }
 
@@ -219,6 +233,7 @@ internal sealed unsafe class KvTable : IVersionSink, IDisposable
         record->ModRevision = row.ModRevision;
         record->SubRevision = row.SubRevision;
         Log.SetLifetime(record, row.Lifetime);
+        SetAuthor(record, row.Stamp);
         _restored.Add(ValueOf(record, position));
     }
 

@@ -48,6 +48,12 @@ internal sealed record StoreRoot
     /// <inheritdoc cref="StateImport.BumpMarker"/>
     public long BumpMarker { get; init; }
 
+    /// <summary>The time of the newest revision in Unix milliseconds; 0 if it has no stamp.</summary>
+    public long LastStampMs { get; init; }
+
+    /// <summary>The names that the records' stamps refer to.</summary>
+    public required AuthorNames Authors { get; init; }
+
     /// <summary>The replicated tables other than the keys.</summary>
     public required ReplicatedTables Tables { get; init; }
 
@@ -60,4 +66,13 @@ internal sealed record StoreRoot
     public bool IsUnloaded { get; init; }
 
     public required StateMachineStats Stats { get; init; }
+
+    /// <summary>When and by whom a record was written. It is valid while this root is pinned.</summary>
+    public unsafe Stamp StampOf(Record* record) => Authors.Unpack(record).At(TimeOf(record));
+
+    /// <summary>When a record was written, or 0 if that is unknown. It never decreases with the revision.</summary>
+    public unsafe long TimeOf(Record* record) => Tables.Clock.Cap(record->ModRevision, record->Stamp.UnixMs);
+
+    /// <inheritdoc cref="RevisionBounds.Find"/>
+    public RevisionBounds RevisionAt(long unixMs) => RevisionBounds.Find(this, unixMs);
 }

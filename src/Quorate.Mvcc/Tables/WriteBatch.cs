@@ -10,6 +10,7 @@ internal sealed unsafe class WriteBatch(KvTable table, StateMachineOptions optio
     private const int GatheredMax = 4096;
 
     private uint _changes;
+    private ReadOnlyMemory<byte> _command;
     private StateHash _hash;
     private StateHash _hashBeforeEntry;
 
@@ -36,6 +37,12 @@ internal sealed unsafe class WriteBatch(KvTable table, StateMachineOptions optio
 
     /// <inheritdoc cref="StateImport.BumpMarker"/>
     public long BumpMarker { get; private set; }
+
+    /// <inheritdoc cref="StoreRoot.LastStampMs"/>
+    public long LastStampMs { get; set; }
+
+    /// <summary>The time in the current command's header, or 0. It can be before <see cref="LastStampMs"/>.</summary>
+    public long EntryTimeMs => CommandHead.StampOf(_command.Span).UnixMs;
 
     /// <summary>The tables other than the keys.</summary>
     public ReplicatedTables Tables { get; private set; } = ReplicatedTables.Empty(options);
@@ -67,6 +74,7 @@ internal sealed unsafe class WriteBatch(KvTable table, StateMachineOptions optio
         FeatureLevel = meta.FeatureLevel;
         Limits = meta.Limits;
         BumpMarker = meta.BumpMarker;
+        LastStampMs = meta.LastStampMs;
         _hash = new StateHash(meta.Hash);
     }
 
@@ -103,6 +111,7 @@ internal sealed unsafe class WriteBatch(KvTable table, StateMachineOptions optio
     public void BeginEntry(in CommittedEntry entry)
     {
         _changes = 0;
+        _command = entry.Payload;
         _hashBeforeEntry = _hash;
         _hash.Add(entry.Id.Term);
         _hash.Add(entry.Id.Index);
@@ -120,6 +129,7 @@ internal sealed unsafe class WriteBatch(KvTable table, StateMachineOptions optio
     {
         Revision = VisibleRevision;
         Applied = entry.Id;
+        _command = default;
     }
 
     /// <summary>Mixes an effect other than a record into the hash.</summary>
@@ -134,7 +144,8 @@ internal sealed unsafe class WriteBatch(KvTable table, StateMachineOptions optio
     public void Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long lease)
     {
         Work.Puts++;
-        _hash.Add(table.Put(key, value, lease, Revision.Value + 1, _changes++), value);
+        var stamp = TakeStamp();
+        _hash.Add(table.Put(key, value, lease, Revision.Value + 1, _changes++, stamp), value);
     }
 
     /// <summary>Deletes every key of a range and returns how many.</summary>
@@ -196,6 +207,30 @@ internal sealed unsafe class WriteBatch(KvTable table, StateMachineOptions optio
         }
     }
 
-    private void Delete(Record* record) =>
-        _hash.Add(table.Delete(Record.Key(record), Revision.Value + 1, _changes++), value: []);
+    private void Delete(Record* record)
+    {
+        var stamp = TakeStamp();
+        _hash.Add(table.Delete(Record.Key(record), Revision.Value + 1, _changes++, stamp), value: []);
+    }
+
+    // The entry's first change advances the time. A command has no stamp if it was proposed just before the feature
+    // level rose; it gets the previous time and an unknown author.
+    private Stamp TakeStamp()
+    {
+        var stamp = FeatureLevel < Stamp.FirstLevel ? default : CommandHead.StampOf(_command.Span);
+        if (_changes == 0 && stamp.IsKnown)
+        {
+            if (Tables.Clock.Advance(LastStampMs, stamp.UnixMs) is var clock && clock != Tables.Clock)
+            {
+                Replace(ReplicatedTables.ClockAt, clock);
+            }
+
+            LastStampMs = Math.Max(LastStampMs, stamp.UnixMs);
+            _hash.Add(LastStampMs);
+            _hash.Add((ulong)stamp.Kind);
+            _hash.Add(stamp.Name);
+        }
+
+        return stamp.At(LastStampMs);
+    }
 }

@@ -7,8 +7,6 @@ namespace Quorate.Node;
 /// <summary>The versions that can still be read from one segment file; see docs/format/segment.md.</summary>
 internal sealed class SegmentSalvage
 {
-    private static readonly int FixedBytes = SegmentRow.BytesOf(keyLength: 0, valueLength: 0);
-
     private readonly List<Row> _rows = [];
     private readonly byte[] _index;
     private readonly Func<long, int, bool> _isUnreadable;
@@ -104,8 +102,7 @@ internal sealed class SegmentSalvage
 
     private static bool IsWellFormed(ReadOnlySpan<byte> entry)
     {
-        if (entry.Length < FixedBytes || BinaryPrimitives.ReadUInt32LittleEndian(entry) > StateFormat.RowBytesMax
-            || KvRow.KeyLengthOf(entry[(FixedBytes - StateFormat.KvFixedBytes)..]) > entry.Length - FixedBytes)
+        if (!SegmentRow.CanRead(entry) || BinaryPrimitives.ReadUInt32LittleEndian(entry) > StateFormat.RowBytesMax)
         {
             return false;
         }

@@ -1,0 +1,156 @@
+using System.Buffers.Binary;
+
+namespace Quorate.Mvcc;
+
+/// <summary>Caps all stamps so far, because the clock has returned from a jump into the future.</summary>
+/// <param name="LastStampMs">The newest stamp that the leader saw. The command has no effect after a newer one.</param>
+/// <param name="NowMs">The corrected time.</param>
+internal sealed record CorrectClockCommand(long LastStampMs, long NowMs) : Command;
+
+/// <summary>
+/// The gaps between stamps that may have been jumps of the clock, and the caps for those that were. Stored stamps never
+/// change; readers apply the caps. See docs/format/stamps.md.
+/// </summary>
+internal sealed class ClockTable : ReplicatedTable
+{
+    /// <summary>Stamps that are at most this far ahead just wait for the clock.</summary>
+    public const long ToleranceMs = 60_000;
+
+    // 2026-01-01. No stamp was written before, so an earlier clock is wrong.
+    private const long EarliestMs = 1_767_225_600_000;
+    private const long DayMs = 86_400_000;
+
+    // No earlier stamp supports the suspicion that the first one is ahead, so it takes a larger error.
+    private const long FirstToleranceMs = 2 * DayMs;
+
+    // A longer gap may be a further jump, so it does not count as elapsed time.
+    private const long IdleMsMax = 30 * DayMs;
+
+    private const int GapsMax = 32;
+    private const int CapsMax = 256;
+    private const byte GapRow = 1, CapRow = 2;
+    private const int RowBytes = 1 + (2 * sizeof(long));
+
+    // Both ascend in both fields.
+    private readonly (long FromMs, long ToMs)[] _gaps;
+    private readonly (long Revision, long UnixMs)[] _caps;
+
+    private ClockTable((long, long)[] gaps, (long, long)[] caps) => (_gaps, _caps) = (gaps, caps);
+
+    public static ClockTable Empty { get; } = new([], []);
+
+    internal override string Name => "clock";
+
+    internal override uint Level => Stamp.FirstLevel;
+
+    internal override int Rows => _gaps.Length + _caps.Length;
+
+    /// <summary>The time that a revision shows, given the time that it was written with.</summary>
+    public long Cap(long revision, long unixMs)
+    {
+        for (var at = _caps.Length - 1; at >= 0 && revision <= _caps[at].Revision; at--)
+        {
+            unixMs = Math.Min(unixMs, _caps[at].UnixMs);
+        }
+
+        return unixMs;
+    }
+
+    /// <summary>The table after the newest stamp has advanced. It is the same instance unless there is a gap.</summary>
+    public ClockTable Advance(long fromMs, long toMs)
+    {
+        fromMs = Math.Max(fromMs, EarliestMs);
+        return toMs - fromMs > ToleranceMs ? WithGap(fromMs, toMs) : this;
+    }
+
+    /// <summary>Whether a clock reads what it would if one of the gaps had been a jump that is now undone.</summary>
+    public bool HasReturned(long lastStampMs, long nowMs)
+    {
+        for (var at = 0; at < _gaps.Length; at++)
+        {
+            if (nowMs < LatestReturn(at) && nowMs >= EarliestReturn(at, lastStampMs))
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
+    public ApplyResult Apply(WriteBatch batch, CorrectClockCommand? command)
+    {
+        if (command is not var (lastStampMs, nowMs))
+        {
+            return new ApplyResult { Error = ApplyError.Malformed };
+        }
+
+        if (lastStampMs == batch.LastStampMs && HasReturned(lastStampMs, nowMs))
+        {
+            batch.Replace(ReplicatedTables.ClockAt, WithCap(batch.Revision.Value, nowMs));
+            batch.LastStampMs = nowMs;
+        }
+
+        return default;
+    }
+
+    internal override bool Applies(byte kind) => kind == CommandFormat.CorrectClock;
+
+    internal override int RowLength(int row) => RowBytes;
+
+    internal override void WriteRow(int row, Span<byte> target)
+    {
+        (target[0], var (first, second)) =
+            row < _gaps.Length ? (GapRow, _gaps[row]) : (CapRow, _caps[row - _gaps.Length]);
+        BinaryPrimitives.WriteInt64LittleEndian(target[1..], first);
+        BinaryPrimitives.WriteInt64LittleEndian(target[(1 + sizeof(long))..], second);
+    }
+
+    internal override ReplicatedTable WithRow(ReadOnlySpan<byte> row, in StateLimits limits)
+    {
+        Require(row is [GapRow or CapRow, ..] && row.Length == RowBytes, "has only gaps and caps");
+        var first = BinaryPrimitives.ReadInt64LittleEndian(row[1..]);
+        var second = BinaryPrimitives.ReadInt64LittleEndian(row[(1 + sizeof(long))..]);
+        var isGap = row[0] == GapRow;
+        var (firstBefore, secondBefore) = (isGap ? _gaps : _caps).LastOrDefault();
+        Require(first > firstBefore && second > secondBefore && second <= PackedStamp.UnixMsMax, "has ascending rows");
+        Require(isGap ? _gaps.Length < GapsMax : _caps.Length < CapsMax, "has a bounded number of rows");
+        return isGap
+            ? new ClockTable([.. _gaps, (first, second)], _caps)
+            : new ClockTable(_gaps, [.. _caps, (first, second)]);
+    }
+
+    // The true time has advanced at least as far as the stamps have since the jump.
+    private long EarliestReturn(int gap, long lastStampMs)
+    {
+        var elapsedMs = lastStampMs - _gaps[gap].ToMs;
+        foreach (var (fromMs, toMs) in _gaps.AsSpan(gap + 1))
+        {
+            elapsedMs -= toMs - fromMs > IdleMsMax ? toMs - fromMs : 0;
+        }
+
+        return _gaps[gap].FromMs + elapsedMs;
+    }
+
+    private long LatestReturn(int gap) =>
+        _gaps[gap].ToMs - (_gaps[gap].FromMs == EarliestMs ? FirstToleranceMs : ToleranceMs);
+
+    private ClockTable WithGap(long fromMs, long toMs)
+    {
+        var open = _gaps.Where((_, at) => EarliestReturn(at, fromMs) < LatestReturn(at));
+        return new ClockTable([.. open.TakeLast(GapsMax - 1), (fromMs, toMs)], _caps);
+    }
+
+    private ClockTable WithCap(long revision, long nowMs)
+    {
+        (long Revision, long UnixMs)[] caps = [.. _caps.Where(cap => cap.UnixMs < nowMs), (revision, nowMs)];
+        if (caps.Length > CapsMax)
+        {
+            // Merging loses the times between the two oldest caps. Dropping one would break the order.
+            caps = [(caps[1].Revision, caps[0].UnixMs), .. caps[2..]];
+        }
+
+        // The clock may return in several steps, so the rest of its gap stays.
+        var fromMs = _gaps.Last(gap => gap.FromMs <= nowMs).FromMs;
+        return new ClockTable([.. _gaps.Where(gap => gap.FromMs < fromMs)], caps).Advance(fromMs, nowMs);
+    }
+}

@@ -1,0 +1,33 @@
+namespace Quorate.Mvcc;
+
+/// <summary>
+/// The fixed part of a <see cref="Stamp"/>. Only records in memory have interned names.
+/// <code>| Unix ms: 44 bits | interned: 1 | kind: 3 | the name's length, or its id if it is interned: 16 |</code>
+/// </summary>
+internal readonly record struct PackedStamp(ulong Bits)
+{
+    public const long UnixMsMax = (1L << (64 - TimeShift)) - 1;
+
+    private const int KindShift = 16;
+    private const int TimeShift = 20;
+    private const ulong InternedFlag = 1 << 19;
+
+    public long UnixMs => (long)(Bits >> TimeShift);
+
+    public AuthorKind Kind => (AuthorKind)((Bits >> KindShift) & 7);
+
+    public bool IsInterned => (Bits & InternedFlag) != 0;
+
+    /// <summary>The length of the name, or its id in <see cref="AuthorNames"/>.</summary>
+    public int Name => (ushort)Bits;
+
+    /// <summary>The bytes that the name takes at the end of a record, with padding.</summary>
+    public int InlineBytes => IsInterned ? 0 : (Name + Record.Alignment - 1) & -Record.Alignment;
+
+    public static PackedStamp Inline(in Stamp stamp) => Of(stamp, (uint)stamp.Name.Length);
+
+    public static PackedStamp Interned(in Stamp stamp, int id) => Of(stamp, InternedFlag | (uint)id);
+
+    private static PackedStamp Of(in Stamp stamp, ulong name) =>
+        new(((ulong)stamp.UnixMs << TimeShift) | ((ulong)stamp.Kind << KindShift) | name);
+}

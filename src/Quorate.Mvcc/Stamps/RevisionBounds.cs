@@ -1,0 +1,43 @@
+namespace Quorate.Mvcc;
+
+/// <summary>
+/// Where a time falls among the records in memory. Below the compact revision, the revisions between the bounds are
+/// gone, and members can differ in how many.
+/// </summary>
+/// <param name="AtOrBefore">The newest revision known to be at or before the time; 0 if none is known.</param>
+/// <param name="After">The oldest revision known to be later; the store's next revision if there is none.</param>
+/// <param name="AfterMs">The time of that revision, or 0.</param>
+internal readonly record struct RevisionBounds(long AtOrBefore, long After, long AfterMs)
+{
+    /// <summary>False if the time is before the known history, which is compacted or has no stamps.</summary>
+    public bool IsKnown => AtOrBefore > 0;
+
+    /// <summary>Searches a pinned root. Revisions without a stamp precede all others.</summary>
+    public static unsafe RevisionBounds Find(StoreRoot root, long unixMs)
+    {
+        var found = new RevisionBounds(0, root.Revision.Value + 1, 0);
+        for (var (low, high) = (Revision.Empty.Value, found.After); low < high;)
+        {
+            var middle = low + ((high - low) / 2);
+            var record = RecordScan.From(root.Records, middle).Next();
+            if (record is null)
+            {
+                high = middle;
+            }
+            else if (root.TimeOf(record) is var time && time > Math.Max(0, unixMs))
+            {
+                (high, found) = (middle, found with { After = record->ModRevision, AfterMs = time });
+            }
+            else
+            {
+                low = record->ModRevision + 1;
+                found = found with { AtOrBefore = time > 0 ? record->ModRevision : 0 };
+            }
+        }
+
+        // The empty store has no record, and neither has the revision that a restore has bumped to.
+        return found.After == Revision.Empty.Next.Value || (root.LastStampMs > 0 && unixMs >= root.LastStampMs)
+            ? found with { AtOrBefore = found.After - 1 }
+            : found;
+    }
+}
