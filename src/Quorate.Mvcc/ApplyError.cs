@@ -113,4 +113,10 @@ public enum ApplyError : byte
 
     /// <summary>The principal's password has changed since its credentials were checked.</summary>
     CredentialsRevoked = 43,
+
+    /// <summary>The write would exceed the limit on bytes or keys of a prefix.</summary>
+    LimitExceeded = 44,
+
+    /// <summary>The maximum number of policies is reached.</summary>
+    TooManyPolicies = 45,
 }

@@ -45,6 +45,13 @@ public readonly struct ApplyResult
     /// <summary>The unread part of <see cref="Txn"/> or <see cref="PrevKvs"/>, which are not set yet.</summary>
     internal PendingResult? Pending { get => Rest.Pending; init => _details = Rest with { Pending = value }; }
 
+    /// <summary>For <see cref="ApplyError.LimitExceeded"/>, the limit. It is also set in a replayed result.</summary>
+    internal ExceededLimit? Exceeded
+    {
+        get => Rest.Exceeded;
+        init => _details = value == Exceeded ? _details : Rest with { Exceeded = value };
+    }
+
     private Details Rest => _details ?? Details.None;
 
     /// <inheritdoc/>
@@ -68,5 +75,7 @@ public readonly struct ApplyResult
         public Lease[]? Renewed { get; init; }
 
         public PendingResult? Pending { get; init; }
+
+        public ExceededLimit? Exceeded { get; init; }
     }
 }

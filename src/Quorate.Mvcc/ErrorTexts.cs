@@ -6,6 +6,9 @@ public static class ErrorTexts
     /// <summary>The message for an exceeded quota.</summary>
     public const string NoSpace = "etcdserver: mvcc: database space exceeded";
 
+    /// <summary>The beginning of the message for any limit of a policy.</summary>
+    internal const string LimitExceeded = "quorate: limit exceeded: ";
+
     /// <summary>The message for an apply error.</summary>
     public static string Of(ApplyError error) => error switch
     {
@@ -27,6 +30,10 @@ public static class ErrorTexts
         ApplyError.Reserved => "quorate: range reserved",
         ApplyError.Pinned => "quorate: revision pinned",
         ApplyError.TooManyClaims => "quorate: too many claims",
+        ApplyError.LimitExceeded => LimitExceeded + "a prefix is full",
+        ApplyError.TooManyPolicies =>
+            $"a cluster can have policies for at most {PolicyTable.PrefixesMax} prefixes and {PolicyTable.UsersMax} "
+            + "users; delete some first",
         ApplyError.PermissionDenied => "etcdserver: permission denied",
         ApplyError.UserNameEmpty => "etcdserver: user name is empty",
         ApplyError.CredentialsRevoked => "etcdserver: invalid auth token",

@@ -11,7 +11,7 @@ internal sealed class ReplicatedTables
     public static IReadOnlyList<ReplicatedTable> All { get; } =
     [
         MemberTable.Empty, AlarmTable.Empty, LeaseTable.Empty, SessionTable.Empty, ClaimTable.Empty,
-        DowngradeTable.Empty, LeaseCheckpoints.Empty, AuthTable.Empty, WriteSlots.Empty,
+        DowngradeTable.Empty, LeaseCheckpoints.Empty, AuthTable.Empty, WriteSlots.Empty, PolicyTable.Empty,
         ClockTable.Empty,
     ];
 
@@ -48,6 +48,9 @@ internal sealed class ReplicatedTables
 
     /// <summary>The replicated write ids: the ninth.</summary>
     public WriteSlots WriteSlots => (WriteSlots)_tables[8];
+
+    /// <summary>The replicated policies.</summary>
+    public PolicyTable Policies => (PolicyTable)_tables[9];
 
     /// <summary>Creates the empty tables, including any that a test adds to simulate a later build.</summary>
     public static ReplicatedTables Empty(StateMachineOptions options) => new([.. All, .. options.LaterTables]);

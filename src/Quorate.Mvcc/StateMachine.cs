@@ -87,6 +87,9 @@ public sealed class StateMachine : IDisposable
     /// <summary>Whether the last checkpoint left segments that should be rewritten. Thread-safe.</summary>
     internal bool HasSegmentsToRewrite => _table.Segments is { HasRewriteLeft: true };
 
+    /// <summary>The replicated policies. Thread-safe.</summary>
+    internal PolicyTable Policies => _board.Current.Tables.Policies;
+
     internal StateMachineOptions Options { get; }
 
     internal LeaseChanges LeaseChanges => _batch.LeaseChanges;
@@ -283,6 +286,7 @@ public sealed class StateMachine : IDisposable
     {
         var (root, standIn) = (_board.Current, new StateMachine(Options) { IsUnloaded = true });
         standIn.BeginRestore();
+        standIn.Table.Usage.Track(root.Tables.Policies, root.Usage);
         standIn.EndRestore(MetaRow.Of(root), root.Tables);
         return standIn;
     }
@@ -314,6 +318,7 @@ public sealed class StateMachine : IDisposable
     {
         _table.EndRestore();
         _batch.Restore(meta, tables);
+        _table.Usage.Track(tables.Policies, _batch.Reader);
         _restoredCompactRevision = _batch.CompactRevision.Value;
         _marks = HashMarks.None.With(meta.Applied.Index, meta.Hash);
         if (tables.Leases.Leases.Count > 0)
@@ -355,6 +360,7 @@ public sealed class StateMachine : IDisposable
             LastStampMs = _batch.LastStampMs,
             Authors = _table.Authors,
             Tables = _batch.Tables,
+            Usage = _table.Usage.Freeze(),
             Stats = _table.Stats,
             IsUnloaded = IsUnloaded,
         });

@@ -24,6 +24,12 @@ internal sealed class TxnEvaluator(WriteBatch batch, WriteTrace trace, bool want
         }
 
         _at = 0;
+        if (batch.Usage.HasLimits && LimitCheck.Of(batch, CollectWrites(txn, [])) is { } exceeded)
+        {
+            return exceeded.ToResult();
+        }
+
+        _at = 0;
         ReadStoredValues(txn);
         _at = 0;
         var result = Run(txn);
@@ -74,6 +80,27 @@ internal sealed class TxnEvaluator(WriteBatch batch, WriteTrace trace, bool want
         }
 
         return ApplyError.None;
+    }
+
+    private List<Command> CollectWrites(TxnCommand txn, List<Command> writes)
+    {
+        foreach (var operation in Branch(txn, _taken[_at++]))
+        {
+            switch (operation)
+            {
+                case TxnOperation.Put put:
+                    writes.Add(put.Command);
+                    break;
+                case TxnOperation.DeleteRange delete:
+                    writes.Add(delete.Command);
+                    break;
+                case TxnOperation.Txn nested:
+                    CollectWrites(nested.Command, writes);
+                    break;
+            }
+        }
+
+        return writes;
     }
 
     // A read may fail, and the entry can be rolled back only while it has written nothing.

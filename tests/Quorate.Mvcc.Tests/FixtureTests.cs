@@ -32,6 +32,8 @@ public sealed class FixtureTests
         ["release"] = new ReleaseCommand(9, GrantedAt: 42),
         ["correct-clock"] = new CorrectClockCommand(LastStampMs: 1L << 42, NowMs: 1L << 41),
         ["forget"] = new ForgetCommand(42),
+        ["policy-prefix"] = PolicyCommand.ForPrefix(Bytes("/app/"), keepHistorySeconds: 60, maxKeys: 9),
+        ["policy-user"] = PolicyCommand.ForUser("bob", maxRequestsPerSecond: 100, maxWatchers: 0),
         ["auth-enable"] = new AuthCommand.Enable(),
         ["auth-disable"] = new AuthCommand.Disable(),
         ["auth-add-user"] = new AuthCommand.AddUser("bob", Bytes("hash"), NoPassword: true),

@@ -88,7 +88,8 @@ internal sealed class CommandApplier(WriteBatch batch)
         var result = ApplyCommand(entry);
         if (result.Error != ApplyError.Reserved)
         {
-            batch.Replace(slots.With(write with { Error = result.Error, Trace = _trace.ToArray() }));
+            batch.Replace(slots.With(
+                write with { Error = result.Error, Exceeded = result.Exceeded, Trace = _trace.ToArray() }));
         }
 
         return result;
@@ -134,8 +135,13 @@ internal sealed class CommandApplier(WriteBatch batch)
         var result = ApplyCommand(entry);
         if (result.Error is not (ApplyError.Conflict or ApplyError.BaseCompacted or ApplyError.Reserved))
         {
-            batch.Replace(batch.Tables.Sessions.With(
-                request with { Error = result.Error, Revision = batch.VisibleRevision, Deleted = result.Deleted }));
+            batch.Replace(batch.Tables.Sessions.With(request with
+            {
+                Error = result.Error,
+                Exceeded = result.Exceeded,
+                Revision = batch.VisibleRevision,
+                Deleted = result.Deleted,
+            }));
         }
 
         return result;
@@ -200,6 +206,11 @@ internal sealed class CommandApplier(WriteBatch batch)
         var error = batch.Tables.Alarms.StopsPuts ? ApplyError.NoSpace
             : batch.Tables.Claims.IsReserved(put.Key, []) ? ApplyError.Reserved
             : PutApplier.Judge(batch, put);
+        if (error == ApplyError.None && LimitCheck.Of(batch, put) is { } exceeded)
+        {
+            return exceeded.ToResult();
+        }
+
         var previous = error == ApplyError.None ? PutApplier.Put(batch, put, wantsResult) : null;
         return new ApplyResult { Error = error, Pending = previous is null ? null : new PendingResult(previous) };
     }
@@ -301,6 +312,11 @@ internal sealed class CommandApplier(WriteBatch batch)
             var command = UserIds.ScopeClaims(batch, principal, new CommandReader(bytes).ReadWhole(kind));
             CommitLabel = (command as CommitCommand)?.Label;
             return TransactionApplier.Apply(batch, command, index);
+        }
+
+        if (batch.Tables[at] is PolicyTable)
+        {
+            return PolicyApplier.Apply(batch, bytes);
         }
 
         if (batch.Tables[at] is AuthTable auth)

@@ -43,6 +43,7 @@ internal static class CommandFormat
     public const byte Auth = 28;
     public const byte IssueToken = 29;
     public const byte RenewTokens = 30;
+    public const byte Policy = 31;
     public const byte CorrectClock = 34;
 
     public const byte IgnoreValueFlag = 1;

@@ -52,6 +52,7 @@ internal partial struct CommandReader(ReadOnlyMemory<byte> source)
         CommandFormat.Compact => ReadCompact(),
         CommandFormat.MemberPublish => ReadPublish(),
         CommandFormat.Downgrade => new DowngradeCommand(Choice(1, "downgrade action") == 1),
+        CommandFormat.Policy => ReadPolicy(),
         CommandFormat.FeatureLevel => new FeatureLevelCommand(UInt32()),
         CommandFormat.Alarm or CommandFormat.AnyAlarm => ReadAlarm(),
         CommandFormat.LeaseGrant => new LeaseGrantCommand(Int64(), Int64()),

@@ -34,7 +34,7 @@ public static partial class CommandValidator
             DeleteRangeCommand delete => JudgeKey(delete.Key),
             CommitCommand commit => JudgeCommit(commit, bounds),
             ClaimCommand claim => JudgeClaim(claim),
-            ReleaseCommand or ForgetCommand or CorrectClockCommand or AuthCommand => null,
+            ReleaseCommand or ForgetCommand or CorrectClockCommand or AuthCommand or PolicyCommand => null,
             TxnCommand txn => JudgeTxn(txn, bounds.TxnOperationsMax, depth: 1) ?? CheckWhole(txn, bounds),
             CompactCommand or AlarmCommand or DowngradeCommand => null,
             LeaseGrantCommand or LeaseRenewCommand or LeaseRevokeCommand => null,

@@ -22,6 +22,7 @@ internal ref partial struct CommandWriter(Span<byte> target)
         CompactCommand => CommandFormat.CompactBytes,
         MemberPublishCommand publish => PublishLength(publish),
         DowngradeCommand => sizeof(byte),
+        PolicyCommand policy => policy.Length,
         FeatureLevelCommand => CommandFormat.FeatureLevelBytes,
         AlarmCommand => CommandFormat.AlarmBytes,
         LeaseRenewCommand => sizeof(long),
@@ -75,6 +76,10 @@ internal ref partial struct CommandWriter(Span<byte> target)
                 break;
             case FeatureLevelCommand level:
                 UInt32(level.Level);
+                break;
+            case PolicyCommand policy:
+                policy.Write(_rest);
+                _rest = _rest[policy.Length..];
                 break;
             case DowngradeCommand downgrade:
                 Byte(downgrade.IsEnabled ? (byte)1 : (byte)0);
@@ -133,6 +138,7 @@ internal ref partial struct CommandWriter(Span<byte> target)
         ForgetCommand => CommandFormat.Forget,
         CompactCommand => CommandFormat.Compact,
         DowngradeCommand => CommandFormat.Downgrade,
+        PolicyCommand => CommandFormat.Policy,
         MemberPublishCommand => CommandFormat.MemberPublish,
         AlarmCommand { Alarm.Kind: AlarmKind.NoSpace, ClearsItself: false } => CommandFormat.Alarm,
         AlarmCommand => CommandFormat.AnyAlarm,

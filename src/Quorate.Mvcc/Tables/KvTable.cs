@@ -39,6 +39,9 @@ internal sealed unsafe class KvTable : IVersionSink, IDisposable
     /// <summary>The keys attached to each lease.</summary>
     public LeaseKeys Leased { get; } = new();
 
+    /// <summary>The usage of each prefix that has a policy.</summary>
+    public UsageCounter Usage { get; } = new();
+
     public AuthorNames Authors { get; } = new();
 
     public long Keys { get; private set; }
@@ -100,6 +103,7 @@ internal sealed unsafe class KvTable : IVersionSink, IDisposable
         Log.SetLifetime(record, last with { Version = last.Version + 1, Lease = lease });
         SetAuthor(record, stamp);
         Leased.Move(key, last.Lease, lease);
+        Usage.OnWritten(record, before);
         Count(record, position);
         return record;
     }
@@ -114,6 +118,7 @@ internal sealed unsafe class KvTable : IVersionSink, IDisposable
         record->IsTombstone = true;
         var before = Supersede(record, position);
         Leased.Move(key, before is null ? 0 : before->Lease, 0);
+        Usage.OnWritten(record, before);
         Count(record, position);
         return record;
     }

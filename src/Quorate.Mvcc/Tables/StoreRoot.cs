@@ -1,3 +1,5 @@
+using System.Collections.Immutable;
+
 namespace Quorate.Mvcc;
 
 /// <summary>Everything a reader sees, published whole once per batch. Immutable.</summary>
@@ -56,6 +58,9 @@ internal sealed record StoreRoot
 
     /// <summary>The replicated tables other than the keys.</summary>
     public required ReplicatedTables Tables { get; init; }
+
+    /// <summary>The usage of each of the <see cref="PolicyTable.Prefixes"/>.</summary>
+    public required ImmutableArray<PrefixUsage> Usage { get; init; }
 
     /// <summary>The replicated members.</summary>
     public MemberTable Members => Tables.Members;

@@ -62,6 +62,9 @@ internal sealed unsafe class WriteBatch(KvTable table, StateMachineOptions optio
     /// <summary>The keys of each lease.</summary>
     public LeaseKeys.Version Leased => table.Leased.Freeze();
 
+    /// <inheritdoc cref="KvTable.Usage"/>
+    public UsageCounter Usage => table.Usage;
+
     public ConflictFinder Conflicts => new(Reader, table.Log.Sequence, Revision, CompactRevision);
 
     /// <summary>Restores everything but the keys from a snapshot.</summary>
@@ -101,6 +104,13 @@ internal sealed unsafe class WriteBatch(KvTable table, StateMachineOptions optio
 
     /// <summary>Replaces the replicated write ids.</summary>
     public void Replace(WriteSlots slots) => Replace(at: 8, slots);
+
+    /// <summary>Replaces the replicated policies.</summary>
+    public void Replace(PolicyTable policies)
+    {
+        Replace(at: 9, policies);
+        Usage.Track(policies, Reader);
+    }
 
     /// <summary>The keys of a lease, in order.</summary>
     public List<byte[]> KeysOf(long lease) => Leased.Of(lease);

@@ -17,7 +17,9 @@ internal sealed unsafe class CommitApplier(WriteBatch batch, CommitCommand commi
         if (result.Error == ApplyError.None)
         {
             var error = Prepare();
-            result = new ApplyResult { Error = error, Deleted = error == ApplyError.None ? Write() : 0 };
+            result = error != ApplyError.None
+                ? new ApplyResult { Error = error }
+                : CheckLimits()?.ToResult() ?? new ApplyResult { Deleted = Write() };
         }
 
         // A commit that a reservation blocked will be retried, and still needs its claims.
@@ -87,6 +89,10 @@ internal sealed unsafe class CommitApplier(WriteBatch batch, CommitCommand commi
         _puts[adjust.Key] = new PutCommand(adjust.Key, sum, lease);
         return true;
     }
+
+    private ExceededLimit? CheckLimits() => !batch.Usage.HasLimits ? null : LimitCheck.Of(
+        batch,
+        [.. _removes.Ranges.Select(static span => new DeleteRangeCommand(span.Key, span.RangeEnd)), .. _puts.Values]);
 
     private long Write()
     {

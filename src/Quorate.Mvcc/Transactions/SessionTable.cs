@@ -35,7 +35,7 @@ public sealed class SessionTable : ReplicatedTable
     private bool IsFull => _byIndex.Count == TransactionLimits.RequestIdsMax;
 
     /// <inheritdoc/>
-    internal override int RowLength(int row) => RowBytes;
+    internal override int RowLength(int row) => RowBytes + (_byIndex[row].Exceeded?.Length ?? 0);
 
     /// <inheritdoc/>
     internal override void WriteRow(int row, Span<byte> target)
@@ -47,12 +47,13 @@ public sealed class SessionTable : ReplicatedTable
         BinaryPrimitives.WriteInt64LittleEndian(target[32..], request.Revision.Value);
         BinaryPrimitives.WriteInt64LittleEndian(target[40..], request.Deleted);
         target[48] = (byte)request.Error;
+        request.Exceeded?.Write(target[RowBytes..]);
     }
 
     /// <inheritdoc/>
     internal override ReplicatedTable WithRow(ReadOnlySpan<byte> row, in StateLimits limits)
     {
-        Require(row.Length == RowBytes, "has rows of 49 bytes");
+        Require(row.Length >= RowBytes, "has rows of at least 49 bytes");
         var request = new Row(
             BinaryPrimitives.ReadUInt128LittleEndian(row),
             BinaryPrimitives.ReadUInt64LittleEndian(row[16..]),
@@ -61,7 +62,11 @@ public sealed class SessionTable : ReplicatedTable
             Revision = new Revision(BinaryPrimitives.ReadInt64LittleEndian(row[32..])),
             Deleted = BinaryPrimitives.ReadInt64LittleEndian(row[40..]),
             Error = (ApplyError)row[48],
+            Exceeded = ExceededLimit.Read(row[RowBytes..]),
         };
+        Require(
+            request.Error == ApplyError.LimitExceeded ? request.Exceeded is not null : row.Length == RowBytes,
+            "has rows of 49 bytes, followed by the limit if one was exceeded");
         Require(_byIndex.IsEmpty || _byIndex[^1].Index < request.Index, "has its requests by ascending log index");
         Require(!_byId.Contains(request), "has each request id once");
         return With(request);
@@ -102,6 +107,7 @@ public sealed class SessionTable : ReplicatedTable
             : new ApplyResult
             {
                 Error = first.Error, Revision = first.Revision, Deleted = first.Deleted, IsReplayed = true,
+                Exceeded = first.Exceeded,
             };
     }
 
@@ -121,5 +127,7 @@ public sealed class SessionTable : ReplicatedTable
         public long Deleted { get; init; }
 
         public ApplyError Error { get; init; }
+
+        public ExceededLimit? Exceeded { get; init; }
     }
 }

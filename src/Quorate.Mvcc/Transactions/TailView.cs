@@ -117,6 +117,7 @@ public sealed unsafe class TailView : IDisposable
         TxnCommand txn => txn.Compares.Select(static compare => new KeySpan(compare.Key, compare.RangeEnd))
             .Concat(txn.Success.Concat(txn.Failure).SelectMany(SpansOf)),
         CommitCommand commit => commit.TouchedSpans(),
+        PolicyCommand { IsForUser: false, Name: var prefix } => [new KeySpan(prefix, KeyRange.PrefixEnd(prefix.Span))],
         _ => [],
     };
 
@@ -156,6 +157,8 @@ public sealed unsafe class TailView : IDisposable
             _copy.Table.Add(KvRow.Of((Record*)record, values.Read((Record*)record)));
         }
 
+        // Limits apply to all keys of a prefix, not only to the copied ones.
+        _copy.Table.Usage.Track(_view.Root.Tables.Policies, _view.Root.Usage);
         _copy.EndRestore(MetaRow.Of(_view.Root), _view.Root.Tables);
         return true;
     }

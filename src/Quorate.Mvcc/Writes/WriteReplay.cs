@@ -27,6 +27,7 @@ internal sealed class WriteReplay(WriteSlots.Row first, Revision compact)
         {
             IsReplayed = true,
             Error = first.Error,
+            Exceeded = first.Exceeded,
             Revision = _position.Visible,
             Deleted = command is DeleteRangeCommand ? _position.Changes : 0,
             Txn = _hasReads ? null : plan as TxnResult,

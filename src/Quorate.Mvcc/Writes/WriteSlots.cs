@@ -50,8 +50,9 @@ internal sealed class WriteSlots : ReplicatedTable
     };
 
     /// <inheritdoc/>
-    internal override int RowLength(int row) =>
-        row == _bySlot.Count ? sizeof(ulong) : FixedBytes + _bySlot[row].Trace.Length;
+    internal override int RowLength(int row) => row == _bySlot.Count
+        ? sizeof(ulong)
+        : FixedBytes + (_bySlot[row].Exceeded?.Length ?? _bySlot[row].Trace.Length);
 
     /// <inheritdoc/>
     internal override void WriteRow(int row, Span<byte> target)
@@ -70,6 +71,7 @@ internal sealed class WriteSlots : ReplicatedTable
         BinaryPrimitives.WriteInt64LittleEndian(target[32..], write.Before.Value);
         target[40] = (byte)write.Error;
         write.Trace.CopyTo(target[FixedBytes..]);
+        write.Exceeded?.Write(target[FixedBytes..]);
     }
 
     /// <inheritdoc/>
@@ -83,7 +85,8 @@ internal sealed class WriteSlots : ReplicatedTable
             return new WriteSlots(_bySlot, evictedUpTo);
         }
 
-        Require(row.Length - FixedBytes is >= 0 and <= WriteTrace.BytesMax, "has slots of 41 to 297 bytes");
+        Require(row.Length >= FixedBytes, "has slots of at least 41 bytes");
+        var hasLimit = (ApplyError)row[40] == ApplyError.LimitExceeded;
         var write = new Row(
             BinaryPrimitives.ReadUInt64LittleEndian(row),
             BinaryPrimitives.ReadUInt64LittleEndian(row[8..]),
@@ -92,8 +95,11 @@ internal sealed class WriteSlots : ReplicatedTable
             new Revision(BinaryPrimitives.ReadInt64LittleEndian(row[32..])))
         {
             Error = (ApplyError)row[40],
-            Trace = row[FixedBytes..].ToArray(),
+            Trace = hasLimit ? [] : row[FixedBytes..].ToArray(),
+            Exceeded = hasLimit ? ExceededLimit.Read(row[FixedBytes..]) : null,
         };
+        Require(write.Trace.Length <= WriteTrace.BytesMax, "has traces of at most 256 bytes");
+        Require(!hasLimit || write.Exceeded is not null, "has the limit that a write exceeded");
         Require(_bySlot.IsEmpty || _bySlot[^1].Slot < write.Slot, "has its slots in ascending order");
         Require(_bySlot.Count < SlotsMax, "has at most 32,768 slots");
         return new WriteSlots(_bySlot.Add(write), evictedUpTo: 0);
@@ -116,6 +122,9 @@ internal sealed class WriteSlots : ReplicatedTable
         : IComparable<Row>
     {
         public ApplyError Error { get; init; }
+
+        /// <summary>The limit that rejected the write, which then has no trace.</summary>
+        public ExceededLimit? Exceeded { get; init; }
 
         /// <summary>See <see cref="WriteTrace"/>.</summary>
         public byte[] Trace { get; init; } = [];

@@ -86,6 +86,9 @@ internal enum FailureCode
     /// <summary>The store has reached its quota.</summary>
     QuotaExceeded,
 
+    /// <summary>The request exceeds a limit in the policy of a prefix or a user.</summary>
+    LimitExceeded,
+
     /// <summary>The corruption alarm is raised: the members' states differ.</summary>
     Corrupt,
 

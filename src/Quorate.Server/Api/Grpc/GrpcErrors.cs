@@ -41,6 +41,7 @@ internal static class GrpcErrors
             FailureCode.Compacted => (StatusCode.OutOfRange, ErrorTexts.Of(ApplyError.Compacted)),
             FailureCode.FutureRevision => (StatusCode.OutOfRange, ErrorTexts.Of(ApplyError.FutureRevision)),
             FailureCode.QuotaExceeded or FailureCode.NoSpace => (StatusCode.ResourceExhausted, ErrorTexts.NoSpace),
+            FailureCode.LimitExceeded => (StatusCode.ResourceExhausted, refusal.Message),
             FailureCode.MemoryExhausted => (StatusCode.ResourceExhausted, MemoryTextOf(refusal)),
             FailureCode.Corrupt => (StatusCode.DataLoss, ErrorTexts.Of(ApplyError.Corrupt)),
             FailureCode.Unreadable => (StatusCode.Unavailable, "quorate: this member cannot read a stored value"),

@@ -9,6 +9,8 @@ namespace Quorate.Server.Api.Http;
 /// <param name="Message">What is wrong, or what to do.</param>
 internal sealed record ApiError(int Status, string Code, string Message)
 {
+    private const string LimitExceeded = "limit_exceeded";
+
     /// <summary>Whether the same request may be sent again.</summary>
     public bool Retryable { get; init; }
 
@@ -22,7 +24,7 @@ internal sealed record ApiError(int Status, string Code, string Message)
     public string? Allow { get; init; }
 
     /// <summary>Whether the response has a <c>Retry-After</c> header.</summary>
-    public bool SaysWhen => Status is 429 or 503;
+    public bool SaysWhen => Status is 429 or 503 && (Retryable || Code != LimitExceeded);
 
     /// <summary>Converts a service layer failure.</summary>
     public static ApiError Of(Failure refusal)
@@ -96,6 +98,7 @@ internal sealed record ApiError(int Status, string Code, string Message)
             or FailureCode.NotHeld or FailureCode.Behind => (412, "precondition_failed"),
         FailureCode.TooLarge => (413, "too_large"),
         FailureCode.TooManyRequests or FailureCode.MemoryExhausted => (429, "too_many_requests"),
+        FailureCode.LimitExceeded => (429, LimitExceeded),
         FailureCode.Unconfigured => (503, "unconfigured"),
         FailureCode.NoLeader => (503, "no_leader"),
         FailureCode.NotLeader => (503, "not_leader"),

@@ -1,0 +1,19 @@
+namespace Quorate.Mvcc;
+
+internal partial struct CommandReader
+{
+    private PolicyCommand ReadPolicy()
+    {
+        var isForUser = Choice(1, "subject of a policy") == 1;
+        var (first, second, third) = (ReadSetting(), ReadSetting(), ReadSetting());
+        var policy = new PolicyCommand(isForUser, Bytes(UInt16()), first, second, third);
+        if (policy.Problem is { } problem)
+        {
+            Fail(problem);
+        }
+
+        return policy;
+    }
+
+    private long? ReadSetting() => Int64() is var setting and not PolicyCommand.Unchanged ? setting : null;
+}

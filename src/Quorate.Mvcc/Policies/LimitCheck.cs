@@ -1,0 +1,140 @@
+namespace Quorate.Mvcc;
+
+/// <summary>
+/// Checks the net effect of a command against the limits of prefixes, before anything is written. It reads no values.
+/// Of several exceeded limits it reports the last in key order, which is the innermost of nested prefixes.
+/// </summary>
+internal sealed unsafe class LimitCheck
+{
+    private readonly WriteBatch _batch;
+
+    // The keys that are put under a policy, sorted and distinct.
+    private readonly List<ReadOnlyMemory<byte>> _keys = [];
+
+    // The net change of usage, by the index of the policy.
+    private readonly SortedList<int, PrefixUsage> _changes = [];
+
+    private LimitCheck(WriteBatch batch) => _batch = batch;
+
+    private PolicyTable Policies => _batch.Tables.Policies;
+
+    /// <summary>Checks one put, without allocating if it passes.</summary>
+    public static ExceededLimit? Of(WriteBatch batch, in PutReader put)
+    {
+        var at = batch.Usage.HasLimits ? batch.Tables.Policies.Innermost(put.Key) : -1;
+        if (at < 0)
+        {
+            return null;
+        }
+
+        var before = PrefixUsage.Of(batch.Find(put.Key));
+        for (; at >= 0; at = batch.Tables.Policies.Parent(at))
+        {
+            if (batch.Usage.Check(at, PrefixUsage.After(put, before) - before) is { } exceeded)
+            {
+                return exceeded;
+            }
+        }
+
+        return null;
+    }
+
+    /// <summary>Checks puts and range deletes, which take effect in the given order.</summary>
+    public static ExceededLimit? Of(WriteBatch batch, List<Command> writes) => new LimitCheck(batch).Run(writes);
+
+    private ExceededLimit? Run(List<Command> writes)
+    {
+        foreach (var key in writes.OfType<PutCommand>().Select(static put => put.Key).Order(KeyRange.Order))
+        {
+            if (Policies.Innermost(key.Span) >= 0 && (_keys.Count == 0 || !_keys[^1].Span.SequenceEqual(key.Span)))
+            {
+                _keys.Add(key);
+            }
+        }
+
+        CountPutKeys(writes);
+
+        // The other keys can only be deleted, so they need no scan if the puts fit.
+        if (FindExceeded() is null)
+        {
+            return null;
+        }
+
+        var deleted = new SpanSet(
+            writes.OfType<DeleteRangeCommand>().Select(static delete => new KeySpan(delete.Key, delete.RangeEnd)));
+        foreach (var range in deleted.Ranges)
+        {
+            CountOtherKeys(range);
+        }
+
+        return FindExceeded();
+    }
+
+    // etcd's rules let a transaction both put and delete a key in some cases, so the order matters.
+    private void CountPutKeys(List<Command> writes)
+    {
+        PrefixUsage[] before = [.. _keys.Select(key => PrefixUsage.Of(_batch.Find(key.Span)))];
+        PrefixUsage[] after = [.. before];
+        foreach (var write in writes)
+        {
+            if (write is PutCommand put && Search(put.Key) is >= 0 and var at)
+            {
+                after[at] = PrefixUsage.After(PutReader.Of(put), after[at]);
+            }
+            else if (write is DeleteRangeCommand delete)
+            {
+                after.AsSpan(KeysIn(delete)).Clear();
+            }
+        }
+
+        for (var at = 0; at < _keys.Count; at++)
+        {
+            Count(_keys[at].Span, after[at] - before[at]);
+        }
+    }
+
+    private void CountOtherKeys(KeySpan range)
+    {
+        var (reader, next) = (_batch.Reader, CountBelow(range.Key));
+        var (cursor, end) = reader.Seek(range.Key.Span, range.RangeEnd.Span);
+        for (; !cursor.IsAt(end); cursor.MoveNext())
+        {
+            var record = reader.LatestAt(cursor.Value);
+            var key = Record.Key(record);
+            while (next < _keys.Count && _keys[next].Span.SequenceCompareTo(key) < 0)
+            {
+                next++;
+            }
+
+            if (next == _keys.Count || !_keys[next].Span.SequenceEqual(key))
+            {
+                Count(key, default(PrefixUsage) - PrefixUsage.Of(record));
+            }
+        }
+    }
+
+    private void Count(ReadOnlySpan<byte> key, PrefixUsage change)
+    {
+        for (var at = Policies.Innermost(key); at >= 0; at = Policies.Parent(at))
+        {
+            _changes[at] = _changes.GetValueOrDefault(at) + change;
+        }
+    }
+
+    private ExceededLimit? FindExceeded() => _changes
+        .Select(change => _batch.Usage.Check(change.Key, change.Value))
+        .LastOrDefault(static exceeded => exceeded is not null);
+
+    private Range KeysIn(DeleteRangeCommand delete)
+    {
+        var from = CountBelow(delete.Key);
+        var to = KeyRange.IsSingle(delete.RangeEnd.Span) ? Search(delete.Key) + 1
+            : KeyRange.IsFromKey(delete.RangeEnd.Span) ? _keys.Count
+            : CountBelow(delete.RangeEnd);
+        return from..Math.Max(from, to);
+    }
+
+    private int Search(ReadOnlyMemory<byte> key) => _keys.BinarySearch(key, KeyRange.Order);
+
+    private int CountBelow(ReadOnlyMemory<byte> key) => Search(key) is var at && at >= 0 ? at : ~at;
+}

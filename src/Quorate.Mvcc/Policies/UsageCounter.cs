@@ -1,0 +1,66 @@
+using System.Collections.Immutable;
+
+namespace Quorate.Mvcc;
+
+/// <summary>
+/// The writer's count of the usage of each prefix that has a policy. It is derived from the keys and never stored, so
+/// it cannot disagree with them after a restore or a salvage.
+/// </summary>
+internal sealed unsafe class UsageCounter
+{
+    private PolicyTable _policies = PolicyTable.Empty;
+    private PrefixUsage[] _usage = [];
+    private ImmutableArray<PrefixUsage> _frozen = [];
+
+    /// <summary>Whether any prefix has a limit.</summary>
+    public bool HasLimits { get; private set; }
+
+    /// <summary>An immutable copy, in the order of <see cref="PolicyTable.Prefixes"/>.</summary>
+    public ImmutableArray<PrefixUsage> Freeze() => _frozen.IsDefault ? _frozen = [.. _usage] : _frozen;
+
+    /// <summary>Switches to other policies, and scans the keys of each new prefix. No values are read.</summary>
+    public void Track(PolicyTable policies, KvReader keys) => Track(
+        policies,
+        policies.Prefixes.Select(policy =>
+            _policies.SearchPrefix(policy.Prefix) is >= 0 and var at ? _usage[at] : Measure(policy.Prefix, keys)));
+
+    /// <summary>Switches to other policies, whose usage is known.</summary>
+    public void Track(PolicyTable policies, IEnumerable<PrefixUsage> usage)
+    {
+        _usage = [.. usage];
+        (_policies, _frozen) = (policies, default);
+        HasLimits = policies.Prefixes.Any(static policy => policy.MaxBytes > 0 || policy.MaxKeys > 0);
+    }
+
+    /// <summary>Counts a new version of a key, and discounts the previous one, if any.</summary>
+    public void OnWritten(Record* record, Record* before)
+    {
+        if (_usage.Length == 0)
+        {
+            return;
+        }
+
+        var change = PrefixUsage.Of(record) - PrefixUsage.Of(before);
+        for (var at = _policies.Innermost(Record.Key(record)); at >= 0 && change != default; at = _policies.Parent(at))
+        {
+            _usage[at] += change;
+            _frozen = default;
+        }
+    }
+
+    /// <summary>The limit of the policy at an index that a change would exceed, or null.</summary>
+    public ExceededLimit? Check(int at, PrefixUsage change) =>
+        ExceededLimit.Of(_policies.Prefixes[at], _usage[at], change);
+
+    private static PrefixUsage Measure(byte[] prefix, KvReader keys)
+    {
+        PrefixUsage usage = default;
+        var (cursor, end) = keys.Seek(prefix, KeyRange.PrefixEnd(prefix));
+        for (; !cursor.IsAt(end); cursor.MoveNext())
+        {
+            usage += PrefixUsage.Of(keys.VersionAt(cursor.Value, KvReader.Newest));
+        }
+
+        return usage;
+    }
+}
