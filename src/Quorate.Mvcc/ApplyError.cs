@@ -119,4 +119,7 @@ public enum ApplyError : byte
 
     /// <summary>The maximum number of policies is reached.</summary>
     TooManyPolicies = 45,
+
+    /// <summary>Too many separate keys or ranges have been purged since their history was last compacted.</summary>
+    TooManyPurges = 46,
 }

@@ -9,8 +9,8 @@ namespace Quorate.Mvcc;
 /// <remarks>
 /// Moving a record updates its neighbors in the key's version chain, which changes what older roots can reach. So
 /// chunks visible to a pinned root from before the compaction are skipped; all other chunks are only read at or above
-/// the compact revision. A run is never rewritten for an older compaction than the runs before it, so a kept record
-/// never links to a discarded one.
+/// each key's floor. Floors never fall, and they change only between runs, so a kept record above its floor never
+/// links to a discarded one.
 /// </remarks>
 internal sealed unsafe class Compactor(KvTable table)
 {
@@ -18,10 +18,10 @@ internal sealed unsafe class Compactor(KvTable table)
     private const int RunChunksMax = 4;
 
     private readonly RevisionLog _log = table.Log;
-    private (long Revision, long Batch)? _noted;
+    private (HistoryFloors Floors, long Batch)? _noted;
 
-    // The compact revision being reclaimed, and the first batch whose root is never read below it.
-    private long _compact;
+    // The floors being reclaimed, and the first batch whose root is never read below them.
+    private HistoryFloors _floors = HistoryFloors.None;
     private long _since;
 
     // The next position of the current pass (or -1), and the newest pin that made the pass skip chunks.
@@ -41,12 +41,12 @@ internal sealed unsafe class Compactor(KvTable table)
     public bool IsPassOwed => _isPassOwed;
 
     /// <summary>The newest compaction for which it may have dropped records; -1 if there is none.</summary>
-    public long ReclaimedUpTo => _compact > 0 ? _compact : Revision.NeverCompacted.Value;
+    public long ReclaimedUpTo => _floors.Compact > 0 ? _floors.Compact : Revision.NeverCompacted.Value;
 
-    /// <summary>Notes a compaction. Roots before <paramref name="batch"/> may be read below its revision.</summary>
-    public void Note(Revision revision, long batch)
+    /// <summary>Notes that floors have risen. Roots before <paramref name="batch"/> may be read below them.</summary>
+    public void Note(HistoryFloors floors, long batch)
     {
-        _noted = (revision.Value, batch);
+        _noted = (floors, batch);
         _isPassOwed = true;
     }
 
@@ -88,7 +88,7 @@ internal sealed unsafe class Compactor(KvTable table)
     {
         if (_noted is { } noted)
         {
-            (_compact, _since) = noted;
+            (_floors, _since) = noted;
             _noted = null;
             _wantsPass = true;
         }
@@ -169,7 +169,7 @@ internal sealed unsafe class Compactor(KvTable table)
         for (var offset = part.Start; offset < part.End;)
         {
             var record = (Record*)(part.Chunk.Address + offset);
-            kept += Record.IsKept(record, _compact) ? record->Bytes : 0;
+            kept += _floors.Keeps(record) ? record->Bytes : 0;
             offset += record->Bytes;
         }
 
@@ -220,7 +220,7 @@ internal sealed unsafe class Compactor(KvTable table)
             var record = (Record*)(part.Chunk.Address + offset);
             offset += record->Bytes;
             bytesLeft -= record->Bytes;
-            if (Record.IsKept(record, _compact))
+            if (_floors.Keeps(record))
             {
                 StoreInvariant.Holds(_target is not null, "what is kept has somewhere to go");
                 Move(record, _target);
@@ -242,7 +242,7 @@ internal sealed unsafe class Compactor(KvTable table)
         var moved = (Record*)(target.Address + offset);
         Buffer.MemoryCopy(record, moved, bytes, bytes);
 
-        if (record->ModRevision <= _compact)
+        if (record->ModRevision <= _floors.Of(Record.Key(record)))
         {
             // Older versions are no longer readable, and may have been freed.
             moved->Previous = 0;
@@ -267,7 +267,7 @@ internal sealed unsafe class Compactor(KvTable table)
         }
     }
 
-    // If a version is dropped because it was superseded at or below the compact revision, no kept record points to it.
+    // If a version is dropped because it was superseded at or below its floor, no kept record points to it.
     // If it is dropped as a tombstone, the index or the next version still does and must be updated.
     private void Forget(Record* record)
     {
@@ -275,7 +275,7 @@ internal sealed unsafe class Compactor(KvTable table)
         {
             table.Index.Remove(Record.Key(record));
         }
-        else if (record->SupersededAt > _compact)
+        else if (record->SupersededAt > _floors.Of(Record.Key(record)))
         {
             Volatile.Write(ref _log.Chunks.At(record->Successor)->Previous, 0);
         }

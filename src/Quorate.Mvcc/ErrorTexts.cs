@@ -34,6 +34,9 @@ public static class ErrorTexts
         ApplyError.TooManyPolicies =>
             $"a cluster can have policies for at most {PolicyTable.PrefixesMax} prefixes and {PolicyTable.UsersMax} "
             + "users; delete some first",
+        ApplyError.TooManyPurges =>
+            "too many keys have been purged separately; purge a prefix that covers them, or wait until their older "
+            + "history has been compacted and has expired",
         ApplyError.PermissionDenied => "etcdserver: permission denied",
         ApplyError.UserNameEmpty => "etcdserver: user name is empty",
         ApplyError.CredentialsRevoked => "etcdserver: invalid auth token",

@@ -1,11 +1,11 @@
 namespace Quorate.Mvcc;
 
 /// <summary>
-/// Reads the versions of one key that compaction has kept, newest first and across deletes. The view must stay open.
+/// Reads the versions of one key down to its floor, newest first and across deletes. The view must stay open.
 /// </summary>
 internal sealed unsafe class KeyHistory(ReadView view, ReadOnlySpan<byte> key)
 {
-    private readonly long _compact = view.CompactRevision.Value;
+    private readonly long _floor = view.Root.Floors.Of(key);
     private readonly ValueReader _values = new(view.Root.Segments);
     private Record* _next = view.Reader.FindLatest(key);
     private Record* _record;
@@ -21,13 +21,13 @@ internal sealed unsafe class KeyHistory(ReadView view, ReadOnlySpan<byte> key)
     {
         while (_next is not null)
         {
-            // The compactor may cut the chain at the compact revision at any time.
+            // The compactor may cut the chain at the floor at any time.
             _record = _next;
-            var previous = _record->ModRevision > _compact ? Volatile.Read(ref _record->Previous) : 0;
+            var previous = _record->ModRevision > _floor ? Volatile.Read(ref _record->Previous) : 0;
             _next = previous == 0 ? null : view.Chunks.At(previous);
             if (_record->ModRevision < revision)
             {
-                return !IsDelete || _record->ModRevision >= _compact;
+                return !IsDelete || _record->ModRevision >= _floor;
             }
         }
 

@@ -74,6 +74,9 @@ public sealed class ReadView : IDisposable
 
     internal KvReader Reader => new(_board.Index, Root.IndexRoot, Root.Segments, Scope);
 
+    /// <summary>Also reads the history that floors keep below the compact revision.</summary>
+    internal HistoryReader History => new(this);
+
     /// <summary>Ignores <see cref="Scope"/>. What it reads must not reach the caller.</summary>
     internal KvReader UnrestrictedReader => new(_board.Index, Root.IndexRoot, Root.Segments);
 
@@ -84,7 +87,7 @@ public sealed class ReadView : IDisposable
     internal void RestrictTo(UserPermissions? user) => Scope ??= user is { IsRoot: false } ? user : null;
 
     /// <summary>Makes this view look as if the store had been compacted at a later revision.</summary>
-    internal void HideHistoryBefore(Revision revision) => _root = Root with { CompactRevision = revision };
+    internal void HideHistoryBefore(Revision revision) => _root = Root.WithoutHistoryBefore(revision);
 
     /// <summary>Whether a key is within <see cref="Scope"/>.</summary>
     internal bool Shows(ReadOnlySpan<byte> key) => Scope is null || Scope.CanRead(key, []);
@@ -244,13 +247,14 @@ public sealed class ReadView : IDisposable
         ReadVersions(static (_, _) => false);
 
     /// <summary>
-    /// Lists the uncompacted versions, and reads only the values selected by revision and sub-revision.
+    /// Lists a set of versions, and reads only the values selected by revision and sub-revision.
     /// </summary>
-    internal IEnumerable<(KeyVersion Version, int ValueLength)> ReadVersions(Func<long, uint, bool> readsValue)
+    internal IEnumerable<(KeyVersion Version, int ValueLength)> ReadVersions(
+        Func<long, uint, bool> readsValue, VersionSet set = VersionSet.Uncompacted)
     {
         var scan = new RecordScan(WholeRoot().Records);
         using var values = ValueReader.ForScan(Root.Segments);
-        while (NextKept(ref scan, values, readsValue) is { } version)
+        while (NextKept(ref scan, values, readsValue, set) is { } version)
         {
             yield return version;
         }
@@ -262,12 +266,15 @@ public sealed class ReadView : IDisposable
         return Root;
     }
 
-    private unsafe (KeyVersion, int)? NextKept(ref RecordScan scan, ValueReader values, Func<long, uint, bool> reads)
+    private unsafe (KeyVersion, int)? NextKept(
+        ref RecordScan scan, ValueReader values, Func<long, uint, bool> reads, VersionSet set)
     {
-        var compact = CompactRevision.Value;
+        var floors = Root.Floors;
         while (scan.Next() is var record && record is not null)
         {
-            if (Record.IsKept(record, compact))
+            if (Record.IsKept(record, floors.Compact)
+                ? set.HasFlag(VersionSet.Uncompacted)
+                : set.HasFlag(VersionSet.Retained) && floors.Keeps(record))
             {
                 var value = reads(record->ModRevision, record->SubRevision) ? values.Read(record) : [];
                 var kv = Record.Show(record, value).ToKeyValue();

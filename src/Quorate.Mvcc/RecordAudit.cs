@@ -77,6 +77,11 @@ public sealed class RecordAudit
             {
                 _hash.Add(record, values.Read(record));
             }
+            else if (view.Root.Floors.Keeps(record))
+            {
+                // Floors can rise under one compact revision, so these values are only verified by their checksums.
+                _ = values.Read(record);
+            }
         }
 
         MarkBelow(ulong.MaxValue);

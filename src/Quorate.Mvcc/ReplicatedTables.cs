@@ -12,7 +12,7 @@ internal sealed class ReplicatedTables
     [
         MemberTable.Empty, AlarmTable.Empty, LeaseTable.Empty, SessionTable.Empty, ClaimTable.Empty,
         DowngradeTable.Empty, LeaseCheckpoints.Empty, AuthTable.Empty, WriteSlots.Empty, PolicyTable.Empty,
-        ClockTable.Empty,
+        FloorTable.Empty, ClockTable.Empty,
     ];
 
     /// <summary>The index of <see cref="Clock"/>.</summary>
@@ -51,6 +51,9 @@ internal sealed class ReplicatedTables
 
     /// <summary>The replicated policies.</summary>
     public PolicyTable Policies => (PolicyTable)_tables[9];
+
+    /// <summary>The replicated history floors.</summary>
+    public FloorTable Floors => (FloorTable)_tables[10];
 
     /// <summary>Creates the empty tables, including any that a test adds to simulate a later build.</summary>
     public static ReplicatedTables Empty(StateMachineOptions options) => new([.. All, .. options.LaterTables]);

@@ -136,12 +136,11 @@ public sealed class StateMachine : IDisposable
             }
 
             hasPendingReads |= result.Pending is not null;
-            if (_applier.Compacted != Revision.None)
+            if (_batch.HasRaisedFloors)
             {
                 // Earlier entries may read this batch's root below the new compact revision. Its views must then keep
                 // the history, as views from before the compaction do.
-                _table.GiveUp(_applier.Compacted);
-                _compactor.Note(_applier.Compacted, hasPendingReads ? NextBatch + 1 : NextBatch);
+                _compactor.Note(_batch.Floors, hasPendingReads ? NextBatch + 1 : NextBatch);
             }
 
             if (_applier.CommitLabel is { } label)
@@ -281,6 +280,15 @@ public sealed class StateMachine : IDisposable
         Publish();
     }
 
+    /// <summary>Compacts all keys without a log entry. Only for a stopped node's damaged data.</summary>
+    internal void DiscardHistoryBefore(Revision revision)
+    {
+        var root = _board.Current.WithoutHistoryBefore(revision);
+        _table.BeginBatch(NextBatch);
+        _batch.Restore(MetaRow.Of(root), root.Tables);
+        Publish();
+    }
+
     /// <summary>A stand-in with everything but the keys; see <see cref="StoreRoot.IsUnloaded"/>.</summary>
     internal StateMachine WithoutKeys()
     {
@@ -350,7 +358,7 @@ public sealed class StateMachine : IDisposable
             Revision = _batch.Revision,
             CompactRevision = _batch.CompactRevision,
             HistoryStart = Math.Max(
-                _table.Segments?.Current.Compact ?? long.MinValue,
+                _table.Segments?.Current.Floors.Compact ?? long.MinValue,
                 Math.Max(_restoredCompactRevision, _compactor.ReclaimedUpTo)),
             Hash = _batch.Hash,
             Marks = _marks,

@@ -18,6 +18,9 @@ public sealed record StateMachineStats
     /// </summary>
     public required long KeptBytes { get; init; }
 
+    /// <summary>The part of <see cref="KeptBytes"/> that is compacted for etcd's API.</summary>
+    internal long RetainedBytes { get; init; }
+
     /// <summary>Bytes of all records in memory, history and what compaction has not rewritten yet included.</summary>
     public required long RecordBytes { get; init; }
 

@@ -40,8 +40,7 @@ internal sealed class ValueScrub(long first, long last)
             if (record->ModRevision > Next || record->SubRevision >= _nextSubRevision)
             {
                 (Next, _nextSubRevision) = (record->ModRevision, record->SubRevision + 1L);
-                read += Record.HeadBytes
-                    + (Record.IsKept(record, view.CompactRevision.Value) ? values.Read(record).Length : 0);
+                read += Record.HeadBytes + (view.Root.Floors.Keeps(record) ? values.Read(record).Length : 0);
             }
         }
     }

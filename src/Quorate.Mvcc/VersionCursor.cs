@@ -1,7 +1,7 @@
 namespace Quorate.Mvcc;
 
 /// <summary>
-/// Walks the uncompacted versions of a view in revision order. It reads a value only on request, and can continue after
+/// Walks the kept versions of a view in revision order. It reads a value only on request, and can continue after
 /// that read has thrown. The view must stay open, and have a record store.
 /// </summary>
 /// <param name="view">The view.</param>
@@ -32,7 +32,7 @@ internal sealed unsafe class VersionCursor(ReadView view, long revision, bool is
         {
             _record = _scan.Next();
         }
-        while (_record is not null && !Record.IsKept(_record, view.CompactRevision.Value));
+        while (_record is not null && !view.Root.Floors.Keeps(_record));
 
         return _record is not null;
     }

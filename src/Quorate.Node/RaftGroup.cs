@@ -57,8 +57,9 @@ internal sealed class RaftGroup : IDisposable
             IsWalStalled = () => process.Log.NoSpace,
             UnappliedBytes = () => Apply!.QueuedBytes,
         };
+        var eraser = new PurgeEraser(start.Checkpoints, state, process.Wal, options.ElectionTicks, process.Logger);
         var snapshots = new SnapshotCoordinator(
-            _context, start.Checkpoints, state, _space, sender, process.Facts, process.Background.Wake,
+            _context, start.Checkpoints, state, _space, eraser, sender, process.Facts, process.Background.Wake,
             process.FreeSpaceFor);
         _snapshots = snapshots;
         _scrubber = new Scrubber(options, process.Logger, _context.Clock, state, start, snapshots.Want)

@@ -127,6 +127,18 @@ public sealed class LogStore
         }
     }
 
+    /// <summary>The last index in the segments that are being erased; 0 if there are none.</summary>
+    internal LogIndex ErasingUpTo
+    {
+        get
+        {
+            lock (_segments.Gate)
+            {
+                return _segments.IsErasing ? _table.LastUpTo(_segments.FirstClean - 1) : LogIndex.Zero;
+            }
+        }
+    }
+
     /// <summary>Records this group's part of a durable frame. The caller holds the lock.</summary>
     internal void Apply(PartPlan plan)
     {

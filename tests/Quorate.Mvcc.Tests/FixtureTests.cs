@@ -31,6 +31,8 @@ public sealed class FixtureTests
         ["claim"] = new ClaimCommand(9, Revision.None, 2000, "move", [new(Bytes("a"), Bytes("b"))]),
         ["release"] = new ReleaseCommand(9, GrantedAt: 42),
         ["correct-clock"] = new CorrectClockCommand(LastStampMs: 1L << 42, NowMs: 1L << 41),
+        ["purge"] = new PurgeCommand(Bytes("a"), Bytes("b")),
+        ["expire-history"] = new ExpireHistoryCommand(UnixMs: 1L << 41),
         ["forget"] = new ForgetCommand(42),
         ["policy-prefix"] = PolicyCommand.ForPrefix(Bytes("/app/"), keepHistorySeconds: 60, maxKeys: 9),
         ["policy-user"] = PolicyCommand.ForUser("bob", maxRequestsPerSecond: 100, maxWatchers: 0),

@@ -70,7 +70,7 @@ internal static class CommandPolicy
     // the node also proposes, such as compactions and lease revokes, always have one if a client sent them.
     private static bool IsOnlySentByClients(byte kind) => kind is CommandFormat.Put or CommandFormat.DeleteRange
         or CommandFormat.Txn or CommandFormat.Commit or CommandFormat.Claim or CommandFormat.LeaseGrant
-        or CommandFormat.Downgrade or CommandFormat.Auth or CommandFormat.Policy;
+        or CommandFormat.Downgrade or CommandFormat.Auth or CommandFormat.Policy or CommandFormat.Purge;
 
     private static bool? Allows(UserPermissions user, byte kind, ReadOnlyMemory<byte> body, WriteBatch batch)
     {
@@ -109,6 +109,7 @@ internal static class CommandPolicy
             LeaseRenewCommand renew => CanWriteLease(renew.Id),
             LeaseRevokeCommand revoke => CanWriteLease(revoke.Id),
             CompactCommand or AlarmCommand or DowngradeCommand or AuthCommand or PolicyCommand => user.IsRoot,
+            PurgeCommand => user.IsRoot,
             _ => false,
         };
 

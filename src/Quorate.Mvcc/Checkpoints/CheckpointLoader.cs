@@ -60,7 +60,7 @@ internal sealed class CheckpointLoader : IDisposable
     {
         var (state, root) = (_state!, _checkpoint.Root);
         StoreInvariant.Holds(_loaded.Count == root.Segments.Count, "all segments are loaded before the state is used");
-        state.Table.Segments!.Restore([.. _loaded], root.Meta);
+        state.Table.Segments!.Restore([.. _loaded], root.Meta, root.Tables);
         _checkpoint.ReleaseOwnership();
         state.EndRestore(root.Meta, root.Tables);
         _state = null;

@@ -12,6 +12,7 @@ internal sealed unsafe class StateCheckpoint : IDisposable
 
     private readonly ReadView _view;
     private readonly SegmentSet _set;
+    private readonly HistoryFloors _floors;
     private readonly Segment[] _marked;
     private readonly List<Segment> _result = [];
     private readonly SegmentWriter _writer;
@@ -33,6 +34,7 @@ internal sealed unsafe class StateCheckpoint : IDisposable
     {
         _view = owner.OpenView();
         _set = _view.Root.Segments!;
+        (_floors, Purges) = (_view.Root.Floors, _view.Root.Tables.Floors.Purges);
         _marked = [.. _set.Files];
         _writer = new SegmentWriter(owner.Options, _result.Add);
         _values = ValueReader.ForScan(_set);
@@ -53,6 +55,12 @@ internal sealed unsafe class StateCheckpoint : IDisposable
 
     /// <inheritdoc cref="KvTable.CompactedBytes"/>
     public long CompactedBytes { get; }
+
+    /// <inheritdoc cref="FloorTable.Purges"/>
+    public long Purges { get; }
+
+    /// <summary>Segments below this id are rewritten if any version is dead. Set it before the first step.</summary>
+    public ulong FirstCleanId { get; set; }
 
     /// <summary>Where the tail ended when it began.</summary>
     public (long Row, long Bytes) TailEnd { get; }
@@ -122,9 +130,9 @@ internal sealed unsafe class StateCheckpoint : IDisposable
 
     private void MarkNext()
     {
-        if (Compact == _set.Compact || _at == _marked.Length || _marked[_at].FirstRevision > Compact)
+        if (_floors == _set.Floors || _at == _marked.Length || _marked[_at].FirstRevision > Compact)
         {
-            _isReplaced = RewritePlan.Choose(_marked, Owner.Options.SegmentBytes, _rewriteBytes);
+            _isReplaced = RewritePlan.Choose(_marked, Owner.Options.SegmentBytes, _rewriteBytes, FirstCleanId);
             _at = 0;
             return;
         }
@@ -138,7 +146,7 @@ internal sealed unsafe class StateCheckpoint : IDisposable
         Seek(segment.FirstRevision, segment.FirstRow, segment.LastRow);
         while (Next() is var record && record is not null)
         {
-            if (Record.IsKept(record, Compact))
+            if (_floors.Keeps(record))
             {
                 var ordinal = segment.OrdinalOf(record->Row);
                 dead[ordinal >> 3] &= (byte)~(1 << (ordinal & 7));
@@ -188,7 +196,7 @@ internal sealed unsafe class StateCheckpoint : IDisposable
             }
 
             var bytes = SegmentRow.BytesOf(record, Owner.Table.Authors);
-            if (Record.IsKept(record, Compact))
+            if (_floors.Keeps(record))
             {
                 var value = ReadLost(record) is { } remains ? remains : ReadVerified(record);
                 _writer.Add(SegmentRow.Of(record, Owner.Table.Authors), value, record->Row);

@@ -11,15 +11,11 @@ internal sealed class CommandApplier(WriteBatch batch)
 {
     private readonly WriteTrace _trace = new();
 
-    /// <summary>The revision that the last entry compacted to, or none.</summary>
-    public Revision Compacted { get; private set; }
-
     /// <summary>The transaction's label if the last entry was a commit; otherwise null.</summary>
     public string? CommitLabel { get; private set; }
 
     public ApplyResult Apply(in CommittedEntry entry)
     {
-        Compacted = Revision.None;
         CommitLabel = null;
         _trace.Clear();
         batch.BeginEntry(entry);
@@ -178,7 +174,7 @@ internal sealed class CommandApplier(WriteBatch batch)
             PutCommand put => ApplyPut(PutReader.Of(put), entry.WantsResult),
             DeleteRangeCommand delete => ApplyDeleteRange(delete, entry.WantsResult),
             TxnCommand txn => ApplyTxn(txn, entry.WantsResult),
-            CompactCommand compact => new ApplyResult { Error = Compact(compact) },
+            CompactCommand compact => new ApplyResult { Error = new FloorApplier(batch).Compact(compact) },
             MemberPublishCommand publish => new ApplyResult { Error = Publish(publish) },
             FeatureLevelCommand level => new ApplyResult { Error = RaiseLevel(level) },
             _ => throw new StoreInvariantException("the reader gives only commands that apply knows"),
@@ -243,30 +239,6 @@ internal sealed class CommandApplier(WriteBatch batch)
         return result;
     }
 
-    private ApplyError Compact(CompactCommand compact)
-    {
-        var revision = compact.Revision is { } asked ? new Revision(asked) : batch.Revision;
-        if (revision <= batch.CompactRevision)
-        {
-            return ApplyError.Compacted;
-        }
-
-        if (revision > batch.Revision)
-        {
-            return ApplyError.FutureRevision;
-        }
-
-        if (batch.Tables.Claims.OldestPin is { } pin && revision > pin.Revision)
-        {
-            return ApplyError.Pinned;
-        }
-
-        batch.CompactRevision = revision;
-        batch.HashEffect((ulong)revision.Value);
-        Compacted = revision;
-        return ApplyError.None;
-    }
-
     private ApplyError RaiseLevel(FeatureLevelCommand raise)
     {
         if (raise.Level == 0)
@@ -305,6 +277,11 @@ internal sealed class CommandApplier(WriteBatch batch)
         if (batch.Tables[at] is ClockTable clock)
         {
             return clock.Apply(batch, new CommandReader(bytes).ReadWhole(kind) as CorrectClockCommand);
+        }
+
+        if (batch.Tables[at] is FloorTable)
+        {
+            return new ApplyResult { Error = new FloorApplier(batch).Apply(new CommandReader(bytes).ReadWhole(kind)) };
         }
 
         if (batch.Tables[at] is ClaimTable)

@@ -44,6 +44,8 @@ internal static class CommandFormat
     public const byte IssueToken = 29;
     public const byte RenewTokens = 30;
     public const byte Policy = 31;
+    public const byte Purge = 32;
+    public const byte ExpireHistory = 33;
     public const byte CorrectClock = 34;
 
     public const byte IgnoreValueFlag = 1;

@@ -50,6 +50,8 @@ internal partial struct CommandReader(ReadOnlyMemory<byte> source)
         CommandFormat.CorrectClock => new CorrectClockCommand(Int64(), Int64()),
         CommandFormat.Forget => new ForgetCommand((ulong)Int64()),
         CommandFormat.Compact => ReadCompact(),
+        CommandFormat.Purge => new PurgeCommand(Key(), Bytes(Length())),
+        CommandFormat.ExpireHistory => new ExpireHistoryCommand(Int64()),
         CommandFormat.MemberPublish => ReadPublish(),
         CommandFormat.Downgrade => new DowngradeCommand(Choice(1, "downgrade action") == 1),
         CommandFormat.Policy => ReadPolicy(),

@@ -32,6 +32,7 @@ public static partial class CommandValidator
         {
             PutCommand put => JudgePut(put),
             DeleteRangeCommand delete => JudgeKey(delete.Key),
+            PurgeCommand purge => JudgeKey(purge.Key),
             CommitCommand commit => JudgeCommit(commit, bounds),
             ClaimCommand claim => JudgeClaim(claim),
             ReleaseCommand or ForgetCommand or CorrectClockCommand or AuthCommand or PolicyCommand => null,

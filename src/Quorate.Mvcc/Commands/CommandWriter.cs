@@ -20,6 +20,8 @@ internal ref partial struct CommandWriter(Span<byte> target)
         ReleaseCommand or CorrectClockCommand => 2 * sizeof(ulong),
         ForgetCommand => sizeof(ulong),
         CompactCommand => CommandFormat.CompactBytes,
+        PurgeCommand purge => CommandFormat.SpanFixedBytes + purge.Key.Length + purge.RangeEnd.Length,
+        ExpireHistoryCommand => sizeof(long),
         MemberPublishCommand publish => PublishLength(publish),
         DowngradeCommand => sizeof(byte),
         PolicyCommand policy => policy.Length,
@@ -65,6 +67,13 @@ internal ref partial struct CommandWriter(Span<byte> target)
                 break;
             case ForgetCommand forget:
                 Int64((long)forget.UpTo);
+                break;
+            case PurgeCommand purge:
+                Counted(purge.Key);
+                Counted(purge.RangeEnd);
+                break;
+            case ExpireHistoryCommand expire:
+                Int64(expire.UnixMs);
                 break;
             case CompactCommand compact:
                 Int64(compact.Revision is { } revision
@@ -136,6 +145,8 @@ internal ref partial struct CommandWriter(Span<byte> target)
         ReleaseCommand => CommandFormat.Release,
         CorrectClockCommand => CommandFormat.CorrectClock,
         ForgetCommand => CommandFormat.Forget,
+        PurgeCommand => CommandFormat.Purge,
+        ExpireHistoryCommand => CommandFormat.ExpireHistory,
         CompactCommand => CommandFormat.Compact,
         DowngradeCommand => CommandFormat.Downgrade,
         PolicyCommand => CommandFormat.Policy,

@@ -18,6 +18,7 @@ internal static class PolicyApplier
         }
 
         batch.Replace(after);
+        new FloorApplier(batch).OnPolicyChanged(before, change.Name.Span);
         return new ApplyResult { Deleted = after.Rows < before.Rows ? 1 : 0 };
     }
 }

@@ -10,13 +10,14 @@ internal static class RewritePlan
     /// <param name="segments">All segments.</param>
     /// <param name="segmentBytes">The size of a full segment.</param>
     /// <param name="bytesMax">About how many bytes may be copied. Segments without a live version cost nothing.</param>
-    public static bool[] Choose(Segment[] segments, int segmentBytes, long bytesMax)
+    /// <param name="firstCleanId">See <see cref="StateCheckpoint.FirstCleanId"/>.</param>
+    public static bool[] Choose(Segment[] segments, int segmentBytes, long bytesMax, ulong firstCleanId = 0)
     {
         var chosen = Array.ConvertAll(segments, static segment => segment.Info.LiveBytes == 0);
         for (var first = 0; first < segments.Length && bytesMax > 0;)
         {
             var end = first;
-            while (end < segments.Length && IsCandidate(segments[end], segmentBytes))
+            while (end < segments.Length && IsCandidate(segments[end], segmentBytes, firstCleanId))
             {
                 end++;
             }
@@ -25,7 +26,7 @@ internal static class RewritePlan
             var mergesAll = end - first >= SmallRunMin;
             for (var at = first; at < end && bytesMax > 0; at++)
             {
-                if (mergesAll || NeedsRewrite(segments[at]))
+                if (mergesAll || NeedsRewrite(segments[at], firstCleanId))
                 {
                     chosen[at] = true;
                     bytesMax -= segments[at].Info.LiveBytes;
@@ -39,13 +40,14 @@ internal static class RewritePlan
     }
 
     // A damaged value cannot be copied.
-    private static bool IsCandidate(Segment segment, int segmentBytes) =>
+    private static bool IsCandidate(Segment segment, int segmentBytes, ulong firstCleanId) =>
         segment.File.Damage != SegmentDamage.Value
-        && (NeedsRewrite(segment) || segment.Info.FileBytes < segmentBytes / 4);
+        && (NeedsRewrite(segment, firstCleanId) || segment.Info.FileBytes < segmentBytes / 4);
 
     // Rewriting at one third dead keeps the files within 1.5 times their live bytes, and copies at most two bytes for
     // each one that it frees.
-    private static bool NeedsRewrite(Segment segment) =>
+    private static bool NeedsRewrite(Segment segment, ulong firstCleanId) =>
         segment.Info.LiveBytes * 3 <= segment.Info.FileBytes * 2
+        || segment.Info.MayHoldPurged(firstCleanId)
         || segment.File.Damage is SegmentDamage.Index or SegmentDamage.Recovered;
 }

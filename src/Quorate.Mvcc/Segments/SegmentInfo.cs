@@ -24,6 +24,9 @@ internal sealed record SegmentInfo(
     /// <summary>How many versions are not dead.</summary>
     public int LiveRows => Rows - Dead.Sum(static bits => BitOperations.PopCount(bits));
 
+    /// <summary>Whether it has dead versions, and is older than the first segment written after a purge.</summary>
+    public bool MayHoldPurged(ulong firstCleanId) => Id < firstCleanId && Dead.Length > 0;
+
     /// <summary>Whether compaction has removed the version at this place.</summary>
     public bool IsDead(int ordinal) => Dead.Length > 0 && (Dead[ordinal >> 3] & (1 << (ordinal & 7))) != 0;
 }

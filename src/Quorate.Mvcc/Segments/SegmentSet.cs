@@ -8,10 +8,10 @@ namespace Quorate.Mvcc;
 /// <param name="Tail">The blocks. The first may also hold rows that are in a file by now.</param>
 /// <param name="TailStart">The first row that is in no file.</param>
 /// <param name="TailRevision">No version in the tail is older than this revision.</param>
-/// <param name="Compact">The compact revision of the last checkpoint. The files hold no history below it.</param>
+/// <param name="Floors">The floors of the last checkpoint. The files hold no history below them.</param>
 /// <param name="Cache">Values that were read from files.</param>
 internal sealed record SegmentSet(
-    Segment[] Files, TailBlock[] Tail, long TailStart, long TailRevision, long Compact, ValueCache Cache)
+    Segment[] Files, TailBlock[] Tail, long TailStart, long TailRevision, HistoryFloors Floors, ValueCache Cache)
 {
     /// <summary>The segment and offset of a value that is not in the tail.</summary>
     public (Segment Segment, int Offset) Locate(long row)

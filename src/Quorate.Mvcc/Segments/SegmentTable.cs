@@ -17,7 +17,7 @@ internal sealed class SegmentTable(RevisionLog log, StateMachineOptions options)
 
     /// <summary>Where the values are now.</summary>
     public SegmentSet Current { get; private set; } =
-        new([], [], TailStart: 1, TailRevision: 0, Revision.NeverCompacted.Value, new ValueCache(bytes: 0));
+        new([], [], TailStart: 1, TailRevision: 0, HistoryFloors.None, new ValueCache(bytes: 0));
 
     /// <summary>The next row number, and the size in segment files of all rows that were ever appended.</summary>
     public (long Row, long Bytes) TailEnd { get; private set; } = (1, 0);
@@ -52,10 +52,10 @@ internal sealed class SegmentTable(RevisionLog log, StateMachineOptions options)
     }
 
     /// <summary>Takes ownership of the segments that an empty state was loaded from.</summary>
-    public void Restore(Segment[] files, in MetaRow meta)
+    public void Restore(Segment[] files, in MetaRow meta, ReplicatedTables tables)
     {
         TailEnd = (files is [.., var last] ? last.LastRow + 1 : 1, 0);
-        Use(files, [], TailEnd.Row, meta);
+        Use(files, [], TailEnd.Row, meta, tables);
     }
 
     /// <summary>Takes ownership of the segments of a durable checkpoint, in place of what they replace.</summary>
@@ -75,7 +75,7 @@ internal sealed class SegmentTable(RevisionLog log, StateMachineOptions options)
         }
 
         _flushedBytes = checkpoint.TailEnd.Bytes;
-        Use(files, tail[flushed..], end, checkpoint.Root!.Meta);
+        Use(files, tail[flushed..], end, checkpoint.Root!.Meta, checkpoint.Root.Tables);
     }
 
     /// <summary>Releases the retired files and caches that no pinned root can reach.</summary>
@@ -100,11 +100,11 @@ internal sealed class SegmentTable(RevisionLog log, StateMachineOptions options)
         Current.Cache.Dispose();
     }
 
-    private void Use(Segment[] files, TailBlock[] tail, long tailStart, in MetaRow meta)
+    private void Use(Segment[] files, TailBlock[] tail, long tailStart, in MetaRow meta, ReplicatedTables tables)
     {
         files = [.. files.Select(segment => segment.BornIn == 0 ? segment with { BornIn = _batch } : segment)];
-        Current = new SegmentSet(
-            files, tail, tailStart, meta.Revision.Value + 1, meta.CompactRevision.Value, ResizeCache());
+        var floors = new HistoryFloors(tables.Floors.Ranges, meta.CompactRevision.Value);
+        Current = new SegmentSet(files, tail, tailStart, meta.Revision.Value + 1, floors, ResizeCache());
         FileBytes = files.Sum(static segment => segment.Info.FileBytes);
         _hasRewriteLeft = RewritePlan.Choose(files, options.SegmentBytes, options.SegmentBytes).Contains(true);
     }

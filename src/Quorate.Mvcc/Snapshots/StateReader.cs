@@ -58,6 +58,11 @@ internal sealed class StateReader : FrameReader.IRows
         {
             throw new StateFormatException("The snapshot is truncated.");
         }
+
+        if (!Tables.Floors.IsAtOrBelow(_meta.CompactRevision))
+        {
+            throw StateFormatException.Broken(Tables.Floors.Name, "has no floor above the compact revision");
+        }
     }
 
     /// <inheritdoc/>

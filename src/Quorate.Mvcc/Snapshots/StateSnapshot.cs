@@ -56,7 +56,7 @@ public sealed class StateSnapshot : IDisposable
     // Bounded by what is read, not only by what is written. Returns whether there are more.
     private unsafe bool WriteRecords(StateWriter writer, IBufferWriter<byte> target, int bytesMax)
     {
-        var compact = _view.Root.CompactRevision.Value;
+        var floors = _view.Root.Floors;
         var read = 0L;
         while (read < bytesMax)
         {
@@ -67,7 +67,7 @@ public sealed class StateSnapshot : IDisposable
             }
 
             read += record->Cost;
-            if (Record.IsKept(record, compact))
+            if (floors.Keeps(record))
             {
                 var stamp = _view.Root.Authors.Unpack(record);
                 writer.WriteVersion(target, KvRow.Of(record, _values.Read(record)) with { Stamp = stamp });

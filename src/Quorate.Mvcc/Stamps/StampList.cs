@@ -18,7 +18,7 @@ internal static class StampList
     {
         while (scan.Next() is var record && record is not null)
         {
-            if (record->ModRevision > revision && Record.IsKept(record, root.CompactRevision.Value))
+            if (record->ModRevision > revision && root.Floors.Keeps(record))
             {
                 revision = record->ModRevision;
                 return root.StampOf(record).ToBytes();

@@ -2,7 +2,7 @@ namespace Quorate.Mvcc;
 
 /// <summary>
 /// Finds versions under one root: a published one that is pinned, or the writer's own. Revisions must not be below the
-/// compact revision that belongs to the root.
+/// root's floor for the key.
 /// </summary>
 /// <param name="index">The key index.</param>
 /// <param name="root">The root.</param>
@@ -37,6 +37,12 @@ internal readonly unsafe struct KvReader(
 
     /// <summary>The latest change of the key that a leaf's value leads to, a tombstone too.</summary>
     public Record* LatestAt(ulong value) => index.RecordOf(value);
+
+    /// <summary>The key's change before a record, or null. A link at or below the floor may be dangling.</summary>
+    public Record* Previous(Record* record, long floor) =>
+        record->ModRevision > floor && Volatile.Read(ref record->Previous) is not 0 and var previous
+            ? index.RecordOf(previous)
+            : null;
 
     /// <summary>The version at a revision that a leaf's value leads to, or null.</summary>
     public Record* VersionAt(ulong value, long revision)

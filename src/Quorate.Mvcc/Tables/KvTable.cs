@@ -16,6 +16,7 @@ internal sealed unsafe class KvTable : IVersionSink, IDisposable
     private long _writtenBytes;
     private long _outdatedBytes;
     private long _givenUpBytes;
+    private long _retainedBytes;
     private (long Revision, long Bytes) _tombstones;
 
     public KvTable(StateMachineOptions options)
@@ -65,6 +66,7 @@ internal sealed unsafe class KvTable : IVersionSink, IDisposable
         IndexedKeys = Index.Count,
         LiveBytes = LiveBytes,
         KeptBytes = KeptBytes,
+        RetainedBytes = _retainedBytes,
         RecordBytes = Log.RecordBytes,
         RecordBytesAllocated = Log.Chunks.BytesAllocated,
         IndexBytes = _memory.BytesAllocated,
@@ -179,12 +181,24 @@ internal sealed unsafe class KvTable : IVersionSink, IDisposable
         }
     }
 
-    /// <summary>Accounts for the bytes that a compaction at this revision will eventually free.</summary>
-    public void GiveUp(Revision compact)
+    /// <summary>Accounts for the bytes that higher floors will eventually free. Returns whether any has risen.</summary>
+    public bool GiveUp(HistoryFloors from, HistoryFloors to, bool isCompaction)
     {
-        var last = Log.LastAt(compact.Value);
-        _givenUpBytes = last is null ? _givenUpBytes : last->OutdatedBytes;
+        var reader = new KvReader(Index, Index.Root, Segments?.Current);
+        var dropped = new DroppedBytes(reader, from, to);
+
+        // A compaction raises most keys, so it is cheaper to walk those that stay behind, if there are any.
+        _givenUpBytes = (isCompaction
+            ? OutdatedAt(to.Compact) - new DroppedBytes(reader, to, to with { Ranges = [] }).TryWalk(dropped.Revisions)
+            : _givenUpBytes + dropped.TryWalk(dropped.Revisions))
+            ?? _givenUpBytes + dropped.Scan(Log.Sequence);
+        CountRetained(to);
+        return dropped.Revisions > 0;
     }
+
+    /// <summary>Updates <see cref="StateMachineStats.RetainedBytes"/>.</summary>
+    public void CountRetained(HistoryFloors floors) =>
+        _retainedBytes = floors.IsUniform ? 0 : Math.Max(0, OutdatedAt(floors.Compact) - _givenUpBytes);
 
     /// <summary>Frees the retired memory and files that no reader needs any more.</summary>
     public void Sweep(PinTable pins)
@@ -259,6 +273,9 @@ internal sealed unsafe class KvTable : IVersionSink, IDisposable
 
         return keys;
     }
+
+    private long OutdatedAt(long compact) =>
+        Log.LastAt(compact) is var last && last is not null ? last->OutdatedBytes : _givenUpBytes;
 
     private static ulong ValueOf(Record* record, ulong position) =>
         position | (record->IsTombstone ? KeyIndex.TombstoneBit : 0);

@@ -29,6 +29,20 @@ internal sealed record StoreRoot
     /// <summary>The replicated compact revision.</summary>
     public required Revision CompactRevision { get; init; }
 
+    /// <summary>Which versions it holds below that revision.</summary>
+    public HistoryFloors Floors => new(Tables.Floors.Ranges, CompactRevision.Value);
+
+    /// <inheritdoc cref="FloorTable.LastCompaction"/>
+    public Revision LastCompaction => Tables.Floors.LastCompaction(CompactRevision);
+
+    /// <summary>The same root with every floor and the compact revision raised to at least a revision.</summary>
+    public StoreRoot WithoutHistoryBefore(Revision revision)
+    {
+        var compact = revision > CompactRevision ? revision : CompactRevision;
+        var floors = Tables.Floors.WithoutHistoryBefore(revision, compact);
+        return this with { CompactRevision = compact, Tables = Tables.With(Tables.Find(floors.Name), floors) };
+    }
+
     /// <summary>
     /// The revision from which <see cref="Records"/> is complete. It is below <see cref="CompactRevision"/> until the
     /// compactor or a checkpoint begins to reclaim that compaction's space.

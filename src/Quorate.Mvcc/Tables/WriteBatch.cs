@@ -25,7 +25,14 @@ internal sealed unsafe class WriteBatch(KvTable table, StateMachineOptions optio
     /// <summary>The store's revision after the last finished entry.</summary>
     public Revision Revision { get; private set; } = Revision.Empty;
 
-    public Revision CompactRevision { get; set; } = Revision.NeverCompacted;
+    public Revision CompactRevision { get; private set; } = Revision.NeverCompacted;
+
+    public HistoryFloors Floors => new(Tables.Floors.Ranges, CompactRevision.Value);
+
+    /// <summary>Whether the current entry has raised a floor.</summary>
+    public bool HasRaisedFloors { get; private set; }
+
+    public RecordSequence Records => table.Log.Sequence;
 
     /// <summary>The current feature level.</summary>
     public uint FeatureLevel { get; private set; } = 1;
@@ -74,6 +81,7 @@ internal sealed unsafe class WriteBatch(KvTable table, StateMachineOptions optio
         Applied = meta.Applied;
         Revision = meta.Revision;
         CompactRevision = meta.CompactRevision;
+        table.CountRetained(Floors);
         FeatureLevel = meta.FeatureLevel;
         Limits = meta.Limits;
         BumpMarker = meta.BumpMarker;
@@ -115,6 +123,19 @@ internal sealed unsafe class WriteBatch(KvTable table, StateMachineOptions optio
     /// <summary>The keys of a lease, in order.</summary>
     public List<byte[]> KeysOf(long lease) => Leased.Of(lease);
 
+    /// <summary>Replaces the floors and the compact revision, none of which may fall.</summary>
+    public void RaiseFloors(FloorTable floors, Revision compact)
+    {
+        var (before, isCompaction) = (Floors, floors.LastCompaction(compact) > CompactRevision);
+        Replace(Tables.Find(floors.Name), floors);
+        CompactRevision = compact;
+        HasRaisedFloors = table.GiveUp(before, Floors, isCompaction);
+        foreach (var range in floors.Ranges)
+        {
+            HashEffect((ulong)range.Floor);
+        }
+    }
+
     /// <summary>Raises the current feature level; it never falls.</summary>
     public void RaiseFeatureLevel(uint level) => FeatureLevel = Math.Max(FeatureLevel, level);
 
@@ -123,6 +144,7 @@ internal sealed unsafe class WriteBatch(KvTable table, StateMachineOptions optio
         _changes = 0;
         _command = entry.Payload;
         _hashBeforeEntry = _hash;
+        HasRaisedFloors = false;
         _hash.Add(entry.Id.Term);
         _hash.Add(entry.Id.Index);
         _hash.Add((ulong)entry.Kind);

@@ -20,15 +20,16 @@ internal sealed class EarlyCompactor(GroupContext context, ILogger logger) : IPr
     /// <summary>The command to propose in this round, or null. Report its outcome to this object.</summary>
     public CompactCommand? Next(ClusterVitals cluster, ReadView view)
     {
-        _seen = _seen.Compact == view.CompactRevision ? _seen : (view.CompactRevision, view.Applied.Index);
+        var compact = view.Root.LastCompaction;
+        _seen = _seen.Compact == compact ? _seen : (compact, view.Applied.Index);
         var low = cluster.All.FirstOrDefault(
             vitals => vitals.WantsCompaction && vitals.Applied.Index.Value >= _seen.Index);
         var revision = Math.Min(
-            (view.CompactRevision.Value + view.Revision.Value + 1) / 2,
+            (compact.Value + view.Revision.Value + 1) / 2,
             view.Claims.OldestPin?.Revision.Value ?? long.MaxValue);
-        var (now, revisions) = (context.Clock.Now, view.Revision.Value - view.CompactRevision.Value);
+        var (now, revisions) = (context.Clock.Now, view.Revision.Value - compact.Value);
         if (low is null || _isUnderWay || !context.Options.HasDefaultHistory || view.Alarms.StopsWrites
-            || revision <= view.CompactRevision.Value || (now < _next.Tick && revisions < _next.Revisions))
+            || revision <= compact.Value || (now < _next.Tick && revisions < _next.Revisions))
         {
             return null;
         }

@@ -93,7 +93,11 @@ internal sealed class HealthMonitor(
         _heard.RemoveAll(known =>
             now - known.Tick > RoundsRemembered * _roundTicks || !config.Contains(known.Vitals.Member));
         using var view = state.OpenView();
-        Memory.Measure(view.Stats, isCompacted: view.CompactRevision == view.Revision);
+
+        // After a purge, a compaction may free retained history too.
+        var compaction = view.Root.LastCompaction;
+        var retainedBytes = compaction == view.CompactRevision ? view.Stats.RetainedBytes : 0;
+        Memory.Measure(view.Stats, isCompacted: compaction == view.Revision, retainedBytes);
         state.IsMemoryLow = Memory.WantsCompaction;
         var own = ComputeVitals(view);
         var cluster = new ClusterVitals(config, [own, .. _heard.Select(static known => known.Vitals)]);

@@ -57,7 +57,8 @@ internal sealed class MemoryMonitor(MemberOptions options, long? limitBytes, ILo
     /// <summary>Updates <see cref="IsShort"/>.</summary>
     /// <param name="store">The current size of the store.</param>
     /// <param name="isCompacted">Whether the store is compacted up to its current revision.</param>
-    public void Measure(StateMachineStats store, bool isCompacted)
+    /// <param name="retainedBytes">The history that policies keep, which no compaction can free.</param>
+    public void Measure(StateMachineStats store, bool isCompacted, long retainedBytes = 0)
     {
         if (limitBytes is not { } limit)
         {
@@ -66,14 +67,14 @@ internal sealed class MemoryMonitor(MemberOptions options, long? limitBytes, ILo
 
         var (usual, wasHigh, wasShort) = (ComputeUsualAlarmBytes(limit), _isHigh, IsShort);
         _usedBytes = store.NativeBytes + (options.InMemory ? store.SegmentBytes : -EstimateFlushableBytes(store));
-        _extendedBytes = ComputeExtendedBytes(store, isCompacted, usual);
+        _extendedBytes = ComputeExtendedBytes(store, isCompacted && retainedBytes < usual - Relief(usual), usual);
         _isHigh = Exceeds(usual / 100 * WarningPercent, wasHigh);
         IsShort = _usedBytes >= _extendedBytes && Exceeds(usual, wasShort);
         _extendedBytes = IsShort ? 0 : _extendedBytes;
         _recordBytes = store.RecordBytes;
         WantsCompaction = options.HasDefaultHistory
             && Math.Max(_usedBytes, store.RecordBytes + store.IndexBytes) >= usual / 100 * CompactionPercent
-            && store.KeptBytes - store.LiveBytes >= _usedBytes / HistoryShareMin;
+            && store.KeptBytes - store.LiveBytes - retainedBytes >= _usedBytes / HistoryShareMin;
 
         var alarm = Math.Max(usual, _extendedBytes);
         if (IsShort && !wasShort)

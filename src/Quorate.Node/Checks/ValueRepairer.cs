@@ -26,7 +26,7 @@ internal sealed class ValueRepairer(
     private const int RetryDoublingsMax = 5;
 
     private IEnumerator<bool>? _pass;
-    private (long Findings, int Links, bool IsStuck, Revision Compact) _conditions;
+    private (long Findings, int Links, bool IsStuck, HistoryFloors Floors) _conditions;
     private long _retryTick;
     private int _retries;
     private int _logged;
@@ -95,7 +95,7 @@ internal sealed class ValueRepairer(
             return false;
         }
 
-        var conditions = (segments.DamageChanges, ListPeers().Count(link.IsUp), state.IsStuck, state.Revisions.Compact);
+        var conditions = (segments.DamageChanges, ListPeers().Count(link.IsUp), state.IsStuck, state.Root.Floors);
         if (conditions != _conditions)
         {
             (_conditions, _retries, _retryTick) = (conditions, 0, 0);

@@ -42,9 +42,9 @@ internal sealed class StateInUse(StateMachine machine) : IDisposable
     /// <summary>The cluster's feature level, as applied on this member.</summary>
     public uint FeatureLevel => Look(static store => store.FeatureLevel);
 
-    /// <summary>The store's revision, and its compact revision.</summary>
+    /// <summary>The store's revision, and that of its last compaction.</summary>
     public (Revision Current, Revision Compact) Revisions =>
-        Look(static store => (store.CurrentRevision, store.CompactRevision));
+        Look(static store => (store.CurrentRevision, store.Board.Current.LastCompaction));
 
     /// <summary>Whether a write or a compaction has been applied, or a user or role exists.</summary>
     public bool HoldsData => Look(static store =>

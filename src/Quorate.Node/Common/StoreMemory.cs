@@ -12,5 +12,6 @@ internal sealed record StoreMemory(long UsedBytes, long AlarmBytes, long LimitBy
 {
     /// <summary>What an operator can do.</summary>
     public const string Remedy =
-        "discard history with `quorate compact`, delete keys, or restart the member with a higher memory limit";
+        "discard history with `quorate compact`, delete keys, shorten a `--keep-history` policy if there is one, "
+        + "or restart the member with a higher memory limit";
 }

@@ -106,6 +106,9 @@ internal static partial class NodeLog
     [LoggerMessage(1009, LogLevel.Debug, "Storage: {Fact}")]
     public static partial void Storage(this ILogger logger, StorageFact fact);
 
+    [LoggerMessage(1150, LogLevel.Information, "Erased the purged history from the WAL and the segment files.")]
+    public static partial void PurgedHistoryErased(this ILogger logger);
+
     [LoggerMessage(1010, LogLevel.Information, "Saved a snapshot at log index {Last} ({Bytes} bytes).")]
     public static partial void SnapshotTaken(this ILogger logger, LogIndex last, long bytes);
 

@@ -126,6 +126,8 @@ internal sealed partial class NodeLoop
                 ? Math.Min(taken.Bytes / AbsentShare, AbsentBytesMax)
                 : 0);
         var upTo = LogIndex.Max(usual, LogIndex.Min(_log.Log.Store.DamagedUpTo, last));
+        var purged = LogIndex.Min(_log.Log.Store.ErasingUpTo, last);
+        upTo = LogIndex.Max(upTo, _core.SpareCatchingUp(purged, Math.Max(options.SnapshotLogBytes, taken.Bytes)));
         upTo = taken.Pressure == DiskPressure.None ? upTo : LogIndex.Max(upTo, KeepFewUpTo(last, taken.Pressure));
         _core.TrimPrefix(upTo, taken.Metadata);
         _log.TrimPrefix(upTo);

@@ -9,8 +9,8 @@ namespace Quorate.Node;
 /// </summary>
 /// <remarks>The log is trimmed only after the checkpoint is durable and every byte of it has been read back.</remarks>
 internal sealed class SnapshotTaker(
-    CheckpointStore store, StateInUse state, DiskSpace space, MemberOptions options, Inbox inbox, GroupLogger facts)
-    : IDisposable
+    CheckpointStore store, StateInUse state, DiskSpace space, PurgeEraser eraser, MemberOptions options, Inbox inbox,
+    GroupLogger facts) : IDisposable
 {
     // Rewriting segments needs more free space than a plain checkpoint, so it backs off longer after a failure.
     // The delay has a low cap, because a repaired value stays only in memory until its segment is rewritten.
@@ -52,6 +52,7 @@ internal sealed class SnapshotTaker(
         _lastAttempt = (space.AvailableBytes, checkpoint.Compact);
         checkpoint.LimitRewriting(space.RewriteBytesMax);
         space.OnCheckpointBegun();
+        eraser.OnBegun(checkpoint);
     }
 
     public void Tick()
@@ -59,6 +60,7 @@ internal sealed class SnapshotTaker(
         _backOff.Tick();
         _rewriteBackOff.Tick();
         _isWanted |= space.TakeCheckpointRequest();
+        _isWanted |= eraser.Tick() && !IsUnderWay;
         _pacer.IsUrgent = space.Pressure != DiskPressure.None || state.IsMemoryLow;
         if (!(_backOff.IsOver && MayRewrite) && !IsUnderWay && MayFitNow())
         {
@@ -131,9 +133,10 @@ internal sealed class SnapshotTaker(
 
         // Older checkpoints would keep the segments that this one has replaced.
         var freesMuch = checkpoint.ReplacedBytes >= store.StateOptions.SegmentBytes / 4
-            || space.Pressure != DiskPressure.None;
+            || space.Pressure != DiskPressure.None || eraser.IsErasing;
         var before = freesMuch ? metadata.Last.Index : SecondNewest(metadata);
         store.Retain(freesMuch ? 1 : options.SnapshotsRetained, metadata.Last.Index);
+        eraser.OnSaved(checkpoint, root);
         facts.SnapshotTaken(metadata, bytes);
         inbox.Post(new NodeInput.SnapshotTaken(metadata, bytes, before) { Pressure = space.Pressure });
     }

@@ -27,6 +27,9 @@ internal sealed class SegmentStore : IRecordStore
         _lastId = ListFiles().LastOrDefault();
     }
 
+    /// <summary>The id of the next file to create.</summary>
+    public ulong NextId => Interlocked.Read(ref _lastId) + 1;
+
     /// <summary>How many files have been closed so far. Each may have become garbage.</summary>
     public long Closed => Interlocked.Read(ref _closed);
 
@@ -96,6 +99,10 @@ internal sealed class SegmentStore : IRecordStore
             _ = file.IndexDamaged(0, "the file is missing");
         }
     }
+
+    /// <summary>The ids of all files.</summary>
+    public List<ulong> ListFiles() =>
+        [.. _directory.Files.List(_directory.Location).Select(SnapshotFormat.SegmentIdOf).OfType<ulong>()];
 
     /// <summary>The ids of the files that nothing has open.</summary>
     public List<ulong> ListClosed()
@@ -172,9 +179,6 @@ internal sealed class SegmentStore : IRecordStore
 
         return file;
     }
-
-    private List<ulong> ListFiles() =>
-        [.. _directory.Files.List(_directory.Location).Select(SnapshotFormat.SegmentIdOf).OfType<ulong>()];
 
     private string PathOf(ulong id) => Path.Join(_directory.Location, SnapshotFormat.SegmentNameOf(id));
 }

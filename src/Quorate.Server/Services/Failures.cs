@@ -44,7 +44,8 @@ internal static class Failures
     /// <summary>The store exceeds its quota, or the NOSPACE alarm is raised.</summary>
     public static Failure OfSize { get; } = new(
         FailureCode.QuotaExceeded,
-        $"{ErrorTexts.NoSpace}; free space with `quorate compact` or `quorate del`, then run `quorate alarm disarm`");
+        $"{ErrorTexts.NoSpace}; free space with `quorate compact` or `quorate del`, then run `quorate alarm disarm`"
+        + "; if `quorate policy list` shows kept history, first shorten it or use `quorate purge-history`");
 
     /// <summary>A stored value does not match its checksum.</summary>
     public static Failure DamagedValue { get; } = new(
@@ -150,6 +151,7 @@ internal static class Failures
             FailureCode.KeyNotFound, "the key does not exist, so its value or lease cannot be kept"),
         ApplyError.LeaseExists => new(FailureCode.LeaseExists, "a lease with that id already exists"),
         ApplyError.LeaseNotFound => new(FailureCode.LeaseNotFound, "the lease does not exist or has expired"),
+        ApplyError.TooManyPurges => new(FailureCode.PreconditionFailed, ErrorTexts.Of(result.Error)),
         ApplyError.NoSpace => OfSize,
         ApplyError.PermissionDenied => AuthFailures.Denied,
         ApplyError.UserNameEmpty => AuthFailures.Anonymous,

@@ -253,7 +253,8 @@ public sealed class SnapshotDirectory
         }
         else if (SnapshotFormat.LastOf(name) is not { } last)
         {
-            if (!DamagedFiles.IsOne(name) && SnapshotFormat.SegmentIdOf(name) is null && name != ScrubProgress.FileName)
+            if (!DamagedFiles.IsOne(name) && SnapshotFormat.SegmentIdOf(name) is null
+                && name is not (ScrubProgress.FileName or ErasedPurges.FileName))
             {
                 _facts.Add(new StorageFact.UnknownFile(path));
             }

@@ -10,6 +10,7 @@ internal sealed class LogSegments(List<WalSegment> segments, FactList facts)
 {
     private readonly List<LogStore> _stores = [];
     private ulong _newest = segments.Count > 0 ? segments[^1].Id : 0;
+    private ulong _firstClean;
 
     public Lock Gate { get; } = new();
 
@@ -18,6 +19,25 @@ internal sealed class LogSegments(List<WalSegment> segments, FactList facts)
 
     /// <summary>The segment with the newest durable frame. The caller holds the lock.</summary>
     public ulong Newest => _newest;
+
+    /// <summary>Segments below this id may hold purged values, and must be erased. Thread-safe.</summary>
+    public ulong FirstClean
+    {
+        get => Volatile.Read(ref _firstClean);
+        set => Volatile.Write(ref _firstClean, value);
+    }
+
+    /// <summary>Whether a segment below <see cref="FirstClean"/> is still in use.</summary>
+    public bool IsErasing
+    {
+        get
+        {
+            lock (Gate)
+            {
+                return segments.Count > 0 && segments[0].Id < FirstClean;
+            }
+        }
+    }
 
     public void Add(LogStore store)
     {
@@ -77,13 +97,13 @@ internal sealed class LogSegments(List<WalSegment> segments, FactList facts)
     /// <summary>
     /// Removes and returns the oldest segment if it and <paramref name="spares"/> more are trimmed, it has no readers,
     /// and it has the requested length (0 for any). Otherwise returns null. No spares are kept while a segment is
-    /// damaged, because the next startup reads every segment.
+    /// damaged, because the next startup reads every segment, or while one must be erased.
     /// </summary>
     public WalSegment? DetachOldest(int spares, int length)
     {
         lock (Gate)
         {
-            spares = segments.Exists(static segment => segment.IsDamaged) ? 0 : spares;
+            spares = IsErasing || segments.Exists(static segment => segment.IsDamaged) ? 0 : spares;
             if (segments.Count <= spares || segments[spares].Id >= OldestNeeded())
             {
                 return null;

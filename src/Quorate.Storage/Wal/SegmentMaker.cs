@@ -56,6 +56,24 @@ internal sealed class SegmentMaker : IDisposable
     /// <summary>Whether to delete prepared segments until one is awaited. Belongs to the thread that steps.</summary>
     public bool ShedsPrepared { get; set; }
 
+    /// <summary>The id of the next segment to prepare. Belongs to the thread that steps.</summary>
+    public ulong NextId => _nextId;
+
+    /// <summary>Whether a file is being removed or zeroed. Belongs to the thread that steps.</summary>
+    public bool HasUnfinishedFile => _leaving is not null || _making is not null || NoRoom;
+
+    /// <summary>Whether a prepared segment is available.</summary>
+    public bool HasPrepared
+    {
+        get
+        {
+            lock (_gate)
+            {
+                return !_unfitLeaves && _prepared.Count > 0;
+            }
+        }
+    }
+
     private string TempPath => PathOf(_nextId) + AtomicFile.TempExtension;
 
     /// <summary>
@@ -244,6 +262,13 @@ internal sealed class SegmentMaker : IDisposable
         _files.Rename(PathOf(trimmed.Id), TempPath);
         _files.SyncDirectory(_directory);
         _leaving = null;
+        if (trimmed.Id < _segments.FirstClean)
+        {
+            // Zeroing it in place needs no free disk space.
+            (_making, _makingBytes, _zeroed) = (_files.Open(TempPath, writable: true), trimmed.Length, 0);
+            return;
+        }
+
         var id = _nextId;
         Finish(_files.Open(TempPath, writable: true), trimmed.Length, recycled: true);
         _facts.Add(new StorageFact.SegmentRecycled(trimmed.Id, id));

@@ -61,9 +61,17 @@ public sealed class Wal : IDisposable
     public bool NoRoom => _maker.NoRoom || _isFrameStalled || _postponed is not null;
 
     /// <summary>
-    /// Whether damage to the last frame would be mistaken for a torn write. If so, seal the log when it is idle.
+    /// Whether damage to the last frame would be mistaken for a torn write, or its segment must be erased. If so, seal
+    /// the log when it is idle.
     /// </summary>
-    public bool SealNeeded { get; private set; }
+    public bool SealNeeded { get => field || LeavesSegmentEarly; private set; }
+
+    /// <summary>Whether a file may still hold bytes from before <see cref="BeginErasing"/>. Background thread.</summary>
+    internal bool IsErasing => _segments.IsErasing || _maker.HasUnfinishedFile;
+
+    // Prepared segments may be recycled ones, so each gets one frame and is then trimmed like the others.
+    private bool LeavesSegmentEarly =>
+        _segment.Id < _segments.FirstClean && _position > _segment.FirstFrame && _maker.HasPrepared;
 
     /// <summary>The size of all frames written since it was opened. Thread-safe.</summary>
     internal long WrittenBytes => Volatile.Read(ref _writtenBytes);
@@ -209,6 +217,11 @@ public sealed class Wal : IDisposable
         return _maker.Step();
     }
 
+    /// <summary>
+    /// Moves on from all existing segments, and deletes or zeroes each once it is trimmed. Background thread only.
+    /// </summary>
+    internal void BeginErasing() => _segments.FirstClean = _maker.NextId;
+
     /// <summary>Limits its disk space; see <see cref="SegmentMaker.GrowthBytesMax"/>. Background thread only.</summary>
     internal void Limit(long? growthBytesMax, bool shedsPrepared) =>
         (_maker.GrowthBytesMax, _maker.ShedsPrepared) = (growthBytesMax, shedsPrepared && growthBytesMax is not null);
@@ -292,7 +305,8 @@ public sealed class Wal : IDisposable
 
         PlanParts(batches, everyGroup: isSeal || _position == _segment.FirstFrame);
         var doubled = _parts.Exists(static part => part.ChangesHardState);
-        if (2L * FrameHeader.SizeOf(_parts.Count, _builder.RecordBytes, _segment.Block) > _segment.Length - _position)
+        if (2L * FrameHeader.SizeOf(_parts.Count, _builder.RecordBytes, _segment.Block) > _segment.Length - _position
+            || LeavesSegmentEarly)
         {
             PlanParts(batches, everyGroup: true);
             if (!TryNextSegment(checked(FrameHeader.BytesOf(_parts.Count) + _builder.RecordBytes)))

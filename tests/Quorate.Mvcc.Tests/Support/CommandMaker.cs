@@ -6,7 +6,7 @@ namespace Quorate.Mvcc.Tests;
 /// </summary>
 internal sealed class CommandMaker(byte[] program)
 {
-    private static readonly string[] Keys = [.. MakeKeys()];
+    public static readonly string[] Keys = [.. MakeKeys()];
 
     private int _at;
 

@@ -7,6 +7,32 @@ namespace Quorate.Node.Tests.Checks;
 /// <summary>Overwrites fill the memory of one follower with history.</summary>
 public sealed class EarlyCompactionTests
 {
+    [Fact]
+    public void Kept_history_raises_the_alarm_without_further_compactions_until_its_policy_is_deleted()
+    {
+        using var cluster = new TestCluster();
+        StartMember[] list = [new("n1", [TestCluster.UrlOf(1)])];
+        var node = cluster.Add(1, list);
+        (node.MemoryLimitBytes, node.Build) = (3 << 20, new() { ChunkBytes = 8192, RetiredNodesMax = 16 });
+        node.Options = new()
+        {
+            Name = node.Name, DataDirectory = TestNode.Path, InitialCluster = list, SegmentBytes = 64 << 10,
+            History = new HistoryKept(TimeSpan.FromHours(1)), HasDefaultHistory = true, SnapshotCount = 10,
+        };
+        node.Start();
+        cluster.Tick(300);
+        StoreSteps.Run(cluster, PolicyCommand.ForPrefix(default, keepHistorySeconds: 3600));
+        var put = new PutCommand(new byte[4000], default);
+
+        Assert.Contains(ApplyError.NoSpace, Enumerable.Range(0, 300).Select(_ => cluster.Apply(put).Error));
+        cluster.Tick(3000);
+
+        Assert.InRange(node.Host.Status.Revision.Value - node.Host.Status.CompactRevision.Value, 3, 30);
+        StoreSteps.Run(cluster, PolicyCommand.ForPrefix(default, keepHistorySeconds: 0));
+        cluster.Tick(500);
+        StoreSteps.Run(cluster, put);
+    }
+
     [Theory]
     [InlineData(false, false)]
     [InlineData(true, false)]

@@ -29,7 +29,7 @@ internal static class DamagedSurvivor
         // Clients continue with the revisions that they know, so they must get an error instead of a wrong history.
         if (state.Losses.Lost.Max(static lost => lost.SupersededAt) is { } revision)
         {
-            state.Machine.Amend(meta => meta with { CompactRevision = new Mvcc.Revision(revision) });
+            state.Machine.DiscardHistoryBefore(new Mvcc.Revision(revision));
             plan.AddDoubts([$"the history before revision {revision} is compacted, because part of it is damaged"]);
         }
 

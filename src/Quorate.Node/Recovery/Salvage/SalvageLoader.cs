@@ -19,13 +19,14 @@ internal sealed class SalvageLoader(SalvageSource source, StateMachine machine, 
     public void Load(CheckpointRoot root)
     {
         machine.BeginRestore();
+        var floor = new HistoryFloors(root.Tables.Floors.Ranges, root.Meta.CompactRevision.Value).Lowest;
         var end = new VersionId(root.Meta.Revision.Value + 1, 0);
         foreach (var info in root.Segments)
         {
             var segment = new SegmentSalvage(source, info.Id, info);
             if (segment is { IsVerified: true, Rows: [var first, ..] })
             {
-                AddUnverified(VersionId.Of(segment.Read(first).Version), root.Meta.CompactRevision);
+                AddUnverified(VersionId.Of(segment.Read(first).Version), floor);
                 Add(segment, end);
             }
             else if (info.LiveRows > 0)
@@ -34,7 +35,7 @@ internal sealed class SalvageLoader(SalvageSource source, StateMachine machine, 
             }
         }
 
-        AddUnverified(end, root.Meta.CompactRevision);
+        AddUnverified(end, floor);
         Complete(root.Meta, root.Tables);
     }
 
@@ -46,6 +47,7 @@ internal sealed class SalvageLoader(SalvageSource source, StateMachine machine, 
     {
         machine.BeginRestore();
         var tables = older?.Tables ?? ReplicatedTables.Empty(machine.Options);
+        tables = tables.With(tables.Find(FloorTable.Empty.Name), FloorTable.Empty);
         var leases = tables.Leases;
         foreach (var segment in ids.Select(id => new SegmentSalvage(source, id, info: null))
             .Where(static segment => segment.Rows.Count > 0)
@@ -78,7 +80,7 @@ internal sealed class SalvageLoader(SalvageSource source, StateMachine machine, 
     }
 
     // The next verified version bounds the revisions that a damaged index can have held.
-    private void AddUnverified(VersionId before, Revision compact)
+    private void AddUnverified(VersionId before, long floor)
     {
         if (_unverified.Count == 0)
         {
@@ -93,9 +95,9 @@ internal sealed class SalvageLoader(SalvageSource source, StateMachine machine, 
             $"the index of {names} is damaged: of its {total} versions between revisions {after.Revision} and "
             + $"{before.Revision}, {total - (_rows - rows)} are lost with their keys, and the rest cannot be verified");
 
-        // Up to the compact revision, the root marks every superseded version as dead. So a live one is not outdated.
+        // Up to the lowest floor, the root marks every superseded version as dead. So a live one is not outdated.
         var newest = before.Sub == 0 ? before.Revision - 1 : before.Revision;
-        losses.Doubt(newest <= compact.Value ? after : default, before);
+        losses.Doubt(newest <= floor ? after : default, before);
         _unverified.Clear();
     }
 
@@ -127,7 +129,7 @@ internal sealed class SalvageLoader(SalvageSource source, StateMachine machine, 
 
     private void Complete(in MetaRow meta, ReplicatedTables tables)
     {
-        machine.Table.Segments!.Restore([.. _loaded], meta);
+        machine.Table.Segments!.Restore([.. _loaded], meta, tables);
         machine.EndRestore(meta, tables);
     }
 }

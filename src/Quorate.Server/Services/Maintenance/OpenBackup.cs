@@ -28,7 +28,7 @@ internal sealed class OpenBackup(ReadView view, IHostedMember member, ValueReads
     /// </summary>
     public IEnumerable<(byte[] Bytes, long Remaining)> Read(CancellationToken cancellationToken)
     {
-        if (FindIntactHistory(cancellationToken) is var start && start > view.CompactRevision)
+        if (FindIntactHistory(cancellationToken) is var start && start.Value > view.Root.Floors.Lowest)
         {
             view.HideHistoryBefore(start);
             values.ReportShortenedBackup(start);
@@ -63,7 +63,7 @@ internal sealed class OpenBackup(ReadView view, IHostedMember member, ValueReads
     // sent. Files without known damage are read twice only if no peer is likely to repair them meanwhile.
     private Revision FindIntactHistory(CancellationToken cancellationToken)
     {
-        var (raft, start) = (member.Raft, view.CompactRevision.Value);
+        var (raft, start) = (member.Raft, view.Root.Floors.Lowest);
         var isAlone = raft.Config.Voters.Length == 1 || raft.Leader == NodeId.None;
         var segments = view.Root.Segments?.Files ?? [];
         foreach (var segment in segments.Where(segment => isAlone || segment.File.Damage != SegmentDamage.None))

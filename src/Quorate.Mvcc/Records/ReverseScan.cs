@@ -1,0 +1,46 @@
+namespace Quorate.Mvcc;
+
+/// <summary>A scan of the records of one root, newest first. The root must stay pinned.</summary>
+internal sealed unsafe class ReverseScan
+{
+    private readonly RecordSequence _records;
+    private readonly (long, uint) _end;
+
+    // Records can only be read forward, so each part is listed before it is returned.
+    private readonly Stack<nint> _listed = new();
+    private int _partsLeft;
+
+    /// <summary>Starts at the last record before a position.</summary>
+    public ReverseScan(RecordSequence records, long revision, uint subRevision)
+    {
+        (_records, _end) = (records, (revision, subRevision));
+        var (low, high) = (0, records.Count);
+        while (low < high)
+        {
+            var middle = (low + high) >> 1;
+            var (chunk, start, _) = records.Parts[middle];
+            (low, high) = IsBeforeEnd(chunk.Address + start) ? (middle + 1, high) : (low, middle);
+        }
+
+        _partsLeft = low;
+    }
+
+    /// <summary>The next older record, or null at the end.</summary>
+    public Record* Next()
+    {
+        while (_listed.Count == 0 && _partsLeft > 0)
+        {
+            var (chunk, start, end) = _records.Parts[--_partsLeft];
+            var stop = chunk.Address + (_partsLeft == _records.Count - 1 ? _records.TailEnd : end);
+            for (var at = chunk.Address + start; at < stop && IsBeforeEnd(at); at += ((Record*)at)->Bytes)
+            {
+                _listed.Push(at);
+            }
+        }
+
+        return _listed.TryPop(out var record) ? (Record*)record : null;
+    }
+
+    private bool IsBeforeEnd(nint record) =>
+        (((Record*)record)->ModRevision, ((Record*)record)->SubRevision).CompareTo(_end) < 0;
+}

@@ -1,0 +1,92 @@
+namespace Quorate.Mvcc;
+
+/// <summary>
+/// Measures the versions that one set of floors keeps and a higher one does not. It can walk the keys whose floor
+/// differs, or scan the revisions in between; both give the same result.
+/// </summary>
+internal sealed unsafe class DroppedBytes
+{
+    private readonly KvReader _reader;
+    private readonly HistoryFloors _from;
+    private readonly HistoryFloors _to;
+    private readonly List<(byte[] Start, byte[]? End, long From, long To)> _raised = [];
+    private readonly List<(long First, long Last)> _revisions = [];
+
+    public DroppedBytes(KvReader reader, HistoryFloors from, HistoryFloors to)
+    {
+        (_reader, _from, _to) = (reader, from, to);
+        var starts = from.SplitAt(to.Ranges.Select(static range => range.Start));
+        for (var at = 0; at < starts.Count; at++)
+        {
+            var (low, high) = (from.Of(starts[at]), to.Of(starts[at]));
+            StoreInvariant.Holds(low <= high, "a floor never falls");
+            if (low < high)
+            {
+                _raised.Add((starts[at], starts.ElementAtOrDefault(at + 1), low, high));
+            }
+        }
+
+        foreach (var (_, _, low, high) in _raised.OrderBy(static range => range.From))
+        {
+            if (_revisions is [.., var last] && low <= last.Last)
+            {
+                _revisions[^1] = (last.First, Math.Max(last.Last, high));
+            }
+            else
+            {
+                _revisions.Add((low, high));
+            }
+        }
+    }
+
+    /// <summary>How many revisions <see cref="Scan"/> would read; 0 if the floors are equal.</summary>
+    public long Revisions => _revisions.Sum(static span => span.Last - span.First);
+
+    /// <summary>Walks the keys. Returns null if they have more versions than the limit.</summary>
+    public long? TryWalk(long versionsMax)
+    {
+        var bytes = 0L;
+        foreach (var (start, end, from, to) in _raised)
+        {
+            // An end of one zero byte is a key here, so it cannot be passed as a range end.
+            var stop = end is null ? default : _reader.Seek(end, KeyRange.FromKey.Span).From;
+            for (var key = _reader.Seek(start, KeyRange.FromKey.Span).From; !key.IsAt(stop); key.MoveNext())
+            {
+                var record = _reader.LatestAt(key.Value);
+                for (; record is not null; record = _reader.Previous(record, from))
+                {
+                    if (--versionsMax < 0)
+                    {
+                        return null;
+                    }
+
+                    bytes += Measure(record, from, to);
+                }
+            }
+        }
+
+        return bytes;
+    }
+
+    /// <summary>Scans the log. A tombstone is counted at its own revision, and a put where it is superseded.</summary>
+    public long Scan(RecordSequence records)
+    {
+        var bytes = 0L;
+        foreach (var (first, last) in _revisions)
+        {
+            var scan = RecordScan.From(records, first);
+            while (scan.Next() is var record && record is not null && record->ModRevision <= last)
+            {
+                var (from, to) = (_from.Of(Record.Key(record)), _to.Of(Record.Key(record)));
+                var previous = _reader.Previous(record, from);
+                bytes += record->IsTombstone ? Measure(record, from, to) : 0;
+                bytes += previous is not null && !previous->IsTombstone ? Measure(previous, from, to) : 0;
+            }
+        }
+
+        return bytes;
+    }
+
+    private static int Measure(Record* record, long from, long to) =>
+        Record.IsKept(record, from) && !Record.IsKept(record, to) ? record->Cost : 0;
+}

@@ -1,0 +1,193 @@
+namespace Quorate.Mvcc;
+
+/// <summary>
+/// Applies the entries that raise floors. Members reclaim memory at different times, so every decision here depends
+/// only on versions that the floors still keep.
+/// </summary>
+internal sealed unsafe class FloorApplier(WriteBatch batch)
+{
+    /// <summary>
+    /// The most that one entry advances <see cref="FloorTable.ClockMs"/>. Expiry cannot be undone, so a clock that
+    /// jumps ahead must not expire everything at once.
+    /// </summary>
+    public const long ClockStepMsMax = 60 * 60 * 1000;
+
+    private FloorTable Table => batch.Tables.Floors;
+
+    private Revision LastCompaction => Table.LastCompaction(batch.CompactRevision);
+
+    private long NowMs => batch.EntryTimeMs > 0 ? batch.EntryTimeMs : batch.LastStampMs;
+
+    public ApplyError Compact(CompactCommand compact)
+    {
+        var revision = compact.Revision is { } asked ? new Revision(asked) : batch.Revision;
+        var error = revision <= LastCompaction ? ApplyError.Compacted
+            : revision > batch.Revision ? ApplyError.FutureRevision
+            : IsPinned(revision) ? ApplyError.Pinned
+            : ApplyError.None;
+        if (error == ApplyError.None)
+        {
+            batch.HashEffect((ulong)revision.Value);
+            Advance(Table, revision, NowMs);
+        }
+
+        return error;
+    }
+
+    public ApplyError Apply(Command? command)
+    {
+        if (command is ExpireHistoryCommand { UnixMs: > 0 } expire)
+        {
+            Advance(Table, LastCompaction, expire.UnixMs);
+            return ApplyError.None;
+        }
+
+        return command is PurgeCommand purge ? Purge(new KeySpan(purge.Key, purge.RangeEnd)) : ApplyError.Malformed;
+    }
+
+    /// <summary>Frees history at once, because a store that is out of space may never be compacted again.</summary>
+    public void OnPolicyChanged(PolicyTable before, ReadOnlySpan<byte> prefix)
+    {
+        var (secondsBefore, seconds) = (RetentionOf(before, prefix), RetentionOf(batch.Tables.Policies, prefix));
+        if (seconds != secondsBefore)
+        {
+            var isShortened = seconds > 0 && seconds < secondsBefore;
+            Advance(isShortened ? Table.WithClock(NowMs) : Table, LastCompaction, NowMs);
+        }
+    }
+
+    private long TimeOf(Record* record) => batch.Tables.Clock.Cap(record->ModRevision, record->Stamp.UnixMs);
+
+    private bool IsPinned(Revision revision) => batch.Tables.Claims.OldestPin is { } pin && revision > pin.Revision;
+
+    // Raises every floor to a compaction's revision, or as near to it as the policies allow.
+    private void Advance(FloorTable table, Revision compaction, long nowMs)
+    {
+        var compact = compaction > batch.CompactRevision ? compaction : batch.CompactRevision;
+        var keeping = batch.Tables.Policies.Prefixes.Where(static policy => policy.KeepHistorySeconds > 0).ToList();
+        if (keeping.Count == 0 && batch.Floors.IsUniform)
+        {
+            batch.RaiseFloors(table.WithClock(0), compact);
+            return;
+        }
+
+        nowMs = table.ClockMs > 0 && nowMs - table.ClockMs > ClockStepMsMax ? table.ClockMs + ClockStepMsMax : nowMs;
+        var targets = new SortedDictionary<long, FloorRange>();
+        var ranges = Split(keeping.SelectMany(static policy => (byte[][])
+            [policy.Prefix, KeyRange.PrefixEnd(policy.Prefix)]));
+        for (var at = 0; at < ranges.Count; at++)
+        {
+            var seconds = RetentionOf(batch.Tables.Policies, ranges[at].Start);
+            if (!targets.TryGetValue(seconds, out var target))
+            {
+                var expired = seconds == 0 ? long.MaxValue : FindLastBefore(nowMs - (seconds * 1000));
+                targets[seconds] = target = FloorAt(Math.Min(expired, compaction.Value));
+            }
+
+            ranges[at] = Raise(ranges[at], target);
+        }
+
+        table = table.WithClock(keeping.Count == 0 ? 0 : Math.Max(table.ClockMs, nowMs));
+        batch.RaiseFloors(table.WithRanges(ranges, compaction, compact), compact);
+    }
+
+    private ApplyError Purge(KeySpan keys)
+    {
+        var target = FloorAt(FindPurgeFloor(keys));
+        var compact = new Revision(Math.Max(target.Floor, batch.CompactRevision.Value));
+        if (IsPinned(compact))
+        {
+            return ApplyError.Pinned;
+        }
+
+        byte[] end = KeyRange.IsSingle(keys.RangeEnd.Span) ? [.. keys.Key.Span, 0] : keys.RangeEnd.ToArray();
+        var ranges = Split([keys.Key.ToArray(), end])
+            .Select(range => keys.Contains(range.Start) ? Raise(range, target) : range);
+        var table = Table.WithRanges(ranges, LastCompaction, compact);
+        if (table.IsTooLarge && table.Ranges.Length > Table.Ranges.Length)
+        {
+            return ApplyError.TooManyPurges;
+        }
+
+        // It counts even if no floor rises, because compacted versions may still be in the files.
+        batch.RaiseFloors(table.WithPurge(), compact);
+        return ApplyError.None;
+    }
+
+    // The least floor that leaves only current versions. A delete in the newest revision stays, but has no value.
+    private long FindPurgeFloor(KeySpan keys)
+    {
+        var history = new KeptKeys(batch.Reader, batch.Floors);
+        var floor = batch.Floors.FindHighest(keys.Key.Span, keys.RangeEnd.Span)?.Floor ?? batch.CompactRevision.Value;
+        foreach (var latest in history.In(keys))
+        {
+            var needed = latest.IsDelete ? latest.Revision + 1 : latest.Older switch
+            {
+                null => floor,
+                { IsDelete: true } delete => Math.Min(delete.Revision + 1, latest.Revision),
+                _ => latest.Revision,
+            };
+            floor = Math.Max(floor, needed);
+        }
+
+        return Math.Min(floor, batch.Revision.Value);
+    }
+
+    private static FloorRange Raise(FloorRange range, FloorRange target) =>
+        target.Floor > range.Floor ? target with { Start = range.Start } : range;
+
+    private List<FloorRange> Split(IEnumerable<byte[]> keys)
+    {
+        var (floors, uniform) = (batch.Floors, FloorAt(batch.CompactRevision.Value));
+        return floors.SplitAt(keys).ConvertAll(key => (floors.FindHighest(key, []) ?? uniform) with { Start = key });
+    }
+
+    private static long RetentionOf(PolicyTable policies, ReadOnlySpan<byte> key)
+    {
+        var seconds = 0L;
+        for (var at = policies.Innermost(key); at >= 0; at = policies.Parent(at))
+        {
+            seconds = Math.Max(seconds, policies.Prefixes[at].KeepHistorySeconds);
+        }
+
+        return seconds;
+    }
+
+    // The time is saved because the revision's own records may belong to other keys, and be dropped.
+    private FloorRange FloorAt(long revision)
+    {
+        var (floors, scan) = (batch.Floors, RecordScan.From(batch.Records, revision));
+        while (revision > 0 && scan.Next() is var record && record is not null)
+        {
+            if (floors.Keeps(record))
+            {
+                return new FloorRange([], revision, TimeOf(record));
+            }
+        }
+
+        return new FloorRange([], revision, UnixMs: 0);
+    }
+
+    // The last revision that is known to be older than a time. So unstamped ones expire with the first stamped one.
+    private long FindLastBefore(long unixMs)
+    {
+        var (low, high) = (0L, batch.Revision.Value + 1);
+        while (low < high)
+        {
+            var middle = low + ((high - low) / 2);
+            var next = RecordScan.From(batch.Records, middle).Next();
+            (low, high) = next is not null && TimeOf(next) < unixMs ? (middle + 1, high) : (low, middle);
+        }
+
+        var (floors, scan) = (batch.Floors, new ReverseScan(batch.Records, low, subRevision: 0));
+        while (scan.Next() is var record && record is not null && TimeOf(record) > 0)
+        {
+            if (floors.Keeps(record))
+            {
+                return record->ModRevision;
+            }
+        }
+
+        return Revision.NeverCompacted.Value;
+    }
+}

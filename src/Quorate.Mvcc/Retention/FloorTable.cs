@@ -1,0 +1,111 @@
+using System.Buffers.Binary;
+
+namespace Quorate.Mvcc;
+
+/// <summary>The replicated part of <see cref="HistoryFloors"/>; see docs/format/state.md.</summary>
+internal sealed class FloorTable : ReplicatedTable
+{
+    public static readonly FloorTable Empty = new([], lastCompaction: 0, clockMs: 0, purges: 0);
+
+    private const int HeadBytes = 3 * sizeof(long);
+    private const int RangeBytes = 2 * sizeof(long);
+
+    // The limits beyond which a purge may not add ranges.
+    private const int RangesMax = 8192;
+    private const int KeyBytesMax = 8 << 20;
+
+    private readonly long _lastCompaction;
+
+    private FloorTable(FloorRange[] ranges, long lastCompaction, long clockMs, long purges) =>
+        (Ranges, _lastCompaction, ClockMs, Purges) = (ranges, lastCompaction, clockMs, purges);
+
+    /// <inheritdoc cref="HistoryFloors.Ranges"/>
+    public FloorRange[] Ranges { get; }
+
+    /// <summary>The time up to which kept history has expired; 0 while no policy keeps any.</summary>
+    public long ClockMs { get; }
+
+    /// <summary>The number of purges so far. Each member erases its files when this changes.</summary>
+    public long Purges { get; }
+
+    public bool IsTooLarge => Ranges.Length > RangesMax || Ranges.Sum(static range => range.Start.Length) > KeyBytesMax;
+
+    internal override string Name => "floors";
+
+    internal override uint Level => PolicyTable.FirstLevel;
+
+    internal override int Rows => Ranges.Length == 0 && ClockMs == 0 && Purges == 0 ? 0 : 1 + Ranges.Length;
+
+    /// <summary>The revision of the last compaction. It is below the compact revision only after a purge.</summary>
+    public Revision LastCompaction(Revision compact) => Ranges.Length == 0 ? compact : new Revision(_lastCompaction);
+
+    /// <summary>Whether no floor is above a compact revision.</summary>
+    public bool IsAtOrBelow(Revision compact) =>
+        LastCompaction(compact) <= compact && Ranges.All(range => range.Floor <= compact.Value);
+
+    public FloorTable WithClock(long unixMs) => new(Ranges, _lastCompaction, unixMs, Purges);
+
+    public FloorTable WithPurge() => new(Ranges, _lastCompaction, ClockMs, Purges + 1);
+
+    /// <summary>Replaces the ranges, and merges neighbors that have the same floor.</summary>
+    public FloorTable WithRanges(IEnumerable<FloorRange> ranges, Revision lastCompaction, Revision compact)
+    {
+        List<FloorRange> merged = [];
+        foreach (var range in ranges)
+        {
+            if (merged.Count == 0 || merged[^1].Floor != range.Floor)
+            {
+                merged.Add(range);
+            }
+        }
+
+        return merged.TrueForAll(range => range.Floor == compact.Value)
+            ? new FloorTable([], lastCompaction: 0, ClockMs, Purges)
+            : new FloorTable([.. merged], lastCompaction.Value, ClockMs, Purges);
+    }
+
+    /// <summary>Raises all floors to a revision regardless of policies, because older history is damaged.</summary>
+    public FloorTable WithoutHistoryBefore(Revision revision, Revision compact) => WithRanges(
+        Ranges.Select(range => range.Floor < revision.Value ? new FloorRange(range.Start, revision.Value, 0) : range),
+        new Revision(Math.Max(_lastCompaction, revision.Value)),
+        compact);
+
+    internal override int RowLength(int row) => row == 0 ? HeadBytes : RangeBytes + Ranges[row - 1].Start.Length;
+
+    internal override void WriteRow(int row, Span<byte> target)
+    {
+        if (row == 0)
+        {
+            BinaryPrimitives.WriteInt64LittleEndian(target, _lastCompaction);
+            BinaryPrimitives.WriteInt64LittleEndian(target[8..], ClockMs);
+            BinaryPrimitives.WriteInt64LittleEndian(target[16..], Purges);
+            return;
+        }
+
+        var range = Ranges[row - 1];
+        BinaryPrimitives.WriteInt64LittleEndian(target, range.Floor);
+        BinaryPrimitives.WriteInt64LittleEndian(target[8..], range.UnixMs);
+        range.Start.CopyTo(target[RangeBytes..]);
+    }
+
+    internal override ReplicatedTable WithRow(ReadOnlySpan<byte> row, in StateLimits limits)
+    {
+        Require(this == Empty ? row.Length == HeadBytes : row.Length >= RangeBytes, "has rows with all fields");
+        var revision = BinaryPrimitives.ReadInt64LittleEndian(row);
+        var unixMs = BinaryPrimitives.ReadInt64LittleEndian(row[8..]);
+        Require(revision >= Revision.NeverCompacted.Value && unixMs >= 0, "has valid revisions and times");
+        if (this == Empty)
+        {
+            return new FloorTable([], revision, unixMs, BinaryPrimitives.ReadInt64LittleEndian(row[16..]));
+        }
+
+        var start = row[RangeBytes..];
+        Require(
+            Ranges is [.., var last] ? start.SequenceCompareTo(last.Start) > 0 : start.IsEmpty,
+            "has its ranges in key order, from the empty key");
+        return new FloorTable([.. Ranges, new(start.ToArray(), revision, unixMs)], _lastCompaction, ClockMs, Purges);
+    }
+
+    /// <summary>These commands also read the keys, and are applied by <see cref="FloorApplier"/>.</summary>
+    internal override bool Applies(byte kind) => kind is CommandFormat.Purge or CommandFormat.ExpireHistory;
+}

@@ -1,0 +1,76 @@
+namespace Quorate.Mvcc;
+
+/// <summary>The keys from <paramref name="Start"/> up to the next range, and their floor.</summary>
+/// <param name="Start">The first key.</param>
+/// <param name="Floor">The revision that these keys are compacted to.</param>
+/// <param name="UnixMs">A time at which that revision had been written; 0 if it is unknown.</param>
+internal sealed record FloorRange(byte[] Start, long Floor, long UnixMs);
+
+/// <summary>
+/// Decides which versions a state holds. Each key is compacted to its own floor, which is at most the compact revision
+/// and never falls. etcd's API reads only from the compact revision on, so it cannot observe a floor.
+/// </summary>
+/// <param name="Ranges">All keys in order, from the empty one. Empty if every floor is the compact revision.</param>
+/// <param name="Compact">The compact revision.</param>
+internal readonly record struct HistoryFloors(FloorRange[] Ranges, long Compact)
+{
+    /// <summary>The floors of a state that was never compacted.</summary>
+    public static HistoryFloors None => new([], Revision.NeverCompacted.Value);
+
+    /// <summary>Whether every floor is the compact revision.</summary>
+    public bool IsUniform => Ranges.Length == 0;
+
+    public long Lowest => IsUniform ? Compact : Ranges.Min(static range => range.Floor);
+
+    public long Of(ReadOnlySpan<byte> key) => IsUniform ? Compact : Ranges[IndexOf(key)].Floor;
+
+    /// <summary>Whether the state holds a version, for etcd's API or only for the history calls.</summary>
+    public unsafe bool Keeps(Record* record) =>
+        Record.IsKept(record, Compact) || (!IsUniform && Record.IsKept(record, Of(Record.Key(record))));
+
+    /// <summary>The range with the highest floor among some keys; null if the floors are uniform.</summary>
+    public FloorRange? FindHighest(ReadOnlySpan<byte> key, ReadOnlySpan<byte> rangeEnd)
+    {
+        if (IsUniform)
+        {
+            return null;
+        }
+
+        var at = IndexOf(key);
+        var highest = Ranges[at];
+        while (++at < Ranges.Length && KeyRange.Contains(key, rangeEnd, Ranges[at].Start))
+        {
+            highest = Ranges[at].Floor > highest.Floor ? Ranges[at] : highest;
+        }
+
+        return highest;
+    }
+
+    /// <summary>The start of every range together with other keys, in order and without duplicates.</summary>
+    public List<byte[]> SplitAt(IEnumerable<byte[]> keys)
+    {
+        List<byte[]> starts = [[]];
+        var all = keys.Concat(Ranges.Select(static range => range.Start));
+        foreach (var key in all.OrderBy(static key => (ReadOnlyMemory<byte>)key, KeyRange.Order))
+        {
+            if (!key.AsSpan().SequenceEqual(starts[^1]))
+            {
+                starts.Add(key);
+            }
+        }
+
+        return starts;
+    }
+
+    private int IndexOf(ReadOnlySpan<byte> key)
+    {
+        var (low, high) = (0, Ranges.Length - 1);
+        while (low < high)
+        {
+            var middle = (low + high + 1) >> 1;
+            (low, high) = key.SequenceCompareTo(Ranges[middle].Start) >= 0 ? (middle, high) : (low, middle - 1);
+        }
+
+        return low;
+    }
+}

@@ -1,0 +1,65 @@
+namespace Quorate.Mvcc;
+
+/// <summary>
+/// Reads a view down to the floor of each key, within the view's <see cref="ReadView.Scope"/>. The view must stay open.
+/// </summary>
+internal readonly struct HistoryReader(ReadView view)
+{
+    private readonly KeptKeys _keys = new(view.Reader, view.Root.Floors) { Root = view.Root };
+
+    /// <summary>The least revision at which all keys of a range can be read; -1 if none was ever compacted.</summary>
+    public long FloorOf(ReadOnlySpan<byte> key, ReadOnlySpan<byte> rangeEnd) =>
+        view.Root.Floors.FindHighest(key, rangeEnd)?.Floor ?? view.CompactRevision.Value;
+
+    /// <summary>A readable revision that shows a range as it was at a time; null if that state is not known.</summary>
+    public long? RevisionAt(long unixMs, ReadOnlySpan<byte> key, ReadOnlySpan<byte> rangeEnd)
+    {
+        var root = view.Root;
+        if (root.RevisionAt(unixMs) is { IsKnown: true } bounds && bounds.AtOrBefore >= FloorOf(key, rangeEnd))
+        {
+            return bounds.AtOrBefore;
+        }
+
+        return root.Floors.FindHighest(key, rangeEnd) is { UnixMs: > 0 } range
+            && root.Tables.Clock.Cap(range.Floor, range.UnixMs) <= unixMs ? range.Floor : null;
+    }
+
+    /// <summary>Reads a range, also below the compact revision if its floor allows that.</summary>
+    public RangeResult Range(in RangeQuery query) =>
+        RangeReader.Read(view.Reader, query, view.Revision, FloorOf(query));
+
+    /// <inheritdoc cref="Range(in RangeQuery)"/>
+    public RangeResult Range(in RangeQuery query, IRangeSink sink) =>
+        RangeReader.Read(view.Reader, query, view.Revision, FloorOf(query), sink);
+
+    /// <summary>The newest change of a key, including a delete.</summary>
+    public KeptVersion? Latest(ReadOnlySpan<byte> key) => _keys.Latest(key);
+
+    /// <inheritdoc cref="KeptKeys.In"/>
+    public IEnumerable<KeptVersion> Keys(KeySpan range) => _keys.In(range);
+
+    /// <summary>The changes before a position, newest first, back to the revision <paramref name="from"/>.</summary>
+    public IEnumerable<KeptVersion> Changes(long from, long beforeRevision, uint beforeSubRevision = 0)
+    {
+        var scan = new ReverseScan(view.Root.Records, beforeRevision, beforeSubRevision);
+        while (Next(scan, from) is { } change)
+        {
+            yield return change;
+        }
+    }
+
+    private Revision FloorOf(in RangeQuery query) => new(FloorOf(query.Key.Span, query.RangeEnd.Span));
+
+    private unsafe KeptVersion? Next(ReverseScan scan, long from)
+    {
+        while (scan.Next() is var record && record is not null && record->ModRevision >= from)
+        {
+            if (_keys.Of(record) is { } change && view.Shows(change.Key))
+            {
+                return change;
+            }
+        }
+
+        return null;
+    }
+}

@@ -1,0 +1,37 @@
+namespace Quorate.Mvcc;
+
+/// <summary>Finds the kept changes of keys under one root: a pinned one, or the writer's own.</summary>
+internal sealed class KeptKeys(KvReader reader, HistoryFloors floors)
+{
+    public KvReader Reader => reader;
+
+    /// <summary>The published root; null for the writer's.</summary>
+    public StoreRoot? Root { get; init; }
+
+    /// <summary>A record as a version; null if there is none, or it is not kept.</summary>
+    public unsafe KeptVersion? Of(Record* record) =>
+        record is not null && floors.Of(Record.Key(record)) is var floor && Record.IsKept(record, floor)
+            ? new KeptVersion(this, record, floor)
+            : null;
+
+    public unsafe KeptVersion? Latest(ReadOnlySpan<byte> key) => Of(reader.FindLatest(key));
+
+    /// <summary>The newest change of each key in key order, including deletes.</summary>
+    public IEnumerable<KeptVersion> In(KeySpan keys) => !KeyRange.IsSingle(keys.RangeEnd.Span) ? Walk(keys)
+        : Latest(keys.Key.Span) is { } latest ? [latest]
+        : [];
+
+    private IEnumerable<KeptVersion> Walk(KeySpan keys)
+    {
+        var (cursor, end) = reader.Seek(keys.Key.Span, keys.RangeEnd.Span);
+        for (; !cursor.IsAt(end); cursor.MoveNext())
+        {
+            if (LatestAt(cursor.Value) is { } latest)
+            {
+                yield return latest;
+            }
+        }
+    }
+
+    private unsafe KeptVersion? LatestAt(ulong value) => Of(reader.LatestAt(value));
+}

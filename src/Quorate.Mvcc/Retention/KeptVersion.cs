@@ -1,0 +1,53 @@
+namespace Quorate.Mvcc;
+
+/// <summary>A put or delete that its key's floor keeps. It is valid while its view is open.</summary>
+internal readonly unsafe struct KeptVersion(KeptKeys keys, Record* record, long floor)
+{
+    public Record* Record => record;
+
+    public ReadOnlySpan<byte> Key => Mvcc.Record.Key(record);
+
+    public long Revision => record->ModRevision;
+
+    public uint SubRevision => record->SubRevision;
+
+    public bool IsDelete => record->IsTombstone;
+
+    public long Lease => record->Lease;
+
+    public int ValueLength => record->ValueLength;
+
+    public Stamp Stamp => keys.Root!.StampOf(record);
+
+    /// <summary>The key's previous change, including a delete; null if there is none or it is not kept.</summary>
+    public KeptVersion? Older =>
+        keys.Reader.Previous(record, floor) is var older && older is not null && Mvcc.Record.IsKept(older, floor)
+            ? new KeptVersion(keys, older, floor)
+            : null;
+
+    /// <summary>The key's version before this whole revision; null if it had none or that is not kept.</summary>
+    public KeptVersion? Before => At(Revision - 1);
+
+    /// <summary>Searches back from this change for the key's version at a revision; null if it had none.</summary>
+    public KeptVersion? At(long revision)
+    {
+        KeptVersion? version = this;
+        while (version?.Revision > revision)
+        {
+            version = version.Value.Older;
+        }
+
+        return version is { IsDelete: false } ? version : null;
+    }
+
+    /// <summary>The version with its value, which may wait for the disk, or without it if there is no reader.</summary>
+    public StoredKeyValue Show(ValueReader? values) =>
+        values is null ? Mvcc.Record.Show(record, []) : values.Show(record);
+
+    /// <summary>A copy that outlives the view.</summary>
+    public KeyValue Copy(bool withValue = true)
+    {
+        using var values = withValue ? new ValueReader(keys.Reader.Segments) : null;
+        return Show(values).ToKeyValue();
+    }
+}

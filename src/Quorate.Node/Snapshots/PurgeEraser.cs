@@ -1,0 +1,95 @@
+using Microsoft.Extensions.Logging;
+using Quorate.Mvcc;
+using Quorate.Raft;
+using Quorate.Storage;
+
+namespace Quorate.Node;
+
+/// <summary>
+/// Removes purged versions from this member's files. It requests checkpoints until every WAL segment, root and segment
+/// with dead versions from before the purge is gone, and starts over after a restart. Owned by the background loop.
+/// </summary>
+internal sealed class PurgeEraser(CheckpointStore store, StateInUse state, Wal wal, int electionTicks, ILogger logger)
+{
+    private readonly BackOff _backOff = new(electionTicks);
+    private long? _erased;
+    private long _erasing;
+
+    // Segments with this id or a higher one were written after the purge.
+    private ulong _firstCleanId;
+
+    // The newest checkpoint, if it lists no segment that must still be rewritten.
+    private (LogIndex Index, ulong[] Segments)? _clean;
+
+    public bool IsErasing => _erasing != 0;
+
+    /// <summary>Advances time by one tick, and returns whether a checkpoint is needed.</summary>
+    public bool Tick()
+    {
+        _backOff.Tick();
+        if (_clean is { } clean && !wal.IsErasing)
+        {
+            FinishIfGone(clean.Index, clean.Segments);
+        }
+
+        return IsErasing ? _backOff.IsOver : IsPending(state.Root.Tables.Floors.Purges);
+    }
+
+    public void OnBegun(StateCheckpoint checkpoint)
+    {
+        if (checkpoint.Purges != _erasing && IsPending(checkpoint.Purges))
+        {
+            (_erasing, _firstCleanId, _clean) = (checkpoint.Purges, store.Segments.NextId, null);
+            _backOff.Succeeded();
+            wal.BeginErasing();
+        }
+
+        checkpoint.FirstCleanId = IsErasing ? _firstCleanId : 0;
+    }
+
+    public void OnSaved(StateCheckpoint checkpoint, CheckpointRoot root)
+    {
+        if (!IsErasing)
+        {
+            return;
+        }
+
+        _clean = root.Segments.Any(segment => segment.MayHoldPurged(_firstCleanId))
+            ? null
+            : (new LogIndex(checkpoint.Applied.Index), [.. root.Segments.Select(static segment => segment.Id)]);
+
+        // One checkpoint rewrites only a few segments. Anything else waits for the WAL, a reader or a repair.
+        if (_clean is null && checkpoint.ReplacedBytes > 0)
+        {
+            _backOff.Succeeded();
+        }
+        else
+        {
+            _backOff.Failed();
+        }
+    }
+
+    private bool IsPending(long purges) => purges != 0 && purges != (_erased ??= ErasedPurges.Load(store.Snapshots));
+
+    private void FinishIfGone(LogIndex checkpoint, ulong[] segments)
+    {
+        try
+        {
+            if (store.Snapshots.List().All(snapshot => snapshot.Last.Index >= checkpoint)
+                && store.Segments.ListFiles().Except(segments).All(id => id >= _firstCleanId))
+            {
+                ErasedPurges.Save(store.Snapshots, _erasing);
+                (_erased, _erasing, _clean) = (_erasing, 0, null);
+                if (_erased == state.Root.Tables.Floors.Purges)
+                {
+                    logger.PurgedHistoryErased();
+                }
+            }
+        }
+        catch (StorageException)
+        {
+            // The next checkpoint reports a full or failing disk, or else this is tried again after it.
+            _clean = null;
+        }
+    }
+}
