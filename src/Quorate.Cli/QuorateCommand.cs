@@ -13,6 +13,7 @@ using Quorate.Cli.Ctl.Leases;
 using Quorate.Cli.Ctl.Locks;
 using Quorate.Cli.Ctl.Maintenance;
 using Quorate.Cli.Ctl.Mirroring;
+using Quorate.Cli.Ctl.Policies;
 using Quorate.Cli.Ctl.Users;
 using Quorate.Cli.Dev;
 using Quorate.Cli.Offline;
@@ -85,6 +86,7 @@ internal static class QuorateCommand
             LockCommand.Create(context),
             ElectCommand.Create(context),
             CompactCommand.Create(context),
+            PolicyCommand.Create(context),
             AlarmCommand.Create(context),
             StatusCommand.Create(context),
             MemberCommand.Create(context),

@@ -46,6 +46,10 @@ public interface IQuorateClient : IAsyncDisposable
     /// <summary>Gets the monitoring and maintenance operations.</summary>
     IMaintenanceClient Maintenance { get; }
 
+    /// <summary>Gets the operations that manage history retention and limits.</summary>
+    /// <exception cref="NotSupportedException">A custom implementation of this interface does not offer it.</exception>
+    IPolicyClient Policies => throw new NotSupportedException($"{GetType().Name} does not support policies.");
+
     /// <summary>Administration beyond etcd's API: full status, member replacement and step-down.</summary>
     /// <exception cref="NotSupportedException">A custom implementation of this interface does not offer it.</exception>
     IAdminClient Admin => throw new NotSupportedException($"{GetType().Name} does not support admin calls.");

@@ -86,6 +86,7 @@ public sealed class QuorateClient : IQuorateClient, IDisposable
         Lock = new LockClient(_candidates);
         Election = new ElectionClient(_candidates, Kv, Watch);
         Cluster = new ClusterClient(caller);
+        Policies = new PolicyClient(caller);
         Maintenance = new MaintenanceClient(caller, options);
         Auth = new AuthClient(caller);
         Admin = new AdminClient(new HttpCalls(caller, options), options);
@@ -134,6 +135,9 @@ public sealed class QuorateClient : IQuorateClient, IDisposable
 
     /// <inheritdoc/>
     public IMaintenanceClient Maintenance { get; }
+
+    /// <inheritdoc/>
+    public IPolicyClient Policies { get; }
 
     /// <inheritdoc/>
     public IAdminClient Admin { get; }

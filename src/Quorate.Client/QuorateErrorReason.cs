@@ -96,4 +96,10 @@ public enum QuorateErrorReason
 
     /// <summary>A role with this name already exists.</summary>
     RoleExists,
+
+    /// <summary>
+    /// The request exceeds a policy's limit on bytes, keys, watchers or leases, and had no effect. The message names
+    /// the limit. An exceeded request rate is <see cref="TooManyRequests"/>.
+    /// </summary>
+    LimitExceeded,
 }

@@ -249,6 +249,7 @@ public sealed partial class Member : IDisposable
             Watches.Count())
         {
             LeaseCounters = _group.Leases.Counters,
+            Prefixes = view.Root.Tables.Policies.Prefixes.Zip(view.Root.Usage),
             ScrubCompletedAt = _group.ScrubCompletedAt,
         };
     }

@@ -12,6 +12,20 @@ public sealed class CallFaultTests
     private static readonly Exception Broken = new HttpRequestException("the connection broke", new IOException());
 
     [Theory]
+    [InlineData("prefix \"max-requests-per-second\" has max-keys 1", false, true)]
+    [InlineData("user \"bob\" has max-leases 1", false, false)]
+    [InlineData("user \"bob\" has max-requests-per-second 1", true, false)]
+    public void Only_a_rate_limit_is_retried(string limit, bool isRetried, bool isRecorded)
+    {
+        var status = new Status(StatusCode.ResourceExhausted, $"quorate: limit exceeded: {limit}");
+
+        var fault = CallFault.Of(new RpcException(status));
+
+        Assert.Equal(isRetried ? QuorateErrorReason.TooManyRequests : QuorateErrorReason.LimitExceeded, fault.Reason);
+        Assert.Equal((true, isRetried, isRecorded), (fault.IsNotDone, fault.MayPass, fault.IsRecorded));
+    }
+
+    [Theory]
     [InlineData(StatusCode.Unavailable, "etcdserver: no leader", QuorateErrorReason.NoLeader, true, true)]
     [InlineData(StatusCode.Unavailable, "etcdserver: leader changed", QuorateErrorReason.NoLeader, true, true)]
     [InlineData(StatusCode.Unavailable, "etcdserver: server stopped", QuorateErrorReason.Unreachable, false, true)]

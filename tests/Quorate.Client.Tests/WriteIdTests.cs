@@ -53,6 +53,30 @@ public sealed class WriteIdTests(OneNode node) : IClassFixture<OneNode>, IAsyncL
         Assert.Equal(QuorateErrorReason.KeyNotFound, await FailureOfPutAsync(new() { IgnoreLease = true }));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Retried_write_names_its_limit_even_if_the_policy_is_gone(bool isCommit)
+    {
+        await node.OverSocket.Policies.SetPrefixAsync(_key, new() { MaxKeys = 1 });
+        _proxy.AfterFirst = () => node.OverSocket.Policies.DeletePrefixAsync(_key);
+
+        var error = await Assert.ThrowsAsync<QuorateException>(
+            () => isCommit ? CommitAsync() : _client.Kv.PutAsync($"{_key}/2", "new"));
+
+        Assert.Equal((QuorateErrorReason.LimitExceeded, 2), (error.Reason, _proxy.Writes));
+        Assert.Contains($"prefix \"{_key}\" has max-keys 1", error.Message);
+
+        async Task CommitAsync()
+        {
+            await using var transaction = _client.BeginTransaction();
+            transaction.Put($"{_key}/2", "new");
+            var lost = await Assert.ThrowsAsync<QuorateException>(() => transaction.CommitAsync());
+            Assert.Equal(QuorateErrorReason.OutcomeUnknown, lost.Reason);
+            await transaction.CommitAsync();
+        }
+    }
+
     [Fact]
     public async Task Outcome_stays_unknown_if_the_response_needs_compacted_history()
     {
@@ -137,7 +161,7 @@ public sealed class WriteIdTests(OneNode node) : IClassFixture<OneNode>, IAsyncL
                 {
                     OnDescribe?.Invoke(await describing);
                 }
-                else if (++Writes == 1)
+                else if (request is not BeginRequest && ++Writes == 1)
                 {
                     await Task.WhenAny(call.ResponseAsync);
                     await AfterFirst();

@@ -66,6 +66,7 @@ internal static class ClientErrors
         QuorateErrorReason.FutureRevision => "future_revision",
         QuorateErrorReason.TooLarge => "too_large",
         QuorateErrorReason.NoSpace => "no_space",
+        QuorateErrorReason.LimitExceeded => "limit_exceeded",
         QuorateErrorReason.PermissionDenied => "forbidden",
         QuorateErrorReason.Unauthenticated => "unauthenticated",
         QuorateErrorReason.TlsHandshakeFailed => "tls_handshake_failed",

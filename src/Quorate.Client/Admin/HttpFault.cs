@@ -81,6 +81,8 @@ internal sealed class HttpFault(
             "forbidden" => QuorateErrorReason.PermissionDenied,
             "too_large" => QuorateErrorReason.TooLarge,
             "too_many_requests" => QuorateErrorReason.TooManyRequests,
+            "limit_exceeded" when error is { Retryable: true } => QuorateErrorReason.TooManyRequests,
+            "limit_exceeded" => QuorateErrorReason.LimitExceeded,
             "no_space" or "quota_exceeded" => QuorateErrorReason.NoSpace,
             "corrupt" => QuorateErrorReason.DataLoss,
             "internal" => QuorateErrorReason.Internal,

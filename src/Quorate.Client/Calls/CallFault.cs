@@ -16,6 +16,8 @@ internal sealed record CallFault(QuorateErrorReason Reason, bool IsNotDone, bool
 
     private const string Stopped = "etcdserver: server stopped";
 
+    private const string Limit = "quorate: limit exceeded: ", PrefixLimit = Limit + "prefix ";
+
     private const string OldRevision = "etcdserver: revision of auth store is old";
 
     /// <summary>Whether users or roles changed during the call. That also affects a certificate's user.</summary>
@@ -26,7 +28,10 @@ internal sealed record CallFault(QuorateErrorReason Reason, bool IsNotDone, bool
 
     /// <summary>Whether only apply returns this error for a write. All attempts with one id then share it.</summary>
     public bool IsRecorded => Reason is QuorateErrorReason.KeyNotFound or QuorateErrorReason.LeaseNotFound
-        or QuorateErrorReason.Compacted or QuorateErrorReason.FutureRevision;
+        or QuorateErrorReason.Compacted or QuorateErrorReason.FutureRevision || IsPrefixLimit;
+
+    /// <summary>Whether a prefix's limit rejected the write. Unlike a user's limit, it is checked at apply.</summary>
+    public bool IsPrefixLimit => Cause.Status.Detail.StartsWith(PrefixLimit, StringComparison.Ordinal);
 
     /// <summary>Whether the error certainly came from Quorate, not from etcd.</summary>
     public bool IsByQuorate => SentenceOf(Cause) is not null;
@@ -80,8 +85,9 @@ internal sealed record CallFault(QuorateErrorReason Reason, bool IsNotDone, bool
     {
         var detail = text.StartsWith("rpc error:", StringComparison.Ordinal) ? text.Split(" desc = ", 2)[^1] : text;
         var reason = Of(new RpcException(new Status(StatusCode.InvalidArgument, detail))).Reason;
-        var isAuth = reason is QuorateErrorReason.Unauthenticated or QuorateErrorReason.PermissionDenied;
-        return new QuorateException(isAuth ? reason : QuorateErrorReason.InvalidArgument, detail)
+        var isSpecific = reason is QuorateErrorReason.Unauthenticated or QuorateErrorReason.PermissionDenied
+            || detail.StartsWith(Limit, StringComparison.Ordinal);
+        return new QuorateException(isSpecific ? reason : QuorateErrorReason.InvalidArgument, detail)
         {
             ServerMessage = detail,
             Endpoint = from.Name,
@@ -128,8 +134,15 @@ internal sealed record CallFault(QuorateErrorReason Reason, bool IsNotDone, bool
         "quorate: write applied, but its response exceeds the memory budget" =>
             new(QuorateErrorReason.TooLarge, IsNotDone: false, MayPass: false, cause),
         "quorate: member behind" => Passing(QuorateErrorReason.Timeout, cause),
+        var text when text.StartsWith(Limit, StringComparison.Ordinal) => IsRateLimit(text)
+            ? Passing(QuorateErrorReason.TooManyRequests, cause)
+            : Refused(QuorateErrorReason.LimitExceeded, cause),
         _ => OfCode(cause),
     };
+
+    // The name of the limit follows the quoted prefix or user.
+    private static bool IsRateLimit(string text) =>
+        text.AsSpan(text.LastIndexOf('"') + 1).Contains("max-requests-per-second", StringComparison.Ordinal);
 
     private static CallFault OfCode(RpcException cause) => cause.StatusCode switch
     {

@@ -17,6 +17,7 @@ internal sealed class Endpoint : IDisposable
         (Name, Session) = (name, session);
         Login = new(calls);
         calls = session is null ? calls : calls.Intercept(session.AddToken);
+        Policies = new(calls);
         (Kv, Watch, Lease, Cluster) = (new(calls), new(calls), new(calls), new(calls));
         (Maintenance, Auth, Transactions) = (new(calls), new(calls), new(calls));
     }
@@ -70,6 +71,8 @@ internal sealed class Endpoint : IDisposable
     public Protocol.Cluster.ClusterClient Cluster { get; }
 
     public Maintenance.MaintenanceClient Maintenance { get; }
+
+    public Protocol.V1.Policies.PoliciesClient Policies { get; }
 
     public Auth.AuthClient Auth { get; }
 

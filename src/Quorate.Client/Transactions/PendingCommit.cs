@@ -41,9 +41,10 @@ internal sealed class PendingCommit(CommitRequest request, TimeSpan remembered, 
         {
             return await endpoint.Transactions.CommitAsync(request, call).ResponseAsync.ConfigureAwait(false);
         }
-        catch (RpcException cause) when (CallFault.Of(cause).IsNotDone)
+        catch (RpcException cause) when (CallFault.Of(cause) is { IsNotDone: true } fault)
         {
-            _doubtSince = before;
+            // An exceeded limit is stored with the request id, so it is the result of the earlier attempts too.
+            _doubtSince = fault.IsPrefixLimit ? null : before;
             throw;
         }
     }

@@ -115,8 +115,8 @@ internal sealed class EntryStore(IQuorateClient client)
             {
                 // The lease expired while the write was delayed.
             }
-            catch (QuorateException error)
-                when (error.Reason is QuorateErrorReason.TooLarge or QuorateErrorReason.PermissionDenied)
+            catch (QuorateException error) when (error.Reason is QuorateErrorReason.TooLarge
+                or QuorateErrorReason.PermissionDenied or QuorateErrorReason.LimitExceeded)
             {
                 Discard(lease);
                 throw;

@@ -16,6 +16,9 @@ public sealed record MemberFigures(
     /// <summary>Leases granted, renewed, revoked and expired.</summary>
     internal LeaseCounters LeaseCounters { get; init; } = new();
 
+    /// <summary>The policies of prefixes, with their usage.</summary>
+    internal IEnumerable<(PrefixPolicy Policy, PrefixUsage Used)> Prefixes { get; init; } = [];
+
     /// <summary>When the scrubber last finished verifying all values, in Unix seconds; 0 if it never has.</summary>
     internal long ScrubCompletedAt { get; init; }
 }

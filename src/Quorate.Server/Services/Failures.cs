@@ -153,6 +153,8 @@ internal static class Failures
         ApplyError.LeaseNotFound => new(FailureCode.LeaseNotFound, "the lease does not exist or has expired"),
         ApplyError.TooManyPurges => new(FailureCode.PreconditionFailed, ErrorTexts.Of(result.Error)),
         ApplyError.NoSpace => OfSize,
+        ApplyError.LimitExceeded => PolicyText.FailureOf(result.Exceeded!),
+        ApplyError.TooManyPolicies => new(FailureCode.PreconditionFailed, ErrorTexts.Of(result.Error)),
         ApplyError.PermissionDenied => AuthFailures.Denied,
         ApplyError.UserNameEmpty => AuthFailures.Anonymous,
         ApplyError.CredentialsRevoked => AuthFailures.InvalidToken,

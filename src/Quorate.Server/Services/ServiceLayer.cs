@@ -51,6 +51,7 @@ internal sealed class ServiceLayer : IDisposable
         var reads = new ReadPipeline(member, Authorizer, attempts, causes, Monitor, proposer.Freshness, values);
         Kv = new KvCalls(member, Authorizer, attempts, bounds, proposer, reads);
         Alarms = new AlarmCalls(Kv);
+        Policies = new PolicyCalls(Kv);
         Users = new AuthCalls(member, Kv, passwords, jwt, time);
         Leases = new LeaseCalls(member, Kv, proposer, (long)Math.Ceiling(1.5 * settings.ElectionTimeout.TotalSeconds));
         Browse = new BrowseCalls(member, Kv);
@@ -91,6 +92,9 @@ internal sealed class ServiceLayer : IDisposable
 
     /// <summary>The alarms that block puts in the whole cluster.</summary>
     public AlarmCalls Alarms { get; }
+
+    /// <summary>History retention and limits for prefixes and users.</summary>
+    public PolicyCalls Policies { get; }
 
     /// <summary>Users, roles and logins.</summary>
     public AuthCalls Users { get; }

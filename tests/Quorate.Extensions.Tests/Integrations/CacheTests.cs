@@ -242,6 +242,31 @@ public sealed class CacheTests : IClassFixture<OneNode>
         Assert.Null(await _cache.GetAsync("k"));
     }
 
+    [Theory]
+    [InlineData(10)]
+    [InlineData(1000)]
+    public async Task A_full_cache_rejects_new_entries_but_slides_and_replaces_old_ones(int length)
+    {
+        var (client, value) = (_node.Client, new string('v', length));
+        await _cache.SetStringAsync("k", value, Sliding);
+        await client.Policies.SetPrefixAsync(_prefix, new() { MaxBytes = 1, MaxKeys = 1 });
+        var leases = (await client.Lease.ListAsync()).Ids;
+
+        var error = await Assert.ThrowsAsync<QuorateException>(() => _cache.SetStringAsync("new", value, Sliding));
+
+        Assert.Equal(QuorateErrorReason.LimitExceeded, error.Reason);
+        using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(30));
+        while ((await client.Lease.ListAsync(timeout.Token)).Ids.Except(leases).Any())
+        {
+            await Task.Delay(10, timeout.Token);
+        }
+
+        Assert.Equal(value, await ReadAfterAsync(900));
+        Assert.Equal(value, await ReadAfterAsync(900));
+        await _cache.SetStringAsync("k", "smaller", Sliding);
+        Assert.Equal("smaller", await _cache.GetStringAsync("k"));
+    }
+
     private IServiceCollection Services(IQuorateClient client) => new ServiceCollection()
         .AddKeyedSingleton("cache", client)
         .AddSingleton<TimeProvider>(_clock)

@@ -92,6 +92,12 @@ public sealed class OddRequestTests(ITestOutputHelper output)
                 new() { TransactionId = claim.Terms.TransactionId });
         }
 
+        var policies = new Protocol.V1.Policies.PoliciesClient(invoker);
+        foreach (var rule in (await policies.ListAsync(new())).Prefixes)
+        {
+            await policies.SetAsync(new() { Prefix = new() { Prefix = rule.Prefix, MaxBytes = 0, MaxKeys = 0 } });
+        }
+
         foreach (var member in status.Members.Where(static member => member.IsAnnounced).Skip(1))
         {
             await new Cluster.ClusterClient(invoker).MemberRemoveAsync(new() { ID = member.Id.Value });

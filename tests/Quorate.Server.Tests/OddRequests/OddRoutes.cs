@@ -68,6 +68,10 @@ internal sealed class OddRoutes(OddValues values)
         "/watch" => (Some([.. OfRanges, "revision"]), null),
         "/txn" => (Some(OfKeys), Json(Transaction())),
         "/compact" => (Some(OfKeys), Json(Fields(("revision", values.Revision())))),
+        "/policies" when method == "DELETE" => (Most(values.Pick("prefix", "prefixBase64", "user")), null),
+        "/policies" => (Some(OfCluster), Json(Fields(
+            (values.Pick("prefix", "prefix", "prefixBase64", "user"), KeyText()),
+            (values.Pick("keepHistorySeconds", "maxBytes", "maxKeys", "maxLeases"), values.Number())))),
         "/set" => (Most("key", "value"), values.Chance(0.2) ? $"value={Key()}" : null),
         "/get" or "/remove" => (Most("key"), null),
         "/status" or "/version" or "/metrics" or "/health" or "/readyz" or "/readyz/*" or "/livez" or "/livez/*" =>

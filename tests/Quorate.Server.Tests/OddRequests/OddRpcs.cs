@@ -17,7 +17,7 @@ internal static class OddRpcs
     // These end only when the client closes them, or when another client releases the lock.
     private static readonly string[] OpenEnded = ["Watch", "Observe", "Lock", "Campaign"];
 
-    public static readonly Dictionary<string, MethodDescriptor> Descriptors = typeof(KV).Assembly.GetExportedTypes()
+    public static readonly Dictionary<string, MethodDescriptor> Descriptors = typeof(KV).Assembly.GetTypes()
         .Select(static type => type.GetProperty("Descriptor", BindingFlags.Public | BindingFlags.Static))
         .Where(static property => property?.PropertyType == typeof(ServiceDescriptor))
         .Select(static property => (ServiceDescriptor)property!.GetValue(null)!)

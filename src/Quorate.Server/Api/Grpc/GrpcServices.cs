@@ -16,6 +16,7 @@ internal sealed class GrpcServices(
     {
         KV.Descriptor, Protocol.Watch.Descriptor, Lease.Descriptor, Protocol.Lock.Descriptor, Election.Descriptor,
         Cluster.Descriptor, Maintenance.Descriptor, Auth.Descriptor, Transactions.Descriptor, Health.Descriptor,
+        Policies.Descriptor,
     }.Select(static service => $"/{service.FullName}/");
 
     public KvService Kv { get; } = new(services, calls);
@@ -36,6 +37,7 @@ internal sealed class GrpcServices(
         Cluster.BindService(binder, new ClusterService(services, calls));
         Maintenance.BindService(binder, new MaintenanceService(services, calls));
         Auth.BindService(binder, new AuthService(services.Users, calls));
+        Policies.BindService(binder, new PolicyService(services.Policies, calls));
         Transactions.BindService(binder, new TransactionService(services, calls));
         Health.BindService(binder, NewHealth());
         return binder;

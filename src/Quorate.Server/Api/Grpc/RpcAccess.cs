@@ -31,6 +31,8 @@ internal static class RpcAccess
         (Access.Admin, Auth, "RoleAdd RoleDelete RoleGrantPermission RoleRevokePermission"),
         (Access.Root, Auth, "UserList RoleList"),
         (Access.Scoped, Auth, "UserGet RoleGet"),
+        (Access.Admin, "quorate.v1.Policies", "Set Delete"),
+        (Access.Root, "quorate.v1.Policies", "List"),
         (Access.User, Transactions, "Begin Confirm Pin Release Describe"),
         (Access.Scoped, Transactions, "Read Commit Check Reserve"),
         (Access.Root, Transactions, "Conflicts"),

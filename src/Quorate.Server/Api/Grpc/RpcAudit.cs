@@ -2,6 +2,7 @@ using Google.Protobuf;
 using Grpc.Core;
 using Quorate.Node;
 using Quorate.Protocol;
+using Quorate.Server.Services;
 using V1 = Quorate.Protocol.V1;
 
 namespace Quorate.Server.Api.Grpc;
@@ -87,6 +88,7 @@ internal static class RpcAudit
         LockRequest take => $"lock {take.Name.ToStringUtf8()}",
         CampaignRequest campaign => $"election {campaign.Name.ToStringUtf8()}",
         LeaderRequest leader => $"election {leader.Name.ToStringUtf8()}",
+        V1.SetPolicyRequest or V1.DeletePolicyRequest => PolicyText.TargetOf(PolicyService.CommandOf(request)),
         V1.PinRequest pin => $"transaction {pin.TransactionId:x}",
         V1.ReleaseRequest release => $"transaction {release.TransactionId:x}",
         _ => KeysOf(request),

@@ -15,14 +15,17 @@ internal sealed class ClusterRequests(
     Responder responder, TimeProvider time, TimeSpan usualTimeout, TimeSpan timeoutMax)
 {
     /// <summary>Wraps a handler so that the common parameters are parsed and validated first.</summary>
-    public RouteHandler Timed(Func<ClusterRequest, Task> handler) => (http, rest, query) =>
+    public RouteHandler Timed(Func<ClusterRequest, Task> handler) => Timed((request, _) => handler(request), []);
+
+    /// <summary>The same for a handler that has more parameters.</summary>
+    public RouteHandler Timed(Func<ClusterRequest, Parameters, Task> handler, string[] more) => (http, rest, query) =>
     {
-        var parameters = Parameters.Of(query.ToString(), "timeout", "force");
+        var parameters = Parameters.Of(query.ToString(), ["timeout", "force", .. more]);
         var timeout = parameters.Time("timeout", timeoutMax) ?? usualTimeout;
         var force = parameters.Flag("force");
         return parameters.Fault is { } fault
             ? responder.SendErrorAsync(http, ApiError.Invalid(fault))
-            : handler(new ClusterRequest(http, rest.ToString(), force, OptionsOf(http, timeout)));
+            : handler(new ClusterRequest(http, rest.ToString(), force, OptionsOf(http, timeout)), parameters);
     };
 
     /// <summary>The call options with the default timeout.</summary>

@@ -64,6 +64,7 @@ internal sealed class HttpApi
             new WatchEndpoint(services, options, _time, _responder),
             new CompactEndpoint(options, _time, usualTimeout, _responder, writes),
             new AlarmsEndpoint(services.Alarms, cluster, _responder),
+            new PoliciesEndpoint(services.Policies, cluster, _responder),
             new StatusEndpoint(
                 cluster, services.Transactions, options, settings, usualTimeout, _responder, tools.Security,
                 services.Backups),

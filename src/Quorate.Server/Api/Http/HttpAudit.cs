@@ -13,7 +13,7 @@ internal static class HttpAudit
     public static IReadOnlyList<string> TargetNames { get; } =
     [
         "key", "prefix", "start", "end", "changes", "name", "id", "nodeId", "to", "address", "peerUrls", "leaderId",
-        "clientIds",
+        "clientIds", "user", "prefixBase64",
     ];
 
     /// <summary>Records a request that has ended, if it belongs in the log.</summary>

@@ -21,6 +21,9 @@ internal sealed class RouteTable
 
         ("alarms", "/alarms", to => [User("GET", to.Cluster.Timed(to.Alarms.ListAsync)),
             Admin("DELETE", to.Cluster.Timed(to.Alarms.DisarmAsync))]),
+        ("policies", "/policies", to => [new("GET", Access.Root, to.Cluster.Timed(to.Policies.ListAsync)),
+            Admin("POST", to.Cluster.Timed(to.Policies.SetAsync)),
+            Admin("DELETE", to.Cluster.Timed(to.Policies.DeleteAsync, PoliciesEndpoint.Subjects))]),
 
         ("status", "/status", to => [new("GET", Access.UserOrPeer, to.Status.GetAsync)]),
         ("health", "/health", to => [Probe(to.Health.HealthAsync)]),
@@ -132,6 +135,7 @@ internal sealed record Endpoints(
     WatchEndpoint Watch,
     CompactEndpoint Compact,
     AlarmsEndpoint Alarms,
+    PoliciesEndpoint Policies,
     StatusEndpoint Status,
     HealthEndpoints Health,
     MetricsEndpoint Metrics,

@@ -51,8 +51,8 @@ internal sealed class KvCalls(
                 + "retries");
         }
 
-        // Compaction and alarms affect all clients, so they need admin access.
-        if (command is CompactCommand or AlarmCommand
+        // These commands affect all clients, so they need admin access.
+        if (command is CompactCommand or AlarmCommand or PolicyCommand
             && await auth.AuthorizeAsync(options.Caller, Access.Admin, options.CallerGone) is { } forbidden)
         {
             return forbidden;

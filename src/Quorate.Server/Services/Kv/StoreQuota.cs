@@ -57,6 +57,13 @@ internal sealed class StoreQuota(
                         return denial;
                     }
 
+                    // A write that its prefix rejects must not raise an alarm. If apply accepts it after all, the store
+                    // overshoots as it can with concurrent writes, and the next put raises the alarm.
+                    if (size < max && cost == requestCost && MayExceedPrefixLimit(command))
+                    {
+                        return 0;
+                    }
+
                     await RaiseAlarmAsync(options);
                     return Failures.OfSize;
                 }
@@ -103,6 +110,12 @@ internal sealed class StoreQuota(
     {
         using var view = member.OpenView();
         return CompareCost.IsTooHigh(command, view) ? ComparesTooMuch : null;
+    }
+
+    private bool MayExceedPrefixLimit(Command command)
+    {
+        using var view = member.OpenView();
+        return LimitForecast.MayExceed(command, view);
     }
 
     private (long Size, long Cost, AlarmTable Alarms) Measure(Command command)

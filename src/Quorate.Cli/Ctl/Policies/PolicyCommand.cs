@@ -1,0 +1,119 @@
+using System.CommandLine;
+using Quorate.Cli.Common;
+using Quorate.Cli.Ctl.Keys;
+using Quorate.Client;
+
+namespace Quorate.Cli.Ctl.Policies;
+
+/// <summary><c>quorate policy set|get|list|delete</c>.</summary>
+internal static class PolicyCommand
+{
+    public static Command Create(CliContext context) =>
+        new("policy", "Manage history retention and limits for prefixes and users.")
+        {
+            CreateSet(context), CreateGet(context), CreateList(context), CreateDelete(context),
+        };
+
+    private static Command CreateSet(CliContext context)
+    {
+        var command = new Command("set", "Create or change a policy. Omitted settings are kept, and 0 clears one.");
+        var settings = new PolicyOptions(command);
+        return Define(command, context, async (subject, parsed, call, cancellationToken) =>
+        {
+            var answer = await call.AskAsync(
+                client => subject.User is { } user
+                    ? client.Policies.SetUserAsync(user, settings.ForUser(parsed), cancellationToken)
+                    : client.Policies.SetPrefixAsync(subject.Prefix, settings.ForPrefix(parsed), cancellationToken),
+                cancellationToken);
+            PolicyPrinter.PrintChange(call, answer, $"Policy for {subject} updated");
+        });
+    }
+
+    private static Command CreateGet(CliContext context) => Define(
+        new Command("get", "Show one policy and its usage."), context,
+        static async (subject, _, call, cancellationToken) =>
+        {
+            var all = await ListAsync(call, cancellationToken);
+            var found = all with
+            {
+                Prefixes = [.. all.Prefixes.Where(policy => subject.User is null && policy.Prefix == subject.Prefix)],
+                Users = [.. all.Users.Where(policy => policy.User == subject.User)],
+            };
+            PolicyPrinter.Print(call, found is { Prefixes: [], Users: [] } ? throw NotFound(subject) : found);
+        });
+
+    private static Command CreateList(CliContext context)
+    {
+        var options = new ClientOptions(context);
+        var command = new Command("list", "List all policies and their usage.");
+        options.AddTo(command);
+        ClientCommand.SetBody(command, options, context, static async (_, call, cancellationToken) =>
+        {
+            PolicyPrinter.Print(call, await ListAsync(call, cancellationToken));
+            return ExitCodes.Ok;
+        });
+        return command;
+    }
+
+    private static Command CreateDelete(CliContext context) => Define(
+        new Command("delete", "Delete a policy. Keys stay, but history that only it kept is discarded."), context,
+        static async (subject, _, call, cancellationToken) =>
+        {
+            var answer = await call.AskAsync(
+                client => subject.User is { } user
+                    ? client.Policies.DeleteUserAsync(user, cancellationToken)
+                    : client.Policies.DeletePrefixAsync(subject.Prefix, cancellationToken),
+                cancellationToken);
+            PolicyPrinter.PrintChange(
+                call, answer.Existed ? answer : throw NotFound(subject), $"Policy for {subject} deleted");
+        });
+
+    private static Command Define(
+        Command command, CliContext context, Func<Subject, ParseResult, ClientCall, CancellationToken, Task> body)
+    {
+        var prefix = new Argument<string?>("PREFIX")
+        {
+            Description = "The prefix of the policy; \"\" means all keys.",
+            Arity = ArgumentArity.ZeroOrOne,
+        };
+        var user = new Option<string?>("--for-user")
+        {
+            Description = "Instead of a prefix: a user, or the IP address of clients that do not log in.",
+            HelpName = "NAME",
+        };
+        var options = new ClientOptions(context);
+        command.Add(prefix);
+        command.Add(user);
+        options.AddTo(command);
+
+        // This runs before --user prompts for a password.
+        command.Validators.Add(result =>
+        {
+            if (result.GetResult(prefix) is { Tokens.Count: > 0 } == result.GetResult(user) is not null)
+            {
+                result.AddError("give either a PREFIX or --for-user NAME (--user only selects who logs in)");
+            }
+        });
+        ClientCommand.SetBody(command, options, context, async (parsed, call, cancellationToken) =>
+        {
+            var subject = new Subject(ArgumentBytes.Of(parsed.GetValue(prefix) ?? ""), parsed.GetValue(user));
+            await body(subject, parsed, call, cancellationToken);
+            return ExitCodes.Ok;
+        });
+        return command;
+    }
+
+    private static Task<PolicyListAnswer> ListAsync(ClientCall call, CancellationToken cancellationToken) =>
+        call.AskAsync(client => client.Policies.ListAsync(cancellationToken), cancellationToken);
+
+    private static CommandException NotFound(Subject subject) =>
+        new($"there is no policy for {subject}; `quorate policy list` shows all policies") { Code = "not_found" };
+
+    private sealed record Subject(Bytes Prefix, string? User)
+    {
+        public override string ToString() =>
+            User is not null ? $"user {ByteNotation.Text.WordOf((Bytes)User)}"
+            : Prefix.IsEmpty ? "all keys"
+            : $"prefix {ByteNotation.Text.WordOf(Prefix)}";
+    }
+}

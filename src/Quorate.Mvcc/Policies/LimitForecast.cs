@@ -1,0 +1,40 @@
+namespace Quorate.Mvcc;
+
+/// <summary>Estimates before a proposal whether a prefix's limit will reject it. Only apply decides.</summary>
+internal static unsafe class LimitForecast
+{
+    /// <summary>Whether the puts of a command, on all branches and without its deletes, exceed a limit.</summary>
+    public static bool MayExceed(Command command, ReadView view)
+    {
+        var (policies, usage) = (view.Root.Tables.Policies, view.Root.Usage);
+        var changes = new PrefixUsage[usage.Length];
+        foreach (var put in PutsOf(command))
+        {
+            var before = PrefixUsage.Of(view.Reader.Find(put.Key.Span, KvReader.Newest));
+            for (var at = policies.Innermost(put.Key.Span); at >= 0; at = policies.Parent(at))
+            {
+                changes[at] += PrefixUsage.After(PutReader.Of(put), before) - before;
+                if (ExceededLimit.Of(policies.Prefixes[at], usage[at], changes[at]) is not null)
+                {
+                    return true;
+                }
+            }
+        }
+
+        return false;
+    }
+
+    private static IEnumerable<PutCommand> PutsOf(Command command) => command switch
+    {
+        PutCommand put => [put],
+        TxnCommand txn => txn.Success.Concat(txn.Failure).SelectMany(static operation => operation switch
+        {
+            TxnOperation.Put put => PutsOf(put.Command),
+            TxnOperation.Txn nested => PutsOf(nested.Command),
+            _ => [],
+        }),
+        CommitCommand commit => commit.Puts.Concat(
+            commit.Adjusts.Select(static adjust => new PutCommand(adjust.Key, new byte[sizeof(long)]))),
+        _ => [],
+    };
+}

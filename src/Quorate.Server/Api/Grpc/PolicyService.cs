@@ -1,0 +1,75 @@
+using Google.Protobuf;
+using Grpc.Core;
+using Quorate.Mvcc;
+using Quorate.Protocol.V1;
+using Quorate.Server.Services;
+
+namespace Quorate.Server.Api.Grpc;
+
+/// <summary>The service <c>quorate.v1.Policies</c>.</summary>
+internal sealed class PolicyService(PolicyCalls policies, GrpcCalls calls) : Policies.PoliciesBase
+{
+    /// <summary>The subject and settings of a request; null if it names neither a prefix nor a user.</summary>
+    public static PolicyCommand? CommandOf(object request) => request switch
+    {
+        SetPolicyRequest { Prefix: { } rule } => PolicyCommand.ForPrefix(
+            rule.Prefix.Memory,
+            rule.HasKeepHistorySeconds ? rule.KeepHistorySeconds : null,
+            rule.HasMaxBytes ? rule.MaxBytes : null,
+            rule.HasMaxKeys ? rule.MaxKeys : null),
+        SetPolicyRequest { User: { } rule } => PolicyCommand.ForUser(
+            rule.User,
+            rule.HasMaxRequestsPerSecond ? rule.MaxRequestsPerSecond : null,
+            rule.HasMaxWatchers ? rule.MaxWatchers : null,
+            rule.HasMaxLeases ? rule.MaxLeases : null),
+        DeletePolicyRequest { HasPrefix: true } delete => PolicyCommand.ForPrefix(delete.Prefix.Memory),
+        DeletePolicyRequest { HasUser: true } delete => PolicyCommand.ForUser(delete.User),
+        _ => null,
+    };
+
+    /// <inheritdoc/>
+    public override async Task<SetPolicyResponse> Set(SetPolicyRequest request, ServerCallContext context)
+    {
+        var result = calls.Settle(await policies.SetAsync(CommandOf(request), calls.OptionsOf(context)));
+        return new SetPolicyResponse { Header = calls.HeaderAt(result.Revision) };
+    }
+
+    /// <inheritdoc/>
+    public override async Task<DeletePolicyResponse> Delete(DeletePolicyRequest request, ServerCallContext context)
+    {
+        var result = calls.Settle(await policies.DeleteAsync(CommandOf(request), calls.OptionsOf(context)));
+        return new DeletePolicyResponse { Header = calls.HeaderAt(result.Revision), Existed = result.Deleted > 0 };
+    }
+
+    /// <inheritdoc/>
+    public override async Task<ListPoliciesResponse> List(ListPoliciesRequest request, ServerCallContext context)
+    {
+        var list = calls.Settle(await policies.ListAsync(calls.OptionsOf(context)));
+        return new ListPoliciesResponse
+        {
+            Header = calls.HeaderAt(list.Revision),
+            Prefixes = { list.Prefixes.Select(static prefix => RuleOf(prefix.Policy, prefix.Used)) },
+            Users = { list.Users.Select(RuleOf) },
+        };
+    }
+
+    private static PrefixRule RuleOf(PrefixPolicy policy, PrefixUsage used) => new()
+    {
+        Prefix = ByteString.CopyFrom(policy.Prefix),
+        KeepHistorySeconds = policy.KeepHistorySeconds,
+        MaxBytes = policy.MaxBytes,
+        MaxKeys = policy.MaxKeys,
+        UsedBytes = used.Bytes,
+        UsedKeys = used.Keys,
+    };
+
+    private static UserRule RuleOf(UserPolicyUsage user) => new()
+    {
+        User = user.Policy.User,
+        MaxRequestsPerSecond = user.Policy.MaxRequestsPerSecond,
+        MaxWatchers = user.Policy.MaxWatchers,
+        MaxLeases = user.Policy.MaxLeases,
+        UsedWatchers = user.Used.Watchers,
+        UsedLeases = user.Used.Leases,
+    };
+}

@@ -1,0 +1,28 @@
+using Quorate.Node;
+using Quorate.Server.Services;
+
+namespace Quorate.Server.Api.Http.Metrics;
+
+/// <summary>The usage of prefixes against their limits. Metrics are public, so only limited measures appear.</summary>
+internal static class PolicySeries
+{
+    public static void Write(MetricsPage page, MemberFigures figures)
+    {
+        foreach (var (policy, used) in figures.Prefixes)
+        {
+            var prefix = ("prefix", PolicyText.Escape(policy.Prefix));
+            if (policy.MaxBytes > 0)
+            {
+                page.Gauge("quorate_prefix_max_bytes", "Limit on the size of a prefix.", policy.MaxBytes, prefix);
+                page.Gauge(
+                    "quorate_prefix_used_bytes", "Size of a prefix's current keys and values.", used.Bytes, prefix);
+            }
+
+            if (policy.MaxKeys > 0)
+            {
+                page.Gauge("quorate_prefix_max_keys", "Limit on the keys of a prefix.", policy.MaxKeys, prefix);
+                page.Gauge("quorate_prefix_used_keys", "Number of keys of a prefix.", used.Keys, prefix);
+            }
+        }
+    }
+}

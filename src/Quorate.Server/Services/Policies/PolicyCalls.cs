@@ -1,0 +1,49 @@
+using Quorate.Mvcc;
+
+namespace Quorate.Server.Services;
+
+/// <summary>A user's policy, and the user's usage on this member.</summary>
+internal sealed record UserPolicyUsage(UserPolicy Policy, (long Watchers, long Leases) Used);
+
+/// <summary>All policies with their usage at one revision.</summary>
+internal sealed record PolicyList(
+    Revision Revision, IReadOnlyList<(PrefixPolicy Policy, PrefixUsage Used)> Prefixes,
+    IReadOnlyList<UserPolicyUsage> Users);
+
+/// <summary>Changes and lists the policies of prefixes and users.</summary>
+internal sealed class PolicyCalls(KvCalls kv)
+{
+    private static readonly Failure NoSubject = Failure.Invalid("a policy needs either a prefix or a user");
+
+    private static readonly Failure NoSetting = Failure.Invalid("set at least one limit, or how long to keep history");
+
+    /// <summary>Creates or changes a policy. The command is null if the request has no valid subject.</summary>
+    public ValueTask<Outcome<ApplyResult>> SetAsync(PolicyCommand? change, CallOptions options) => change switch
+    {
+        null => new(NoSubject),
+        { Problem: { } problem } => new(Failure.Invalid(problem)),
+        { First: null, Second: null, Third: null } => new(NoSetting),
+        _ => kv.WriteAsync(change, options),
+    };
+
+    /// <summary>Removes a subject's policy, and counts it in <see cref="ApplyResult.Deleted"/>.</summary>
+    public ValueTask<Outcome<ApplyResult>> DeleteAsync(PolicyCommand? subject, CallOptions options) =>
+        SetAsync(subject is null ? null : subject with { First = 0, Second = 0, Third = 0 }, options);
+
+    public async ValueTask<Outcome<PolicyList>> ListAsync(CallOptions options)
+    {
+        if (!(await kv.ViewAsync(Privilege.Root, options)).TryGet(out var view, out var failure))
+        {
+            return failure;
+        }
+
+        using (view)
+        {
+            var policies = view.Root.Tables.Policies;
+            return new PolicyList(
+                view.Revision,
+                [.. policies.Prefixes.Zip(view.Root.Usage)],
+                [.. policies.Users.Select(policy => new UserPolicyUsage(policy, Used: default))]);
+        }
+    }
+}

@@ -1,0 +1,61 @@
+using Quorate.Cli.Tests.Fakes;
+
+namespace Quorate.Cli.Tests.Maintenance;
+
+/// <summary><c>quorate policy</c>, and commands that meet a limit.</summary>
+public sealed class PolicyCommandTests(RealNode node) : IClassFixture<RealNode>
+{
+    [Fact]
+    public async Task Prefix_is_limited_until_its_policy_is_deleted()
+    {
+        await RunAsync("policy set /a/ --keep-history 30d --max-bytes 10MiB");
+        await RunAsync("policy set /a/ --max-keys 1");
+        await RunAsync("put /a/1 v");
+
+        var put = await RunAsync("put /a/2 v --wait 1h -w json");
+        var locked = await RunAsync("lock /a/lock");
+
+        Assert.Equal((1, 1), (put.ExitCode, locked.ExitCode));
+        Assert.Contains("\"limit_exceeded\"", put.Error);
+        Assert.Contains("prefix \"/a/\" has max-keys 1", locked.Error);
+        Assert.Matches(@"/a/\s+30d\s+5B\s+10MiB\s+1\s+1\n", (await RunAsync("policy list")).Out);
+        Assert.Contains(
+            """
+            "prefix":"L2Ev","keep_history_seconds":2592000,"max_bytes":10485760,"max_keys":1,"used_bytes":5,
+            """,
+            (await RunAsync("policy get /a/ -w json")).Out);
+        Assert.Equal("Policy for prefix /a/ deleted\n", (await RunAsync("policy delete /a/")).Out);
+        Assert.Equal(0, (await RunAsync("put /a/2 v")).ExitCode);
+        Assert.Contains("no policy for prefix /a/", (await RunAsync("policy delete /a/")).Error);
+    }
+
+    [Fact]
+    public async Task Zero_clears_a_setting_of_a_user()
+    {
+        await RunAsync("policy set --for-user bob --max-requests-per-second 5 --max-watchers 6 --max-leases 7");
+        await RunAsync("policy set --for-user bob --max-watchers 0");
+
+        Assert.Matches(@"bob\s+5\s+0\s+-\s+0\s+7\n", (await RunAsync("policy get --for-user bob")).Out);
+        Assert.Equal(1, (await RunAsync("policy get bob")).ExitCode);
+        Assert.Equal(0, (await RunAsync("policy delete --for-user bob")).ExitCode);
+    }
+
+    [Theory]
+    [InlineData("set --user bob --max-leases 1", "--for-user NAME")]
+    [InlineData("delete", "either a PREFIX")]
+    [InlineData("delete /x/ --for-user bob", "either a PREFIX")]
+    [InlineData("set /x/", "at least one of --keep-history")]
+    [InlineData("set /x/ --max-leases 1", "applies to a user")]
+    [InlineData("set --for-user bob --max-keys 1", "applies to a prefix")]
+    [InlineData("set /x/ --keep-history 30", "with a unit")]
+    [InlineData("set /x/ --max-bytes=-1", "is not a size")]
+    public async Task Mistake_is_a_usage_error(string line, string expected)
+    {
+        var run = await RunAsync($"policy {line}");
+
+        Assert.Equal(Common.ExitCodes.Usage, run.ExitCode);
+        Assert.Contains(expected, run.Error);
+    }
+
+    private Task<TestRun> RunAsync(string line) => node.RunAsync(line.Split(' '));
+}
