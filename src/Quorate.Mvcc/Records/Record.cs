@@ -23,6 +23,7 @@ internal unsafe struct Record
     private const uint TombstoneFlag = 1u << 31;
     private const uint LifetimeFlag = 1u << 30;
     private const uint LeaseFlag = 1u << 29;
+    private const uint EndFlag = 1u << 28;
 
     /// <summary>The position of the key's previous version; 0 if there is none or it is compacted.</summary>
     public ulong Previous;
@@ -65,18 +66,25 @@ internal unsafe struct Record
     /// <summary>A header with nothing but its lengths.</summary>
     public Record(int keyLength, int valueLength)
     {
-        StoreInvariant.Holds((uint)keyLength < LeaseFlag, "a key is shorter than 512 MiB");
+        StoreInvariant.Holds((uint)keyLength < EndFlag, "a key is shorter than 256 MiB");
         (_keyLengthAndFlags, ValueLength) = ((uint)keyLength, valueLength);
     }
 
     /// <summary>Bytes of the key.</summary>
-    public readonly int KeyLength => (int)(_keyLengthAndFlags & (LeaseFlag - 1));
+    public readonly int KeyLength => (int)(_keyLengthAndFlags & (EndFlag - 1));
 
     /// <summary>Whether the key was deleted here.</summary>
     public bool IsTombstone
     {
         readonly get => (_keyLengthAndFlags & TombstoneFlag) != 0;
         set => _keyLengthAndFlags = value ? _keyLengthAndFlags | TombstoneFlag : _keyLengthAndFlags & ~TombstoneFlag;
+    }
+
+    /// <summary>Whether it is known to be the last change of its revision, which gives their number.</summary>
+    public bool EndsRevision
+    {
+        readonly get => (_keyLengthAndFlags & EndFlag) != 0;
+        set => _keyLengthAndFlags = value ? _keyLengthAndFlags | EndFlag : _keyLengthAndFlags & ~EndFlag;
     }
 
     /// <summary>The revision that created the key; 0 in a tombstone.</summary>

@@ -13,6 +13,7 @@ internal static class StateFormat
     public const int KvFixedBytes = 8 + 4 + 1 + 8 + 8 + 8 + 4;
     public const byte TombstoneFlag = 1;
     public const byte StampFlag = 2;
+    public const byte EndFlag = 4;
 
     public const string Meta = "meta";
     public const string Kv = "kv";

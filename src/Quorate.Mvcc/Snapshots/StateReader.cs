@@ -106,7 +106,8 @@ internal sealed class StateReader : FrameReader.IRows
     {
         Require(row.Length >= StateFormat.KvFixedBytes, "has rows with all fields");
         Require(KvRow.KeyLengthOf(row) <= row.Length - StateFormat.KvFixedBytes, "has keys that end within their rows");
-        var flags = StateFormat.TombstoneFlag | (_meta.FeatureLevel < Stamp.FirstLevel ? 0 : StateFormat.StampFlag);
+        var flags = StateFormat.TombstoneFlag
+            | (_meta.FeatureLevel < Stamp.FirstLevel ? 0 : StateFormat.StampFlag | StateFormat.EndFlag);
         Require(row[12] <= flags, "has no flags but those of its feature level");
         var version = KvRow.Read(row);
         Require(row[12] < StateFormat.StampFlag || version.Stamp.IsKnown, "has well-formed stamps");

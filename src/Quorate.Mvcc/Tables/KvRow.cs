@@ -12,6 +12,9 @@ internal readonly ref struct KvRow
 
     public bool IsTombstone { get; init; }
 
+    /// <inheritdoc cref="Record.EndsRevision"/>
+    public bool EndsRevision { get; init; }
+
     public long CreateRevision { get; init; }
 
     public long Version { get; init; }
@@ -31,7 +34,10 @@ internal readonly ref struct KvRow
 
     /// <summary>The row of a record, without its stamp.</summary>
     public static unsafe KvRow Of(Record* record, ReadOnlySpan<byte> value) =>
-        Of(Record.Show(record, value), record->SubRevision, record->IsTombstone);
+        Of(Record.Show(record, value), record->SubRevision, record->IsTombstone) with
+        {
+            EndsRevision = record->EndsRevision,
+        };
 
     public static KvRow Of(StoredKeyValue kv, uint subRevision, bool isTombstone) => new()
     {
@@ -64,7 +70,8 @@ internal readonly ref struct KvRow
         {
             ModRevision = BinaryPrimitives.ReadInt64LittleEndian(row),
             SubRevision = BinaryPrimitives.ReadUInt32LittleEndian(row[8..]),
-            IsTombstone = (row[12] & ~StateFormat.StampFlag) == StateFormat.TombstoneFlag,
+            IsTombstone = (row[12] & ~(StateFormat.StampFlag | StateFormat.EndFlag)) == StateFormat.TombstoneFlag,
+            EndsRevision = (row[12] & StateFormat.EndFlag) != 0,
             CreateRevision = BinaryPrimitives.ReadInt64LittleEndian(row[13..]),
             Version = BinaryPrimitives.ReadInt64LittleEndian(row[21..]),
             Lease = BinaryPrimitives.ReadInt64LittleEndian(row[29..]),
@@ -80,7 +87,7 @@ internal readonly ref struct KvRow
         BinaryPrimitives.WriteInt64LittleEndian(target, ModRevision);
         BinaryPrimitives.WriteUInt32LittleEndian(target[8..], SubRevision);
         target[12] = (byte)((IsTombstone ? StateFormat.TombstoneFlag : 0)
-            | (Stamp.IsKnown ? StateFormat.StampFlag : 0));
+            | (Stamp.IsKnown ? StateFormat.StampFlag | (EndsRevision ? StateFormat.EndFlag : 0) : 0));
         BinaryPrimitives.WriteInt64LittleEndian(target[13..], CreateRevision);
         BinaryPrimitives.WriteInt64LittleEndian(target[21..], Version);
         BinaryPrimitives.WriteInt64LittleEndian(target[29..], Lease);

@@ -249,6 +249,7 @@ internal sealed unsafe class KvTable : IVersionSink, IDisposable
     private void Restore(Record* record, ulong position, in KvRow row)
     {
         record->IsTombstone = row.IsTombstone;
+        record->EndsRevision = row.EndsRevision;
         record->ModRevision = row.ModRevision;
         record->SubRevision = row.SubRevision;
         Log.SetLifetime(record, row.Lifetime);

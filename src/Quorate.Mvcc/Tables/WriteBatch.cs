@@ -10,6 +10,7 @@ internal sealed unsafe class WriteBatch(KvTable table, StateMachineOptions optio
     private const int GatheredMax = 4096;
 
     private uint _changes;
+    private Record* _lastChange;
     private ReadOnlyMemory<byte> _command;
     private StateHash _hash;
     private StateHash _hashBeforeEntry;
@@ -159,6 +160,11 @@ internal sealed unsafe class WriteBatch(KvTable table, StateMachineOptions optio
 
     public void EndEntry(in CommittedEntry entry)
     {
+        if (_changes > 0 && _lastChange->Stamp.UnixMs > 0)
+        {
+            _lastChange->EndsRevision = true;
+        }
+
         Revision = VisibleRevision;
         Applied = entry.Id;
         _command = default;
@@ -177,7 +183,8 @@ internal sealed unsafe class WriteBatch(KvTable table, StateMachineOptions optio
     {
         Work.Puts++;
         var stamp = TakeStamp();
-        _hash.Add(table.Put(key, value, lease, Revision.Value + 1, _changes++, stamp), value);
+        _lastChange = table.Put(key, value, lease, Revision.Value + 1, _changes++, stamp);
+        _hash.Add(_lastChange, value);
     }
 
     /// <summary>Deletes every key of a range and returns how many.</summary>
@@ -242,7 +249,8 @@ internal sealed unsafe class WriteBatch(KvTable table, StateMachineOptions optio
     private void Delete(Record* record)
     {
         var stamp = TakeStamp();
-        _hash.Add(table.Delete(Record.Key(record), Revision.Value + 1, _changes++, stamp), value: []);
+        _lastChange = table.Delete(Record.Key(record), Revision.Value + 1, _changes++, stamp);
+        _hash.Add(_lastChange, value: []);
     }
 
     // The entry's first change advances the time. A command has no stamp if it was proposed just before the feature
