@@ -49,6 +49,9 @@ public readonly record struct RangeQuery(ReadOnlyMemory<byte> Key, ReadOnlyMemor
     /// <summary>Drops keys whose create revision is greater; 0 is unset.</summary>
     public long MaxCreateRevision { get; init; }
 
+    /// <summary>Whether a view also serves a compacted revision that a policy keeps. Not for transactions.</summary>
+    internal bool ReadsKeptHistory { get; init; }
+
     /// <summary>Whether any filter by revision is set.</summary>
     internal bool Filters =>
         (MinModRevision | MaxModRevision | MinCreateRevision | MaxCreateRevision) != 0;

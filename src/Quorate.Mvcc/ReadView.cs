@@ -119,17 +119,21 @@ public sealed class ReadView : IDisposable
         var probe = new ColdProbe();
         foreach (var query in queries)
         {
-            probe.Probe(Reader, query, root.Revision, root.CompactRevision);
+            probe.Probe(Reader, query, root.Revision, OldestFor(query));
         }
 
         return probe.IsCold;
     }
 
+    /// <summary>The least revision that a query can read.</summary>
+    internal Revision OldestFor(in RangeQuery query) =>
+        query.ReadsKeptHistory ? new(History.FloorOf(query.Key.Span, query.RangeEnd.Span)) : CompactRevision;
+
     /// <summary>Reads a key or a range of keys. Errors are reported in the result.</summary>
     public RangeResult Range(in RangeQuery query)
     {
         var root = Root;
-        return RangeReader.Read(Reader, query, root.Revision, root.CompactRevision);
+        return RangeReader.Read(Reader, query, root.Revision, OldestFor(query));
     }
 
     /// <summary>
@@ -140,7 +144,7 @@ public sealed class ReadView : IDisposable
     {
         ArgumentNullException.ThrowIfNull(sink);
         var root = Root;
-        return RangeReader.Read(Reader, query, root.Revision, root.CompactRevision, sink);
+        return RangeReader.Read(Reader, query, root.Revision, OldestFor(query), sink);
     }
 
     /// <summary>

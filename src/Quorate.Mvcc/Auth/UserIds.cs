@@ -17,6 +17,14 @@ internal static class UserIds
     public static UInt128 ScopeRequest(WriteBatch batch, ReadOnlySpan<byte> principal, UInt128 id) =>
         Applies(batch, principal) ? Hash(principal, id) : id;
 
+    /// <summary>The stored result of a user's request, or of an anonymous one with its id; null if none.</summary>
+    public static ApplyResult? FindResult(ReadView view, string? user, in CommandHead head)
+    {
+        var id = new UInt128(head.Request, head.Session);
+        return (user is null ? null : view.Sessions.Find(Hash(Encoding.UTF8.GetBytes(user), id)))
+            ?? view.Sessions.Find(id);
+    }
+
     /// <summary>
     /// An authorized command with the transaction id under which its claims are stored. The root role uses stored ids,
     /// so that it can release any claim that it lists.

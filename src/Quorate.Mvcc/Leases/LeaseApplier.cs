@@ -50,6 +50,7 @@ internal static class LeaseApplier
             return new ApplyResult { Error = error };
         }
 
+        lease = lease with { GrantRevision = batch.FeatureLevel >= Stamp.FirstLevel ? batch.Revision.Value : 0 };
         batch.Replace(batch.Tables.Leases.With(lease));
         batch.LeaseChanges.Granted.Add(lease.Id);
         return new ApplyResult { Lease = lease };

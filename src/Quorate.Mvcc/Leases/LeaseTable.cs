@@ -9,7 +9,20 @@ namespace Quorate.Mvcc;
 /// <param name="RenewedAt">
 /// The log index of the entry that granted or last renewed it. Its time counts from when that was applied.
 /// </param>
-public readonly record struct Lease(long Id, long TimeToLive, ulong RenewedAt);
+public readonly record struct Lease(long Id, long TimeToLive, ulong RenewedAt)
+{
+    /// <summary>
+    /// The store's revision at the grant, or 0 if that is unknown. A version up to that revision had an earlier lease
+    /// with the same id. Equality ignores it, because users cannot set it.
+    /// </summary>
+    internal long GrantRevision { get; init; }
+
+    /// <inheritdoc/>
+    public bool Equals(Lease other) => (Id, TimeToLive, RenewedAt) == (other.Id, other.TimeToLive, other.RenewedAt);
+
+    /// <inheritdoc/>
+    public override int GetHashCode() => unchecked((int)(Id ^ (Id >> 32)));
+}
 
 /// <summary>
 /// The replicated leases. The table has no clock: the leader proposes each expiry and names the last renewal that it
@@ -56,7 +69,7 @@ public sealed class LeaseTable : ReplicatedTable
     internal int CountBefore(long id) => _leases.BinarySearch(new Lease(id, 0, 0), ById) is var at && at < 0 ? ~at : at;
 
     /// <inheritdoc/>
-    internal override int RowLength(int row) => RowBytes;
+    internal override int RowLength(int row) => RowBytes + (_leases[row].GrantRevision == 0 ? 0 : sizeof(long));
 
     /// <inheritdoc/>
     internal override void WriteRow(int row, Span<byte> target)
@@ -65,19 +78,25 @@ public sealed class LeaseTable : ReplicatedTable
         BinaryPrimitives.WriteInt64LittleEndian(target, lease.Id);
         BinaryPrimitives.WriteInt64LittleEndian(target[sizeof(long)..], lease.TimeToLive);
         BinaryPrimitives.WriteUInt64LittleEndian(target[(2 * sizeof(long))..], lease.RenewedAt);
+        if (lease.GrantRevision != 0)
+        {
+            BinaryPrimitives.WriteInt64LittleEndian(target[RowBytes..], lease.GrantRevision);
+        }
     }
 
     /// <inheritdoc/>
     internal override ReplicatedTable WithRow(ReadOnlySpan<byte> row, in StateLimits limits)
     {
-        Require(row.Length == RowBytes, "has rows of 24 bytes");
+        var grantRevision =
+            row.Length == RowBytes + sizeof(long) ? BinaryPrimitives.ReadInt64LittleEndian(row[RowBytes..]) : 0;
+        Require(row.Length == RowBytes || grantRevision > 0, "has rows of 24 bytes, and an optional revision");
         var lease = new Lease(
             BinaryPrimitives.ReadInt64LittleEndian(row),
             BinaryPrimitives.ReadInt64LittleEndian(row[sizeof(long)..]),
             BinaryPrimitives.ReadUInt64LittleEndian(row[(2 * sizeof(long))..]));
         Require(lease is { Id: not 0, TimeToLive: > 0 }, "has leases with an id and a time to live");
         Require(_leases.IsEmpty || _leases[^1].Id < lease.Id, "has its leases by ascending id");
-        return With(lease);
+        return With(lease with { GrantRevision = grantRevision });
     }
 
     /// <summary>Lease commands change keys too, so <see cref="LeaseApplier"/> applies them.</summary>

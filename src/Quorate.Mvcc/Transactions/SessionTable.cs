@@ -111,6 +111,9 @@ public sealed class SessionTable : ReplicatedTable
             };
     }
 
+    /// <summary>The stored result for an id, whatever its command was; null if there is none.</summary>
+    internal ApplyResult? Find(UInt128 id) => _byId.TryGetValue(new Row(id, 0, 0), out var row) ? Replay(row) : null;
+
     /// <summary>Returns the table with a request added, evicting the oldest if it is full.</summary>
     internal SessionTable With(Row request) => !IsFull
         ? new SessionTable(_byIndex.Add(request), _byId.Add(request))

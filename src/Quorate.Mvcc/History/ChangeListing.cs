@@ -1,0 +1,131 @@
+using System.Text;
+
+namespace Quorate.Mvcc;
+
+/// <summary>
+/// Lists the changes that a view's user may read: the newest revision first, and its changes in key order. Cursors hold
+/// a key, because a position within the revision would reveal how many other keys it has changed.
+/// </summary>
+internal sealed class ChangeListing
+{
+    private static readonly Comparer<KeptVersion> LastKeyFirst =
+        Comparer<KeptVersion>.Create(static (one, other) => other.Key.SequenceCompareTo(one.Key));
+
+    private readonly HistoryQuery _query;
+    private readonly VersionSelection _page;
+
+    // The first keys among the matches in the current revision, which may be too many to hold.
+    private readonly PriorityQueue<KeptVersion, KeptVersion> _first = new(LastKeyFirst);
+    private long _matches;
+    private HistoryToken _position;
+
+    private ChangeListing(HistoryQuery query, VersionSelection page, HistoryToken start) =>
+        (_query, _page, _position) = (query, page, start);
+
+    /// <summary>Selects a page. Points outside the kept history are not errors.</summary>
+    public static VersionSelection Select(ReadView view, HistoryQuery query, long nowMs)
+    {
+        var request = HistoryToken.Identify($"changes {query.LimitPerRevision}", query.Keys.Key, query.Keys.RangeEnd);
+        if ((query.Cursor.IsEmpty ? StartOf(view, query, nowMs) : HistoryToken.Read(query.Cursor, request))
+            is not { } start)
+        {
+            return new() { Fault = new(HistoryError.InvalidCursor) };
+        }
+
+        if (start.To > view.Revision.Value)
+        {
+            return new() { Fault = new(HistoryError.Future, start.To) };
+        }
+
+        var scope = new SpanSet([query.Keys]);
+        scope = view.Scope is { } user ? new SpanSet(scope.Ranges.SelectMany(user.Readable.Intersect)) : scope;
+        var floors = scope.Ranges.Select(range => view.History.FloorOf(range.Key.Span, range.RangeEnd.Span));
+        var page = new VersionSelection { From = floors.Append(1).Max() };
+        var listing = new ChangeListing(query, page, start);
+        if (!listing.Fill(ChangeSource.Visit(view, scope, start.To, query.VisitsMax)))
+        {
+            page.Cursor = listing._position.ToBytes(request);
+        }
+
+        return page;
+    }
+
+    private static HistoryToken StartOf(ReadView view, HistoryQuery query, long nowMs)
+    {
+        var current = view.Revision.Value;
+        var since = query.From is not { } from ? 0
+            : from.TimeAt(nowMs) is { } first ? view.Root.RevisionAt(first - 1).After
+            : from.Revision ?? current;
+        var until = query.To.TimeAt(nowMs) is { } last ? view.Root.RevisionAt(last).After - 1 : query.To.Revision;
+        return new HistoryToken(since, Math.Min(until ?? current, current), State: 0);
+    }
+
+    // Returns whether the listing is complete.
+    private bool Fill(IEnumerable<(long Revision, KeptVersion? Change)> source)
+    {
+        var (author, since, visits) = (Encoding.UTF8.GetBytes(_query.Author), _position.From, 0);
+        foreach (var (revision, visited) in source.TakeWhile(visit => visit.Revision >= since))
+        {
+            if (revision != _position.To)
+            {
+                if (!FinishRevision())
+                {
+                    return false;
+                }
+
+                _position = new HistoryToken(since, revision, State: 0);
+                if (visits >= _query.VisitsMax)
+                {
+                    return false;
+                }
+            }
+
+            visits++;
+            if (visited is { } change && change.Key.SequenceCompareTo(_position.Key.Span) >= 0
+                && ChangeSource.IsFinal(change) && (author.Length == 0 || change.Stamp.IsBy(author)))
+            {
+                Collect(change);
+            }
+        }
+
+        return FinishRevision();
+    }
+
+    // One more than fits is kept, to show where the next page starts.
+    private void Collect(KeptVersion change)
+    {
+        if (_matches++ > _query.PageSize - _page.Pairs.Count)
+        {
+            _first.EnqueueDequeue(change, change);
+        }
+        else
+        {
+            _first.Enqueue(change, change);
+        }
+    }
+
+    // Returns false if the page ends within the revision.
+    private bool FinishRevision()
+    {
+        var changes = _matches == 0 ? [] : new KeptVersion[_first.Count];
+        for (var i = changes.Length - 1; i >= 0; i--)
+        {
+            changes[i] = _first.Dequeue();
+        }
+
+        var allowed = _query.LimitPerRevision > 0 ? _query.LimitPerRevision - _position.State : long.MaxValue;
+        for (var i = 0; i < changes.Length && i < allowed; i++)
+        {
+            var omitted = i + 1 == allowed ? _matches - allowed : 0;
+            if (!_page.TryAdd(VersionPair.Of(changes[i]) with { Omitted = omitted }, _query))
+            {
+                var key = i == 0 ? _position.Key : HistoryToken.Between(changes[i - 1].Key, changes[i].Key);
+                _position = _position with { State = _position.State + i, Key = key };
+                return false;
+            }
+        }
+
+        _matches = 0;
+        return true;
+    }
+}

@@ -1,0 +1,62 @@
+namespace Quorate.Mvcc;
+
+/// <summary>
+/// Lists the keys whose value or lease differs between two points, in key order. Without a first point, those are all
+/// keys at the second.
+/// </summary>
+internal static class DiffListing
+{
+    // Comparing two values may read the disk, so it counts as many visits.
+    private const int VisitsPerRead = 64, BytesPerVisit = 256;
+
+    /// <summary>Selects a page. The caller must be allowed to read all keys of the query.</summary>
+    public static VersionSelection Select(ReadView view, HistoryQuery query, long nowMs)
+    {
+        var (keys, first, second) = (query.Keys, query.From, query.To);
+        var request = HistoryToken.Identify($"diff {first.HasValue}", keys.Key, keys.RangeEnd);
+        if (!query.Cursor.IsEmpty)
+        {
+            if (HistoryToken.Read(query.Cursor, request) is not { } cursor || !keys.Contains(cursor.Key.Span))
+            {
+                return new() { Fault = new(HistoryError.InvalidCursor) };
+            }
+
+            first = first is null ? null : StorePoint.AtRevision(cursor.From);
+            (keys, second) = (keys with { Key = cursor.Key }, StorePoint.AtRevision(cursor.To));
+        }
+
+        long from = 0, to = 0;
+        var fault = first?.Resolve(view, keys, nowMs, out from) ?? second.Resolve(view, keys, nowMs, out to);
+        var page = new VersionSelection { Fault = fault, From = from, To = to };
+        if (fault is null && Fill(page, view.History.Keys(keys), query) is { } next)
+        {
+            page.Cursor = new HistoryToken(from, to, State: 0, next).ToBytes(request);
+        }
+
+        return page;
+    }
+
+    // Returns the key at which to continue, if any.
+    private static byte[]? Fill(VersionSelection page, IEnumerable<KeptVersion> keys, HistoryQuery query)
+    {
+        var (visits, last) = (0L, default(KeptVersion));
+        foreach (var latest in keys)
+        {
+            var isOver = visits++ >= query.VisitsMax;
+            var pair = new VersionPair(
+                page.From == 0 ? null : Find(latest, page.From, ref visits), Find(latest, page.To, ref visits));
+            if (isOver || !(pair.IsUnchanged(out var hasRead) || page.TryAdd(pair, query)))
+            {
+                return HistoryToken.Between(last.Key, latest.Key);
+            }
+
+            visits += hasRead ? VisitsPerRead + (pair.ValueBytes / BytesPerVisit) : 0;
+            last = latest;
+        }
+
+        return null;
+    }
+
+    private static KeptVersion? Find(KeptVersion latest, long revision, ref long visits) =>
+        ChangeSource.Rewind(latest, revision, ref visits) is { IsDelete: false } version ? version : null;
+}

@@ -1,0 +1,30 @@
+namespace Quorate.Mvcc;
+
+/// <summary>Selects a page of a <see cref="ChangeListing"/> or a <see cref="DiffListing"/>.</summary>
+internal sealed record HistoryQuery(KeySpan Keys)
+{
+    public const int DefaultLimit = 1000, LimitMax = 10_000;
+
+    /// <summary>Null stands for an empty store before all history.</summary>
+    public StorePoint? From { get; init; }
+
+    public StorePoint To { get; init; }
+
+    /// <summary>Only changes by this author; empty for all.</summary>
+    public string Author { get; init; } = "";
+
+    /// <summary>The most items in the page; 0 for the default.</summary>
+    public long Limit { get; init; }
+
+    /// <summary>The most changes of one revision, over all pages; 0 for all.</summary>
+    public long LimitPerRevision { get; init; }
+
+    public ReadOnlyMemory<byte> Cursor { get; init; }
+
+    public bool KeysOnly { get; init; }
+
+    /// <summary>The versions after which a page ends, at the next key or revision, even if it is empty.</summary>
+    public int VisitsMax { get; init; } = 1 << 18;
+
+    public int PageSize => (int)Math.Min(Limit > 0 ? Limit : DefaultLimit, LimitMax);
+}

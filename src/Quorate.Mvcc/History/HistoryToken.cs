@@ -1,0 +1,58 @@
+using System.Buffers.Binary;
+
+namespace Quorate.Mvcc;
+
+/// <summary>
+/// A cursor or a preview. Its checksum detects a token of another request, but a client can forge one, so revisions and
+/// keys must be checked like any other input.
+/// </summary>
+/// <param name="From">The revision that the request's first point has resolved to.</param>
+/// <param name="To">The revision of a diff's second point, of the next change, or of a preview.</param>
+/// <param name="State">How many changes of that revision have been listed, or the digest of a preview.</param>
+/// <param name="Key">The key at which to continue.</param>
+internal readonly record struct HistoryToken(long From, long To, long State, ReadOnlyMemory<byte> Key = default)
+{
+    private const int NumberBytes = 3 * sizeof(long), HeadBytes = NumberBytes + sizeof(ulong);
+
+    /// <summary>Decodes a token; null if it is malformed or belongs to another request.</summary>
+    public static HistoryToken? Read(ReadOnlyMemory<byte> token, ReadOnlySpan<byte> request)
+    {
+        var bytes = token.Span;
+        return bytes.Length < HeadBytes
+            || BinaryPrimitives.ReadUInt64LittleEndian(bytes[NumberBytes..]) != ChecksumOf(bytes, request)
+                ? null
+                : new HistoryToken(
+                    BinaryPrimitives.ReadInt64LittleEndian(bytes), BinaryPrimitives.ReadInt64LittleEndian(bytes[8..]),
+                    BinaryPrimitives.ReadInt64LittleEndian(bytes[16..]), token[HeadBytes..]);
+    }
+
+    /// <summary>Encodes a request's name, options and two keys, so that different requests never match.</summary>
+    public static byte[] Identify(FormattableString name, ReadOnlyMemory<byte> first, ReadOnlyMemory<byte> second) =>
+    [
+        .. System.Text.Encoding.UTF8.GetBytes($"{FormattableString.Invariant(name)} {first.Length}\n"),
+        .. first.Span, .. second.Span,
+    ];
+
+    /// <summary>The shortest key after one key and not after the next, so that cursors stay small.</summary>
+    public static byte[] Between(ReadOnlySpan<byte> last, ReadOnlySpan<byte> next) =>
+        next[..(last.CommonPrefixLength(next) + 1)].ToArray();
+
+    public byte[] ToBytes(ReadOnlySpan<byte> request)
+    {
+        var bytes = new byte[HeadBytes + Key.Length];
+        BinaryPrimitives.WriteInt64LittleEndian(bytes, From);
+        BinaryPrimitives.WriteInt64LittleEndian(bytes.AsSpan(8), To);
+        BinaryPrimitives.WriteInt64LittleEndian(bytes.AsSpan(16), State);
+        BinaryPrimitives.WriteUInt64LittleEndian(bytes.AsSpan(NumberBytes), ChecksumOf(bytes, request));
+        Key.CopyTo(bytes.AsMemory(HeadBytes));
+        return bytes;
+    }
+
+    private static ulong ChecksumOf(ReadOnlySpan<byte> token, ReadOnlySpan<byte> request)
+    {
+        var hash = new StateHash(0);
+        hash.Add(request);
+        hash.Add(token[..NumberBytes]);
+        return hash.Value;
+    }
+}

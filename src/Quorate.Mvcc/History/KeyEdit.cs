@@ -1,0 +1,61 @@
+namespace Quorate.Mvcc;
+
+/// <summary>A change of many keys, which an <see cref="EditPlan"/> turns into one commit. The set is closed.</summary>
+internal abstract record KeyEdit
+{
+    private KeyEdit()
+    {
+    }
+
+    /// <summary>The commit's label in conflict reports.</summary>
+    public virtual string Label => "revert";
+
+    /// <summary>The keys that it names. The caller must be allowed to read them.</summary>
+    public abstract KeySpan[] Reads { get; }
+
+    /// <summary>Those of them that it may write.</summary>
+    public virtual KeySpan[] Writes => Reads;
+
+    /// <summary>Bytes that differ for different edits. Request ids depend on them, so they must not change.</summary>
+    public abstract byte[] Identify();
+
+    /// <summary>Returns keys to their state at a point.</summary>
+    public sealed record Revert(KeySpan Keys, StorePoint To) : KeyEdit
+    {
+        public override KeySpan[] Reads => [Keys];
+
+        public override byte[] Identify() =>
+            HistoryToken.Identify($"revert {To.Revision} {To.UnixMs} {To.AgoMs}", Keys.Key, Keys.RangeEnd);
+    }
+
+    /// <summary>Undoes what one revision did to some keys, or to all.</summary>
+    public sealed record Undo(long Revision, KeySpan? Keys = null) : KeyEdit
+    {
+        public override KeySpan[] Reads => Keys is { } keys ? [keys] : [];
+
+        public override byte[] Identify() =>
+            HistoryToken.Identify($"undo {Revision}", Keys?.Key ?? default, Keys?.RangeEnd ?? default);
+    }
+
+    /// <summary>Copies or moves a key or a prefix, with its leases. The two must not overlap.</summary>
+    public sealed record Copy(
+        ReadOnlyMemory<byte> Source, ReadOnlyMemory<byte> Destination, bool IsPrefix, bool IsMove, bool Overwrites)
+        : KeyEdit
+    {
+        public override string Label => IsMove ? "move" : "copy";
+
+        public KeySpan SourceKeys => SpanOf(Source);
+
+        public override KeySpan[] Reads => [SourceKeys, SpanOf(Destination)];
+
+        public override KeySpan[] Writes => IsMove ? Reads : [SpanOf(Destination)];
+
+        public bool Overlaps => SourceKeys.Overlaps(Destination.Span, SpanOf(Destination).RangeEnd.Span);
+
+        public override byte[] Identify() =>
+            HistoryToken.Identify($"{Label} {IsPrefix} {Overwrites}", Source, Destination);
+
+        private KeySpan SpanOf(ReadOnlyMemory<byte> key) =>
+            IsPrefix ? new(key, KeyRange.PrefixEnd(key.Span)) : new(key);
+    }
+}

@@ -1,0 +1,29 @@
+namespace Quorate.Mvcc;
+
+/// <summary>A point in history, with at most one field set. The default value is the current revision.</summary>
+internal readonly record struct StorePoint(long? Revision, long? UnixMs, long? AgoMs)
+{
+    public bool IsValid => !(Revision <= 0 || UnixMs < 0 || AgoMs < 0);
+
+    public static StorePoint AtRevision(long revision) => new(revision, null, null);
+
+    public static StorePoint AtTime(long unixMs) => new(null, unixMs, null);
+
+    public static StorePoint Ago(long ms) => new(null, null, ms);
+
+    /// <summary>The time that it names, if any.</summary>
+    public long? TimeAt(long nowMs) => AgoMs > 0 ? Math.Max(0, nowMs - AgoMs.Value) : UnixMs;
+
+    /// <summary>Finds the revision that shows some keys as they were at this point, or returns why none does.</summary>
+    public HistoryFault? Resolve(ReadView view, KeySpan keys, long nowMs, out long revision)
+    {
+        var oldest = Math.Max(1, view.History.FloorOf(keys.Key.Span, keys.RangeEnd.Span));
+        var time = TimeAt(nowMs);
+        revision = time is null
+            ? Revision ?? view.Revision.Value
+            : view.History.RevisionAt(time.Value, keys.Key.Span, keys.RangeEnd.Span) ?? 0;
+        return revision > view.Revision.Value ? new(HistoryError.Future, revision)
+            : revision >= oldest ? null
+            : new(time is null ? HistoryError.NotKept : HistoryError.TimeNotKept, revision) { Oldest = oldest };
+    }
+}

@@ -1,0 +1,81 @@
+namespace Quorate.Mvcc;
+
+/// <summary>One key in two states, not copied. A side is null where the key does not exist.</summary>
+internal readonly record struct VersionPair(KeptVersion? Before, KeptVersion? After)
+{
+    // About what the numbers, the stamp and the objects of one item take.
+    private const int FixedBytes = 128;
+
+    /// <summary>The put or delete that led from one state to the other, if it was a single one.</summary>
+    public KeptVersion? Change { get; init; }
+
+    /// <summary>The key, if <see cref="After"/> is copied from another one.</summary>
+    public byte[]? NewKey { get; init; }
+
+    /// <inheritdoc cref="KeyTransition.Omitted"/>
+    public long Omitted { get; init; }
+
+    /// <summary>Whether <see cref="Copy"/> reads the values.</summary>
+    public bool HasValues { get; init; }
+
+    public ReadOnlySpan<byte> Key => NewKey is { } key ? key : (Change ?? After ?? Before)!.Value.Key;
+
+    public long ValueBytes => (long)(Before?.ValueLength ?? 0) + (After?.ValueLength ?? 0);
+
+    /// <summary>The approximate size of the copy.</summary>
+    public long Bytes => FixedBytes + (2L * Key.Length) + (HasValues ? ValueBytes : 0);
+
+    public static VersionPair Of(KeptVersion change) =>
+        new(change.Before, change.IsDelete ? null : change) { Change = change };
+
+    /// <summary>Whether both sides have the same value and lease. Only values that look equal are read.</summary>
+    public unsafe bool IsUnchanged(out bool hasReadValues)
+    {
+        hasReadValues = false;
+        if (Before is not { } before || After is not { } after)
+        {
+            return Before is null && After is null;
+        }
+
+        if (before.Record == after.Record)
+        {
+            return true;
+        }
+
+        hasReadValues = before.Lease == after.Lease && before.ValueLength == after.ValueLength
+            && (before.Record->Row == 0 || after.Record->Row == 0 || before.Record->Checksum == after.Record->Checksum);
+        return hasReadValues && before.Copy().Value.Span.SequenceEqual(after.Copy().Value.Span);
+    }
+
+    /// <summary>Makes a copy that outlives the view. It may wait for the disk.</summary>
+    public KeyTransition Copy()
+    {
+        var (before, after) = (Before?.Copy(HasValues), After?.Copy(HasValues));
+        after = after is { } source && NewKey is not null ? source with { Key = NewKey } : after;
+        return new KeyTransition((after ?? before)?.Key ?? Key.ToArray(), before, after)
+        {
+            HasValues = HasValues,
+            Sizes = (Before?.ValueLength ?? 0, After?.ValueLength ?? 0),
+            Revision = Change?.Revision ?? 0,
+            Stamp = Change is { } change ? change.Stamp.Copy() : default,
+            Omitted = Omitted,
+        };
+    }
+}
+
+/// <summary>A copy of a <see cref="VersionPair"/>.</summary>
+internal sealed record KeyTransition(ReadOnlyMemory<byte> Key, KeyValue? Before, KeyValue? After)
+{
+    public bool HasValues { get; init; }
+
+    /// <summary>The lengths of the values, even if those are left out.</summary>
+    public (int Before, int After) Sizes { get; init; }
+
+    /// <summary>The revision of a single change; otherwise 0.</summary>
+    public long Revision { get; init; }
+
+    public RevisionStamp Stamp { get; init; }
+
+    /// <summary>How many further changes of that revision are not listed.</summary>
+    public long Omitted { get; init; }
+}

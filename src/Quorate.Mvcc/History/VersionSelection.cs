@@ -1,0 +1,66 @@
+namespace Quorate.Mvcc;
+
+/// <summary>
+/// The versions for one response. They are selected first, so that the caller can reserve memory before it copies them.
+/// The view must stay open until then.
+/// </summary>
+internal sealed class VersionSelection
+{
+    /// <summary>The size of a page, unless its first item is larger, and of the values that an edit shows.</summary>
+    public const int BytesMax = 1 << 20;
+
+    private readonly List<VersionPair> _pairs = [];
+
+    public IReadOnlyList<VersionPair> Pairs => _pairs;
+
+    public HistoryFault? Fault { get; init; }
+
+    /// <summary>The first revision of a diff, or the one after which a list of changes is complete.</summary>
+    public long From { get; init; }
+
+    /// <summary>The second revision of a diff.</summary>
+    public long To { get; init; }
+
+    /// <summary>Continues with the next page; empty at the end.</summary>
+    public byte[] Cursor { get; set; } = [];
+
+    /// <summary>The approximate size of the copies.</summary>
+    public long Bytes { get; private set; }
+
+    /// <summary>Selects all changes of an edit in key order, with as many values as fit.</summary>
+    public static VersionSelection OfEdit(List<VersionPair> pairs)
+    {
+        pairs.Sort(static (one, other) => one.Key.SequenceCompareTo(other.Key));
+        var (all, left) = (new VersionSelection(), (long)BytesMax);
+        foreach (var pair in pairs)
+        {
+            var fits = pair.ValueBytes <= left;
+            left -= fits ? pair.ValueBytes : 0;
+            all.Add(pair with { HasValues = fits });
+        }
+
+        return all;
+    }
+
+    /// <summary>Adds an item to a page, unless that is full.</summary>
+    public bool TryAdd(VersionPair pair, HistoryQuery query)
+    {
+        pair = pair with { HasValues = !query.KeysOnly };
+        var fits = _pairs.Count == 0 || (_pairs.Count < query.PageSize && Bytes + pair.Bytes <= BytesMax);
+        if (fits)
+        {
+            Add(pair);
+        }
+
+        return fits;
+    }
+
+    /// <inheritdoc cref="VersionPair.Copy"/>
+    public KeyTransition[] Copy() => [.. _pairs.Select(static pair => pair.Copy())];
+
+    private void Add(VersionPair pair)
+    {
+        _pairs.Add(pair);
+        Bytes += pair.Bytes;
+    }
+}
