@@ -1,4 +1,5 @@
 using System.Text;
+using Quorate.Mvcc;
 
 namespace Quorate.Server;
 
@@ -11,6 +12,20 @@ internal static class AuditKeys
     /// <summary>A key or a range.</summary>
     public static string Of(ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> rangeEnd = default) =>
         rangeEnd.IsEmpty ? $"key {Text(key.Span)}" : $"keys [{Text(key.Span)}, {Text(rangeEnd.Span)})";
+
+    /// <summary>What an edit does to which keys.</summary>
+    public static string Of(KeyEdit edit)
+    {
+        var keys = string.Join(" to ", edit.Reads.Select(static span => Of(span.Key, span.RangeEnd)));
+        return edit switch
+        {
+            KeyEdit.Undo undo => $"revision {undo.Revision}{(undo.Keys is null ? "" : ", ")}{keys}",
+            KeyEdit.Revert { To.Revision: { } revision } => $"to revision {revision}, {keys}",
+            KeyEdit.Revert { To.UnixMs: { } ms } => $"to Unix time {ms} ms, {keys}",
+            KeyEdit.Revert revert => $"to {revert.To.AgoMs ?? 0} ms ago, {keys}",
+            _ => $"{edit.Label} {keys}",
+        };
+    }
 
     /// <summary>Several targets without repetitions; null if there are none.</summary>
     public static string? Join(IEnumerable<string?> targets) =>

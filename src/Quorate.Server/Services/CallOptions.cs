@@ -27,6 +27,9 @@ internal sealed record CallOptions(Deadline Deadline, Caller Caller)
     /// <summary>Overrides <c>--max-txn-ops</c> for an API that has a limit of its own.</summary>
     public int? MaxTxnOps { get; init; }
 
+    /// <summary>Overrides the size limits, for a command that the server has planned.</summary>
+    public Mvcc.CommandBounds? Bounds { get; init; }
+
     /// <summary>The connection's unsent responses. Large reads wait while there are too many.</summary>
     public SendBacklog? Unsent { get; init; }
 

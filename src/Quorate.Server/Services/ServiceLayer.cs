@@ -55,6 +55,8 @@ internal sealed class ServiceLayer : IDisposable
         Users = new AuthCalls(member, Kv, passwords, jwt, time);
         Leases = new LeaseCalls(member, Kv, proposer, (long)Math.Ceiling(1.5 * settings.ElectionTimeout.TotalSeconds));
         Browse = new BrowseCalls(member, Kv);
+        History = new HistoryCalls(Kv, time);
+        Edits = new EditCalls(Kv, History);
         Watches = new WatchCalls(member, Authorizer, values, time, _stopping.Token);
         Transactions = new TransactionCalls(member, Authorizer, Kv, attempts, commands, time);
         var locks = new LockQueue(Kv, UsualTimeout, time, _stopping.Token);
@@ -106,6 +108,12 @@ internal sealed class ServiceLayer : IDisposable
 
     /// <summary>Paged reads of keys, leases and locks, for the dashboard.</summary>
     public BrowseCalls Browse { get; }
+
+    /// <summary>Changes, differences and earlier states of keys.</summary>
+    public HistoryCalls History { get; }
+
+    /// <summary>Reverts, copies and moves.</summary>
+    public EditCalls Edits { get; }
 
     /// <summary>Optimistic transactions.</summary>
     public TransactionCalls Transactions { get; }

@@ -162,12 +162,13 @@ internal sealed class FakeMember : IHostedMember, IDisposable
     }
 
     /// <summary>Applies a command as if it had been committed, and returns its result. Any thread.</summary>
-    public ApplyResult Execute(Command command)
+    public ApplyResult Execute(Command command, CommandHead head = default)
     {
         lock (_applying)
         {
             var sink = new ResultSink();
             Append(command);
+            Log[^1] = Log[^1] with { Payload = CommandCodec.ToBytes(command, head) };
             _machine.ApplyBatch([.. Log.Skip((int)_machine.Applied.Index).Select(WithResult)], sink);
             Watches.Moved();
             return sink.Last;

@@ -18,6 +18,7 @@ internal sealed class OddRoutes(OddValues values)
     private static readonly string[] OfReads =
     [
         .. OfRanges, "cursor", "limit", "max_bytes", "revision", "order", "sort_by", "keys_only", "count", "count_only",
+        "at",
     ];
 
     public static IEnumerable<OddTarget> Of(RouteTable table) =>
@@ -60,12 +61,20 @@ internal sealed class OddRoutes(OddValues values)
 
     private (IEnumerable<string> Parameters, string? Body) InputsOf(Route route, string method) => route.Path switch
     {
-        "/key/**" => (Some(OfKeys), Value()),
+        "/key/**" => (Some(method == "GET" ? [.. OfKeys, "at"] : OfKeys), Value()),
         "/key" when method == "POST" => (Some(OfKeys), Json(Pairs())),
         "/key" => ([.. Some(OfKeys), .. Most("key")], Value()),
         "/range" when method == "DELETE" => (Some([.. OfRanges, "all", "prev_kv"]), null),
         "/range" => (Some(OfReads), null),
         "/watch" => (Some([.. OfRanges, "revision"]), null),
+        "/history" or "/history/**" when method == "DELETE" => (Some([.. OfRanges, "all"]), null),
+        "/history" or "/history/**" =>
+            (Some(["prefix", .. OfPages, "since", "until", "author", "limit_per_revision", "readable"]), null),
+        "/diff" or "/diff/**" => ([.. Some(["start", "end", .. OfPages, "to", "keys_only"]), .. Most("from")], null),
+        "/revert" or "/revert/**" =>
+            ([.. Some(["prefix", "all", "dry_run", "preview"]), .. Most(values.Pick("to", "revision"))], null),
+        "/copy" or "/move" =>
+            ([.. Some(["prefix", "overwrite", "dry_run", "preview"]), .. Most("source", "destination")], null),
         "/txn" => (Some(OfKeys), Json(Transaction())),
         "/compact" => (Some(OfKeys), Json(Fields(("revision", values.Revision())))),
         "/policies" when method == "DELETE" => (Most(values.Pick("prefix", "prefixBase64", "user")), null),
@@ -116,13 +125,18 @@ internal sealed class OddRoutes(OddValues values)
         "key" when route.Name == "keys" => Base64Url.EncodeToString(values.Bytes()),
         "key" or "prefix" or "changes" when route.Name.StartsWith("ui_", StringComparison.Ordinal) =>
             Base64Url.EncodeToString(values.Bytes()),
+        "prefix" when route.Name is "copy" or "move" => "true",
+        "source" or "destination" or "author" => Key(),
+        "at" or "from" or "to" or "since" or "until" => values.Chance(0.6)
+            ? $"{values.Revision()}"
+            : values.Pick("now", "0s", "1s+ago", "1970-01-01", "9999-12-31T23:59:59-14:00", $"{values.Number()}d"),
         "key" or "value" or "prefix" or "start" or "end" or "text" => Key(),
         "id" => $"{values.Number():x}",
-        "cursor" => Base64Url.EncodeToString(values.Bytes()),
+        "cursor" or "preview" => Base64Url.EncodeToString(values.Bytes()),
         "level" => values.Pick("default", "consistent", "stale"),
         "encoding" => "base64",
         "wait" or "timeout" => values.Pick("0s", "0.1us", "1ms", "100ms", "0m0.2s", "-1s", "25h", $"{new('9', 400)}s"),
-        "limit" or "max_bytes" => $"{values.Number()}",
+        "limit" or "limit_per_revision" or "max_bytes" => $"{values.Number()}",
         "revision" or "before" or "changes_after" => $"{values.Revision()}",
         "order" => values.Pick("ascend", "descend"),
         "sort_by" => values.Pick("key", "create", "modify", "version", "value"),

@@ -66,6 +66,8 @@ public sealed class EveryCallTests(SecuredNode node) : IClassFixture<SecuredNode
         new CommitRequest { Removes = { new KeySpan { Key = Key } } },
         new CheckRequest { BaseRevision = 1, Reads = { new KeySpan { Key = Key } } },
         new ReserveRequest { TransactionId = 1, Spans = { new KeySpan { Key = Key } } },
+        new ChangesRequest { Key = Key }, new RangeAtRequest { Key = Key }, new DiffRequest { Key = Key },
+        new RevertRequest { Revision = 2 }, new CopyRequest { Source = Key, Destination = Name },
         new ConfirmRequest { Basis = new() { Revision = 2 } },
         new PinRequest { TransactionId = 2 }, new ReleaseRequest { TransactionId = 2 },
     ];
@@ -133,6 +135,9 @@ public sealed class EveryCallTests(SecuredNode node) : IClassFixture<SecuredNode
         "/key" when verb == "POST" => (path, """{"secret/key":"x"}"""),
         "/key" => ("/key?key=c2VjcmV0L2tleQ", verb == "PUT" ? "x" : null),
         "/range" or "/watch" => ($"{path}?prefix=secret/", null),
+        "/diff" or "/diff/**" => ($"{path.Replace("**", "secret/key")}?from=1", null),
+        "/revert" or "/revert/**" => ($"{path.Replace("**", "secret/key")}?revision=2", null),
+        "/copy" or "/move" => ($"{path}?source=secret/key&destination=x", null),
         "/txn" => (path, """{"writes":[{"op":"remove","key":"secret/key"}]}"""),
         "/set" => ("/set?key=secret/key&value=x", null),
         "/get" or "/remove" => ($"{path}?key=secret/key", null),

@@ -29,6 +29,7 @@ public sealed class NonInterferenceTests : IAsyncLifetime
     private static readonly Regex Incidental = new(
         """
         "(cluster_?id|member_?id|raft_?term|index|writeIdFloor|ttl|remaining|lastLinearizableUnixMs)":[ ]?"?\w+
+        |"(unixMs|time)":[ ]?"?[\w:.-]+
         |127\.0\.0\.1:\d+
         """,
         RegexOptions.IgnoreCase | RegexOptions.IgnorePatternWhitespace);
@@ -103,11 +104,12 @@ public sealed class NonInterferenceTests : IAsyncLifetime
         var ((target, body), id) = (requests.Http(verb, path), requests.RequestId());
         var response = await CompareAsync(target, (verb, body, id), world => world.SendAsync(verb, target, body, id));
         var cursor = Regex.Match(response, "\"cursor\":\"(.+?)\"").Groups[1];
-        foreach (var key in path == "/range" && cursor.Success ? TenantRequests.TheirKeys.Append("shop0") : [])
+        var headBytes = path switch { "/range" => 12, "/history" or "/diff" => 32, _ => 0 };
+        foreach (var key in headBytes > 0 && cursor.Success ? TenantRequests.TheirKeys.Append("shop0") : [])
         {
-            // A cursor is a revision and a checksum, followed by a key.
+            // A cursor is revisions and a checksum, followed by a key.
             var altered = $"{target}&cursor=" + Base64Url.EncodeToString(
-                [.. Base64Url.DecodeFromChars(cursor.Value).AsSpan(0, 12), .. Encoding.UTF8.GetBytes(key)]);
+                [.. Base64Url.DecodeFromChars(cursor.Value).AsSpan(0, headBytes), .. Encoding.UTF8.GetBytes(key)]);
             await CompareAsync(altered, key, world => world.SendAsync(verb, altered, body));
             _alteredCursors++;
         }
@@ -173,6 +175,7 @@ public sealed class NonInterferenceTests : IAsyncLifetime
                 new() { TransactionId = id, Spans = { new KeySpan { Key = Bytes($"them/held{id}") } } }, _them);
 
             var writes = TenantRequests.OwnKeys.Select(static key => (Key: key, Value: key[^1..]))
+                .Append((Key: random.Pick(TenantRequests.AdjacentKeys), Value: random.Value()))
                 .Append((Key: random.Pick(TenantRequests.AdjacentKeys), Value: random.Value()))
                 .Select(static pair => new Write { Key = Bytes(pair.Key), Value = Bytes(pair.Value) });
             var revision = (await Txns.CommitAsync(new() { Puts = { writes } }, Secured.Root)).Revision;

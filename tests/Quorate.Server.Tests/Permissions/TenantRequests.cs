@@ -45,13 +45,22 @@ internal sealed class TenantRequests(Random random)
 
     public (string Target, string Body) Http(string verb, string path) => path switch
     {
+        "/key/**" when verb == "GET" => ($"/key/{Key()}?verbose=true{At()}", ""),
         "/key/**" => ($"/key/{Key()}?verbose=true", Value()),
         "/key" when verb == "POST" => (path, $$"""{"{{Key()}}":"{{Value()}}"}"""),
         "/key" or "/ui/api/keys/history" => ($"{path}?key={Encode(Key())}", Value()),
         "/range" when verb == "DELETE" => ($"{path}?prefix={Pick("shop/d", ForeignKey())}", ""),
-        "/range" => ($"{path}?prefix={Pick("shop/", "zoo/", Key())}&limit=1&count=true"
+        "/range" => ($"{path}?prefix={Pick("shop/", "zoo/", Key())}&limit=1&count=true{At()}"
             + $"&order={Pick("ascend", "descend")}&sort_by={Pick("key", "create", "modify", "version", "value")}", ""),
         "/watch" => ($"{path}?prefix={Key()}&revision=1", ""),
+        "/history" => ($"{path}?{Pick("readable", $"prefix={Key()}")}&limit={Pick(1, 3)}&until={Revision()}"
+            + $"&limit_per_revision={Pick(0, 2)}&author={Pick("", "", "root", "them")}", ""),
+        "/history/**" => ($"/history/{Key()}", ""),
+        "/diff" => ($"{path}?prefix={Pick("shop/", Key())}&from={Pick(1, Revision())}&limit=1", ""),
+        "/diff/**" => ($"/diff/{Key()}?from={Revision()}", ""),
+        "/revert" => ($"{path}?revision={Revision()}{Pick("", "&prefix=shop/")}{Pick("", "&dry_run")}", ""),
+        "/revert/**" => ($"/revert/{Key()}?to={Revision()}", ""),
+        "/copy" or "/move" => ($"{path}?source={Key()}&destination={Key()}{Pick("", "&prefix&overwrite")}", ""),
         "/txn" => (path, $$"""
             {"base":{{Revision()}},"reads":[{"prefix":"{{Key()}}"}],
              "conditions":[{"key":"{{Key()}}","is":">","value":"{{Value()}}"}],
@@ -76,6 +85,8 @@ internal sealed class TenantRequests(Random random)
         random.Next(6) == 0 ? Pick("\0", ForeignKey()) : Pick("", $"{key.Split('/')[0]}0");
 
     private string Page() => $"limit={Pick(1, 2, 20)}&cursor={Encode(Pick("", Key(), ForeignKey()))}";
+
+    private string At() => Pick("", $"&at={RevisionMax}");
 
     private long Revision() => Pick(RevisionMax, 1 + random.NextInt64(RevisionMax));
 
@@ -106,6 +117,11 @@ internal sealed class TenantRequests(Random random)
 
     private object ValueOf(FieldDescriptor field, string key, int depth) => (field.FieldType, field.Name) switch
     {
+        (FieldType.Message, _) when field.MessageType == Protocol.V1.Point.Descriptor =>
+            new Protocol.V1.Point { Revision = field.Name == "since" ? 1 : Revision() },
+        (FieldType.String, "author") => Pick("", "", "root", "them"),
+        (FieldType.Bytes, "cursor" or "preview") => ByteString.Empty,
+        (FieldType.Bytes, "source" or "destination") => Bytes(Key()),
         (FieldType.Message, _) => Message(field.MessageType, depth + 1),
         (FieldType.Enum, _) => Enum.ToObject(field.EnumType.ClrType, Pick([.. field.EnumType.Values]).Number),
         (FieldType.Bool, _) => random.Next(5) == 0,

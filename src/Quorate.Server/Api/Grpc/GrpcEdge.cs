@@ -162,6 +162,7 @@ internal sealed class GrpcEdge(
     {
         RangeRequest or LeaseTimeToLiveRequest or LeaseLeasesRequest or LeaderRequest or MemberListRequest
             or Protocol.V1.ReadRequest or Protocol.V1.DescribeRequest or Protocol.V1.ConflictsRequest => false,
+        Protocol.V1.ChangesRequest or Protocol.V1.RangeAtRequest or Protocol.V1.DiffRequest => false,
         TxnRequest txn => txn.Success.Concat(txn.Failure).Any(static operation =>
             operation.RequestRange is null && (operation.RequestTxn is not { } nested || MayWrite(nested))),
         _ => true,

@@ -46,10 +46,13 @@ internal static class GrpcErrors
             FailureCode.Corrupt => (StatusCode.DataLoss, ErrorTexts.Of(ApplyError.Corrupt)),
             FailureCode.Unreadable => (StatusCode.Unavailable, "quorate: this member cannot read a stored value"),
 
-            // etcd has no equivalent of these errors; transactions.proto defines their messages.
+            // etcd has no equivalent of these errors; transactions.proto and history.proto define them.
             FailureCode.Reserved => (StatusCode.Unavailable, ErrorTexts.Of(ApplyError.Reserved)),
             FailureCode.Behind => (StatusCode.Unavailable, "quorate: member behind"),
             FailureCode.BasisLost => (StatusCode.Aborted, "quorate: basis lost"),
+            _ when refusal.Reason == HistoryFailures.KeysChanged => (StatusCode.Aborted, refusal.Message),
+            _ when refusal.Reason == HistoryFailures.KeyExists => (StatusCode.AlreadyExists, refusal.Message),
+            _ when refusal.Reason == HistoryFailures.NoSource => (StatusCode.NotFound, refusal.Message),
             _ when refusal.Result is { } result => (StatusCode.FailedPrecondition, ErrorTexts.Of(result.Error)),
 
             // etcd does not map these errors to a status code, so they are UNKNOWN.

@@ -16,7 +16,7 @@ internal sealed class GrpcServices(
     {
         KV.Descriptor, Protocol.Watch.Descriptor, Lease.Descriptor, Protocol.Lock.Descriptor, Election.Descriptor,
         Cluster.Descriptor, Maintenance.Descriptor, Auth.Descriptor, Transactions.Descriptor, Health.Descriptor,
-        Policies.Descriptor,
+        Policies.Descriptor, History.Descriptor,
     }.Select(static service => $"/{service.FullName}/");
 
     public KvService Kv { get; } = new(services, calls);
@@ -39,6 +39,7 @@ internal sealed class GrpcServices(
         Auth.BindService(binder, new AuthService(services.Users, calls));
         Policies.BindService(binder, new PolicyService(services.Policies, calls));
         Transactions.BindService(binder, new TransactionService(services, calls));
+        History.BindService(binder, new HistoryService(services, calls));
         Health.BindService(binder, NewHealth());
         return binder;
     }

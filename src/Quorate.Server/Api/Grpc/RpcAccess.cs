@@ -33,6 +33,8 @@ internal static class RpcAccess
         (Access.Scoped, Auth, "UserGet RoleGet"),
         (Access.Admin, "quorate.v1.Policies", "Set Delete"),
         (Access.Root, "quorate.v1.Policies", "List"),
+        (Access.Scoped, "quorate.v1.History", "Changes RangeAt Diff Revert Copy"),
+        (Access.Admin, "quorate.v1.History", "Purge"),
         (Access.User, Transactions, "Begin Confirm Pin Release Describe"),
         (Access.Scoped, Transactions, "Read Commit Check Reserve"),
         (Access.Root, Transactions, "Conflicts"),

@@ -7,13 +7,13 @@ using V1 = Quorate.Protocol.V1;
 
 namespace Quorate.Server.Api.Grpc;
 
-/// <summary>Records admin calls and denied calls of the gRPC API in the audit log.</summary>
+/// <summary>Records admin calls, edits and denied calls of the gRPC API in the audit log.</summary>
 internal static class RpcAudit
 {
     /// <summary>Records a call that has ended, if the log is on and the call belongs in it.</summary>
     public static void Record(AuditLog? log, ServerCallContext context, Access access, object? request, Status status)
     {
-        if (log is null || (status.StatusCode == StatusCode.OK && access != Access.Admin))
+        if (log is null || (status.StatusCode == StatusCode.OK && !IsAlwaysRecorded(access, request)))
         {
             return;
         }
@@ -23,7 +23,7 @@ internal static class RpcAudit
         var isUnchecked = status.StatusCode is StatusCode.Cancelled or StatusCode.ResourceExhausted
             && (request is AuthenticateRequest || (credentials.Basic is not null && caller is not { Error: null }));
         var isDenied = isUnchecked || GrpcErrors.IsDenial(status);
-        if (isDenied || access == Access.Admin)
+        if (isDenied || IsAlwaysRecorded(access, request))
         {
             log.Record(new AuditEvent(credentials, caller?.User, context.Method, isDenied)
             {
@@ -56,6 +56,9 @@ internal static class RpcAudit
 
     /// <summary>The request from <see cref="SetRequest"/>, if any.</summary>
     public static object? RequestOf(RpcException? error) => error?.Data[nameof(RpcAudit)];
+
+    private static bool IsAlwaysRecorded(Access access, object? request) =>
+        access == Access.Admin || HistoryService.IsEdit(request);
 
     // Only listed fields are recorded, so that no password or value can be.
     private static string? TargetOf(object? request) => request switch
@@ -111,6 +114,12 @@ internal static class RpcAudit
         V1.ReserveRequest reserve => All(reserve.Spans),
         V1.CommitRequest commit =>
             All([.. commit.Puts, .. commit.Adjusts, .. commit.Removes, .. commit.Conditions, .. commit.Reads]),
+        V1.ChangesRequest changes => Keys(changes.Key, changes.RangeEnd),
+        V1.RangeAtRequest range => Keys(range.Key, range.RangeEnd),
+        V1.DiffRequest diff => Keys(diff.Key, diff.RangeEnd),
+        V1.PurgeRequest purge => Keys(purge.Key, purge.RangeEnd),
+        V1.RevertRequest revert when HistoryService.ToEdit(revert) is { } edit => AuditKeys.Of(edit),
+        V1.CopyRequest copy => AuditKeys.Of(HistoryService.ToEdit(copy)),
         V1.KeySpan span => Keys(span.Key, span.RangeEnd),
         V1.Write write => Keys(write.Key),
         V1.Adjust adjust => Keys(adjust.Key),

@@ -54,13 +54,14 @@ internal sealed class HttpApi
         var redirects = new Redirects(cluster, _responder);
         var mode = ModeOf(options.Compat, redirects);
         var writes = new Writes(kv, services.Transactions, cluster, _responder, redirects, mode);
-        var reads = new KeyReads(kv, cluster, _responder, redirects, mode);
-        var ranges = new RangeReads(kv, cluster, _responder, redirects);
+        var reads = new KeyReads(kv, services.History, cluster, _responder, redirects, mode);
+        var ranges = new RangeReads(kv, services.History, cluster, _responder, redirects);
         var requests = new ClusterRequests(_responder, _time, usualTimeout, options.RequestTimeoutMax);
         var endpoints = new Endpoints(
             new KvEndpoints(options, _time, usualTimeout, _responder, writes, reads),
             new RangeEndpoint(options, _time, usualTimeout, _responder, writes, ranges),
             new TxnEndpoint(options, _time, usualTimeout, _responder, writes),
+            new HistoryEndpoint(services, options, _time, _responder, redirects),
             new WatchEndpoint(services, options, _time, _responder),
             new CompactEndpoint(options, _time, usualTimeout, _responder, writes),
             new AlarmsEndpoint(services.Alarms, cluster, _responder),

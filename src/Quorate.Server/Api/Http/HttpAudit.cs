@@ -4,7 +4,7 @@ using Quorate.Mvcc;
 namespace Quorate.Server.Api.Http;
 
 /// <summary>
-/// Records admin requests and denied requests of the HTTP API in the audit log. Handlers leave what the URL and the
+/// Records the admin requests, edits and denied requests of the HTTP API. Handlers leave what the URL and the
 /// status do not show in the request's features: an <see cref="AuditTarget"/> and an <see cref="ApiError"/>.
 /// </summary>
 internal static class HttpAudit
@@ -20,9 +20,10 @@ internal static class HttpAudit
     public static void Record(AuditLog log, HttpContext http, Route route, Verb verb, int status)
     {
         var (error, caller) = (http.Features.Get<ApiError>(), http.Features.Get<Caller>());
+        var isEdit = http.Features.Get<AuditTarget>() is { IsEdit: true };
         var isAdmin = verb.Access is Access.Admin or Access.Setup or Access.Join;
         status = error?.Status ?? status;
-        if (!isAdmin && status < StatusCodes.Status400BadRequest)
+        if (!isAdmin && !isEdit && status < StatusCodes.Status400BadRequest)
         {
             return;
         }
@@ -34,11 +35,11 @@ internal static class HttpAudit
             && (route.Name == "ui_login" || (credentials.Basic is not null && caller is not { Error: null }));
         var isDenied = isUnchecked || status is StatusCodes.Status401Unauthorized or StatusCodes.Status403Forbidden
             || error?.Message == Services.UserFailures.NoPassword.Message;
-        if (isDenied || isAdmin)
+        if (isDenied || isAdmin || isEdit)
         {
             log.Record(new AuditEvent(credentials, caller?.User, $"{verb.Method} {route.Path}", isDenied)
             {
-                Target = route.HasStar && PathOf(http) != route.Path.TrimEnd('*')
+                Target = !isEdit && route.HasStar && PathOf(http) != route.Path.TrimEnd('*')
                     ? PathOf(http)
                     : http.Features.Get<AuditTarget>()?.Text ?? QueryOf(http),
                 IsUnknown = caller is not null && (isAbandoned || error?.Outcome == "unknown"),

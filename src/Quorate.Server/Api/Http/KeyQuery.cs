@@ -1,6 +1,7 @@
 using System.Buffers.Text;
 using System.Text;
 using Microsoft.AspNetCore.Http;
+using Quorate.Mvcc;
 using Quorate.Server.Services;
 
 namespace Quorate.Server.Api.Http;
@@ -36,6 +37,9 @@ internal sealed class KeyQuery
     /// <summary>The key, when it was given as <c>?key=</c>.</summary>
     public byte[]? Key { get; private set; }
 
+    /// <summary>The point in history at which to read; null for the current state.</summary>
+    public StorePoint? At { get; private set; }
+
     /// <summary>Builds the call options. The default timeout is extended by <see cref="Wait"/>.</summary>
     public CallOptions ToOptions(HttpContext http, TimeProvider time, TimeSpan usualTimeout)
     {
@@ -54,14 +58,16 @@ internal sealed class KeyQuery
     /// <param name="query">The query without its question mark.</param>
     /// <param name="timeoutMax">The longest wait and timeout that are allowed.</param>
     /// <param name="parsed">The parameters, which are valid only on success.</param>
+    /// <param name="acceptsAt">Whether the request reads one key.</param>
     /// <returns>An error message, or null on success.</returns>
-    public static string? Parse(ReadOnlySpan<char> query, TimeSpan timeoutMax, out KeyQuery parsed)
+    public static string? Parse(
+        ReadOnlySpan<char> query, TimeSpan timeoutMax, out KeyQuery parsed, bool acceptsAt = false)
     {
         parsed = Empty;
-        return query.IsEmpty ? null : Read(query, timeoutMax, parsed = new KeyQuery());
+        return query.IsEmpty ? null : Read(query, timeoutMax, parsed = new KeyQuery(), acceptsAt);
     }
 
-    private static string? Read(ReadOnlySpan<char> query, TimeSpan timeoutMax, KeyQuery parsed)
+    private static string? Read(ReadOnlySpan<char> query, TimeSpan timeoutMax, KeyQuery parsed, bool acceptsAt)
     {
         var seen = Names.None;
         foreach (var range in query.Split('&'))
@@ -80,7 +86,7 @@ internal sealed class KeyQuery
                 return $"the query parameter '{name}' is not percent-encoded ASCII";
             }
 
-            var known = NameOf(name);
+            var known = acceptsAt && name is "at" ? Names.At : NameOf(name);
             if (known == Names.None || (seen & known) != 0)
             {
                 return known == Names.None ? $"unknown query parameter '{name}'" : $"duplicate parameter '{name}'";
@@ -132,6 +138,10 @@ internal sealed class KeyQuery
                 return wrong;
             case Names.Timeout:
                 return SetTimeout(value, timeoutMax);
+            case Names.At:
+                wrong = ParsePoint(value, "at", out var at);
+                At = at;
+                return wrong;
             default:
                 return SetKey(value);
         }
@@ -189,6 +199,19 @@ internal sealed class KeyQuery
             : $"{name} must be true or false, not '{value}'";
     }
 
+    /// <summary>Parses a revision, a time or an age.</summary>
+    internal static string? ParsePoint(string value, string name, out StorePoint? point)
+    {
+        // Plus signs are literal, as a time's offset needs, but form encoders also write one in "10m ago".
+        point = Client.HistoryPoint.TryParse(value.Replace("+ago", " ago", StringComparison.Ordinal), out var parsed)
+            ? new StorePoint(
+                parsed.Revision, parsed.Time?.ToUnixTimeMilliseconds(), (long?)parsed.Age?.TotalMilliseconds)
+            : null;
+        return point is null
+            ? $"{name} must be a revision, a time such as 2026-03-01T14:30:00Z or an age such as 10m, not '{value}'"
+            : null;
+    }
+
     private static string? ParseTime(string value, string name, TimeSpan timeoutMax, out TimeSpan time)
     {
         if (!DurationText.TryParse(value, out time))
@@ -210,5 +233,6 @@ internal sealed class KeyQuery
         Wait = 16,
         Timeout = 32,
         Key = 64,
+        At = 128,
     }
 }

@@ -8,7 +8,7 @@ namespace Quorate.Server.Api.Http;
 
 /// <summary>Serves the read of one key, as JSON or as raw bytes.</summary>
 internal sealed class KeyReads(
-    KvCalls kv, ClusterCalls cluster, Responder responder, Redirects redirects, KvCompat mode)
+    KvCalls kv, HistoryCalls history, ClusterCalls cluster, Responder responder, Redirects redirects, KvCompat mode)
 {
     private static readonly ApiError ValueIsNoText = ApiError.NotAcceptable(
         "the value is not UTF-8; use ?encoding=base64 or Accept: application/octet-stream");
@@ -25,13 +25,13 @@ internal sealed class KeyReads(
             return;
         }
 
-        var outcome = await kv.GetAsync(key, options);
+        var outcome = await GetAsync(key, query, options);
         if (options.Memory is { } memory && BytesFor(outcome) is var needed && !memory.TryReserve(needed))
         {
             // The value is not kept while the request waits.
             outcome = default;
             outcome = await memory.ReserveAsync(needed, http.RequestAborted)
-                ? await kv.GetAsync(key, options with { Unsent = null })
+                ? await GetAsync(key, query, options with { Unsent = null })
                 : memory.Reject();
         }
 
@@ -45,6 +45,9 @@ internal sealed class KeyReads(
         await SendAsync(http, key, query, found);
     }
 
+    private ValueTask<Outcome<Found>> GetAsync(byte[] key, KeyQuery query, CallOptions options) =>
+        query.At is { } at ? history.GetAsync(key, at, options) : kv.GetAsync(key, options);
+
     private static long BytesFor(in Outcome<Found> outcome) =>
         outcome.TryGet(out var found, out _) ? RangeBody.Copies * (long)found.Kv.Value.Length : 0;
 
@@ -57,8 +60,8 @@ internal sealed class KeyReads(
 
         if (!found.Exists)
         {
-            return responder.SendErrorAsync(
-                http, ApiError.NotFound($"the key \"{KeyText.Shown(key)}\" does not exist"));
+            var state = query.At is null ? "does not exist" : $"did not exist at revision {found.At.Revision}";
+            return responder.SendErrorAsync(http, ApiError.NotFound($"the key \"{KeyText.Shown(key)}\" {state}"));
         }
 
         http.Response.Headers.ETag = WriteHeaders.TagOf(found.Kv.ModRevision);

@@ -24,7 +24,7 @@ internal sealed class KvEndpoints(
     /// <summary>Wraps a handler whose key is percent-encoded in the path.</summary>
     public RouteHandler InPath(KeyHandler handler) => (http, rest, text) =>
     {
-        if (KeyQuery.Parse(text, options.RequestTimeoutMax, out var query) is { } fault)
+        if (KeyQuery.Parse(text, options.RequestTimeoutMax, out var query, IsRead(http)) is { } fault)
         {
             return responder.SendErrorAsync(http, ApiError.Invalid(fault));
         }
@@ -41,7 +41,7 @@ internal sealed class KvEndpoints(
 
     /// <summary>Wraps a handler whose key is in the query.</summary>
     public RouteHandler InQuery(KeyHandler handler) => (http, _, text) =>
-        KeyQuery.Parse(text, options.RequestTimeoutMax, out var query) is { } fault
+        KeyQuery.Parse(text, options.RequestTimeoutMax, out var query, IsRead(http)) is { } fault
             ? responder.SendErrorAsync(http, ApiError.Invalid(fault))
             : OneKeyAsync(http, query.Key ?? [], query, handler);
 
@@ -110,6 +110,9 @@ internal sealed class KvEndpoints(
 
         await writes.AnswerAsync(http, CommandOf(pairs), query, call with { MaxTxnOps = options.KeysMax });
     }
+
+    private static bool IsRead(HttpContext http) =>
+        HttpMethods.IsGet(http.Request.Method) || HttpMethods.IsHead(http.Request.Method);
 
     private Task OneKeyAsync(HttpContext http, byte[] key, KeyQuery query, KeyHandler handler) => key.Length == 0
         ? responder.SendErrorAsync(http, NoKey)

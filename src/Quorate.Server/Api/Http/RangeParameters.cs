@@ -9,12 +9,12 @@ namespace Quorate.Server.Api.Http;
 /// The validated query parameters of <c>/range</c>. Keys are percent-encoded and may contain zero bytes. Parameters
 /// shared with <c>/key</c> are in <see cref="Common"/>.
 /// </summary>
-internal sealed class RangeParameters
+internal sealed partial class RangeParameters
 {
     private static readonly string[] OfReads =
     [
         "prefix", "start", "end", "cursor", "limit", "max_bytes", "revision", "order", "sort_by", "keys_only", "count",
-        "count_only",
+        "count_only", "at",
     ];
 
     private static readonly string[] OfDeletions = ["prefix", "start", "end", "all", "prev_kv"];
@@ -42,6 +42,9 @@ internal sealed class RangeParameters
 
     /// <summary>The parameters shared with <c>/key</c>.</summary>
     public KeyQuery Common { get; private set; } = KeyQuery.Empty;
+
+    /// <inheritdoc cref="KeyQuery.At"/>
+    public StorePoint? At { get; private set; }
 
     /// <summary>The size at which the response is cut off. Its last key may exceed the limit.</summary>
     public long BytesMax { get; private set; } = long.MaxValue;
@@ -76,7 +79,7 @@ internal sealed class RangeParameters
         return read;
     }
 
-    private void Take(ReadOnlySpan<char> text, string[] known, TimeSpan timeoutMax)
+    private void Take(ReadOnlySpan<char> text, string[] known, TimeSpan timeoutMax, bool acceptsKey = false)
     {
         var rest = new StringBuilder();
         foreach (var range in text.Split('&'))
@@ -103,19 +106,22 @@ internal sealed class RangeParameters
 
         var fault = KeyQuery.Parse(rest.ToString(), timeoutMax, out var common);
         Fault ??= fault;
-        Fault ??= common.Key is null ? null : "key= is only valid on /key; select a range with prefix=, or with start= "
-            + "and end=";
+        Require(
+            acceptsKey || common.Key is null,
+            "key= is only valid on /key; select a range with prefix=, or with start= and end=");
         Common = common;
     }
 
     private RangeQuery ToQuery()
     {
         var (key, end) = ToRange();
+        At = Point("at");
+        Require(At is null || !_values.ContainsKey("revision"), "at= cannot be combined with revision=");
         BytesMax = Number("max_bytes") is var bytes and > 0 ? bytes : long.MaxValue;
         var query = new RangeQuery(key, end)
         {
             Limit = Number("limit"),
-            Revision = Number("revision"),
+            Revision = At?.Revision ?? Number("revision"),
             Order = OneOf("order", Orders),
             OrderBy = OneOf("sort_by", Targets),
             KeysOnly = Flag("keys_only"),
@@ -130,8 +136,8 @@ internal sealed class RangeParameters
         return query;
     }
 
-    // Reject empty bounds, so that an unset shell variable cannot widen the deletion.
-    private DeleteRangeCommand ToDeletion()
+    // Reject empty bounds, so that an unset shell variable cannot widen a write.
+    private void RequireBounds(string verb)
     {
         var all = Flag("all");
         foreach (var name in (string[])["start", "end"])
@@ -142,13 +148,18 @@ internal sealed class RangeParameters
             }
         }
 
-        var selects = OfDeletions[..3].Any(name => _values.GetValueOrDefault(name) is { Length: > 0 });
+        var selects = Bounds.Any(name => _values.GetValueOrDefault(name) is { Length: > 0 });
         Fault ??= (all, selects) switch
         {
             (true, true) => "all=true cannot be combined with prefix, start or end",
-            (false, false) => "no keys selected: use prefix=, or start= and end=; to delete all keys, use all=true",
+            (false, false) => $"no keys selected: use prefix=, or start= and end=; to {verb} all keys, use all=true",
             _ => null,
         };
+    }
+
+    private DeleteRangeCommand ToDeletion()
+    {
+        RequireBounds("delete");
         var (key, end) = ToRange();
         var wantsBefore = Flag("prev_kv");
         if (wantsBefore && !Common.Base64)
@@ -178,7 +189,7 @@ internal sealed class RangeParameters
     private string? Text(string name) =>
         _values.TryGetValue(name, out var bytes) ? Encoding.UTF8.GetString(bytes).Trim() : null;
 
-    private bool Flag(string name)
+    public bool Flag(string name)
     {
         if (Text(name) is not { } text)
         {

@@ -5,7 +5,8 @@ using Quorate.Server.Services;
 namespace Quorate.Server.Api.Http;
 
 /// <summary>Streams a range of any size to the client while it is read.</summary>
-internal sealed class RangeReads(KvCalls kv, ClusterCalls cluster, Responder responder, Redirects redirects)
+internal sealed class RangeReads(
+    KvCalls kv, HistoryCalls history, ClusterCalls cluster, Responder responder, Redirects redirects)
 {
     /// <summary>Reads the range and sends the response.</summary>
     public async Task AnswerAsync(HttpContext http, RangeParameters asked, RangeQuery query, CallOptions options)
@@ -15,7 +16,10 @@ internal sealed class RangeReads(KvCalls kv, ClusterCalls cluster, Responder res
             return;
         }
 
-        var outcome = await kv.RangeAsync(query, options with { CallerGone = http.RequestAborted });
+        options = options with { CallerGone = http.RequestAborted };
+        var outcome = await (asked.At is { } at
+            ? history.RangeAsync(query, at, options)
+            : kv.RangeAsync(query, options));
         if (!outcome.TryGet(out var range, out var refused))
         {
             await redirects.RefuseAsync(http, refused);

@@ -17,6 +17,14 @@ internal sealed class RouteTable
         ("range", "/range", to => [Keys("GET", to.Ranges.GetAsync), Keys("DELETE", to.Ranges.DeleteAsync)]),
         ("txn", "/txn", to => [Keys("POST", to.Txn.PostAsync)]),
         ("watch", "/watch", to => [Keys("GET", to.Watch.GetAsync)]),
+        ("history", "/history", to => History(to, keyInPath: false)),
+        ("history", "/history/**", to => History(to, keyInPath: true)),
+        ("diff", "/diff", to => [Keys("GET", to.History.Diff(keyInPath: false))]),
+        ("diff", "/diff/**", to => [Keys("GET", to.History.Diff(keyInPath: true))]),
+        ("revert", "/revert", to => [Keys("POST", to.History.Revert(keyInPath: false))]),
+        ("revert", "/revert/**", to => [Keys("POST", to.History.Revert(keyInPath: true))]),
+        ("copy", "/copy", to => [Keys("POST", to.History.Copy(isMove: false))]),
+        ("move", "/move", to => [Keys("POST", to.History.Copy(isMove: true))]),
         ("compact", "/compact", to => [Admin("POST", to.Compact.PostAsync)]),
 
         ("alarms", "/alarms", to => [User("GET", to.Cluster.Timed(to.Alarms.ListAsync)),
@@ -123,6 +131,9 @@ internal sealed class RouteTable
 
     private static Verb Admin(string method, RouteHandler handler) => new(method, Access.Admin, handler);
 
+    private static Verb[] History(Endpoints to, bool keyInPath) =>
+        [Keys("GET", to.History.Changes(keyInPath)), Admin("DELETE", to.History.Purge(keyInPath))];
+
     private static Verb[] ListOfMembers(Endpoints to) =>
         [User("GET", to.Cluster.Timed(to.Members.ListAsync)), Admin("POST", to.Cluster.Timed(to.Members.AddAsync))];
 }
@@ -132,6 +143,7 @@ internal sealed record Endpoints(
     KvEndpoints Kv,
     RangeEndpoint Ranges,
     TxnEndpoint Txn,
+    HistoryEndpoint History,
     WatchEndpoint Watch,
     CompactEndpoint Compact,
     AlarmsEndpoint Alarms,

@@ -23,7 +23,12 @@ internal sealed class MappedRoute(EmbeddedNode node, string path)
     // Matches after all of the host's routes, but before its fallback.
     private const int LastOrder = int.MaxValue - 1;
 
-    private static readonly string[] Probes = ["health", "livez", "readyz", "metrics", "version"];
+    // A host may have routes with these names, which must keep working.
+    private static readonly string[] SharedNames =
+    [
+        "health", "livez", "readyz", "metrics", "version", "history", "diff", "revert", "copy", "move", "policies",
+        "top",
+    ];
 
     private readonly string _name = path.Split('/')[1];
     private readonly int _segments = path.Count('/');
@@ -83,7 +88,7 @@ internal sealed class MappedRoute(EmbeddedNode node, string path)
     {
         endpoint.Metadata.Add(this);
         if (endpoint is RouteEndpointBuilder route && route.RoutePattern.PathSegments.Count == _segments
-            && Probes.Contains(_name))
+            && SharedNames.Contains(_name))
         {
             route.Order = LastOrder;
         }

@@ -31,7 +31,9 @@ internal sealed class KvCalls(
 
     /// <summary>Validates a command without proposing it.</summary>
     public Outcome<ValidCommand> Validate(Command command, CallOptions options) => ValidCommand.Create(
-        command, options.MaxTxnOps is { } max ? bounds.Commands with { TxnOperationsMax = max } : bounds.Commands);
+        command,
+        options.Bounds
+            ?? (options.MaxTxnOps is { } max ? bounds.Commands with { TxnOperationsMax = max } : bounds.Commands));
 
     /// <summary>Validates and proposes a command, and returns when it is applied, never before.</summary>
     /// <param name="command">The command, which must not change until the call completes.</param>
@@ -52,7 +54,7 @@ internal sealed class KvCalls(
         }
 
         // These commands affect all clients, so they need admin access.
-        if (command is CompactCommand or AlarmCommand or PolicyCommand
+        if (command is CompactCommand or AlarmCommand or PolicyCommand or PurgeCommand
             && await auth.AuthorizeAsync(options.Caller, Access.Admin, options.CallerGone) is { } forbidden)
         {
             return forbidden;

@@ -24,7 +24,7 @@ internal readonly struct RangeRead(RangeQuery query, IResponseSink sink) : IRead
     public static Outcome<RangeResult> Read(ReadView view, in RangeQuery query, IRangeSink sink)
     {
         var read = view.Range(query, sink);
-        return Failures.Of(read, query.Revision, view.CompactRevision) is { } error ? error : read;
+        return Failures.Of(read, query.Revision, view.OldestFor(query)) is { } error ? error : read;
     }
 
     /// <summary>Like <see cref="Read"/>, but it clears the sink first, so it can be repeated.</summary>

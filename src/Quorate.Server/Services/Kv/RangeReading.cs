@@ -168,7 +168,7 @@ internal sealed class RangeReading
                 var counted = query is { NoCount: true, CountOnly: false }
                     ? null
                     : view.Range(query with { CountOnly = true });
-                if (counted is not null && Failures.Of(counted, query.Revision, view.CompactRevision) is { } error)
+                if (counted is not null && Failures.Of(counted, query.Revision, view.OldestFor(query)) is { } error)
                 {
                     return new(error);
                 }

@@ -17,7 +17,12 @@ internal static class WriteHeaders
         string.Create(CultureInfo.InvariantCulture, $"\"{modified.Value}\"");
 
     /// <summary>Applies the headers to a write. Returns an error message, or null on success.</summary>
-    public static string? Read(IHeaderDictionary headers, ref Command command, ref CallOptions options)
+    public static string? Read(IHeaderDictionary headers, ref Command command, ref CallOptions options) =>
+        ReadId(headers, ref options)
+        ?? (headers.IfMatch.Count + headers.IfNoneMatch.Count == 0 ? null : AddCondition(headers, ref command));
+
+    /// <summary>Like <see cref="Read"/>, for <c>Idempotency-Key</c> only.</summary>
+    public static string? ReadId(IHeaderDictionary headers, ref CallOptions options)
     {
         if (headers.TryGetValue("Idempotency-Key", out var keys))
         {
@@ -29,7 +34,7 @@ internal static class WriteHeaders
             options = options with { RequestId = Encoding.UTF8.GetBytes(key) };
         }
 
-        return headers.IfMatch.Count + headers.IfNoneMatch.Count == 0 ? null : AddCondition(headers, ref command);
+        return null;
     }
 
     private static string? AddCondition(IHeaderDictionary headers, ref Command command)

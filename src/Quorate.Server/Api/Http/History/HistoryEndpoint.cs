@@ -1,0 +1,123 @@
+using System.Text.Json;
+using Microsoft.AspNetCore.Http;
+using Quorate.Mvcc;
+using Quorate.Server.Services;
+
+namespace Quorate.Server.Api.Http;
+
+/// <summary><c>/history</c>, <c>/diff</c>, <c>/revert</c>, <c>/copy</c> and <c>/move</c>.</summary>
+internal sealed class HistoryEndpoint(
+    ServiceLayer services, ServerOptions options, TimeProvider time, Responder responder, Redirects redirects)
+{
+    private static readonly string[] OfPages = ["prefix", "start", "end", "limit", "cursor", "keys_only"];
+    private static readonly string[] OfWrites = ["prefix", "start", "end", "all"], OfEdits = ["dry_run", "preview"];
+
+    public RouteHandler Changes(bool keyInPath) => Handle(
+        keyInPath, [.. OfPages, "since", "until", "author", "limit_per_revision", "readable"], (http, asked) =>
+        {
+            var (query, onlyReadable) = (asked.ToChanges(), asked.Flag("readable"));
+            return RespondAsync(
+                http, asked, call => services.History.ChangesAsync(query, call, onlyReadable), (json, page) =>
+                {
+                    responder.StampRead(http.Response, services.Cluster.Raft, page.At);
+                    new HistoryJson(json, asked.Common.Base64).WriteChanges(page);
+                });
+        });
+
+    public RouteHandler Diff(bool keyInPath) => Handle(keyInPath, [.. OfPages, "from", "to"], (http, asked) =>
+    {
+        var query = asked.ToDiff();
+        return RespondAsync(http, asked, call => services.History.DiffAsync(query, call), (json, page) =>
+        {
+            responder.StampRead(http.Response, services.Cluster.Raft, page.At);
+            new HistoryJson(json, asked.Common.Base64).WriteDiff(page);
+        });
+    });
+
+    public RouteHandler Revert(bool keyInPath) => Handle(
+        keyInPath, [.. OfWrites, .. OfEdits, "to", "revision"],
+        (http, asked) => EditAsync(http, asked, asked.ToRevert()));
+
+    public RouteHandler Copy(bool isMove) => Handle(
+        keyInPath: false, [.. OfEdits, "source", "destination", "prefix", "overwrite"],
+        (http, asked) => EditAsync(http, asked, asked.ToCopy(isMove)));
+
+    public RouteHandler Purge(bool keyInPath) => Handle(keyInPath, OfWrites, (http, asked) =>
+    {
+        var keys = asked.ToWrittenKeys("purge");
+        http.Features.Set(new AuditTarget(AuditKeys.Of(keys.Key, keys.RangeEnd)));
+        return RespondAsync(http, asked, call => services.History.PurgeAsync(keys, call), (json, purged) =>
+        {
+            responder.StampRevision(http.Response, purged.At);
+            json.WriteNumber("revision", purged.At.Value);
+            json.WriteNumber("compactRevision", purged.Compacted.Value);
+        });
+    });
+
+    // Ignoring a body such as {"dry_run":true}, or a condition, would write what the client did not intend.
+    private static async ValueTask<string?> ValidateWriteAsync(HttpContext http)
+    {
+        using var body = await RequestBody.ReadAsync(http.Request, bytesMax: 0, http.RequestAborted);
+        return body is null ? "this request has no body; put its parameters in the query"
+            : http.Request.Headers is { IfMatch: [], IfNoneMatch: [] } ? null
+            : "this request does not accept If-Match or If-None-Match";
+    }
+
+    private RouteHandler Handle(bool keyInPath, string[] known, Func<HttpContext, RangeParameters, Task> respond) =>
+        (http, rest, text) => respond(
+            http,
+            RangeParameters.OfHistory(keyInPath ? rest.ToString() : null, text, known, options.RequestTimeoutMax));
+
+    private Task EditAsync(HttpContext http, RangeParameters asked, KeyEdit edit)
+    {
+        var (isDryRun, preview) = (asked.Flag("dry_run"), asked.ToPreview());
+        http.Features.Set(new AuditTarget(AuditKeys.Of(edit)) { IsEdit = !isDryRun && asked.Fault is null });
+        return RespondAsync(http, asked, call => services.Edits.RunAsync(edit, isDryRun, preview, call), (json, done) =>
+        {
+            if (done.IsReplayed)
+            {
+                http.Response.Headers["Quorate-Replayed"] = "true";
+            }
+
+            responder.StampRevision(http.Response, done.At);
+            new HistoryJson(json, asked.Common.Base64).WriteEdit(done);
+        });
+    }
+
+    private async Task RespondAsync<T>(
+        HttpContext http, RangeParameters asked, Func<CallOptions, ValueTask<Outcome<T>>> run,
+        Action<Utf8JsonWriter, T> writeFields)
+    {
+        var call = asked.Common.ToOptions(http, time, services.UsualTimeout) with { CallerGone = http.RequestAborted };
+        var isRead = HttpMethods.IsGet(http.Request.Method) || HttpMethods.IsHead(http.Request.Method);
+        var fault = isRead
+            ? asked.Fault
+            : await ValidateWriteAsync(http) ?? asked.Fault ?? WriteHeaders.ReadId(http.Request.Headers, ref call);
+        if (fault is not null)
+        {
+            await responder.SendErrorAsync(http, ApiError.Invalid(fault));
+            return;
+        }
+
+        var isLocal = isRead && call.Level == ReadLevel.Stale;
+        if (asked.Common.Redirect && !isLocal && await redirects.AnsweredAsync(http, call))
+        {
+            return;
+        }
+
+        if (!(await run(call)).TryGet(out var result, out var error))
+        {
+            await (error.KeptPrefix is { } prefix
+                ? responder.SendErrorAsync(http, error, json => json.WriteBase64String("keptPrefix", prefix))
+                : redirects.RefuseAsync(http, error));
+            return;
+        }
+
+        var buffer = responder.Rent();
+        responder.StampMember(http.Response, services.Cluster.Raft);
+        buffer.Json.WriteStartObject();
+        writeFields(buffer.Json, result);
+        buffer.Json.WriteEndObject();
+        await responder.SendAsync(http.Response, buffer);
+    }
+}

@@ -1,0 +1,135 @@
+using System.Buffers.Text;
+using System.Text.Json;
+using System.Text.Unicode;
+using Quorate.Mvcc;
+using Quorate.Server.Services;
+
+namespace Quorate.Server.Api.Http;
+
+/// <summary>Writes the fields of history responses. As in a watch, an item that is not UTF-8 becomes base64.</summary>
+internal sealed class HistoryJson(Utf8JsonWriter json, bool isAllBase64)
+{
+    public void WriteChanges(TransitionPage page)
+    {
+        json.WriteNumber("revision", page.At.Revision.Value);
+        json.WriteNumber("oldestRevision", page.From);
+        WriteArray("changes", page.Items, change =>
+        {
+            var stamp = change.Stamp;
+            var time = DateTimeOffset.FromUnixTimeMilliseconds(stamp.UnixMs);
+            json.WriteNumber("revision", change.Revision);
+            json.WriteString("time", stamp.IsKnown ? Client.HistoryPoint.AtTime(time).ToString() : null);
+            json.WriteString("author", stamp.Author is "" ? null : stamp.Author);
+            json.WriteString("authorKind", stamp.Kind.ToString().ToLowerInvariant());
+            WriteTransition(change);
+            json.WriteNumber("omitted", change.Omitted);
+        });
+        WriteCursor(page.Cursor);
+    }
+
+    public void WriteDiff(TransitionPage page)
+    {
+        json.WriteNumber("from", page.From);
+        json.WriteNumber("to", page.To);
+        WriteArray("diffs", page.Items, WriteTransition);
+        WriteCursor(page.Cursor);
+    }
+
+    public void WriteEdit(EditResult edit)
+    {
+        json.WriteNumber("revision", edit.Revision);
+        json.WriteString("preview", Base64Url.EncodeToString(edit.Preview));
+        WriteArray("diffs", edit.Changes, change =>
+        {
+            WriteTransition(change);
+            if (!change.HasValues)
+            {
+                json.WriteBoolean("valuesOmitted", true);
+            }
+        });
+        WriteArray("skipped", edit.Skipped, kv =>
+        {
+            WriteKey(kv.Key.Span, hasBinaryValue: false);
+            json.WriteString("lease", $"{kv.Lease:x}");
+        });
+    }
+
+    private static bool IsBinary(KeyValue? version) => version is { } kv && !Utf8.IsValid(kv.Value.Span);
+
+    private void WriteArray<T>(string name, IEnumerable<T> items, Action<T> writeFields)
+    {
+        json.WriteStartArray(name);
+        foreach (var item in items)
+        {
+            json.WriteStartObject();
+            writeFields(item);
+            json.WriteEndObject();
+        }
+
+        json.WriteEndArray();
+    }
+
+    private void WriteCursor(byte[] cursor)
+    {
+        json.WriteBoolean("more", cursor.Length > 0);
+        if (cursor.Length > 0)
+        {
+            json.WriteString("cursor", Base64Url.EncodeToString(cursor));
+        }
+    }
+
+    private void WriteTransition(KeyTransition item)
+    {
+        json.WriteString("op", item.After is null ? "remove" : "put");
+        var isBase64 = WriteKey(item.Key.Span, IsBinary(item.Before) || IsBinary(item.After));
+        WriteVersion("before", item.Before, item.Sizes.Before, item.HasValues, isBase64);
+        WriteVersion("after", item.After, item.Sizes.After, item.HasValues, isBase64);
+    }
+
+    // Returns whether the item is base64.
+    private bool WriteKey(ReadOnlySpan<byte> key, bool hasBinaryValue)
+    {
+        var isBase64 = isAllBase64 || hasBinaryValue || !Utf8.IsValid(key);
+        if (isBase64 && !isAllBase64)
+        {
+            json.WriteString("encoding", "base64");
+        }
+
+        WriteBytes("key", key, isBase64);
+        return isBase64;
+    }
+
+    private void WriteVersion(string name, KeyValue? version, int size, bool hasValue, bool isBase64)
+    {
+        if (version is not { } kv)
+        {
+            json.WriteNull(name);
+            return;
+        }
+
+        json.WriteStartObject(name);
+        if (hasValue)
+        {
+            WriteBytes("value", kv.Value.Span, isBase64);
+        }
+
+        json.WriteNumber("size", size);
+        json.WriteNumber("createRevision", kv.CreateRevision.Value);
+        json.WriteNumber("modRevision", kv.ModRevision.Value);
+        json.WriteNumber("version", kv.Version);
+        json.WriteString("lease", kv.Lease == 0 ? null : $"{kv.Lease:x}");
+        json.WriteEndObject();
+    }
+
+    private void WriteBytes(string name, ReadOnlySpan<byte> bytes, bool isBase64)
+    {
+        if (isBase64)
+        {
+            json.WriteBase64String(name, bytes);
+        }
+        else
+        {
+            json.WriteString(name, bytes);
+        }
+    }
+}

@@ -1,0 +1,112 @@
+using System.Buffers.Text;
+using System.Text;
+using Quorate.Mvcc;
+
+namespace Quorate.Server.Api.Http;
+
+/// <content>The parameters of the history routes, which select a single key as <c>/key</c> does.</content>
+internal sealed partial class RangeParameters
+{
+    private static readonly string[] Bounds = ["prefix", "start", "end"];
+
+    /// <summary>Reads a query. Check <see cref="Fault"/> only after converting it.</summary>
+    /// <param name="path">The key in the path; null if the route has none.</param>
+    /// <param name="text">The query.</param>
+    /// <param name="known">The route's own parameters.</param>
+    /// <param name="timeoutMax">The longest timeout that is allowed.</param>
+    public static RangeParameters OfHistory(string? path, ReadOnlySpan<char> text, string[] known, TimeSpan timeoutMax)
+    {
+        var read = new RangeParameters();
+        read.Take(text, known, timeoutMax, acceptsKey: true);
+        var key = read.Common.Key;
+        if (path is not null)
+        {
+            read.Require(key is null, "the key is given twice: in the path and as ?key=");
+            read.Require(
+                PercentDecoder.Decode(path, out key, out _) == PercentFault.None,
+                "the key in the path must be percent-encoded ASCII without a zero byte; or use ?key=<base64url>");
+        }
+
+        if (key is not null)
+        {
+            read.Require(
+                !Bounds.Append("all").Append("source").Any(read._values.ContainsKey),
+                "a single key cannot be combined with prefix, start, end, all or source");
+            read._values["key"] = key;
+        }
+
+        return read;
+    }
+
+    public HistoryQuery ToChanges() => ToPage() with
+    {
+        From = Point("since"),
+        To = Point("until") ?? default,
+        Author = Encoding.UTF8.GetString(Bytes("author")),
+        LimitPerRevision = Number("limit_per_revision"),
+    };
+
+    public HistoryQuery ToDiff()
+    {
+        Require(_values.ContainsKey("from"), "from= is required: a revision, a time, or an age such as 10m");
+        return ToPage() with { From = Point("from"), To = Point("to") ?? default };
+    }
+
+    public KeyEdit ToRevert()
+    {
+        Require(
+            _values.ContainsKey("to") != _values.ContainsKey("revision"),
+            "use either to=, to return keys to a point, or revision=, to undo one revision");
+        var namesKeys = Bounds.Append("key").Append("all").Any(_values.ContainsKey);
+        return Point("to") is { } to
+            ? new KeyEdit.Revert(ToWrittenKeys("revert"), to)
+            : new KeyEdit.Undo(Number("revision"), namesKeys ? ToWrittenKeys("revert") : null);
+    }
+
+    public KeyEdit ToCopy(bool isMove) =>
+        new KeyEdit.Copy(Bytes("source"), Bytes("destination"), Flag("prefix"), isMove, Flag("overwrite"));
+
+    /// <summary>The keys of a write. All keys must be selected explicitly.</summary>
+    public KeySpan ToWrittenKeys(string verb)
+    {
+        if (!_values.ContainsKey("key"))
+        {
+            RequireBounds(verb);
+        }
+
+        return ToKeys();
+    }
+
+    /// <summary>The preview. An empty one is rejected, so that an unset variable cannot turn off its check.</summary>
+    public byte[] ToPreview()
+    {
+        Require(Text("preview") is not "", "preview is empty; give it a value or omit it");
+        return Token("preview");
+    }
+
+    private KeySpan ToKeys()
+    {
+        var (start, end) = ToRange();
+        return _values.TryGetValue("key", out var key) ? new(key) : new(start, end);
+    }
+
+    private HistoryQuery ToPage() =>
+        new(ToKeys()) { Limit = Number("limit"), Cursor = Token("cursor"), KeysOnly = Flag("keys_only") };
+
+    private StorePoint? Point(string name)
+    {
+        StorePoint? point = null;
+        var fault = Text(name) is { } text ? KeyQuery.ParsePoint(text, name, out point) : null;
+        Fault ??= fault;
+        return point;
+    }
+
+    private byte[] Token(string name)
+    {
+        var isValid = Base64Url.IsValid(Bytes(name));
+        Require(isValid, $"{name} must be copied unchanged from an earlier response");
+        return isValid ? Base64Url.DecodeFromUtf8(Bytes(name)) : [];
+    }
+
+    private void Require(bool holds, string message) => Fault ??= holds ? null : message;
+}

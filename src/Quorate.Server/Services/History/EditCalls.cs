@@ -1,0 +1,139 @@
+using System.Security.Cryptography;
+using Quorate.Mvcc;
+
+namespace Quorate.Server.Services;
+
+/// <summary>What an edit has changed, or would change. Its revision is 0 if nothing was written.</summary>
+internal sealed record EditResult(
+    Revision At, long Revision, KeyTransition[] Changes, IReadOnlyList<KeyValue> Skipped, byte[] Preview)
+{
+    /// <summary>Whether an earlier call with the same request id wrote it. Only kept changes are listed then.</summary>
+    public bool IsReplayed { get; init; }
+}
+
+/// <summary>Reverts, copies and moves keys: plans a commit from a view, and plans again if that is outdated.</summary>
+/// <remarks>
+/// A retry may plan a different commit, which apply would not recognize. So the commit's request id is a hash of the
+/// caller's id and the edit, and each plan first looks it up in its own view.
+/// </remarks>
+internal sealed class EditCalls(KvCalls kv, HistoryCalls history)
+{
+    private const int AttemptsMax = 16;
+
+    // Leaves space for the header. The plan enforces the exact limit.
+    private static readonly CommandBounds Bounds = CommandBounds.Usual with { BytesMax = EditPlan.BytesMax + 4096 };
+
+    /// <summary>Performs an edit in one revision.</summary>
+    /// <param name="edit">The edit.</param>
+    /// <param name="isDryRun">Only returns what would change.</param>
+    /// <param name="preview">From a dry run, to fail if the keys have changed since; may be empty.</param>
+    /// <param name="options">The caller and the options of the call.</param>
+    public async ValueTask<Outcome<EditResult>> RunAsync(
+        KeyEdit edit, bool isDryRun, ReadOnlyMemory<byte> preview, CallOptions options)
+    {
+        if (HistoryFailures.Validate(edit) is { } invalid)
+        {
+            return invalid;
+        }
+
+        options = options with { Level = ReadLevel.Default, Bounds = Bounds };
+        var needed = Privilege.Run(new CommitCommand { Reads = edit.Reads, Removes = edit.Writes });
+        long? nowMs = null;
+        for (var attempt = 1; ; attempt++)
+        {
+            var planned = await HistoryRead.RunAsync(
+                kv.Reads, needed, options, context => Plan(context, edit, isDryRun, preview, nowMs ??= history.NowMs));
+            if (!planned.TryGet(out var plan, out var error))
+            {
+                return error;
+            }
+
+            if (plan.Commit is null)
+            {
+                return plan.Result;
+            }
+
+            var written = await kv.WriteAsync(plan.Commit, options with { RequestId = plan.Id });
+            if (written.TryGet(out var done, out error))
+            {
+                return plan.Result with
+                {
+                    At = done.Revision, Revision = done.Revision.Value, IsReplayed = done.IsReplayed,
+                };
+            }
+
+            // If a concurrent retry has used the id, the next plan finds its result.
+            if (error.Result?.Error == ApplyError.RequestIdReused && attempt <= AttemptsMax)
+            {
+                continue;
+            }
+
+            var isOutdated = error.Code == FailureCode.LeaseNotFound
+                || error.Result?.Error is ApplyError.Conflict or ApplyError.BaseCompacted;
+            if (!isOutdated || attempt >= AttemptsMax || options.Deadline.IsOver)
+            {
+                return isOutdated ? HistoryFailures.KeepsChanging : error;
+            }
+        }
+    }
+
+    private static Outcome<PendingCopy<Planned>> Plan(
+        ReadContext context, KeyEdit edit, bool isDryRun, ReadOnlyMemory<byte> preview, long nowMs)
+    {
+        var (view, options) = (context.View, context.Options);
+        byte[] id = [];
+        if (!isDryRun && !options.RequestId.IsEmpty && FindEarlier(view, edit, options, out id) is { } earlier)
+        {
+            return Failures.Of(earlier) is { } failure ? failure : Replay(view, earlier.Revision.Value);
+        }
+
+        var plan = EditPlan.Create(view, edit, nowMs, preview);
+        if (plan.Fault is { } fault)
+        {
+            return HistoryFailures.Of(fault, view.Revision);
+        }
+
+        // Only the plan knows the leases, and the keys of a revision.
+        if (view.Scope is not null && plan.ToCommit(withValues: false) is { } outline
+            && Authorizer.Check(options.Caller, Privilege.Run(outline), view) is { } denial)
+        {
+            return denial;
+        }
+
+        // The commit is held twice: as objects, and encoded.
+        var shown = plan.Changes.Bytes + plan.Skipped.Sum(static kv => (long)kv.Key.Length);
+        return new PendingCopy<Planned>(
+            (HistoryCalls.Copies * shown) + (isDryRun ? 0 : 2 * plan.Bytes),
+            () => new(
+                new EditResult(view.Revision, Revision: 0, plan.Changes.Copy(), plan.Skipped, plan.Preview),
+                isDryRun ? null : plan.ToCommit(), id));
+    }
+
+    // A commit whose lease has ended uses up its id, so the next plan takes the next id of a chain.
+    private static ApplyResult? FindEarlier(ReadView view, KeyEdit edit, CallOptions options, out byte[] id)
+    {
+        id = [.. SHA256.HashData(edit.Identify()), .. options.RequestId.Span];
+        ApplyResult? earlier;
+        do
+        {
+            id = SHA256.HashData(id);
+            earlier = UserIds.FindResult(view, options.Caller.User, RequestIds.HeadOf(id));
+        }
+        while (earlier?.Error == ApplyError.LeaseNotFound);
+
+        return earlier;
+    }
+
+    private static PendingCopy<Planned> Replay(ReadView view, long revision)
+    {
+        var history = view.History;
+        var kept = ChangeSource.Of(view, revision).Select(VersionPair.Of)
+            .Where(pair => history.FloorOf(pair.Key, []) < revision && (pair.Before ?? pair.After) is not null);
+        var changes = VersionSelection.OfEdit([.. kept.Take(EditPlan.KeysMax)]);
+        return new(
+            HistoryCalls.Copies * changes.Bytes,
+            () => new(new(new(revision), revision, changes.Copy(), [], []) { IsReplayed = true }, Commit: null, []));
+    }
+
+    private sealed record Planned(EditResult Result, CommitCommand? Commit, byte[] Id);
+}

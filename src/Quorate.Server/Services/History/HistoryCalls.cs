@@ -1,0 +1,99 @@
+using Quorate.Mvcc;
+
+namespace Quorate.Server.Services;
+
+/// <summary>A page of changes or differences; see <see cref="VersionSelection"/>.</summary>
+internal sealed record TransitionPage(ReadPoint At, KeyTransition[] Items, byte[] Cursor, long From, long To);
+
+/// <summary>Reads and purges history, including what policies keep across compactions.</summary>
+internal sealed class HistoryCalls(KvCalls kv, TimeProvider time)
+{
+    /// <summary>Bytes reserved for each byte of a response: its copy, and its encoding, which may be JSON.</summary>
+    public const int Copies = 3;
+
+    /// <summary>The time from which a point such as "10m ago" counts back.</summary>
+    public long NowMs => time.GetUtcNow().ToUnixTimeMilliseconds();
+
+    /// <summary>Reads a page of changes.</summary>
+    /// <param name="query">Selects them.</param>
+    /// <param name="options">The caller and the options of the call.</param>
+    /// <param name="onlyReadable">Leaves out the keys that the caller may not read, instead of failing.</param>
+    public ValueTask<Outcome<TransitionPage>> ChangesAsync(
+        HistoryQuery query, CallOptions options, bool onlyReadable = false) =>
+        ReadPageAsync(
+            query, onlyReadable ? Privilege.AnyUser : Privilege.Read([query.Keys]), ChangeListing.Select, options);
+
+    /// <summary>Reads a page of differences between two points, or of the keys at one point.</summary>
+    public ValueTask<Outcome<TransitionPage>> DiffAsync(HistoryQuery query, CallOptions options) =>
+        ReadPageAsync(query, Privilege.Read([query.Keys]), DiffListing.Select, options);
+
+    /// <summary>Reads one key as it was at a point.</summary>
+    public async ValueTask<Outcome<Found>> GetAsync(byte[] key, StorePoint at, CallOptions options)
+    {
+        if (!(await DiffAsync(new(new KeySpan(key)) { To = at }, options)).TryGet(out var page, out var error))
+        {
+            return error;
+        }
+
+        var found = page.Items.FirstOrDefault()?.After;
+        return new Found(found is not null, found ?? default, page.At with { Revision = new(page.To) });
+    }
+
+    /// <summary>Starts to read a range as it was at a point. A revision from a cursor overrides the point.</summary>
+    public async ValueTask<Outcome<RangeReading>> RangeAsync(RangeQuery query, StorePoint at, CallOptions options)
+    {
+        at = query.Revision > 0 ? StorePoint.AtRevision(query.Revision) : at;
+        if (!(await kv.ViewAsync(Privilege.Read(query), options)).TryGet(out var view, out var error))
+        {
+            return error;
+        }
+
+        using (view)
+        {
+            if (at.Resolve(view, new KeySpan(query.Key, query.RangeEnd), NowMs, out var revision) is { } fault)
+            {
+                return HistoryFailures.Of(fault, view.Revision);
+            }
+
+            query = query with { Revision = revision, ReadsKeptHistory = true };
+        }
+
+        return await kv.RangeAsync(query, options with { IsConfirmed = true });
+    }
+
+    /// <summary>Discards all versions of some keys except the current ones.</summary>
+    public async ValueTask<Outcome<(Revision At, Revision Compacted)>> PurgeAsync(KeySpan keys, CallOptions options)
+    {
+        if ((HistoryFailures.Validate(keys)
+            ?? (await kv.WriteAsync(new PurgeCommand(keys.Key, keys.RangeEnd), options)).Refused) is { } error)
+        {
+            return error;
+        }
+
+        if (!kv.Reads.Open(Privilege.AnyUser, options.Caller).TryGet(out var view, out var closed))
+        {
+            return closed with { IsPartlyDone = true };
+        }
+
+        using (view)
+        {
+            return (view.Revision, view.CompactRevision);
+        }
+    }
+
+    private ValueTask<Outcome<TransitionPage>> ReadPageAsync(
+        HistoryQuery query, Privilege needed, Func<ReadView, HistoryQuery, long, VersionSelection> select,
+        CallOptions options)
+    {
+        return HistoryFailures.Validate(query) is { } invalid
+            ? new(invalid)
+            : HistoryRead.RunAsync<TransitionPage>(kv.Reads, needed, options, context =>
+            {
+                var page = select(context.View, query, NowMs);
+                return page.Fault is { } fault
+                    ? HistoryFailures.Of(fault, context.View.Revision)
+                    : new PendingCopy<TransitionPage>(
+                        Copies * page.Bytes, () => new(context.At, page.Copy(), page.Cursor, page.From, page.To));
+            });
+    }
+}

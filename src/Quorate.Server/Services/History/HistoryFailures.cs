@@ -1,0 +1,114 @@
+using System.Text;
+using Quorate.Mvcc;
+using Quorate.Node;
+
+namespace Quorate.Server.Services;
+
+/// <summary>Validates history calls and edits, and words their errors.</summary>
+internal static class HistoryFailures
+{
+    public const string KeysChanged = "keys_changed", KeyExists = "key_exists", NoSource = "no_source";
+
+    private const int ShownBytesMax = 200;
+    private const string KeepMore = "to keep history longer, use `quorate policy set PREFIX --keep-history 30d`";
+
+    private static readonly Failure InvalidPoint =
+        Failure.Invalid("a revision must be at least 1, and a time or an age must not be negative");
+
+    /// <summary>Every plan was outdated by the time it was applied.</summary>
+    public static Failure KeepsChanging { get; } =
+        Conflict("another client keeps changing the keys", "try again, or find that client with `quorate history`")
+            with
+        { HarmlessToRepeat = true };
+
+    public static Failure? Validate(KeySpan keys) =>
+        keys.Key.IsEmpty ? Failure.Invalid("the key must not be empty")
+        : keys.Contains(keys.Key.Span) ? null
+        : Failure.Invalid("the end of the range must come after its start");
+
+    public static Failure? Validate(HistoryQuery query) =>
+        query.Limit < 0 || query.LimitPerRevision < 0 ? Failure.Invalid("a limit must not be negative")
+        : query.From?.IsValid == false || !query.To.IsValid ? InvalidPoint
+        : Validate(query.Keys);
+
+    public static Failure? Validate(KeyEdit edit) => edit switch
+    {
+        KeyEdit.Revert { To.IsValid: false } or KeyEdit.Undo { Revision: <= 0 } => InvalidPoint,
+        KeyEdit.Copy { Source.IsEmpty: true } or KeyEdit.Copy { Destination.IsEmpty: true } =>
+            Failure.Invalid("the source and the destination must not be empty"),
+        KeyEdit.Copy { Overlaps: true } copy => Failure.Invalid(copy.IsPrefix
+            ? "the source and the destination overlap: neither prefix may begin with the other"
+            : "the source and the destination are the same key"),
+        _ => edit.Reads is [var keys] ? Validate(keys) : null,
+    };
+
+    public static Failure Of(HistoryFault fault, Revision current) => fault.Error switch
+    {
+        HistoryError.Future => Failures.Of(ReadError.FutureRevision, fault.Revision, oldest: default, current)!,
+        HistoryError.NotKept => new(
+            FailureCode.Compacted,
+            $"revision {fault.Revision} has been compacted; these keys are kept from revision {fault.Oldest} on, so "
+            + $"choose that or a later one; {KeepMore}"),
+        HistoryError.TimeNotKept => new(
+            FailureCode.Compacted,
+            "the state at that time has been compacted, or was written before times were recorded; these keys are kept "
+            + $"from revision {fault.Oldest} on, so choose a revision or a time from `quorate history`; {KeepMore}"),
+        HistoryError.NotAllKept => NotAllKept(fault),
+        HistoryError.HiddenKeys => AuthFailures.Denied with
+        {
+            Message = $"permission denied: the user's roles do not cover all keys of revision {fault.Revision}; name a "
+                + "prefix to undo only the changes under it",
+        },
+        HistoryError.InvalidCursor =>
+            Failure.Invalid("the cursor is not valid for this request; repeat the original request with it"),
+        HistoryError.InvalidPreview =>
+            Failure.Invalid("the preview is not valid for this request; send it with the arguments of its dry run"),
+        HistoryError.ChangedSincePreview => Conflict(
+            fault.Key is null
+                ? "the keys or their leases changed after the preview"
+                : $"the key {Quote(fault.Key)} changed after the preview, in revision {fault.Revision}",
+            "preview the changes again"),
+        HistoryError.Overwritten => Conflict(
+            $"the key {Quote(fault.Key)} was changed again in revision {fault.Revision}",
+            "undo that revision first, or revert the keys to an earlier point"),
+        HistoryError.NoSource =>
+            new(FailureCode.NotFound, $"no key matches the source {Quote(fault.Key)}") { Reason = NoSource },
+        HistoryError.DestinationExists => Conflict(
+            $"the key {Quote(fault.Key)} already exists", "choose another destination, or use the overwrite option",
+            KeyExists),
+        _ => new(
+            FailureCode.TooLarge,
+            $"a revert or copy is limited to {EditPlan.KeysMax} keys, a move to {EditPlan.KeysMax / 2}, and each to "
+            + $"{EditPlan.BytesMax >> 20} MiB; nothing was written; do it in parts, with longer prefixes"),
+    };
+
+    private static Failure NotAllKept(HistoryFault fault)
+    {
+        var prefix = Show(fault.Key);
+        var word = Encoding.UTF8.GetBytes(prefix).AsSpan().SequenceEqual(fault.Key) && !prefix.StartsWith('-')
+            ? TypedCommand.Word(prefix)
+            : "PREFIX";
+        var next = fault.Key is null
+            ? $"if a policy keeps some of its keys, name their prefix; {KeepMore}"
+            : $"its changes under \"{prefix}\" are kept: undo only those with `quorate revert {word} --revision "
+                + $"{fault.Revision}`";
+        return new(
+            FailureCode.Compacted,
+            $"revision {fault.Revision} cannot be undone as a whole, because history is compacted up to revision "
+            + $"{fault.Oldest}; nothing was written; {next}")
+        {
+            KeptPrefix = fault.Key,
+        };
+    }
+
+    private static Failure Conflict(string cause, string next, string reason = KeysChanged) =>
+        new(FailureCode.Conflict, $"{cause}; nothing was written; {next}") { Reason = reason };
+
+    private static string Quote(ReadOnlySpan<byte> key) => $"\"{Show(key)}\"";
+
+    // Another user may have chosen the key, so control characters must not reach a terminal.
+    private static string Show(ReadOnlySpan<byte> key) =>
+        string.Concat(Encoding.UTF8.GetString(key[..Math.Min(key.Length, ShownBytesMax)])
+            .Select(static letter => char.IsControl(letter) ? $"\\x{(int)letter:x2}" : $"{letter}"))
+        + (key.Length > ShownBytesMax ? "..." : "");
+}

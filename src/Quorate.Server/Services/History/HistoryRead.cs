@@ -1,0 +1,38 @@
+using Quorate.Mvcc;
+
+namespace Quorate.Server.Services;
+
+/// <summary>Versions that are selected, and the memory that copying them needs.</summary>
+internal sealed record PendingCopy<T>(long Bytes, Func<T> Run);
+
+/// <summary>A read in three steps on one view: select versions, reserve memory for them, and copy them.</summary>
+internal static class HistoryRead
+{
+    /// <summary>Runs it as an expensive read. Selecting and copying may wait for the disk, and be repeated.</summary>
+    public static ValueTask<Outcome<T>> RunAsync<T>(
+        ReadPipeline reads, Privilege needed, CallOptions options, Func<ReadContext, Outcome<PendingCopy<T>>> select) =>
+        reads.ReadAsync<Steps<T>, T>(new(needed, select), options);
+
+    private readonly struct Steps<T>(Privilege needed, Func<ReadContext, Outcome<PendingCopy<T>>> select) : IRead<T>
+    {
+        public static bool ReportsAge => true;
+
+        public Privilege Needed => needed;
+
+        public ReadCost EstimateCost(ReadView view, CallOptions options) => ReadCost.Expensive;
+
+        public async ValueTask<Outcome<T>> RunAsync(ReadContext context)
+        {
+            var (options, isCold) = (context.Options, ValueReads.MayBeCold(context.View));
+            options.CallerGone.ThrowIfCancellationRequested();
+            if (!(await context.Values.RunAsync(isCold, context, select, options)).TryGet(out var copy, out var error))
+            {
+                return error;
+            }
+
+            return options.Memory is { } memory && !await memory.ReserveAsync(copy.Bytes, options.CallerGone)
+                ? memory.Reject()
+                : await context.Values.RunAsync(isCold, copy, static Outcome<T> (copy) => copy.Run(), options);
+        }
+    }
+}

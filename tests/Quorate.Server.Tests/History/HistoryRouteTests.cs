@@ -1,0 +1,144 @@
+using System.Net;
+using System.Text;
+using Quorate.Mvcc;
+using Quorate.Node;
+using Quorate.Raft;
+
+namespace Quorate.Server.Tests.Http;
+
+/// <summary>The history routes over a real store, where other commands can come between a plan and its apply.</summary>
+public sealed class HistoryRouteTests : IAsyncLifetime
+{
+    private const string Move = "/move?source=a/&destination=b/&prefix";
+
+    private readonly Queue<Action> _beforeApply = [];
+    private ApiUnderTest _api = null!;
+
+    private FakeMember Member => _api.Member;
+
+    public async Task InitializeAsync()
+    {
+        _api = await ApiUnderTest.StartAsync();
+        Member.Apply(new FeatureLevelCommand(8));
+        Member.Apply(new LeaseGrantCommand(7, 60));
+        Member.Apply(new CommitCommand { Puts = [Put("a/1"), Put("a/2") with { Lease = 7 }] });
+        Member.Propose = () =>
+        {
+            (_beforeApply.TryDequeue(out var other) ? other : null)?.Invoke();
+            return ProposeOutcome.Done(Member.Execute(Member.Proposed[^1], Member.LastHead), new(new Term(3), new(43)));
+        };
+    }
+
+    public async Task DisposeAsync() => await _api.DisposeAsync();
+
+    [Theory]
+    [InlineData(false, HttpStatusCode.OK, "b/1 b/2 b/3")]
+    [InlineData(true, HttpStatusCode.Conflict, "a/1 a/2 a/3")]
+    public async Task Conflict_is_planned_again_only_without_a_preview(
+        bool hasPreview, HttpStatusCode status, string keys)
+    {
+        var target = hasPreview ? await PreviewAsync(Move) : Move;
+        _beforeApply.Enqueue(() => Member.Apply(Put("a/3")));
+
+        Assert.Equal((status, keys), ((await PostAsync(target)).Status, await KeysAsync()));
+    }
+
+    [Fact]
+    public async Task Compaction_between_plan_and_apply_does_not_fail_a_preview()
+    {
+        _beforeApply.Enqueue(() => Member.Apply(new CompactCommand(Member.Execute(Put("z")).Revision.Value)));
+
+        await PostAsync(await PreviewAsync(Move));
+
+        Assert.Equal((2, "b/1 b/2 z"), (Member.Proposed.Count, await KeysAsync()));
+    }
+
+    [Fact]
+    public async Task Lease_that_ends_before_apply_is_skipped_and_a_retry_is_still_recognized()
+    {
+        Member.Apply(new DeleteRangeCommand("a"u8.ToArray(), "b"u8.ToArray()));
+        _beforeApply.Enqueue(() => Member.Apply(new LeaseRevokeCommand(7)));
+
+        var first = await PostAsync("/revert?prefix=a/&to=2");
+        Member.Apply(Put("a/3"));
+        var retry = await PostAsync("/revert?prefix=a/&to=2");
+
+        Assert.Equal("""[{"key":"a/2","lease":"7"}]""", $"{first.Json.GetProperty("skipped")}");
+        Assert.Equal(("4", "true"), (retry.Header("Quorate-Revision"), retry.Header("Quorate-Replayed")));
+        Assert.Equal("a/1 a/3", await KeysAsync());
+    }
+
+    [Fact]
+    public async Task Retry_returns_the_result_of_a_delayed_attempt_with_another_plan()
+    {
+        var apply = Member.Propose;
+        Member.Propose = static () => ProposeOutcome.Unknown();
+        Assert.Equal("unknown", (await PostAsync(Move)).Outcome);
+        var (delayed, head) = (Member.Proposed[0], Member.LastHead);
+        Member.Apply(Put("z"));
+        Member.Propose = apply;
+        _beforeApply.Enqueue(() => Member.Execute(delayed, head));
+
+        var retry = await PostAsync(Move);
+
+        Assert.Equal(("4", 4), (retry.Header("Quorate-Revision"), retry.Json.GetProperty("diffs").GetArrayLength()));
+        Assert.Equal("b/1 b/2 z", await KeysAsync());
+    }
+
+    [Fact]
+    public async Task Binary_change_without_a_stamp_is_base64_and_has_no_author()
+    {
+        Member.Store([0, 255], "v"u8.ToArray());
+
+        Assert.Equal(
+            """
+            {"revision":3,"oldestRevision":1,"changes":[{"revision":3,"time":null,"author":null,"authorKind":"unknown",
+            "op":"put","encoding":"base64","key":"AP8=","before":null,"after":{"value":"dg==","size":1,
+            "createRevision":3,"modRevision":3,"version":1,"lease":null},"omitted":0}],"more":false}
+            """.ReplaceLineEndings(""),
+            (await _api.GetAsync("/history?key=AP8")).Text);
+    }
+
+    [Theory]
+    [InlineData("POST", "/revert?to=1", 400, "all=true")]
+    [InlineData("POST", "/revert?revision=2&prefix=", 400, "no keys selected")]
+    [InlineData("POST", "/revert/?revision=2", 400, "must not be empty")]
+    [InlineData("POST", "/revert?revision=2&preview=", 400, "preview is empty")]
+    [InlineData("POST", "/revert?revision=2&preview=AAAA", 400, "preview is not valid")]
+    [InlineData("POST", "/revert?revision=2", 400, "has no body", """{"dry_run":true}""")]
+    [InlineData("POST", "/revert?revision=2&to=1&all", 400, "either")]
+    [InlineData("POST", "/revert?revision=3", 412, "future")]
+    [InlineData("POST", "/move?source=a&destination=a/b&prefix", 400, "overlap")]
+    [InlineData("POST", "/move?source=a/1&destination=a/2", 409, "\"a/2\" already exists")]
+    [InlineData("POST", "/copy?source=%1b&destination=b", 404, "source \"\\x1b\"")]
+    [InlineData("DELETE", "/history", 400, "to purge all keys")]
+    [InlineData("DELETE", "/key/a/1?at=1", 400, "unknown query parameter")]
+    [InlineData("GET", "/key/a/1?at=1", 404, "did not exist at revision 1")]
+    [InlineData("GET", "/range?at=10m+ago", 412, "before times were recorded")]
+    [InlineData("GET", "/diff?from=yesterdy", 400, "from must be a revision")]
+    [InlineData("GET", "/history?cursor=AAAA", 400, "cursor is not valid")]
+    public async Task Bad_request_changes_nothing(string verb, string target, int status, string text, string body = "")
+    {
+        var error = await (verb == "POST" ? _api.PostAsync(target, body) : _api.SendAsync(new(verb), target));
+
+        Assert.Equal(status, (int)error.Status);
+        Assert.Contains(text, error.Message, StringComparison.Ordinal);
+        Assert.Empty(Member.Proposed);
+    }
+
+    private static PutCommand Put(string key) => new(Encoding.UTF8.GetBytes(key), "v"u8.ToArray());
+
+    private async Task<string> PreviewAsync(string target) =>
+        $"{target}&preview={(await PostAsync($"{target}&dry_run")).Json.GetProperty("preview")}";
+
+    private async Task<string> KeysAsync() => string.Join(' ', (await _api.GetAsync("/range")).Json.GetProperty("kvs")
+        .EnumerateArray().Select(static kv => kv.GetProperty("key")));
+
+    private async Task<Answer> PostAsync(string target)
+    {
+        using var request = new HttpRequestMessage(HttpMethod.Post, target);
+        request.Headers.Add("Idempotency-Key", "id");
+        using var response = await _api.Client.SendAsync(request);
+        return await Answer.ReadAsync(response);
+    }
+}

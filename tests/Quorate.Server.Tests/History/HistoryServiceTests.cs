@@ -1,0 +1,99 @@
+using System.Net;
+using System.Text.Json;
+using Google.Protobuf;
+using Grpc.Core;
+using Quorate.Protocol;
+using Quorate.Protocol.V1;
+using Quorate.Server.Services;
+using Quorate.Server.Tests.Http;
+using Quorate.Server.Tests.Nodes;
+using Quorate.Server.Tests.Permissions;
+using static Quorate.Server.Tests.Grpc.GrpcNode;
+
+namespace Quorate.Server.Tests.Grpc;
+
+public sealed class HistoryServiceTests(SecuredNode node) : IClassFixture<SecuredNode>
+{
+    private readonly History.HistoryClient _history = new(node.Channel);
+
+    [Fact]
+    public async Task Revision_that_is_partly_hidden_or_partly_kept_is_undone_only_with_a_prefix()
+    {
+        var bob = await node.AddUserAsync("bob");
+        await KeepAsync("bob/");
+        var revision = await WriteAsync("bob/1", "bob/2", "zebra");
+
+        var hidden = await SendAsync("POST", $"/revert?revision={revision}", bob);
+        await node.Kv.CompactAsync(new() { Revision = await WriteAsync("zebra"), Physical = true }, node.Root);
+        var compacted = await SendAsync("POST", $"/revert?revision={revision}");
+        var part = await SendAsync("POST", $"/revert?revision={revision}&prefix=bob/", bob);
+
+        Assert.Equal(HttpStatusCode.Forbidden, hidden.Status);
+        Assert.DoesNotContain("zebra", hidden.Text);
+        Assert.Contains($"`quorate revert bob/ --revision {revision}`", compacted.Message);
+        Assert.Equal(2, part.Json.GetProperty("diffs").GetArrayLength());
+        await AssertAuditedAsync($"revision {revision}, keys [bob/, bob0)", times: 1);
+    }
+
+    [Fact]
+    public async Task Reader_sees_history_until_an_administrator_purges_it()
+    {
+        var carol = await node.AddUserAsync("carol", Permission.Types.Type.Read);
+        var (first, second) = (await WriteAsync("carol/k"), await WriteAsync("carol/k"));
+        var read = new RangeAtRequest { Key = Bytes("carol/k"), At = new() { Revision = first } };
+
+        Assert.Equal(first, Assert.Single((await _history.RangeAtAsync(read, carol)).Kvs).ModRevision);
+        Assert.Equal("forbidden", (await SendAsync("POST", $"/revert?revision={first}&dry_run", carol)).Code);
+        var purged = await SendAsync("DELETE", "/history/carol/k");
+
+        Assert.Equal(second, purged.Json.GetProperty("compactRevision").GetInt64());
+        Assert.Equal(StatusCode.OutOfRange, (await RefusalOfAsync(_history.RangeAtAsync(read, carol))).Code);
+        Assert.Null(Assert.Single((await _history.ChangesAsync(new() { Key = read.Key }, carol)).Changes).Event.PrevKv);
+    }
+
+    [Fact]
+    public async Task Move_of_ten_thousand_keys_may_exceed_the_request_size_but_one_more_key_is_rejected()
+    {
+        var embedded = new History.HistoryClient(node.Node.Server.CallInvoker);
+        foreach (var keys in Enumerable.Range(0, 10_000).Select(static i => $"from/{i}").Chunk(5000))
+        {
+            await WriteAsync(keys);
+        }
+
+        var move = new CopyRequest { Source = Bytes("from/"), Destination = Bytes("to/"), Prefix = true, Move = true };
+        var moved = await embedded.CopyAsync(move, node.Root);
+        await WriteAsync("to/one more");
+        var back = await SendAsync("POST", "/move?source=to/&destination=from/&prefix");
+
+        Assert.Equal((20_000, true), (moved.Diffs.Count, moved.Diffs[^1].ValuesOmitted));
+        Assert.Equal(200, (await node.Kv.RangeAsync(new() { Key = Bytes("to/9999") }, node.Root)).Kvs[0].Value.Length);
+        Assert.Equal("too_large", back.Code);
+        Assert.Equal(StatusCode.NotFound, (await RefusalOfAsync(_history.CopyAsync(move, node.Root))).Code);
+        Assert.Equal(moved.Revision + 2, await WriteAsync("other"));
+    }
+
+    private async Task KeepAsync(string prefix) => Assert.Null((await node.Node.Server.Services.Kv.WriteAsync(
+        Mvcc.PolicyCommand.ForPrefix(Bytes(prefix).Memory, keepHistorySeconds: 86_400),
+        new(Deadline.After(TimeProvider.System, TimeSpan.FromMinutes(1)), Caller.Node))).Refused);
+
+    private async Task<long> WriteAsync(params string[] keys)
+    {
+        var puts = keys.Select(key => new Write { Key = Bytes(key), Value = ByteString.CopyFrom(new byte[200]) });
+        var transactions = new Transactions.TransactionsClient(node.Channel);
+        return (await transactions.CommitAsync(new() { Puts = { puts } }, node.Root)).Revision;
+    }
+
+    private async Task<Answer> SendAsync(string verb, string target, Metadata? user = null)
+    {
+        using var response = await node.SendAsync(verb, target, user ?? node.Root);
+        return await Answer.ReadAsync(response);
+    }
+
+    private Task AssertAuditedAsync(string target, int times) => Eventually.HoldsAsync(async () =>
+    {
+        using var log = new StreamReader(
+            node.Node.AuditLogFile!, new FileStreamOptions { Share = FileShare.ReadWrite });
+        return times == (await log.ReadToEndAsync()).Split('\n')[..^1]
+            .Count(line => JsonElement.Parse(line).TryGetProperty("target", out var text) && text.ValueEquals(target));
+    });
+}
