@@ -1,3 +1,4 @@
+using Grpc.Core;
 using Quorate.Client.Calls;
 using Quorate.Protocol.V1;
 
@@ -43,8 +44,8 @@ internal sealed class PolicyClient(Caller caller) : IPolicyClient
 
     public async Task<PolicyListAnswer> ListAsync(CancellationToken cancellationToken = default)
     {
-        var (response, from) = await caller.AskAsync(
-            static (endpoint, request, limits) => endpoint.Policies.ListAsync(request, limits).ResponseAsync,
+        var (response, from) = await AskAsync(
+            static (service, request, limits) => service.ListAsync(request, limits),
             new ListPoliciesRequest(), isHarmlessTwice: true, cancellationToken).ConfigureAwait(false);
         return new PolicyListAnswer(
             caller.HeaderOf(from, response.Header), [.. response.Prefixes.Select(Of)], [.. response.Users.Select(Of)]);
@@ -85,17 +86,41 @@ internal sealed class PolicyClient(Caller caller) : IPolicyClient
 
     private async Task<Answer> SetAsync(SetPolicyRequest set, CancellationToken cancellationToken)
     {
-        var (response, from) = await caller.AskAsync(
-            static (endpoint, request, limits) => endpoint.Policies.SetAsync(request, limits).ResponseAsync,
+        var (response, from) = await AskAsync(
+            static (service, request, limits) => service.SetAsync(request, limits),
             set, isHarmlessTwice: false, cancellationToken).ConfigureAwait(false);
         return new Answer(caller.HeaderOf(from, response.Header));
     }
 
     private async Task<DeletePolicyAnswer> DeleteAsync(DeletePolicyRequest delete, CancellationToken cancellationToken)
     {
-        var (response, from) = await caller.AskAsync(
-            static (endpoint, request, limits) => endpoint.Policies.DeleteAsync(request, limits).ResponseAsync,
+        var (response, from) = await AskAsync(
+            static (service, request, limits) => service.DeleteAsync(request, limits),
             delete, isHarmlessTwice: false, cancellationToken).ConfigureAwait(false);
         return new DeletePolicyAnswer(caller.HeaderOf(from, response.Header), response.Existed);
+    }
+
+    private async Task<Answered<TResponse>> AskAsync<TRequest, TResponse>(
+        Func<Policies.PoliciesClient, TRequest, CallOptions, AsyncUnaryCall<TResponse>> send, TRequest request,
+        bool isHarmlessTwice, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await caller.AskAsync(
+                (endpoint, request, limits) => send(endpoint.Policies, request, limits).ResponseAsync,
+                request, isHarmlessTwice, cancellationToken).ConfigureAwait(false);
+        }
+        catch (QuorateException error) when (error.Reason == QuorateErrorReason.Unsupported)
+        {
+            throw new QuorateException(
+                error.Reason,
+                $"{error.Endpoint} does not support policies: it runs etcd, or a version of Quorate that must be "
+                + "upgraded first",
+                error)
+            {
+                Endpoint = error.Endpoint,
+                ServerMessage = error.ServerMessage,
+            };
+        }
     }
 }

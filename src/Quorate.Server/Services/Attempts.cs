@@ -103,6 +103,13 @@ internal sealed class Attempts(IHostedMember member, TimeProvider time, Cancella
             return false;
         }
 
+        // During an upgrade the level stays low. The caller must get that rejection before its own deadline, or it
+        // would report an unknown outcome.
+        if (refused == RefusalReason.FeatureLevel && options.Deadline.Left <= options.Deadline.Elapsed / 4)
+        {
+            return false;
+        }
+
         await UnlessStoppedAsync(either => Task.Delay(RetryPause, time, either), options.CallerGone);
         await WaitForLeaderAsync(options);
         return !stopping.IsCancellationRequested;

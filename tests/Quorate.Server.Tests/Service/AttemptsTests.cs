@@ -1,0 +1,40 @@
+using Quorate.Node;
+using Quorate.Raft;
+using Quorate.Server.Services;
+using Quorate.Server.Tests.Http;
+
+namespace Quorate.Server.Tests.Service;
+
+public sealed class AttemptsTests
+{
+    [Fact]
+    public async Task Low_feature_level_is_retried_and_then_reported_before_the_deadline()
+    {
+        using var member = new FakeMember();
+        var (clock, limit) = (new Clock(), TimeSpan.FromSeconds(10));
+        var options = new CallOptions(Deadline.After(clock, limit), Caller.Node) { Wait = limit };
+
+        await new Attempts(member, clock, CancellationToken.None).AskAsync<Rejected, long>(new(clock), options);
+
+        Assert.InRange(clock.Seconds, 5, 9);
+    }
+
+    private sealed class Clock : TimeProvider
+    {
+        public long Seconds { get; set; }
+
+        public override long GetTimestamp() => Seconds * TimestampFrequency;
+    }
+
+    // Each attempt takes a second.
+    private readonly struct Rejected(Clock clock) : IAttempt<long>
+    {
+        public ValueTask<long> OnceAsync(IHostedMember member, TimeSpan timeout) => new(++clock.Seconds);
+
+        public bool WasRefused(in long outcome, out RefusalReason? why)
+        {
+            why = RefusalReason.FeatureLevel;
+            return true;
+        }
+    }
+}
