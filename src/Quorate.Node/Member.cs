@@ -70,6 +70,8 @@ public sealed partial class Member : IDisposable
         set => _group.HealthMonitor.RepairAllowed = value;
     }
 
+    internal ClusterClock ClusterClock => _process.ClusterClock;
+
     /// <summary>The core, for the simulator's checkers.</summary>
     internal RaftCore Core => _group.Core;
 

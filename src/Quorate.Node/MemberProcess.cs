@@ -39,6 +39,7 @@ internal sealed class MemberProcess : IDisposable
         Log = new LogWriter(wal, seams.LogDisk, Metrics);
         Background = new BackgroundLoop(wal, Log, directory, Facts, Options.ElectionTicks);
         Log.SegmentWanted = Background.Prepare;
+        ClusterClock = new ClusterClock(Identity.Self, seams.Clock ?? seams.Stopwatch, Logger);
         Hub = new PeerHub(
             HubOptions(standing), seams.Transport, seams.Random, Logger, new PeerMetrics(seams.Meters));
         Facts.Tell(directory.TakeFacts());
@@ -74,6 +75,8 @@ internal sealed class MemberProcess : IDisposable
 
     /// <summary>The links with other members.</summary>
     public PeerHub Hub { get; }
+
+    public ClusterClock ClusterClock { get; }
 
     public BackgroundLoop Background { get; }
 
@@ -122,6 +125,7 @@ internal sealed class MemberProcess : IDisposable
             .. Options.InitialCluster,
         ],
         Stopwatch = Seams.Stopwatch,
+        ClusterClock = ClusterClock,
         BootstrapToken = _directory.Identity.Token,
         Members = () => standing.Roster.Members,
         KnownDirectory = standing.DirectoryOf,

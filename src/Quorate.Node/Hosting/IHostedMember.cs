@@ -52,6 +52,9 @@ public interface IHostedMember
         }
     }
 
+    /// <inheritdoc cref="ClusterClock.NowMs"/>
+    internal long ClusterTimeMs => 0;
+
     /// <summary>What the current member must apply before it serves clients. Cheap.</summary>
     internal CatchUp CatchUp => CatchUp.Done;
 

@@ -149,6 +149,9 @@ public sealed partial class NodeHost
     }
 
     /// <inheritdoc/>
+    long IHostedMember.ClusterTimeMs => _member.ClusterClock.NowMs;
+
+    /// <inheritdoc/>
     AuthTable IHostedMember.Auth
     {
         get

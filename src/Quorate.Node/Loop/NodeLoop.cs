@@ -146,6 +146,7 @@ internal sealed partial class NodeLoop
         MeasureLines();
         _ = TryCommitWithoutSpace();
         _requests.Tick();
+        _own.TickClock();
         _own.AddTo(_turn.Proposals);
         if (_membership.TakesPart || _health.Corruption is not null)
         {

@@ -14,9 +14,10 @@ namespace Quorate.Node;
 /// <param name="levelOf">Returns the level that a connected peer supports, or 0 if it is not connected.</param>
 /// <param name="leases">Proposes expiries and checkpoints.</param>
 /// <param name="time">The clock for claims and request ids.</param>
+/// <param name="clusterClock">The time of revisions.</param>
 internal sealed class InternalProposals(
     GroupContext context, CoreView core, StateInUse store, uint levelKnown, Func<NodeId, uint> levelOf,
-    GroupLeases leases, MemberTime time)
+    GroupLeases leases, MemberTime time, ClusterClock clusterClock)
 {
     private readonly AttributePublisher _publisher = new(
         new MemberAttributes(context.Self.Value, context.Identity.Name, context.Options.AdvertiseClientUrls),
@@ -28,6 +29,9 @@ internal sealed class InternalProposals(
     private readonly AutoCompactor _compactor = new(context.Options.History, context.Options.Ticks);
 
     private readonly TransactionExpirer _transactions = new(time);
+
+    /// <summary>Updates the cluster clock. Called at startup and at each tick.</summary>
+    public void TickClock() => clusterClock.Tick(core.Config.Config, lastStampMs: 0);
 
     /// <summary>Adds what is due to the proposals of this turn.</summary>
     public void AddTo(Queue<ProposalRequest> proposals)

@@ -132,6 +132,9 @@ public sealed class PeerHubOptions
     /// <summary>Times round trips to peers; null sends no probes.</summary>
     internal TimeProvider? Stopwatch { get; init; }
 
+    /// <summary>Exchanges clock reports with peers; null sends and reads none.</summary>
+    internal ClusterClock? ClusterClock { get; init; }
+
     /// <summary>The token that this member was bootstrapped with; empty if it did not start from a list.</summary>
     internal string BootstrapToken { get; init; } = "";
 

@@ -48,4 +48,13 @@ internal static partial class PeerLog
         "Peer \"{Peer}\" reports that another process, at {Remote}, is running as this member on a copy of its data "
         + "directory. That process is rejected while this one runs; stop it.")]
     public static partial void TwinSeen(this ILogger logger, string remote, string peer);
+
+    [LoggerMessage(
+        1212, LogLevel.Warning,
+        "Clock skew: this member's clock is {Seconds} s {Direction} the cluster time, which history uses instead. "
+        + "Check time synchronization (NTP) on all members.")]
+    public static partial void ClockSkewed(this ILogger logger, long seconds, string direction);
+
+    [LoggerMessage(1213, LogLevel.Information, "This member's clock agrees with the cluster time again.")]
+    public static partial void ClockRecovered(this ILogger logger);
 }

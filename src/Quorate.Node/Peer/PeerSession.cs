@@ -208,14 +208,35 @@ internal sealed class PeerSession : IPeerConnectionHandler
                 refused: false,
                 $"the peer supports feature level {Hello.FeatureLevel}, but the cluster uses a higher one");
         }
-        else if (_options.Stopwatch is { } time && UpTicks % _options.KeepAliveTicks == 0)
+        else
         {
-            TrySend(new RoundTripProbe(IsEcho: false, time.GetTimestamp()).ToFrame());
+            SendKeepAlives();
         }
-        else if (_quietTicks >= _options.KeepAliveTicks)
+    }
+
+    private void SendKeepAlives()
+    {
+        if (UpTicks % _options.KeepAliveTicks == 0)
+        {
+            SendClock();
+            if (_options.Stopwatch is { } time)
+            {
+                TrySend(new RoundTripProbe(IsEcho: false, time.GetTimestamp()).ToFrame());
+            }
+        }
+
+        if (!_spoke && _quietTicks >= _options.KeepAliveTicks)
         {
             SendBare(PeerFrameKind.KeepAlive);
             _quietTicks = 0;
+        }
+    }
+
+    private void SendClock()
+    {
+        if (_options.ClusterClock?.CreateReport() is { } report)
+        {
+            TrySend(report.ToFrame());
         }
     }
 
@@ -304,6 +325,8 @@ internal sealed class PeerSession : IPeerConnectionHandler
         }
         else if (TryEnter(Phase.Up))
         {
+            // Before any Raft message, so that a member which knows a leader also knows the time.
+            SendClock();
             _hub.OnUp(this);
         }
     }
@@ -325,6 +348,9 @@ internal sealed class PeerSession : IPeerConnectionHandler
         {
             case PeerFrameKind.KeepAlive when RoundTripProbe.TryRead(body, out var probe):
                 OnProbe(probe);
+                break;
+            case PeerFrameKind.KeepAlive when ClockReport.TryRead(body, out var report):
+                _options.ClusterClock?.OnReport(Hello!.Member, report);
                 break;
             case PeerFrameKind.KeepAlive:
                 break;

@@ -17,6 +17,8 @@ internal sealed class PolledMember(IHostedMember host, TimeProvider time) : IHos
 
     public AuthTable Auth => host.Auth;
 
+    public long ClusterTimeMs => host.ClusterTimeMs;
+
     public CatchUp CatchUp => host.CatchUp;
 
     public bool HasLeft => host.HasLeft;

@@ -1,0 +1,201 @@
+using Microsoft.Extensions.Logging;
+using Quorate.Raft;
+
+namespace Quorate.Node;
+
+/// <summary>
+/// The median of the voters' wall clocks, so that one wrong clock does not affect the times of revisions. See
+/// docs/format/peer.md. Thread-safe.
+/// </summary>
+/// <remarks>
+/// Each clock is held as its offset from local monotonic time, in milliseconds. A jump of the local wall clock
+/// therefore has no effect until it has been compared with the others.
+/// </remarks>
+/// <param name="self">This member.</param>
+/// <param name="time">The local clocks; null for a member that is driven by ticks alone.</param>
+/// <param name="logger">Gets a warning when the local clock is wrong.</param>
+internal sealed class ClusterClock(NodeId self, TimeProvider? time, ILogger logger)
+{
+    /// <summary>How long a report counts: as long as a silent link stays open.</summary>
+    public const int ReportTicks = 200;
+
+    private const int AgreementMs = 1000;
+
+    // Reports are late by the network delay, so a local clock that is this close to the median is more exact.
+    private const int DelayMs = 250;
+
+    // Outlasts the reports that were queued during a pause.
+    private const int WarningTicks = ReportTicks * 3 / 2;
+
+    private readonly Lock _gate = new();
+    private readonly double _msPerTimestamp = 1000.0 / (time?.TimestampFrequency ?? 1);
+    private readonly List<PeerClock> _peers = [];
+    private readonly List<double> _votes = [];
+    private ClusterConfig? _config;
+    private long _lastStampMs;
+    private long _ticks;
+    private double _local;
+
+    // The cluster time, once a majority has agreed on one. It breaks ties, and runs on while there is no majority.
+    private double? _established;
+    private double _offset = double.NaN;
+    private volatile bool _isAgreed;
+    private bool _isSkewed;
+    private int _changedTicks;
+
+    /// <summary>
+    /// The cluster time in Unix milliseconds, which can step back. It is 0 until a member that is not the only voter
+    /// has heard from a peer. A peer reports its clock before it sends any Raft message.
+    /// </summary>
+    public long NowMs =>
+        Volatile.Read(ref _offset) is var offset and not double.NaN ? Math.Max(0, (long)(MonotonicMs + offset)) : 0;
+
+    /// <summary>Whether the clocks of a majority of the voters are within a second of <see cref="NowMs"/>.</summary>
+    public bool IsAgreed => _isAgreed;
+
+    private double MonotonicMs => time!.GetTimestamp() * _msPerTimestamp;
+
+    /// <summary>What to send to a peer; null without a clock.</summary>
+    public ClockReport? CreateReport()
+    {
+        lock (_gate)
+        {
+            return time is null
+                ? null
+                : new ClockReport(time.GetUtcNow().ToUnixTimeMilliseconds(), _established is null ? 0 : NowMs);
+        }
+    }
+
+    public void OnReport(NodeId from, in ClockReport report)
+    {
+        if (time is null)
+        {
+            return;
+        }
+
+        lock (_gate)
+        {
+            var now = MonotonicMs;
+            var (latest, at) = (report.WallMs - now, _peers.FindIndex(peer => peer.Id == from));
+            if (at < 0)
+            {
+                _peers.Add(new PeerClock(from, latest, latest, _ticks));
+            }
+            else
+            {
+                _peers[at] = new PeerClock(from, latest, _peers[at].Latest, _ticks);
+            }
+
+            _established ??= report.ClusterMs > 0 ? report.ClusterMs - now : null;
+            Update();
+        }
+    }
+
+    /// <summary>Reads the local wall clock and expires reports. Called by the node loop.</summary>
+    /// <param name="config">The latest configuration.</param>
+    /// <param name="lastStampMs">The time of the last applied revision, or 0.</param>
+    public void Tick(ClusterConfig config, long lastStampMs)
+    {
+        if (time is null)
+        {
+            return;
+        }
+
+        double skewMs;
+        lock (_gate)
+        {
+            (_config, _lastStampMs, _ticks) = (config, lastStampMs, _ticks + 1);
+            for (var i = _peers.Count - 1; i >= 0; i--)
+            {
+                if (_ticks - _peers[i].Tick > ReportTicks)
+                {
+                    _peers.RemoveAt(i);
+                }
+            }
+
+            // If the thread is preempted between the reads, the previous offset is the better measurement.
+            var before = MonotonicMs;
+            var wall = (time.GetUtcNow() - DateTimeOffset.UnixEpoch).TotalMilliseconds;
+            _local = Math.Min(Math.Max(_local, wall - MonotonicMs), wall - before);
+            Update();
+            skewMs = _local - _offset;
+        }
+
+        LogSkew(skewMs);
+    }
+
+    private void Update()
+    {
+        if (_config is null)
+        {
+            return;
+        }
+
+        CollectVotes(_config.Voters);
+        var majority = (_config.Voters.Length / 2) + 1;
+        var hasMajority = _votes.Count >= majority;
+        var offset = hasMajority ? ComputeMedian() : _established ?? (_votes.Count > 1 ? ComputeMedian() : double.NaN);
+        var agreeing = 0;
+        foreach (var vote in _votes)
+        {
+            agreeing += Math.Abs(vote - offset) <= AgreementMs ? 1 : 0;
+        }
+
+        Volatile.Write(ref _offset, Math.Abs(_local - offset) <= DelayMs ? _local : offset);
+        _isAgreed = agreeing >= majority;
+        if (_isAgreed || _established is not null)
+        {
+            _established = offset;
+        }
+    }
+
+    private void CollectVotes(ReadOnlySpan<NodeId> voters)
+    {
+        _votes.Clear();
+        if (voters.Contains(self))
+        {
+            _votes.Add(_local);
+        }
+
+        foreach (var peer in _peers)
+        {
+            if (voters.Contains(peer.Id))
+            {
+                // A delay can only make a clock look early, so this ignores one delayed report.
+                _votes.Add(Math.Max(peer.Latest, peer.Previous));
+            }
+        }
+
+        _votes.Sort();
+    }
+
+    // An even number of clocks has two in the middle. Their average would be wrong if either is.
+    private double ComputeMedian()
+    {
+        var (early, late) = (_votes[(_votes.Count - 1) / 2], _votes[_votes.Count / 2]);
+        var known = _established ?? _lastStampMs - MonotonicMs;
+        return known - early <= late - known ? early : late;
+    }
+
+    private void LogSkew(double skewMs)
+    {
+        var isSkewed = Math.Abs(skewMs) > AgreementMs;
+        _changedTicks = isSkewed == _isSkewed || double.IsNaN(skewMs) ? 0 : _changedTicks + 1;
+        if (_changedTicks < WarningTicks)
+        {
+            return;
+        }
+
+        (_isSkewed, _changedTicks) = (isSkewed, 0);
+        if (isSkewed)
+        {
+            logger.ClockSkewed((long)Math.Round(Math.Abs(skewMs) / 1000), skewMs > 0 ? "ahead of" : "behind");
+        }
+        else
+        {
+            logger.ClockRecovered();
+        }
+    }
+
+    private readonly record struct PeerClock(NodeId Id, double Latest, double Previous, long Tick);
+}
