@@ -181,7 +181,7 @@ internal sealed unsafe class KvTable : IVersionSink, IDisposable
         }
     }
 
-    /// <summary>Accounts for the bytes that higher floors will eventually free. Returns whether any has risen.</summary>
+    /// <summary>Accounts for the bytes that higher floors will free. Returns whether any has risen.</summary>
     public bool GiveUp(HistoryFloors from, HistoryFloors to, bool isCompaction)
     {
         var reader = new KvReader(Index, Index.Root, Segments?.Current);

@@ -66,7 +66,7 @@ public sealed class Wal : IDisposable
     /// </summary>
     public bool SealNeeded { get => field || LeavesSegmentEarly; private set; }
 
-    /// <summary>Whether a file may still hold bytes from before <see cref="BeginErasing"/>. Background thread.</summary>
+    /// <summary>Whether a file may hold bytes from before <see cref="BeginErasing"/>. Background thread.</summary>
     internal bool IsErasing => _segments.IsErasing || _maker.HasUnfinishedFile;
 
     // Prepared segments may be recycled ones, so each gets one frame and is then trimmed like the others.

@@ -21,14 +21,14 @@ public sealed class EarlyCompactionTests
         };
         node.Start();
         cluster.Tick(300);
-        StoreSteps.Run(cluster, PolicyCommand.ForPrefix(default, keepHistorySeconds: 3600));
+        StoreSteps.Run(cluster, StoreSteps.KeepAllHistory(seconds: 250));
         var put = new PutCommand(new byte[4000], default);
 
         Assert.Contains(ApplyError.NoSpace, Enumerable.Range(0, 300).Select(_ => cluster.Apply(put).Error));
         cluster.Tick(3000);
 
         Assert.InRange(node.Host.Status.Revision.Value - node.Host.Status.CompactRevision.Value, 3, 30);
-        StoreSteps.Run(cluster, PolicyCommand.ForPrefix(default, keepHistorySeconds: 0));
+        StoreSteps.Run(cluster, StoreSteps.KeepAllHistory(seconds: 0));
         cluster.Tick(500);
         StoreSteps.Run(cluster, put);
     }

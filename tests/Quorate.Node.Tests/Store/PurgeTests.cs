@@ -19,7 +19,7 @@ public sealed class PurgeTests
         var stopped = cluster.Follower;
         stopped.Stop();
 
-        Run(cluster, new PurgeCommand(Key, default));
+        Run(cluster, PurgeOf(Key));
         Fill(cluster, keys: isBusy ? 60 : 0);
         UntilErased(cluster);
         stopped.Start();
@@ -37,7 +37,7 @@ public sealed class PurgeTests
         Run(cluster, new CompactCommand());
         Fill(cluster, keys: 20);
 
-        Run(cluster, new PurgeCommand(Key, default));
+        Run(cluster, PurgeOf(Key));
         UntilErased(cluster);
         node.Stop();
         node.Loggers = log;
@@ -54,7 +54,7 @@ public sealed class PurgeTests
         var (node, steps) = (cluster.Leader, 0);
         List<Storage.MemoryFileSystem> disks = [];
         node.IsBackgroundPaused = true;
-        Run(cluster, new PurgeCommand(Key, default));
+        Run(cluster, PurgeOf(Key));
         (node.IsBackgroundPaused, cluster.PumpUnits) = (false, 1);
         var files = "";
         cluster.Pumped = () =>
@@ -86,7 +86,7 @@ public sealed class PurgeTests
         using var cluster = StartWithSecret(members: 1);
         using (cluster.Leader.Host.OpenView())
         {
-            Run(cluster, new PurgeCommand(Key, default));
+            Run(cluster, PurgeOf(Key));
             cluster.Tick(1000);
             Assert.False(IsErased(cluster.Leader));
         }

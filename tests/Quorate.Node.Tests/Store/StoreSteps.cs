@@ -30,6 +30,11 @@ internal static class StoreSteps
     public static PutCommand PutOf(int key, int bytes = 500) =>
         new(Encoding.ASCII.GetBytes($"key{key}"), Encoding.ASCII.GetBytes(ValueOf(key, bytes)));
 
+    // These two commands are internal to the store; see docs/format/commands.md.
+    public static Command PurgeOf(byte[] key) => Decode([2, 32, 0, (byte)key.Length, 0, 0, 0, .. key, 0, 0, 0, 0]);
+
+    public static Command KeepAllHistory(byte seconds) => Decode([2, 31, 0, 0, seconds, .. new byte[25]]);
+
     public static void Fill(TestCluster cluster, int keys)
     {
         for (var key = 0; key < keys; key++)
@@ -57,4 +62,9 @@ internal static class StoreSteps
 
     public static void Damage(TestNode node, int key) =>
         Assert.Contains(Segments(node), path => Rot.FlipFirst(node.Files, path, Encoding.ASCII.GetBytes($"<{key}>")));
+
+    private static Command Decode(byte[] bytes) =>
+        CommandCodec.TryRead(bytes.AsMemory(), out var command, out var error)
+            ? command
+            : throw new FormatException(error);
 }

@@ -59,7 +59,7 @@ internal sealed class SalvageLosses
     public void Resolve(ReadView view)
     {
         var suspects = new SortedDictionary<ReadOnlyMemory<byte>, VersionId>(KeyRange.Order);
-        foreach (var (version, _) in view.ReadVersionLengths())
+        foreach (var (version, _) in view.ReadVersions(static (_, _) => false, VersionSet.All))
         {
             var (key, id) = (version.Kv.Key, VersionId.Of(version));
             if (suspects.Remove(key, out var earlier) && IsDamaged(earlier))

@@ -1,0 +1,47 @@
+using Quorate.Mvcc;
+using Quorate.Node.Tests.Members;
+using static Quorate.Node.Tests.Store.StoreSteps;
+
+namespace Quorate.Node.Tests.Store;
+
+/// <summary>Members with a compacted version of key 3 that only a policy keeps.</summary>
+public sealed class KeptHistoryTests
+{
+    [Fact]
+    public void A_damaged_version_is_repaired_from_a_peer()
+    {
+        using var cluster = StartWithKeptVersion(members: 3);
+        var node = cluster.Follower;
+        var damaged = Segments(node)[0];
+
+        Damage(node, key: 3);
+        cluster.Until(() => !Segments(node).Contains(damaged), Minute);
+
+        Assert.Contains(Segments(node), path => Rot.FlipFirst(node.Files, path, PutOf(3).Value.Span));
+    }
+
+    [Fact]
+    public void Salvage_reports_a_damaged_version()
+    {
+        using var cluster = StartWithKeptVersion(members: 1);
+        using var view = cluster.Leader.Host.OpenView();
+        var losses = new SalvageLosses();
+
+        losses.AddDamaged(new VersionId(Revision: 5, Sub: 0));
+        losses.Resolve(view);
+
+        Assert.Equal(42, Assert.Single(losses.Lost).SupersededAt);
+    }
+
+    private static TestCluster StartWithKeptVersion(int members)
+    {
+        var cluster = Start(members);
+        Run(cluster, KeepAllHistory(seconds: 60));
+        Fill(cluster, keys: 40);
+        Run(cluster, PutOf(3) with { Value = default });
+        Run(cluster, PutOf(40));
+        Run(cluster, new CompactCommand());
+        cluster.Tick(300);
+        return cluster;
+    }
+}
