@@ -73,6 +73,7 @@ internal sealed class WalRecovery(IFileSystem files, string directory, LogIdenti
 
         FollowChain(slots.Newest);
         JudgeTail(slots.Newest);
+        SyncLaterSegments();
         RemoveUnfinished();
         return Result(slots, ProveDurable(slots));
     }
@@ -267,7 +268,6 @@ internal sealed class WalRecovery(IFileSystem files, string directory, LogIdenti
         switch (JudgeEnd(tail.Kind, slotIsLater: slot.Number > _end.Number))
         {
             case LogEnd.Torn:
-                SyncTornSegment(tail.Path);
                 _facts.Add(new StorageFact.WalTailCut(tail.Path, tail.Offset, _end.Number + 1));
                 break;
             case LogEnd.Damaged:
@@ -278,12 +278,15 @@ internal sealed class WalRecovery(IFileSystem files, string directory, LogIdenti
     }
 
     // The segment with the last frame is synced when that frame is rewritten. A torn frame in a later segment may be
-    // only in the page cache, and a power failure must not change what recovery has read.
-    private void SyncTornSegment(string path)
+    // only in the page cache, and too short to be recognized. A power failure must not change what recovery has read.
+    private void SyncLaterSegments()
     {
         try
         {
-            _segments.Skip(_current + 1).FirstOrDefault(segment => segment.File.Path == path)?.File.Sync();
+            foreach (var segment in _segments.Skip(_current + 1))
+            {
+                segment.File.Sync();
+            }
         }
         catch (DiskFullException full)
         {

@@ -1,3 +1,5 @@
+using Quorate.Raft;
+
 namespace Quorate.Storage.Tests;
 
 /// <summary>A torn frame at the start of a segment, after the segment that has the last whole frame.</summary>
@@ -19,6 +21,29 @@ public sealed class WalTornSegmentTests
         log.Disk.Crash();
 
         Assert.Contains(log.Wal.RecoveryFacts, fact => fact is StorageFact.WalTailCut { Batch: 2 });
+        Assert.Equal(recovered, log.Disk.Content(torn.File.Path));
+    }
+
+    [Fact]
+    public void A_torn_frame_that_cannot_be_detected_in_a_recycled_segment_is_synced_too()
+    {
+        var log = new WalHarness(spares: 1);
+        for (ulong index = 1; index < 20; index++)
+        {
+            log.WriteOne(index, 1, payloadLength: 2000);
+            log.Group.TrimPrefix(new LogIndex(index - 1));
+            log.PumpAll();
+        }
+
+        var torn = log.Begin().Add(20, 1, payloadLength: 2000).Frame();
+        torn.File.Write(torn.Offset, torn.Buffers[0].Span[..32]);
+        log.Disk.Kill();
+
+        log.ReopenAndCheck();
+        var recovered = log.Disk.Content(torn.File.Path);
+        log.Disk.Crash();
+
+        Assert.DoesNotContain(log.Wal.RecoveryFacts, fact => fact is StorageFact.WalTailCut);
         Assert.Equal(recovered, log.Disk.Content(torn.File.Path));
     }
 }
