@@ -66,7 +66,7 @@ internal sealed class RaftGroup : IDisposable
         {
             WallClock = process.Seams.Clock ?? process.Seams.Stopwatch,
         };
-        var values = new ValueExchange(state, link, process.Background.Wake);
+        var values = new ValueExchange(state, ranges, link, process.Background.Wake);
         Repairer = new ValueRepairer(_context, state, start.Checkpoints.Segments, values, link, process.Logger)
         {
             Config = () => Status.Raft.Config,

@@ -71,6 +71,22 @@ public sealed unsafe class TailView : IDisposable
         return page;
     }
 
+    /// <summary>Copies a value that the entries write; null if they do not write it.</summary>
+    internal byte[]? Find(ValueId id)
+    {
+        using var copy = _copy.OpenView();
+        var scan = RecordScan.From(copy.Root.Records, id.Revision);
+        for (var record = scan.Next(); record is not null && record->ModRevision == id.Revision; record = scan.Next())
+        {
+            if (record->SubRevision == id.SubRevision && id.Matches(Record.InlineValue(record)))
+            {
+                return Record.InlineValue(record).ToArray();
+            }
+        }
+
+        return null;
+    }
+
     /// <inheritdoc/>
     public void Dispose() => _copy.Dispose();
 

@@ -9,8 +9,10 @@ namespace Quorate.Node;
 /// messages; everything else runs on the background loop.
 /// </summary>
 /// <remarks>Terms and roles do not matter, because an applied version is the same on every member.</remarks>
-internal sealed class ValueExchange(StateInUse state, GroupLink link, Action wake)
+internal sealed class ValueExchange(StateInUse state, LogRanges log, GroupLink link, Action wake)
 {
+    private const int TailBytesMax = 8 << 20;
+
     private readonly Lock _gate = new();
     private readonly List<(NodeId From, ValueId[] Ids)> _requests = [];
     private (NodeId To, ValueId[] Ids) _sent = (NodeId.None, []);
@@ -64,7 +66,13 @@ internal sealed class ValueExchange(StateInUse state, GroupLink link, Action wak
             _requests.RemoveAt(0);
         }
 
-        link.SendValues(request.From, new ValueMessage(request.Ids, Array.ConvertAll(request.Ids, ReadLocal)));
+        var copies = Array.ConvertAll(request.Ids, ReadLocal);
+        if (Array.Exists(copies, static copy => copy.Status == CopyStatus.Unknown))
+        {
+            AddUnapplied(request.Ids, copies);
+        }
+
+        link.SendValues(request.From, new ValueMessage(request.Ids, copies));
         return true;
     }
 
@@ -87,6 +95,27 @@ internal sealed class ValueExchange(StateInUse state, GroupLink link, Action wak
         catch (StorageException)
         {
             return new ValueCopy(CopyStatus.Damaged, []);
+        }
+    }
+
+    // A member that needs a snapshot never learns that its last entries are committed. If they hold the only intact
+    // copy of a value, the leader needs that copy before it can send the snapshot.
+    private void AddUnapplied(ValueId[] ids, ValueCopy[] copies)
+    {
+        using var view = state.OpenView();
+        try
+        {
+            using var tail = !view.Root.IsUnloaded && log.ReadAfter(view.Root.Applied, TailBytesMax) is [_, ..] entries
+                ? TailView.TryOpen(view, entries)
+                : null;
+            for (var i = 0; i < ids.Length; i++)
+            {
+                copies[i] = tail?.Find(ids[i]) is { } bytes ? new ValueCopy(CopyStatus.Intact, bytes) : copies[i];
+            }
+        }
+        catch (StorageException)
+        {
+            // The failed read has recorded the damage, and the peer will ask again.
         }
     }
 }

@@ -1,5 +1,6 @@
 using Quorate.Mvcc;
 using Quorate.Raft;
+using Quorate.Storage;
 
 namespace Quorate.Node;
 
@@ -17,6 +18,14 @@ internal static class CommittedEntries
         {
             Members = kind == EntryKind.ConfigChange ? MembersOf(ReadConfig(payload.Span)) : default,
         };
+
+    /// <summary>Converts a record that was read from the WAL, for which no caller is waiting.</summary>
+    public static CommittedEntry Of(ReadOnlyMemory<byte> record)
+    {
+        var whole = EntryRecord.TryRead(record.Span, out var header, out var payload);
+        Invariant.Holds(whole, "a record that was read from the log is whole");
+        return Of(header.Id, header.Kind, record.Slice(EntryRecord.PayloadOffset, payload.Length), wantsResult: false);
+    }
 
     /// <summary>The configuration that an entry carries.</summary>
     public static ClusterConfig ReadConfig(ReadOnlySpan<byte> payload)

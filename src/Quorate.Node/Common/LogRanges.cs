@@ -1,3 +1,4 @@
+using Quorate.Mvcc;
 using Quorate.Raft;
 using Quorate.Storage;
 
@@ -28,6 +29,16 @@ internal sealed class LogRanges(LogStore store)
         }
 
         return true;
+    }
+
+    /// <summary>Reads the first entries that follow an applied one, committed or not.</summary>
+    public CommittedEntry[] ReadAfter(AppliedId applied, int bytesMax)
+    {
+        var (index, last, records) = (new LogIndex(applied.Index), store.Last.Index, new List<ReadOnlyMemory<byte>>());
+        return last > index && store.TryGetTerm(index, out var term) && term.Value == applied.Term
+            && store.TryRead(new EntryRange(index.Next, last), bytesMax, records)
+            ? [.. records.Select(CommittedEntries.Of)]
+            : [];
     }
 
     /// <summary>Reads the start of a range; false when it is gone.</summary>

@@ -11,7 +11,6 @@ internal sealed class LogReplay(StateMachine machine) : IApplySink
     private const int StepBytes = 1024 * 1024;
     private const int BytesMax = 4 * 1024 * 1024;
     private readonly List<ReadOnlyMemory<byte>> _records = [];
-    private readonly List<CommittedEntry> _entries = [];
 
     /// <summary>Loads the snapshot of a stopped node, and applies its log up to an entry.</summary>
     /// <exception cref="RecoveryRefusedException">The log was written by a newer program.</exception>
@@ -50,8 +49,7 @@ internal sealed class LogReplay(StateMachine machine) : IApplySink
             _records.Clear();
             var found = log.TryRead(new EntryRange(new LogIndex(next), last), BytesMax, _records);
             Invariant.Holds(found, "the log goes on where the state ends");
-            Decode();
-            machine.ApplyBatch(CollectionsMarshal.AsSpan(_entries), this);
+            machine.ApplyBatch(CollectionsMarshal.AsSpan(_records.ConvertAll(CommittedEntries.Of)), this);
         }
     }
 
@@ -61,16 +59,4 @@ internal sealed class LogReplay(StateMachine machine) : IApplySink
 
     void IApplySink.Completed(int ordinal, ApplyResult result) =>
         Invariant.Holds(condition: false, "nobody waits for results of a replay");
-
-    private void Decode()
-    {
-        _entries.Clear();
-        foreach (var record in _records)
-        {
-            var whole = EntryRecord.TryRead(record.Span, out var header, out _);
-            Invariant.Holds(whole, "a record that was read from the log is whole");
-            var payload = record[EntryRecord.PayloadOffset..^(EntryRecord.Overhead - EntryRecord.PayloadOffset)];
-            _entries.Add(CommittedEntries.Of(header.Id, header.Kind, payload, wantsResult: false));
-        }
-    }
 }

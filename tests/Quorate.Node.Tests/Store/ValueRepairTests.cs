@@ -217,6 +217,28 @@ public sealed class ValueRepairTests
         AssertHasAll(Restart(victim));
     }
 
+    [Fact]
+    public void The_only_intact_copy_is_found_in_the_unapplied_log_of_a_member_that_needs_a_snapshot()
+    {
+        using var cluster = Start(3, snapshotCount: 20);
+        var laggard = cluster.Follower;
+        Run(cluster, PutOf(200));
+        var crashed = laggard.CopyDisk();
+        laggard.Stop();
+        Fill(cluster, keys: 120);
+        cluster.Tick(300);
+
+        // A new leader does not know how far the laggard's log matches, so its heartbeats commit nothing there.
+        Array.ForEach([.. cluster.Running], node => Damage(Restart(node), key: 200));
+
+        laggard.PutDisk(crashed);
+        laggard.Start();
+        Assert.False(laggard.Holds("key200"));
+        cluster.Until(() => laggard.Holds("key119"), Minute);
+
+        Assert.Equal(ValueOf(200), Get(laggard, 200));
+    }
+
     private static TestCluster Filled(int members, int snapshotCount = 100_000)
     {
         var cluster = Start(members, snapshotCount);
