@@ -26,6 +26,8 @@ internal sealed class InternalProposals(
     private readonly FeatureUpgrader _features = new(
         context.Self, levelKnown, levelOf, context.Options.ElectionTicks);
 
+    private readonly HistoryExpirer _history = new(context.Options, clusterClock);
+
     private readonly AutoCompactor _compactor = new(context.Options.History, context.Options.Ticks);
 
     private readonly TransactionExpirer _transactions = new(time);
@@ -51,6 +53,11 @@ internal sealed class InternalProposals(
         if (_features.Next(core.Config.Config, store.FeatureLevel, leads, now) is { } raise)
         {
             proposals.Enqueue(new ProposalRequest(raise, deadline, _features));
+        }
+
+        if (_history.Next(store, leads, now) is { } expiry)
+        {
+            proposals.Enqueue(new ProposalRequest(expiry, deadline, _history));
         }
 
         var (revision, compact) = store.Revisions;

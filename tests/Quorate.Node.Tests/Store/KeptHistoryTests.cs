@@ -33,6 +33,28 @@ public sealed class KeptHistoryTests
         Assert.Equal(42, Assert.Single(losses.Lost).SupersededAt);
     }
 
+    [Fact]
+    public void It_expires_on_an_idle_member()
+    {
+        using var cluster = new TestCluster { Clock = new TestClock() };
+        var node = cluster.Add(1, new StartMember("n1", [TestCluster.UrlOf(1)]));
+        node.Start();
+        cluster.Tick(300);
+        Run(cluster, KeepAllHistory(seconds: 60));
+        Run(cluster, PutOf(3));
+        var oneVersion = node.Host.Status.StateBytes;
+
+        // The flag and the stamp of docs/format/stamps.md, without an author.
+        var put = CommandCodec.ToBytes(PutOf(3));
+        var time = BitConverter.GetBytes(cluster.Clock.GetUtcNow().ToUnixTimeMilliseconds() << 20);
+        node.Propose([.. put[..2], 8, .. time, .. put[3..]]);
+        Run(cluster, new CompactCommand());
+
+        Assert.Equal(2 * oneVersion, node.Host.Status.StateBytes);
+        cluster.Tick(10 * Minute);
+        Assert.Equal(oneVersion, node.Host.Status.StateBytes);
+    }
+
     private static TestCluster StartWithKeptVersion(int members)
     {
         var cluster = Start(members);

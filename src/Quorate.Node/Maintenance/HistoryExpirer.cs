@@ -1,0 +1,35 @@
+using Quorate.Mvcc;
+
+namespace Quorate.Node;
+
+/// <summary>
+/// On the leader, periodically expires the history that policies keep. An idle or full store is not compacted, and
+/// automatic compactions carry no time. Owned by the node loop.
+/// </summary>
+internal sealed class HistoryExpirer(MemberOptions options, ClusterClock clock) : IProposalWaiter
+{
+    // Shorter than the step of the expiry clock, so that it catches up after an outage.
+    private readonly int _interval = options.Ticks(TimeSpan.FromMilliseconds(FloorApplier.ClockStepMsMax / 6));
+    private long _lastTick;
+
+    /// <summary>The command to propose now, or null.</summary>
+    public byte[]? Next(StateInUse store, bool leads, long tick)
+    {
+        if (tick - _lastTick < _interval)
+        {
+            return null;
+        }
+
+        _lastTick = tick;
+        return leads && clock is { IsAgreed: true, NowMs: > 0 and var now }
+            && store.Root.Tables.Policies.Prefixes.Any(static policy => policy.KeepHistorySeconds > 0)
+            ? CommandCodec.ToBytes(new ExpireHistoryCommand(now))
+            : null;
+    }
+
+    /// <inheritdoc/>
+    public void Completed(in ProposeOutcome outcome)
+    {
+        // The next command makes up for a lost one.
+    }
+}
