@@ -69,7 +69,7 @@ internal sealed class Connection(int number, LoadOptions options, Dialer dialer,
 
             _wire.Clear();
             var errors = await ReceiveAsync(stream, _wire, cancellationToken);
-            if (errors > 0)
+            if (errors > 0 && options.BacksOff)
             {
                 await PauseAsync(cancellationToken);
             }

@@ -64,6 +64,9 @@ internal sealed record LoadOptions
     /// <summary>How long answers are waited for when the time is over.</summary>
     public int DrainSeconds { get; init; } = 10;
 
+    /// <summary>Whether a connection pauses after an error response.</summary>
+    public bool BacksOff { get; init; } = true;
+
     public ulong Seed { get; init; } = 1;
 
     public int KeysPerPut => Math.Max(1, PutsEach);

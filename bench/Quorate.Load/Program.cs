@@ -43,12 +43,13 @@ var level = new Option<string>("--level")
     DefaultValueFactory = _ => "default",
 };
 var seed = new Option<ulong>("--seed") { Description = "of the keys' choice", DefaultValueFactory = _ => 1 };
+var noBackoff = new Option<bool>("--no-backoff") { Description = "do not pause after an error response" };
 var json = new Option<bool>("--json") { Description = "print the result as JSON" };
 
 var command = new RootCommand("Puts load on a cluster and says how it went. Progress goes to stderr.")
 {
     endpoints, grpc, connections, outstanding, keys, valueBytes, mix, leases, watchStreams, watchersEach, seconds,
-    count, prefill, distinct, putsEach, keysEach, level, seed, json, caFile, certFile, keyFile, token,
+    count, prefill, distinct, putsEach, keysEach, level, seed, json, caFile, certFile, keyFile, token, noBackoff,
 };
 command.SetAction((parsed, cancellationToken) =>
 {
@@ -80,6 +81,7 @@ command.SetAction((parsed, cancellationToken) =>
         Count = parsed.GetValue(count),
         Prefill = parsed.GetValue(prefill),
         Level = parsed.GetValue(level)!,
+        BacksOff = !parsed.GetValue(noBackoff),
         Seed = parsed.GetValue(seed),
     };
     var faults = options.Validate().ToList();

@@ -89,6 +89,7 @@ internal static class QuorateCommand
             PolicyCommand.Create(context),
             AlarmCommand.Create(context),
             StatusCommand.Create(context),
+            TopCommand.Create(context),
             MemberCommand.Create(context),
             LeaderCommand.Create(context),
             LeaderCommand.CreateMove(context),

@@ -105,8 +105,11 @@ public sealed partial class Member : IDisposable
         }
     }
 
+    /// <summary>The replicated tables as of the last applied batch.</summary>
+    internal ReplicatedTables Tables => _group.State.Root.Tables;
+
     /// <inheritdoc cref="IHostedMember.Auth"/>
-    internal AuthTable Auth => _group.State.Root.Tables.Auth;
+    internal AuthTable Auth => Tables.Auth;
 
     /// <summary>Recovers the data directory and creates a member. It contacts no peer until it is pumped.</summary>
     /// <exception cref="MemberStartException">The settings do not fit the directory.</exception>

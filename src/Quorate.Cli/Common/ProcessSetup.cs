@@ -9,7 +9,7 @@ internal static class ProcessSetup
     private static readonly string[] LongRunning =
     [
         "serve", "dev", "shell", "watch", "lock", "elect", "keep-alive", "make-mirror", "check", "--raft-dir",
-        "--raft", "--kv-mode",
+        "--raft", "--kv-mode", "top",
     ];
 
     /// <summary>

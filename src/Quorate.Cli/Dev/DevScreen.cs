@@ -2,9 +2,6 @@ using Quorate.Cli.Common;
 
 namespace Quorate.Cli.Dev;
 
-/// <summary>A whole screen: as many lines as the terminal has rows, none wider than it, and the cursor.</summary>
-internal sealed record DevFrame(IReadOnlyList<ScreenLine> Lines, int CursorRow, int CursorColumn);
-
 /// <summary>Lays out the screen: the table at the top, then messages, then the input line. It does no I/O.</summary>
 internal static class DevScreen
 {
@@ -23,7 +20,10 @@ internal static class DevScreen
         new("lag", 4) { IsNumber = true },
     ];
 
-    public static DevFrame Compose(DevView view, int width, int height)
+    public static void Paint(this TerminalPainter painter, DevView view) =>
+        painter.Paint((width, height) => Compose(view, width, height));
+
+    public static ScreenFrame Compose(DevView view, int width, int height)
     {
         ScreenLine[] foot =
         [
@@ -44,7 +44,7 @@ internal static class DevScreen
             .. all.TakeLast(Math.Max(1, height)).Select(line => line with { Text = Cut(line.Text, width) }),
         ];
         var column = Math.Min(Prompt.Length + view.InputCursor, Math.Max(0, width - 1));
-        return new DevFrame(visible, Math.Max(0, visible.Length - foot.Length), column);
+        return new ScreenFrame(visible, Math.Max(0, visible.Length - foot.Length), column);
     }
 
     private static List<ScreenLine> Head(DevView view, int width)

@@ -8,11 +8,27 @@ internal sealed class AdminClient(HttpCalls http, QuorateClientOptions options) 
     // The HTTP API rejects a longer timeout.
     private const double TimeoutMsMax = 600_000;
 
+    private const double TopWaitMsMax = 2000;
+
     private readonly string _timeout =
         $"timeout={(long)Math.Clamp(options.CallTimeout.TotalMilliseconds, 1, TimeoutMsMax)}ms";
 
     public Task<NodeStatus> GetStatusAsync(string? endpoint = null, CancellationToken cancellationToken = default) =>
         http.SendAsync(endpoint, new(HttpMethod.Get, "status"), ReadStatus, cancellationToken);
+
+    public Task<TopReport> GetTopAsync(
+        TopOrder order = TopOrder.Requests, int limit = 10, CancellationToken cancellationToken = default)
+    {
+        // The node must give up on a member that hangs before this client gives up on the node.
+        var share = options.CallTimeout.TotalMilliseconds / Math.Max(1, options.Endpoints.Count);
+        var (by, waitMs) = (order.ToString().ToLowerInvariant(), (long)Math.Clamp(share / 2, 1, TopWaitMsMax));
+        return SendAsync(
+            new(HttpMethod.Get, $"top?by={by}&limit={limit}&timeout={waitMs}ms"),
+            static response => response.Read(AdminJson.Default.TopReport) is { WindowSeconds: > 0 } report
+                ? report
+                : throw response.NotQuorate(),
+            cancellationToken);
+    }
 
     public Task<MemberList> GetMembersAsync(string? endpoint = null, CancellationToken cancellationToken = default) =>
         http.SendAsync(

@@ -15,6 +15,7 @@ namespace Quorate.Client.Admin;
 [JsonSerializable(typeof(LeaderBody))]
 [JsonSerializable(typeof(TransferBody))]
 [JsonSerializable(typeof(AlarmsBody))]
+[JsonSerializable(typeof(TopReport))]
 internal sealed partial class AdminJson : JsonSerializerContext;
 
 internal sealed record ErrorBody(

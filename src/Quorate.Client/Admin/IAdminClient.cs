@@ -19,6 +19,17 @@ public interface IAdminClient
     /// <exception cref="QuorateException">The request was rejected, or the cluster is unavailable.</exception>
     Task<NodeStatus> GetStatusAsync(string? endpoint = null, CancellationToken cancellationToken = default);
 
+    /// <summary>Gets the cluster's busiest users, addresses and prefixes. Works without a leader.</summary>
+    /// <param name="order">What to sort by.</param>
+    /// <param name="limit">The number of rows of each kind, from 1 to 100.</param>
+    /// <param name="cancellationToken">Cancels the call.</param>
+    /// <returns>The recent totals of the members that responded.</returns>
+    /// <exception cref="QuorateException">The caller is not an administrator, or no node responds.</exception>
+    /// <exception cref="NotSupportedException">A custom implementation of this interface does not offer it.</exception>
+    Task<TopReport> GetTopAsync(
+        TopOrder order = TopOrder.Requests, int limit = 10, CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException($"{GetType().Name} does not report load.");
+
     /// <summary>Lists the members as one node sees them. Works without a leader.</summary>
     /// <param name="endpoint">
     /// The node, which returns an empty list if it is not in a cluster; null for any node that is in a cluster.

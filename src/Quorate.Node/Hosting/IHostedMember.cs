@@ -55,6 +55,17 @@ public interface IHostedMember
     /// <inheritdoc cref="ClusterClock.NowMs"/>
     internal long ClusterTimeMs => 0;
 
+    /// <summary>The policies that this member has applied.</summary>
+    /// <exception cref="MemberRestartingException">The member is being replaced.</exception>
+    internal PolicyTable Policies
+    {
+        get
+        {
+            using var view = OpenView();
+            return view.Root.Tables.Policies;
+        }
+    }
+
     /// <summary>What the current member must apply before it serves clients. Cheap.</summary>
     internal CatchUp CatchUp => CatchUp.Done;
 

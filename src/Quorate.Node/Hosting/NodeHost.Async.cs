@@ -152,14 +152,19 @@ public sealed partial class NodeHost
     long IHostedMember.ClusterTimeMs => _member.ClusterClock.NowMs;
 
     /// <inheritdoc/>
-    AuthTable IHostedMember.Auth
+    AuthTable IHostedMember.Auth => Tables.Auth;
+
+    /// <inheritdoc/>
+    PolicyTable IHostedMember.Policies => Tables.Policies;
+
+    private ReplicatedTables Tables
     {
         get
         {
             var member = _member;
             try
             {
-                return member.Auth;
+                return member.Tables;
             }
             catch (ObjectDisposedException) when (IsReplaced(member))
             {

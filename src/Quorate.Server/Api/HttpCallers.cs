@@ -23,6 +23,15 @@ internal static class HttpCallers
     /// <summary>The caller that the API has admitted.</summary>
     public static Caller CallerOf(HttpContext http) => http.Features.GetRequiredFeature<Caller>();
 
+    /// <summary>Adds to <see cref="RequestUsage.BodyBytes"/>, if the request has a caller.</summary>
+    public static void CountBody(HttpContext http, int bytes)
+    {
+        if (http.Features.Get<Caller>() is { } caller)
+        {
+            caller.Usage.BodyBytes += bytes;
+        }
+    }
+
     /// <summary>Whether a web page has sent the request.</summary>
     /// <remarks>The GET of an image or a link has no Origin, but browsers mark it with Sec-Fetch-Site.</remarks>
     public static bool IsWebPage(IHeaderDictionary headers) =>

@@ -16,6 +16,7 @@ internal static class ResponseWrites
     public static async ValueTask WriteAsync(
         HttpContext http, ReadOnlyMemory<byte> body, long heldBytes, CancellationToken cancellationToken = default)
     {
+        HttpCallers.CountBody(http, body.Length);
         if (heldBytes >= SendBacklog.LargeBytes)
         {
             http.Features.Get<MemoryReservation>()?.Grow(heldBytes);

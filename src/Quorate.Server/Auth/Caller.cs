@@ -4,6 +4,9 @@ namespace Quorate.Server;
 /// <param name="Credentials">What the request claimed, and where it came from.</param>
 internal sealed record Caller(Credentials Credentials)
 {
+    /// <summary>Each request has its own caller, which carries this through all layers.</summary>
+    public RequestUsage Usage;
+
     /// <summary>The node itself, for writes that it makes on its own behalf. It may do everything.</summary>
     public static Caller Node { get; } = new(new Credentials(Address: null));
 

@@ -44,6 +44,14 @@ internal readonly struct Privilege
         _ => [],
     };
 
+    /// <summary>The first key or range that it covers, or an empty one. It allocates nothing.</summary>
+    public KeySpan FirstKeys => _subject switch
+    {
+        Command command => FirstKeysOf(command),
+        IReadOnlyList<KeySpan> and [var first, ..] => first,
+        _ => _keys,
+    };
+
     /// <summary>The privilege to read a key or a range.</summary>
     public static Privilege Read(ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> rangeEnd = default) =>
         new(Kind.Read, new KeySpan(key, rangeEnd));
@@ -77,6 +85,25 @@ internal readonly struct Privilege
         Kind.SeeUser => user.IsRoot || account.Name == (string)_subject!,
         Kind.SeeRole => user.IsRoot || account.Roles.Contains((string)_subject!),
         _ => user.IsRoot,
+    };
+
+    private static KeySpan FirstKeysOf(object part) => part switch
+    {
+        PutCommand put => new(put.Key),
+        DeleteRangeCommand delete => new(delete.Key, delete.RangeEnd),
+        TxnCommand { Success: [var first, ..] } => FirstKeysOf(first),
+        TxnCommand { Failure: [var first, ..] } => FirstKeysOf(first),
+        TxnCommand { Compares: [var first, ..] } => new(first.Key, first.RangeEnd),
+        TxnOperation.Put put => FirstKeysOf(put.Command),
+        TxnOperation.DeleteRange delete => FirstKeysOf(delete.Command),
+        TxnOperation.Txn nested => FirstKeysOf(nested.Command),
+        TxnOperation.Range range => new(range.Query.Key, range.Query.RangeEnd),
+        CommitCommand { Puts: [var first, ..] } => new(first.Key),
+        CommitCommand { Removes: [var first, ..] } => first,
+        CommitCommand { Adjusts: [var first, ..] } => new(first.Key),
+        CommitCommand { Reads: [var first, ..] } => first,
+        ClaimCommand { Spans: [var first, ..] } => first,
+        _ => default,
     };
 
     private static bool CanReadAll(UserPermissions user, IReadOnlyList<KeySpan> spans) =>

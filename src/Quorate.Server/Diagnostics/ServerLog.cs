@@ -18,8 +18,9 @@ internal static partial class ServerLog
         + "(--max-connections).")]
     public static partial void ClientLimitsSet(this ILogger logger, long budgetMiB, int connections);
 
-    [LoggerMessage(2081, LogLevel.Warning, "Slow request: {Request} took {TookMs} ms: {Waits}.")]
-    public static partial void SlowRequest(this ILogger logger, string request, long tookMs, string waits);
+    [LoggerMessage(2081, LogLevel.Warning, "Slow request: {Request} took {TookMs} ms: {Waits}. Caller: {Caller}.")]
+    public static partial void SlowRequest(
+        this ILogger logger, string request, long tookMs, string waits, string caller);
 
     [LoggerMessage(2001, LogLevel.Warning,
         "Admin requests are accepted from any host (--insecure-admin): anyone can change the membership or shut the "

@@ -64,7 +64,7 @@ internal sealed class Proposer(
             Freshness.OnProved(options.Deadline);
         }
 
-        monitor.Proposed(command, outcome, options.Deadline);
+        monitor.Proposed(command, outcome, options);
         return Failures.Of(outcome) is { } refused
             ? causes.Note(refused, options.Deadline.Elapsed)
             : outcome.Result;

@@ -14,14 +14,14 @@ namespace Quorate.Server.Services;
 /// </summary>
 /// <param name="member">Supplies the timeline of commits and applies.</param>
 /// <param name="outages">Explains why a request has failed.</param>
+/// <param name="rejections">Counts the writes that exceed the limit of a prefix.</param>
 /// <param name="slow">The duration above which a request is logged.</param>
 /// <param name="time">The member's clock.</param>
 /// <param name="logger">Logs slow requests.</param>
 internal sealed class RequestMonitor(
-    IHostedMember member, Outages outages, TimeSpan slow, TimeProvider time, ILogger logger)
+    IHostedMember member, Outages outages, LimitRejections rejections, TimeSpan slow, TimeProvider time, ILogger logger)
 {
     private const int KeyBytesShown = 64;
-    private const string Read = "read";
 
     private long _failedProposals;
     private long _reads;
@@ -60,8 +60,15 @@ internal sealed class RequestMonitor(
     public void EventsGone(int count) => Interlocked.Add(ref _eventsGone, count);
 
     /// <summary>Records the outcome of a proposal.</summary>
-    public void Proposed(Command command, in ProposeOutcome outcome, in Deadline deadline)
+    public void Proposed(Command command, in ProposeOutcome outcome, CallOptions options)
     {
+        var (deadline, caller, keys) = (options.Deadline, options.Caller, Privilege.Run(command).FirstKeys);
+        OnKeys(caller, keys);
+        if (outcome is { IsDone: true, Result.Error: ApplyError.LimitExceeded })
+        {
+            rejections.Count(caller, Failures.Of(outcome)!);
+        }
+
         if (!outcome.IsDone)
         {
             Interlocked.Increment(ref _failedProposals);
@@ -72,13 +79,16 @@ internal sealed class RequestMonitor(
         if (isLogged || IsTraced)
         {
             var steps = StepsOf("commit", outcome.At.Index, deadline.StartedAt, now);
-            Tell(isLogged ? Describe(command) : null, steps, outcome.IsDone ? null : Failures.Of(outcome));
+            Tell(
+                isLogged ? Describe(command, keys) : null, caller, steps,
+                outcome.IsDone ? null : Failures.Of(outcome));
         }
     }
 
     /// <summary>Records that a read was confirmed or rejected.</summary>
-    public void Confirmed(in ReadOutcome outcome, CallOptions options)
+    public void Confirmed(in ReadOutcome outcome, in KeySpan keys, CallOptions options)
     {
+        OnKeys(options.Caller, keys);
         Interlocked.Increment(ref _reads);
         if (options.Level == ReadLevel.Stale)
         {
@@ -101,28 +111,47 @@ internal sealed class RequestMonitor(
         if (isLogged || IsTraced)
         {
             var steps = StepsOf("read index", outcome.Index, options.Deadline.StartedAt, now);
-            Tell(isLogged ? Read : null, steps, Failures.Of(outcome));
+            Tell(isLogged ? Describe("read", keys) : null, options.Caller, steps, Failures.Of(outcome));
         }
     }
 
     /// <summary>Logs a completed range request if it was slow.</summary>
-    public void Gathered(ReadOnlyMemory<byte> key, int bytes, TimeSpan elapsed)
+    public void Gathered(in KeySpan keys, Caller caller, long bytes, TimeSpan elapsed)
     {
         if (elapsed > slow && MayLog(time.GetTimestamp()))
         {
             logger.SlowRequest(
-                $"{Read} from {Quote(key)}", (long)elapsed.TotalMilliseconds, $"response of {bytes} bytes");
+                Describe("read", keys), (long)elapsed.TotalMilliseconds, $"response of {bytes} bytes", NameOf(caller));
         }
     }
 
     private static bool IsTraced => ServerTraces.AreWanted && Activity.Current is { Recorded: true };
 
-    // Never includes a value, which may be a secret.
-    private static string Describe(Command command) => command switch
+    private static void OnKeys(Caller caller, in KeySpan keys)
     {
-        PutCommand put => $"put of {Quote(put.Key)}",
-        DeleteRangeCommand delete => $"delete from {Quote(delete.Key)}",
-        _ => command.GetType().Name.Replace(nameof(Command), "", StringComparison.Ordinal),
+        if (!ReferenceEquals(caller, Caller.Node))
+        {
+            caller.Usage.OnKeys(keys);
+        }
+    }
+
+    private static string NameOf(Caller caller) => ReferenceEquals(caller, Caller.Node) ? "this member"
+        : caller.User is { } user ? $"user {Quote(Encoding.UTF8.GetBytes(user))} at {caller.Credentials}"
+        : $"{caller.Credentials}";
+
+    // Never includes a value, which may be a secret.
+    private static string Describe(Command command, in KeySpan keys) => command switch
+    {
+        PutCommand => Describe("put", keys),
+        DeleteRangeCommand => Describe("delete", keys),
+        _ => Describe(command.GetType().Name.Replace(nameof(Command), "", StringComparison.Ordinal), keys),
+    };
+
+    private static string Describe(string verb, in KeySpan keys) => keys.RangeEnd.Span switch
+    {
+        [] => keys.Key.IsEmpty ? verb : $"{verb} of {Quote(keys.Key)}",
+        [0] => $"{verb} from {Quote(keys.Key)} to the end",
+        _ => $"{verb} from {Quote(keys.Key)} to {Quote(keys.RangeEnd)}",
     };
 
     private static string Quote(ReadOnlyMemory<byte> key)
@@ -165,7 +194,7 @@ internal sealed class RequestMonitor(
         ];
     }
 
-    private void Tell(string? logAs, Step[] steps, Failure? refused)
+    private void Tell(string? logAs, Caller caller, Step[] steps, Failure? refused)
     {
         var whole = steps[0] with { Ended = steps[^1].Ended };
         if (member.Metrics.Timeline.FindLongestSync(steps[0].Began, steps[0].Ended) is var (began, ended))
@@ -177,7 +206,8 @@ internal sealed class RequestMonitor(
         {
             var waits = string.Join(", ", steps.Select(step => $"{step.Label} {MsOf(step)} ms"));
             logger.SlowRequest(
-                logAs, MsOf(whole), refused is null ? waits : $"{waits}; {outages.Explain(refused).Message}");
+                logAs, MsOf(whole), refused is null ? waits : $"{waits}; {outages.Explain(refused).Message}",
+                NameOf(caller));
         }
 
         var (wall, now) = (time.GetUtcNow(), time.GetTimestamp());

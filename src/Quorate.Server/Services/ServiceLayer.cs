@@ -43,21 +43,25 @@ internal sealed class ServiceLayer : IDisposable
         var commands = new CommandBounds(options.Limits.RequestBytes, options.Limits.TxnOperations);
         var bounds = new KvBounds(commands, settings.HasDefaultQuota ? member.Status.QuotaBytes : settings.QuotaBytes);
         var outages = new Outages(member, settings, () => node.JoinAnswer);
-        Monitor = new RequestMonitor(member, outages, options.SlowRequest, time, logger);
+        Load = new LoadTracker(time);
+        Rejections = new LimitRejections(Load);
+        Monitor = new RequestMonitor(member, outages, Rejections, options.SlowRequest, time, logger);
         var causes = new TimeoutCauses(member, settings);
         var backlog = new Backlog(member, options.Limits.Unapplied);
         var proposer = new Proposer(member, Authorizer, attempts, causes, backlog, Monitor);
         var values = new ValueReads(scheduler ?? new ThreadScheduler(), time, logger);
         var reads = new ReadPipeline(member, Authorizer, attempts, causes, Monitor, proposer.Freshness, values);
+        Limits = new UserLimits(new UserRules(member, time), Rejections, reads, Memory, time);
         Kv = new KvCalls(member, Authorizer, attempts, bounds, proposer, reads);
         Alarms = new AlarmCalls(Kv);
-        Policies = new PolicyCalls(Kv);
+        Policies = new PolicyCalls(Kv, Limits);
         Users = new AuthCalls(member, Kv, passwords, jwt, time);
-        Leases = new LeaseCalls(member, Kv, proposer, (long)Math.Ceiling(1.5 * settings.ElectionTimeout.TotalSeconds));
+        Leases = new LeaseCalls(
+            member, Kv, proposer, Limits, (long)Math.Ceiling(1.5 * settings.ElectionTimeout.TotalSeconds));
         Browse = new BrowseCalls(member, Kv);
         History = new HistoryCalls(Kv, time);
         Edits = new EditCalls(Kv, History);
-        Watches = new WatchCalls(member, Authorizer, values, time, _stopping.Token);
+        Watches = new WatchCalls(member, Authorizer, Limits, values, time, _stopping.Token);
         Transactions = new TransactionCalls(member, Authorizer, Kv, attempts, commands, time);
         var locks = new LockQueue(Kv, UsualTimeout, time, _stopping.Token);
         Holders = new HolderCalls(Authorizer, Kv, locks, Leases, Watches, time);
@@ -82,6 +86,14 @@ internal sealed class ServiceLayer : IDisposable
 
     /// <summary>Authenticates and authorizes callers.</summary>
     public Authorizer Authorizer { get; }
+
+    /// <summary>Enforces the limits of users.</summary>
+    public UserLimits Limits { get; }
+
+    public LimitRejections Rejections { get; }
+
+    /// <summary>Where the APIs record what each request has cost.</summary>
+    public LoadTracker Load { get; }
 
     /// <summary>Where the APIs record admin requests and denied requests; null if that is off.</summary>
     public AuditLog? Audit { get; init; }

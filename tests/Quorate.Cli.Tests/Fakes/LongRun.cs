@@ -12,7 +12,7 @@ internal sealed class LongRun : IDisposable
     private readonly SharedOutput _error = new();
     private readonly Task<int> _exit;
 
-    private LongRun(string[] words, string input)
+    private LongRun(string[] words, string input, bool isTerminal = false)
     {
         var context = new CliContext
         {
@@ -20,9 +20,9 @@ internal sealed class LongRun : IDisposable
             Error = TextWriter.Synchronized(WriterOf(_error)),
             RawOut = _output,
             RawIn = new MemoryStream(Encoding.UTF8.GetBytes(input)),
-            OutputIsTerminal = false,
+            OutputIsTerminal = isTerminal,
             IsInteractive = false,
-            Environment = _ => null,
+            Environment = name => isTerminal && name == "TERM" ? "xterm" : null,
             OnStop = stop => _stop.Token.Register(stop),
         };
         _exit = Task.Factory.StartNew(
@@ -37,6 +37,9 @@ internal sealed class LongRun : IDisposable
     /// <summary>The same with a standard input.</summary>
     public static LongRun StartWith(RealNode node, string input, params string[] words) =>
         new(["--endpoints", node.Endpoint, .. words], input);
+
+    public static LongRun StartOnTerminal(RealNode node, params string[] words) =>
+        new(["--endpoints", node.Endpoint, .. words], "", isTerminal: true);
 
     /// <summary>Waits until it has printed this.</summary>
     public Task AwaitAsync(string text) => AwaitAsync(_output, text);

@@ -34,6 +34,7 @@ public sealed class MonitoringProcessTests
         Assert.Matches(
             """put of "a%0Ab" took \d+ ms: commit \d+ ms, apply queue \d+ ms, apply \d+ ms, response \d+ ms""",
             node.AwaitLine("Slow request"));
+        Assert.Contains("Caller: 127.0.0.1.", node.Output);
         Assert.Matches(@"Slow apply: entries \d+ to \d+ \(\d+ bytes\) took", node.Output);
         Assert.DoesNotContain("secret", node.Output);
         Assert.Contains("\nquorate_slow_requests_total 1\n", await http.GetStringAsync($"{metrics}/metrics"));

@@ -14,7 +14,7 @@ public sealed class CountedMessagesTests
         using var account = new MemoryAccount(budget);
         using var memory = new MemoryReservation(account);
         var stats = new MethodStats("/a/b", MethodType.ServerStreaming);
-        var writer = new CountedMessages.Writer<EncodedRange>(new Discarding(), stats, memory);
+        var writer = new CountedMessages.Writer<EncodedRange>(new Discarding(), stats, memory, static _ => { });
         Assert.True(memory.TryReserve(1 << 20));
 
         await writer.WriteAsync(new EncodedRange(bytesMax: 1 << 20));

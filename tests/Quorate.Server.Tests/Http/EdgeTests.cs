@@ -60,9 +60,14 @@ public sealed class EdgeTests
         }
 
         // Two scrapes differ in length.
-        var metrics = await api.SendAsync(HttpMethod.Head, "/metrics");
-        Assert.Equal((HttpStatusCode.OK, 0), (metrics.Status, metrics.Bytes.Length));
-        foreach (var target in targets.Except([.. streams, "/metrics"]))
+        string[] changing = ["/metrics", "/top"];
+        foreach (var target in changing)
+        {
+            var head = await api.SendAsync(HttpMethod.Head, target);
+            Assert.Equal((HttpStatusCode.OK, 0), (head.Status, head.Bytes.Length));
+        }
+
+        foreach (var target in targets.Except([.. streams, .. changing]))
         {
             var get = await api.GetAsync(target);
             var head = await api.SendAsync(HttpMethod.Head, target);

@@ -70,6 +70,8 @@ internal sealed class FakeMember : IHostedMember, IDisposable
 
     public CatchUp CatchUp { get; set; }
 
+    PolicyTable IHostedMember.Policies => PolicyTable.Empty;
+
     AuthTable IHostedMember.Auth
     {
         get

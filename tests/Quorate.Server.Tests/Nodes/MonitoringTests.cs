@@ -152,8 +152,8 @@ public sealed class MonitoringTests(GrpcNode node) : IClassFixture<GrpcNode>
         {
             var before = GC.GetAllocatedBytesForCurrentThread();
             tally.End(StatusCode.OK, TimeSpan.FromMilliseconds(3));
-            api.Services.Monitor.Proposed(command, ProposeOutcome.Done(default, default), options.Deadline);
-            api.Services.Monitor.Confirmed(new ReadOutcome(Confirmed: true, Refused: null, default), options);
+            api.Services.Monitor.Proposed(command, ProposeOutcome.Done(default, default), options);
+            api.Services.Monitor.Confirmed(new ReadOutcome(Confirmed: true, Refused: null, default), default, options);
             return GC.GetAllocatedBytesForCurrentThread() - before;
         });
 
@@ -165,7 +165,7 @@ public sealed class MonitoringTests(GrpcNode node) : IClassFixture<GrpcNode>
         where line[0] != '#'
         let parts = line.Split(' ')
         select KeyValuePair.Create(
-            parts[0], double.Parse(parts[1].Replace("Inf", "Infinity"), CultureInfo.InvariantCulture)));
+            parts[0], double.Parse(parts[1].Replace("+Inf", "Infinity"), CultureInfo.InvariantCulture)));
 
     private async Task<OrderedDictionary<string, double>> ScrapeAsync() =>
         Parse((await node.Node.GetAsync("/metrics")).Text);

@@ -87,6 +87,7 @@ internal sealed class OddRoutes(OddValues values)
             (Some(["verbose", "serializable", "exclude"]), null),
         "/alarms" or "/members/*/promote" or "/leader/step-down" or "/election" or "/init" or "/info" =>
             (Some(OfCluster), null),
+        "/top" => ([.. Some(["by", "limit", "timeout"]), "scope"], null),
         "/members" or "/members/" => (Some(OfCluster), Json(Member("name", "learner", "announce"))),
         "/members/*" => (Some(OfCluster), Json(Member())),
         "/members/*/replace" => (Some(OfCluster), Json(Member("name"))),
@@ -134,6 +135,8 @@ internal sealed class OddRoutes(OddValues values)
         "id" => $"{values.Number():x}",
         "cursor" or "preview" => Base64Url.EncodeToString(values.Bytes()),
         "level" => values.Pick("default", "consistent", "stale"),
+        "by" => values.Pick("requests", "bytes", "time"),
+        "scope" => "member",
         "encoding" => "base64",
         "wait" or "timeout" => values.Pick("0s", "0.1us", "1ms", "100ms", "0m0.2s", "-1s", "25h", $"{new('9', 400)}s"),
         "limit" or "limit_per_revision" or "max_bytes" => $"{values.Number()}",

@@ -19,6 +19,8 @@ internal sealed class PolledMember(IHostedMember host, TimeProvider time) : IHos
 
     public long ClusterTimeMs => host.ClusterTimeMs;
 
+    public PolicyTable Policies => host.Policies;
+
     public CatchUp CatchUp => host.CatchUp;
 
     public bool HasLeft => host.HasLeft;

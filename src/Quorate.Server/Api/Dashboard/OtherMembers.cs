@@ -40,7 +40,7 @@ internal sealed class OtherMembers
     public async Task<Dictionary<NodeId, MemberReport?>> GetReportsAsync(Caller caller, CancellationToken cancellation)
     {
         var status = _services.Cluster.Status;
-        Retain(peer => status.Find(peer.Id) is not null && UrlOf(status, peer.Id) == peer.Url);
+        RetainMembersOf(status);
         Peer[] peers;
         lock (_gate)
         {
@@ -63,6 +63,20 @@ internal sealed class OtherMembers
 
             return peer;
         }
+    }
+
+    /// <summary>Sends a GET request to a member, and returns its response.</summary>
+    public Task<Outcome<(int Status, byte[] Body)>> GetAsync(NodeId id, Caller caller, string path, TimeSpan timeout)
+    {
+        var status = _services.Cluster.Status;
+        RetainMembersOf(status);
+        Peer peer;
+        lock (_gate)
+        {
+            peer = _peers[id] = _peers.GetValueOrDefault(id) ?? Open(status, id);
+        }
+
+        return SendAsync(peer, caller, path, body: null, timeout);
     }
 
     /// <summary>Sends <c>POST /leader</c> to the leader, and returns its response.</summary>
@@ -151,6 +165,9 @@ internal sealed class OtherMembers
     private Peer Open(MemberStatus status, NodeId id) => UrlOf(status, id) is { } url
         ? new Peer(id, url, _services.Outgoing.Open(url, Timeout.InfiniteTimeSpan, ResponseBytesMax))
         : new Peer(id, url: null, connection: null);
+
+    private void RetainMembersOf(MemberStatus status) =>
+        Retain(peer => status.Find(peer.Id) is not null && UrlOf(status, peer.Id) == peer.Url);
 
     private void Retain(Func<Peer, bool> isCurrent)
     {

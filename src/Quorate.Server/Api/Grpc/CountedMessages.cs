@@ -18,7 +18,8 @@ internal static class CountedMessages
     };
 
     /// <summary>Counts the requests of a stream.</summary>
-    public sealed class Reader<T>(IAsyncStreamReader<T> inner, MethodStats tally) : IAsyncStreamReader<T>
+    public sealed class Reader<T>(IAsyncStreamReader<T> inner, MethodStats tally, Action<Cost> record)
+        : IAsyncStreamReader<T>
         where T : class
     {
         /// <inheritdoc/>
@@ -30,7 +31,9 @@ internal static class CountedMessages
             var hasNext = await inner.MoveNext(cancellationToken);
             if (hasNext)
             {
-                tally.Receive(SizeOf(Current));
+                var bytes = SizeOf(Current);
+                tally.Receive(bytes);
+                record(new Cost(Requests: 1, bytes));
             }
 
             return hasNext;
@@ -38,7 +41,8 @@ internal static class CountedMessages
     }
 
     /// <summary>Counts the responses of a stream, and charges large ones to the memory budget.</summary>
-    public sealed class Writer<T>(IServerStreamWriter<T> inner, MethodStats tally, MemoryReservation? memory)
+    public sealed class Writer<T>(
+        IServerStreamWriter<T> inner, MethodStats tally, MemoryReservation? memory, Action<Cost> record)
         : IServerStreamWriter<T>
         where T : class
     {
@@ -75,6 +79,7 @@ internal static class CountedMessages
             }
 
             tally.Send(bytes);
+            record(new Cost(Bytes: bytes));
             return message;
         }
     }

@@ -52,6 +52,7 @@ internal sealed class ElectionService(ServiceLayer services, GrpcCalls calls) : 
         LeaderRequest request, IServerStreamWriter<LeaderResponse> responseStream, ServerCallContext context) =>
         calls.StreamAsync(context, StreamNeeds.Changes | StreamNeeds.Leader, async ends =>
         {
+            using var slot = calls.Settle(services.Limits.AddWatcher(GrpcCallers.CallerOf(context)));
             var holders = services.Holders.ObserveAsync(
                 request.Name.Memory, () => calls.OptionsOf(context) with { CallerGone = ends });
             await foreach (var holder in holders)

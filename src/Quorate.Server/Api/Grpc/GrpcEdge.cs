@@ -37,9 +37,9 @@ internal sealed class GrpcEdge(
         where TResponse : class
     {
         var rpc = RpcOf(method);
-        return (request, responses, context) => StreamAsync(context, rpc, request, () => handler(
+        return (request, responses, context) => StreamAsync(context, rpc, request, record => handler(
             request,
-            new CountedMessages.Writer<TResponse>(responses, rpc.Stats, GrpcCalls.MemoryOf(context)), context));
+            new CountedMessages.Writer<TResponse>(responses, rpc.Stats, GrpcCalls.MemoryOf(context), record), context));
     }
 
     /// <summary>Wraps a bidirectional streaming handler.</summary>
@@ -49,9 +49,9 @@ internal sealed class GrpcEdge(
         where TResponse : class
     {
         var rpc = RpcOf(method);
-        return (requests, responses, context) => StreamAsync(context, rpc, request: null, () => handler(
-            new CountedMessages.Reader<TRequest>(requests, rpc.Stats),
-            new CountedMessages.Writer<TResponse>(responses, rpc.Stats, GrpcCalls.MemoryOf(context)), context));
+        return (requests, responses, context) => StreamAsync(context, rpc, request: null, record => handler(
+            new CountedMessages.Reader<TRequest>(requests, rpc.Stats, record),
+            new CountedMessages.Writer<TResponse>(responses, rpc.Stats, GrpcCalls.MemoryOf(context), record), context));
     }
 
     /// <summary>Looks up the counters and the required access of a method.</summary>
@@ -61,15 +61,17 @@ internal sealed class GrpcEdge(
     public Call Begin(ServerCallContext context, Rpc rpc, object? request)
     {
         rpc.Stats.Begin();
+        var bytes = request is null ? 0 : CountedMessages.SizeOf(request);
         if (request is not null)
         {
-            rpc.Stats.Receive(CountedMessages.SizeOf(request));
+            rpc.Stats.Receive(bytes);
         }
 
         var span = ServerTraces.AreWanted
             ? ServerTraces.Begin(context.Method[1..], context.RequestHeaders.GetValue(HeaderNames.TraceParent))
             : null;
-        return new Call(context, rpc.Stats, RpcAccess.Of(request, rpc.Access), request, span, time.GetTimestamp());
+        return new Call(
+            context, rpc.Stats, RpcAccess.Of(request, rpc.Access), request, bytes, span, time.GetTimestamp());
     }
 
     /// <summary>Authenticates the caller, and throws unless this member may serve the call.</summary>
@@ -79,6 +81,13 @@ internal sealed class GrpcEdge(
         var (caller, denial) = await services.Authorizer.AdmitAsync(
             GrpcCallers.CredentialsOf(call.Context), call.Access, call.Context.CancellationToken);
         GrpcCallers.SetCaller(call.Context, caller);
+        if (services.Limits.HasRate(caller))
+        {
+            var over = denial is null ? RpcRates.Of(call) : OverRate.Delay;
+            var timeLeft = call.Context.Deadline - time.GetUtcNow().UtcDateTime;
+            denial = await services.Limits.AdmitAsync(caller, over, call.Bytes, timeLeft) ?? denial;
+        }
+
         if (denial is not null)
         {
             throw GrpcErrors.Of(denial);
@@ -130,10 +139,11 @@ internal sealed class GrpcEdge(
     public void Succeed(in Call call, int bytes)
     {
         call.Stats.Send(bytes);
-        var elapsed = End(call, StatusCode.OK);
+        var elapsed = End(call, StatusCode.OK, sentBytes: bytes);
         if (call.Request is RangeRequest range)
         {
-            services.Monitor.Gathered(range.Key.Memory, bytes, elapsed);
+            services.Monitor.Gathered(
+                new(range.Key.Memory, range.RangeEnd.Memory), GrpcCallers.CallerOf(call.Context), bytes, elapsed);
         }
     }
 
@@ -171,14 +181,15 @@ internal sealed class GrpcEdge(
     // Our listener replaces invalid UTF-8 with U+FFFD.
     private static bool IsUtf8(string? text) => text?.Contains('\uFFFD') != true;
 
-    private async Task StreamAsync(ServerCallContext context, Rpc rpc, object? request, Func<Task> serve)
+    private async Task StreamAsync(ServerCallContext context, Rpc rpc, object? request, Func<Action<Cost>, Task> serve)
     {
         var call = Begin(context, rpc, request);
         try
         {
             await AdmitAsync(call);
-            using var token = services.Tokens.Hold(GrpcCallers.CallerOf(context));
-            await ServeAsync(context, serve);
+            var caller = GrpcCallers.CallerOf(context);
+            using var token = services.Tokens.Hold(caller);
+            await ServeAsync(context, () => serve(load => services.Load.Record(caller, load)));
             End(call, StatusCode.OK);
         }
         catch (Exception exception) when (IsOnlySeen(call, exception))
@@ -227,11 +238,20 @@ internal sealed class GrpcEdge(
         }
     }
 
-    private TimeSpan End(in Call call, StatusCode status, RpcException? error = null)
+    private TimeSpan End(in Call call, StatusCode status, RpcException? error = null, int sentBytes = 0)
     {
         var (context, request) = (call.Context, call.Request ?? RpcAudit.RequestOf(error));
         RpcAudit.Record(services.Audit, context, call.Access, request, error?.Status ?? new Status(status, ""));
         var elapsed = time.GetElapsedTime(call.StartedAt);
+        if (GrpcCallers.FindCaller(context) is { } caller)
+        {
+            // The time of these calls is mostly spent waiting for other clients.
+            var waits = call.Request is null or LockRequest or CampaignRequest
+                || call.Stats.Name is "Observe" or "Watch";
+            elapsed -= caller.Usage.Delay;
+            services.Load.Record(caller, new Cost(1, (long)call.Bytes + sentBytes, waits ? default : elapsed));
+        }
+
         call.Stats.End(status, elapsed);
         metrics.RequestAnswered(context.Method, (int)status, elapsed);
         if (call.Span is { Recorded: true } span)
@@ -258,5 +278,6 @@ internal sealed class GrpcEdge(
 
     /// <summary>A call in progress.</summary>
     public readonly record struct Call(
-        ServerCallContext Context, MethodStats Stats, Access Access, object? Request, Activity? Span, long StartedAt);
+        ServerCallContext Context, MethodStats Stats, Access Access, object? Request, int Bytes, Activity? Span,
+        long StartedAt);
 }

@@ -188,6 +188,7 @@ internal sealed class WatchStream(
     {
         foreach (var entry in Entries())
         {
+            entry.Slot.Dispose();
             session.Remove(entry.Watcher);
         }
 
@@ -296,16 +297,24 @@ internal sealed class WatchStream(
             return;
         }
 
+        if (!session.Reserve().TryGet(out var slot, out var tooMany))
+        {
+            Refuse(GrpcErrors.ToCancelReason(tooMany));
+            return;
+        }
+
         if (_memory?.TryAddWatcher(ChargeFor(request)) == false)
         {
+            slot.Dispose();
             Refuse(OverBudgetReason());
             return;
         }
 
         var watcher = session.Create(
             WatchResponses.ToQuery(request), this, _memory?.RevisionBytesMax ?? long.MaxValue);
-        if (!TryEnter(request, watcher))
+        if (!TryEnter(request, watcher, slot))
         {
+            slot.Dispose();
             _memory?.RemoveWatcher(ChargeFor(request));
             Refuse("mvcc: duplicate watch ID provided on the WatchStream");
             return;
@@ -355,7 +364,7 @@ internal sealed class WatchStream(
         CancelReason = reason,
     });
 
-    private bool TryEnter(WatchCreateRequest request, Watcher watcher)
+    private bool TryEnter(WatchCreateRequest request, Watcher watcher, WatcherSlot slot)
     {
         lock (_gate)
         {
@@ -370,7 +379,7 @@ internal sealed class WatchStream(
                 id = _nextId++;
             }
 
-            var entry = new Entry(id, request, watcher);
+            var entry = new Entry(id, request, watcher, slot);
             return _entries.TryAdd(id, entry) && _byWatcher.TryAdd(watcher, entry);
         }
     }
@@ -381,6 +390,7 @@ internal sealed class WatchStream(
         {
             if (_entries.Remove(id, out var entry))
             {
+                entry.Slot.Dispose();
                 _byWatcher.Remove(entry.Watcher);
                 _memory?.RemoveWatcher(ChargeFor(entry.Request));
             }
@@ -451,13 +461,15 @@ internal sealed class WatchStream(
     }
 
     /// <summary>A watcher with its client-visible id and the request that created it.</summary>
-    private sealed class Entry(long id, WatchCreateRequest request, Watcher watcher)
+    private sealed class Entry(long id, WatchCreateRequest request, Watcher watcher, WatcherSlot slot)
     {
         public long Id => id;
 
         public WatchCreateRequest Request => request;
 
         public Watcher Watcher => watcher;
+
+        public WatcherSlot Slot => slot;
 
         /// <summary>Whether it has received events in this progress interval.</summary>
         public volatile bool WasTold;

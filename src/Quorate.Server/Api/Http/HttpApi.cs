@@ -55,12 +55,12 @@ internal sealed class HttpApi
         var mode = ModeOf(options.Compat, redirects);
         var writes = new Writes(kv, services.Transactions, cluster, _responder, redirects, mode);
         var reads = new KeyReads(kv, services.History, cluster, _responder, redirects, mode);
-        var ranges = new RangeReads(kv, services.History, cluster, _responder, redirects);
+        var ranges = new RangeReads(kv, services.History, cluster, _responder, redirects, services.Monitor);
         var requests = new ClusterRequests(_responder, _time, usualTimeout, options.RequestTimeoutMax);
         var endpoints = new Endpoints(
             new KvEndpoints(options, _time, usualTimeout, _responder, writes, reads),
             new RangeEndpoint(options, _time, usualTimeout, _responder, writes, ranges),
-            new TxnEndpoint(options, _time, usualTimeout, _responder, writes),
+            new TxnEndpoint(options, _time, usualTimeout, _responder, writes, services.Limits),
             new HistoryEndpoint(services, options, _time, _responder, redirects),
             new WatchEndpoint(services, options, _time, _responder),
             new CompactEndpoint(options, _time, usualTimeout, _responder, writes),
@@ -69,6 +69,7 @@ internal sealed class HttpApi
             new StatusEndpoint(
                 cluster, services.Transactions, options, settings, usualTimeout, _responder, tools.Security,
                 services.Backups),
+            new TopEndpoint(services, new OtherMembers(services, _time), _responder, options.RequestTimeoutMax),
             new HealthEndpoints(services.Health, _responder, _metrics),
             new MetricsEndpoint(services, _metrics, () => Routes!.All, tools.Security?.Tls),
             requests,
@@ -136,6 +137,14 @@ internal sealed class HttpApi
             HttpAudit.Record(audit, http, route, verb, status);
         }
 
+        if (http.Features.Get<Caller>() is { } caller && route?.Name != TopEndpoint.RouteName)
+        {
+            var bytes = RawTarget.Of(http).Length + caller.Usage.BodyBytes;
+            var waits = http.Response.ContentType == "text/event-stream";
+            elapsed -= caller.Usage.Delay;
+            _services.Load.Record(caller, new Cost(Requests: 1, bytes, waits ? default : elapsed));
+        }
+
         route?.Answered.Add(elapsed);
         _metrics.RequestAnswered(route?.Name ?? "none", status, elapsed);
         if (span is { Recorded: true })
@@ -189,10 +198,17 @@ internal sealed class HttpApi
 
         // Kestrel creates this token on demand, which puts and gets do not need to pay for.
         var gone = verb.Access == Access.Scoped && credentials.Basic is null ? default : http.RequestAborted;
-        var admission = _services.Authorizer.AdmitAsync(credentials, verb.Access, gone);
+        var admission = AdmitAsync(credentials, verb, gone);
         return admission.IsCompletedSuccessfully
             ? ServeAsync(http, verb, admission.Result, rest, target.Query)
             : ServeLaterAsync(http, verb, admission, rest.ToString(), target.Query.ToString());
+    }
+
+    private async ValueTask<(Caller, Failure?)> AdmitAsync(Credentials credentials, Verb verb, CancellationToken gone)
+    {
+        var (caller, denial) = await _services.Authorizer.AdmitAsync(credentials, verb.Access, gone);
+        var over = denial is null ? verb.OverRate : OverRate.Delay;
+        return (caller, await _services.Limits.AdmitAsync(caller, over) ?? denial);
     }
 
     private async Task ServeLaterAsync(

@@ -21,7 +21,9 @@ internal static class HttpAudit
     {
         var (error, caller) = (http.Features.Get<ApiError>(), http.Features.Get<Caller>());
         var isEdit = http.Features.Get<AuditTarget>() is { IsEdit: true };
-        var isAdmin = verb.Access is Access.Admin or Access.Setup or Access.Join;
+
+        // A live view polls /top every second.
+        var isAdmin = verb.Access is Access.Admin or Access.Setup or Access.Join && route.Name != TopEndpoint.RouteName;
         status = error?.Status ?? status;
         if (!isAdmin && !isEdit && status < StatusCodes.Status400BadRequest)
         {

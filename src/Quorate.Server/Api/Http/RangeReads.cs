@@ -6,7 +6,8 @@ namespace Quorate.Server.Api.Http;
 
 /// <summary>Streams a range of any size to the client while it is read.</summary>
 internal sealed class RangeReads(
-    KvCalls kv, HistoryCalls history, ClusterCalls cluster, Responder responder, Redirects redirects)
+    KvCalls kv, HistoryCalls history, ClusterCalls cluster, Responder responder, Redirects redirects,
+    RequestMonitor monitor)
 {
     /// <summary>Reads the range and sends the response.</summary>
     public async Task AnswerAsync(HttpContext http, RangeParameters asked, RangeQuery query, CallOptions options)
@@ -28,6 +29,8 @@ internal sealed class RangeReads(
 
         responder.StampRead(http.Response, cluster.Raft, range.At);
         await SendAsync(http, asked, query, range, options.Memory);
+        monitor.Gathered(
+            new(query.Key, query.RangeEnd), options.Caller, options.Caller.Usage.BodyBytes, options.Deadline.Elapsed);
     }
 
     // A failure before anything is sent becomes an error response. A later one ends the response early, as the size

@@ -57,7 +57,9 @@ internal sealed class RequestBody : IDisposable
                 throw new OverBudgetException(memory.Reject());
             }
 
-            return body = await ReadAsync(request.BodyReader, bytesMax, memory, cancellationToken);
+            body = await ReadAsync(request.BodyReader, bytesMax, memory, cancellationToken);
+            HttpCallers.CountBody(request.HttpContext, body?.Bytes.Length ?? 0);
+            return body;
         }
         finally
         {

@@ -1,5 +1,6 @@
 using Microsoft.AspNetCore.Http;
 using Quorate.Node;
+using Quorate.Server.Services;
 
 namespace Quorate.Server.Api.Http;
 
@@ -10,7 +11,12 @@ namespace Quorate.Server.Api.Http;
 internal delegate Task RouteHandler(HttpContext http, ReadOnlySpan<char> rest, ReadOnlySpan<char> query);
 
 /// <summary>One method of a route.</summary>
-internal sealed record Verb(string Method, Access Access, RouteHandler Handler);
+internal sealed record Verb(string Method, Access Access, RouteHandler Handler)
+{
+    /// <summary>How its user's request rate applies.</summary>
+    public OverRate OverRate { get; init; } =
+        Access == Access.Scoped && HttpMethods.IsDelete(Method) ? OverRate.Delay : UserLimits.DefaultFor(Access);
+}
 
 /// <summary>One resource of the HTTP API, with its path, its methods and its name in metrics.</summary>
 /// <remarks>

@@ -1,6 +1,7 @@
 using System.Collections.Frozen;
 using Quorate.Server.Api.Http.Compat;
 using Quorate.Server.Api.Http.Metrics;
+using Quorate.Server.Services;
 
 namespace Quorate.Server.Api.Http;
 
@@ -15,8 +16,10 @@ internal sealed class RouteTable
         ("keys", "/key", to => [Keys("GET", to.Kv.InQuery(to.Kv.GetAsync)), Keys("POST", to.Kv.PostAsync),
             Keys("PUT", to.Kv.InQuery(to.Kv.PutAsync)), Keys("DELETE", to.Kv.InQuery(to.Kv.DeleteAsync))]),
         ("range", "/range", to => [Keys("GET", to.Ranges.GetAsync), Keys("DELETE", to.Ranges.DeleteAsync)]),
-        ("txn", "/txn", to => [Keys("POST", to.Txn.PostAsync)]),
-        ("watch", "/watch", to => [Keys("GET", to.Watch.GetAsync)]),
+
+        // The handler applies the rate, once the body shows whether the transaction only deletes.
+        ("txn", "/txn", to => [Keys("POST", to.Txn.PostAsync) with { OverRate = OverRate.Ignore }]),
+        ("watch", "/watch", to => [Delayed("GET", to.Watch.GetAsync)]),
         ("history", "/history", to => History(to, keyInPath: false)),
         ("history", "/history/**", to => History(to, keyInPath: true)),
         ("diff", "/diff", to => [Keys("GET", to.History.Diff(keyInPath: false))]),
@@ -34,6 +37,7 @@ internal sealed class RouteTable
             Admin("DELETE", to.Cluster.Timed(to.Policies.DeleteAsync, PoliciesEndpoint.Subjects))]),
 
         ("status", "/status", to => [new("GET", Access.UserOrPeer, to.Status.GetAsync)]),
+        (TopEndpoint.RouteName, "/top", to => [Admin("GET", to.Top.GetAsync)]),
         ("health", "/health", to => [Probe(to.Health.HealthAsync)]),
         ("readyz", "/readyz", to => [Probe(to.Health.ReadyAsync)]),
         ("readyz", "/readyz/*", to => [Probe(to.Health.ReadyAsync)]),
@@ -60,7 +64,7 @@ internal sealed class RouteTable
         // balsa's routes.
         ("set", "/set", to => [Keys("GET", to.PlainKv.SetAsync), Keys("POST", to.PlainKv.SetAsync)]),
         ("get", "/get", to => [Keys("GET", to.PlainKv.GetAsync), Keys("POST", to.PlainKv.GetAsync)]),
-        ("remove", "/remove", to => [Keys("GET", to.PlainKv.RemoveAsync), Keys("POST", to.PlainKv.RemoveAsync)]),
+        ("remove", "/remove", to => [Delayed("GET", to.PlainKv.RemoveAsync), Delayed("POST", to.PlainKv.RemoveAsync)]),
 
         // EASC's routes.
         ("setup", "/setup", to => [new("POST", Access.Setup, to.Cluster.Timed(to.Setup.PostAsync))]),
@@ -129,6 +133,9 @@ internal sealed class RouteTable
 
     private static Verb Keys(string method, RouteHandler handler) => new(method, Access.Scoped, handler);
 
+    private static Verb Delayed(string method, RouteHandler handler) =>
+        Keys(method, handler) with { OverRate = OverRate.Delay };
+
     private static Verb Admin(string method, RouteHandler handler) => new(method, Access.Admin, handler);
 
     private static Verb[] History(Endpoints to, bool keyInPath) =>
@@ -149,6 +156,7 @@ internal sealed record Endpoints(
     AlarmsEndpoint Alarms,
     PoliciesEndpoint Policies,
     StatusEndpoint Status,
+    TopEndpoint Top,
     HealthEndpoints Health,
     MetricsEndpoint Metrics,
     ClusterRequests Cluster,

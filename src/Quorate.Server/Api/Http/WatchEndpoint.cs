@@ -80,6 +80,8 @@ internal sealed class WatchEndpoint(
         for (; news is not null; news = await NextAsync(reader, call, gone))
         {
             Write(response.BodyWriter, news, wantsBase64);
+            var bytes = news.Changes.Sum(static change => (long)change.Kv.Key.Length + change.Kv.Value.Length);
+            services.Load.Record(HttpCallers.CallerOf(http), new Cost(Bytes: bytes));
             await response.BodyWriter.FlushAsync(gone);
         }
 

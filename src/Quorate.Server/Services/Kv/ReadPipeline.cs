@@ -58,7 +58,7 @@ internal sealed class ReadPipeline(
             readIndex = await attempts.SettleAsync(default(ReadIndexRequest), readIndex, options);
         }
 
-        var error = options.IsConfirmed ? null : RecordConfirmation(readIndex, options);
+        var error = options.IsConfirmed ? null : RecordConfirmation(readIndex, read.Needed.FirstKeys, options);
         error ??= await attempts.WaitUntilServingAsync(options);
 
         // No view stays open while the read waits. A later view is just as fresh.
@@ -131,14 +131,14 @@ internal sealed class ReadPipeline(
         }
     }
 
-    private Failure? RecordConfirmation(in ReadOutcome outcome, CallOptions options)
+    private Failure? RecordConfirmation(in ReadOutcome outcome, in KeySpan keys, CallOptions options)
     {
         if (outcome.Confirmed && options.Level != ReadLevel.Stale)
         {
             freshness.OnProved(options.Deadline);
         }
 
-        monitor.Confirmed(outcome, options);
+        monitor.Confirmed(outcome, keys, options);
         return Failures.Of(outcome) is { } error ? causes.Note(error, options.Deadline.Elapsed) : null;
     }
 

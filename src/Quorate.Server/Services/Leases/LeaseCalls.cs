@@ -8,8 +8,10 @@ namespace Quorate.Server.Services;
 /// <param name="member">Reports the remaining time to live.</param>
 /// <param name="kv">Reads and writes the replicated state.</param>
 /// <param name="proposer">Proposes renewals, which bypass the quota and reservations.</param>
+/// <param name="limits">Counts the leases of each user.</param>
 /// <param name="secondsMin">The shortest time to live: one and a half election timeouts, as in etcd.</param>
-internal sealed class LeaseCalls(IHostedMember member, KvCalls kv, Proposer proposer, long secondsMin)
+internal sealed class LeaseCalls(
+    IHostedMember member, KvCalls kv, Proposer proposer, UserLimits limits, long secondsMin)
 {
     // etcd's limit.
     private const long SecondsMax = 9_000_000_000;
@@ -34,7 +36,7 @@ internal sealed class LeaseCalls(IHostedMember member, KvCalls kv, Proposer prop
 
         var chosen = id != 0 ? id : (long)((Interlocked.Increment(ref _lastId) << 2) >> 1) | 1;
         var grant = new LeaseGrantCommand(chosen, Math.Max(seconds, secondsMin));
-        return Settle(await kv.WriteAsync(grant, options));
+        return Settle(await limits.GrantAsync(kv, grant, options));
     }
 
     /// <summary>Restarts the time to live of a lease.</summary>

@@ -11,7 +11,7 @@ internal sealed record PolicyList(
     IReadOnlyList<UserPolicyUsage> Users);
 
 /// <summary>Changes and lists the policies of prefixes and users.</summary>
-internal sealed class PolicyCalls(KvCalls kv)
+internal sealed class PolicyCalls(KvCalls kv, UserLimits limits)
 {
     private static readonly Failure NoSubject = Failure.Invalid("a policy needs either a prefix or a user");
 
@@ -43,7 +43,7 @@ internal sealed class PolicyCalls(KvCalls kv)
             return new PolicyList(
                 view.Revision,
                 [.. policies.Prefixes.Zip(view.Root.Usage)],
-                [.. policies.Users.Select(policy => new UserPolicyUsage(policy, Used: default))]);
+                [.. policies.Users.Select(policy => new UserPolicyUsage(policy, limits.UsageOf(policy.User)))]);
         }
     }
 }

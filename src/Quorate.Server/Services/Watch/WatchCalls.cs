@@ -12,6 +12,7 @@ internal sealed class WatchCalls : IDisposable
     private readonly ConcurrentDictionary<WatchSession, bool> _sessions = [];
     private readonly IHostedMember _member;
     private readonly Authorizer _auth;
+    private readonly UserLimits _limits;
     private readonly ValueReads _values;
     private readonly TimeProvider _time;
     private readonly ITimer _timer;
@@ -19,13 +20,15 @@ internal sealed class WatchCalls : IDisposable
 
     /// <param name="member">The local member.</param>
     /// <param name="auth">Authorizes watchers.</param>
+    /// <param name="limits">Counts the watchers of each user.</param>
     /// <param name="values">Reports unreadable values.</param>
     /// <param name="time">The clock for noticing lost permissions.</param>
     /// <param name="stopping">Cancelled when the node stops.</param>
     public WatchCalls(
-        IHostedMember member, Authorizer auth, ValueReads values, TimeProvider time, CancellationToken stopping)
+        IHostedMember member, Authorizer auth, UserLimits limits, ValueReads values, TimeProvider time,
+        CancellationToken stopping)
     {
-        (_member, _auth, _values, _time, Stopping) = (member, auth, values, time, stopping);
+        (_member, _auth, _limits, _values, _time, Stopping) = (member, auth, limits, values, time, stopping);
         _timer = time.CreateTimer(
             static state => ((WatchCalls)state!).Recheck(), this, RecheckInterval, RecheckInterval);
     }
@@ -47,10 +50,21 @@ internal sealed class WatchCalls : IDisposable
             ?? (query.From > 0 && query.From < status.CompactRevision.Value
                 ? Failures.Of(ReadError.Compacted, query.From, status.CompactRevision, status.Revision)
                 : null);
-        return error ?? Read(query, caller, memory);
+        if (error is not null || !_limits.AddWatcher(caller).TryGet(out var slot, out error))
+        {
+            return error;
+        }
+
+        if (Open(caller).TryGet(out var session, out error))
+        {
+            return new WatchReader(session, query, Stopping, memory) { Slot = slot };
+        }
+
+        slot.Dispose();
+        return error;
     }
 
-    /// <summary>Starts a watch whose reader reports those errors instead. Dispose it.</summary>
+    /// <summary>Starts a watch whose reader reports those errors instead. It is not counted. Dispose it.</summary>
     public Outcome<WatchReader> Read(WatchQuery query, Caller caller, MemoryReservation? memory = null) =>
         Open(caller).TryGet(out var session, out var error) ? new WatchReader(session, query, Stopping, memory) : error;
 
@@ -73,7 +87,8 @@ internal sealed class WatchCalls : IDisposable
                 return unavailable;
             }
 
-            var session = new WatchSession(hub, _auth, _values, caller, closed => _sessions.TryRemove(closed, out _));
+            var session = new WatchSession(
+                hub, _auth, _limits, _values, caller, closed => _sessions.TryRemove(closed, out _));
             _sessions[session] = true;
             return session;
         }

@@ -31,6 +31,9 @@ internal sealed class WatchReader : IWatchConsumer, IDisposable
         }
     }
 
+    /// <summary>Counts it against its user's limit until it is disposed.</summary>
+    public WatcherSlot? Slot { private get; init; }
+
     /// <summary>The store's revision when the watch began.</summary>
     public Revision BeganAt { get; private set; }
 
@@ -136,6 +139,7 @@ internal sealed class WatchReader : IWatchConsumer, IDisposable
     /// <inheritdoc/>
     public void Dispose()
     {
+        Slot?.Dispose();
         _session.Remove(_watcher);
         _session.Dispose();
         _memory?.Dispose();

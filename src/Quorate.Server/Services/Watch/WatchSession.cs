@@ -24,7 +24,7 @@ internal interface IWatchConsumer : IWatchOwner
 /// permission is delivered. Dispose it.
 /// </summary>
 internal sealed class WatchSession(
-    WatchHub hub, Authorizer auth, ValueReads values, Caller caller, Action<WatchSession> closed)
+    WatchHub hub, Authorizer auth, UserLimits limits, ValueReads values, Caller caller, Action<WatchSession> closed)
     : IWatchOwner, IDisposable
 {
     private volatile Caller _caller = caller;
@@ -45,8 +45,12 @@ internal sealed class WatchSession(
             _caller = current;
         }
 
+        await limits.AdmitAsync(current, OverRate.Delay);
         return denial ?? await auth.AuthorizeAsync(current, NeededFor(query));
     }
+
+    /// <inheritdoc cref="UserLimits.AddWatcher"/>
+    public Outcome<WatcherSlot> Reserve() => limits.AddWatcher(_caller);
 
     /// <summary>Creates a watcher for <see cref="TryAdd"/>. All watchers of a session have the same consumer.</summary>
     public Watcher Create(WatchQuery query, IWatchConsumer consumer, long revisionBytesMax)

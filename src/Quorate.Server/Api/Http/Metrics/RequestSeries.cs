@@ -43,6 +43,13 @@ internal static class RequestSeries
             "etcd_server_slow_read_indexes_total",
             "Number of linearizable reads that were slow to be confirmed.", reads.Slow);
         page.Counter("quorate_slow_requests_total", "Number of slow reads and writes.", monitor.SlowRequests);
+        foreach (var (limit, count) in services.Rejections.Counts)
+        {
+            page.Counter(
+                "quorate_limit_rejections_total", "Number of requests rejected by a policy, by limit.", count,
+                ("limit", limit));
+        }
+
         page.Counter("etcd_debugging_mvcc_events_total", "Number of events queued on watch streams.", events.All);
         page.Untyped(
             "etcd_debugging_mvcc_pending_events_total", "Number of watch events waiting to be sent.", events.Pending);

@@ -1,11 +1,13 @@
 using Microsoft.AspNetCore.Http;
 using Quorate.Mvcc;
+using Quorate.Server.Services;
 
 namespace Quorate.Server.Api.Http;
 
 /// <summary><c>POST /txn</c>: commits writes if the keys that were read have not changed.</summary>
 internal sealed class TxnEndpoint(
-    ServerOptions options, TimeProvider time, TimeSpan usualTimeout, Responder responder, Writes writes)
+    ServerOptions options, TimeProvider time, TimeSpan usualTimeout, Responder responder, Writes writes,
+    UserLimits limits)
 {
     public Task PostAsync(HttpContext http, ReadOnlySpan<char> rest, ReadOnlySpan<char> text)
     {
@@ -20,6 +22,15 @@ internal sealed class TxnEndpoint(
         using var body = await RequestBody.RequireAsync(http.Request, options.BodyBytesMax, http.RequestAborted);
         var fields = JsonFields.Parse(body.Text);
         var commit = new TxnBody(query.Base64).Read(fields);
+        var over = fields.Fault is null && commit is { Removes.Count: > 0, Puts.Count: 0, Adjusts.Count: 0 }
+            ? OverRate.Delay
+            : OverRate.Reject;
+        if (await limits.AdmitAsync(call.Caller, over, body.Bytes.Length, call.Deadline.Left) is { } tooFast)
+        {
+            await responder.SendErrorAsync(http, tooFast);
+            return;
+        }
+
         await (fields.Fault is { } fault
             ? responder.SendErrorAsync(http, ApiError.Invalid(fault))
             : writes.AnswerAsync(http, commit, query, call, result => PrintAsync(http, result)));

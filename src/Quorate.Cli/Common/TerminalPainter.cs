@@ -1,7 +1,9 @@
 using System.Text;
-using Quorate.Cli.Common;
 
-namespace Quorate.Cli.Dev;
+namespace Quorate.Cli.Common;
+
+/// <summary>A whole screen: one line for each row of the terminal, and the cursor.</summary>
+internal sealed record ScreenFrame(IReadOnlyList<ScreenLine> Lines, int CursorRow, int CursorColumn);
 
 /// <summary>
 /// Switches the terminal to the alternate screen, without line wrapping, until it is disposed. It redraws only the
@@ -22,7 +24,8 @@ internal sealed class TerminalPainter : IDisposable
         Write(Enter);
     }
 
-    public void Paint(DevView view)
+    /// <summary>Draws a frame that is composed for the terminal's current width and height.</summary>
+    public void Paint(Func<int, int, ScreenFrame> compose)
     {
         var size = _context.WindowSize();
         if (size != _size)
@@ -31,7 +34,7 @@ internal sealed class TerminalPainter : IDisposable
             Forget();
         }
 
-        var frame = DevScreen.Compose(view, _size.Columns, _size.Rows);
+        var frame = compose(size.Columns, size.Rows);
         var text = new StringBuilder();
         for (var row = 0; row < frame.Lines.Count; row++)
         {

@@ -1,0 +1,156 @@
+using Quorate.Mvcc;
+
+namespace Quorate.Server.Services;
+
+/// <summary>
+/// The leases that each caller was granted through this member. A lease can end in many ways, including inside a
+/// snapshot, so ends are not tracked: a sweep compares the recorded ids with the lease table.
+/// </summary>
+/// <param name="readTable">Returns the current leases, or null while the member cannot serve.</param>
+/// <param name="time">Orders grants and sweeps.</param>
+internal sealed class LeaseCounts(Func<LeaseTable?> readTable, TimeProvider time)
+{
+    /// <summary>A sweep of this many leases is cheap enough for an I/O thread.</summary>
+    public const int CheapLeasesMax = 256;
+
+    // Limits the sweeps of a caller that stays at a large limit to a few percent of a core.
+    private static readonly TimeSpan RestPerLease = TimeSpan.FromMicroseconds(5);
+
+    private readonly Lock _gate = new();
+    private readonly long _startedAt = time.GetTimestamp();
+    private readonly Dictionary<string, Owner> _owners = [];
+    private readonly Dictionary<long, Grant> _grants = [];
+    private int _fullSweepAt = CheapLeasesMax;
+
+    private TimeSpan Now => time.GetElapsedTime(_startedAt);
+
+    /// <summary>The caller's leases and grants in progress, including leases that ended after its last sweep.</summary>
+    public long Of(string name)
+    {
+        lock (_gate)
+        {
+            return _owners.GetValueOrDefault(name)?.Count ?? 0;
+        }
+    }
+
+    /// <summary>Counts a grant until <see cref="End"/>; false at the maximum, unless that is 0.</summary>
+    public bool TryBegin(string name, long max)
+    {
+        lock (_gate)
+        {
+            var owner = _owners.GetValueOrDefault(name) ?? (_owners[name] = new Owner(name));
+            var fits = max == 0 || owner.Count < max;
+            owner.Pending += fits ? 1 : 0;
+            return fits;
+        }
+    }
+
+    /// <summary>Records the outcome of a grant. If it returns true, call <see cref="SweepAll"/>.</summary>
+    /// <param name="name">The caller.</param>
+    /// <param name="id">The lease; 0 if it was definitely not granted.</param>
+    /// <param name="doubt">If the outcome is unknown, how long to count the lease even though it is absent.</param>
+    public bool End(string name, long id, TimeSpan doubt = default)
+    {
+        lock (_gate)
+        {
+            var owner = _owners[name];
+            if (id != 0 && (doubt == default || !_grants.ContainsKey(id)))
+            {
+                Forget(id);
+                _grants[id] = new Grant(owner, Now + doubt);
+                owner.Ids.Add(id);
+            }
+
+            owner.Pending--;
+            RemoveIfEmpty(owner);
+            var isDue = _grants.Count >= _fullSweepAt;
+            _fullSweepAt = isDue ? int.MaxValue : _fullSweepAt;
+            return isDue;
+        }
+    }
+
+    /// <summary>Forgets a caller's ended leases, unless it has many and they were swept a moment ago.</summary>
+    public void Sweep(string name)
+    {
+        long[] ids = [];
+        lock (_gate)
+        {
+            if (_owners.TryGetValue(name, out var owner) && Now >= owner.RestsUntil)
+            {
+                ids = [.. owner.Ids];
+                owner.RestsUntil = ids.Length > CheapLeasesMax ? Now + (RestPerLease * ids.Length) : default;
+            }
+        }
+
+        Sweep(ids);
+    }
+
+    /// <summary>Forgets all ended leases. It is due whenever the records have doubled, which bounds them.</summary>
+    public void SweepAll()
+    {
+        long[] ids;
+        lock (_gate)
+        {
+            ids = [.. _grants.Keys];
+        }
+
+        Sweep(ids);
+        lock (_gate)
+        {
+            _fullSweepAt = (2 * _grants.Count) + CheapLeasesMax;
+        }
+    }
+
+    private void Sweep(long[] ids)
+    {
+        // The time is read first, so the table reflects every grant that had been applied by then.
+        var now = Now;
+        if (ids.Length == 0 || readTable() is not { } table)
+        {
+            return;
+        }
+
+        foreach (var id in ids.Where(id => !table.TryGet(id, out _)))
+        {
+            lock (_gate)
+            {
+                if (_grants.TryGetValue(id, out var grant) && grant.AppliedBy < now)
+                {
+                    Forget(id);
+                }
+            }
+        }
+    }
+
+    private void Forget(long id)
+    {
+        if (_grants.Remove(id, out var grant))
+        {
+            grant.Owner.Ids.Remove(id);
+            RemoveIfEmpty(grant.Owner);
+        }
+    }
+
+    private void RemoveIfEmpty(Owner owner)
+    {
+        if (owner.Count == 0)
+        {
+            _owners.Remove(owner.Name);
+        }
+    }
+
+    private readonly record struct Grant(Owner Owner, TimeSpan AppliedBy);
+
+    private sealed class Owner(string name)
+    {
+        public string Name => name;
+
+        public HashSet<long> Ids { get; } = [];
+
+        public int Pending { get; set; }
+
+        public TimeSpan RestsUntil { get; set; }
+
+        public int Count => Ids.Count + Pending;
+    }
+}

@@ -1,0 +1,26 @@
+namespace Quorate.Server.Services;
+
+/// <summary>Counts the requests that the limits of policies have rejected.</summary>
+internal sealed class LimitRejections(LoadTracker load)
+{
+    public const string Rate = "max_requests_per_second", Watchers = "max_watchers", Leases = "max_leases";
+
+    private static readonly string[] Limits = [Rate, Watchers, Leases, "max_bytes", "max_keys"];
+
+    private readonly long[] _counts = new long[Limits.Length];
+
+    public IEnumerable<(string Limit, long Count)> Counts =>
+        Limits.Select((limit, at) => (limit, Volatile.Read(ref _counts[at])));
+
+    /// <summary>Counts a failure if a limit has caused it, and returns it.</summary>
+    public Failure Count(Caller caller, Failure failure)
+    {
+        if (failure.Code == FailureCode.LimitExceeded && Array.IndexOf(Limits, failure.Reason) is >= 0 and var at)
+        {
+            Interlocked.Increment(ref _counts[at]);
+            load.Record(caller, new Cost(Rejected: 1));
+        }
+
+        return failure;
+    }
+}

@@ -1,0 +1,72 @@
+namespace Quorate.Server.Services;
+
+/// <summary>
+/// A token bucket that holds one second of requests, and the delays of the requests that exceed it. A client that waits
+/// for its responses is slowed by the delays, and they are staggered so that its next requests do not come in a burst.
+/// </summary>
+internal sealed class Throttle(TimeProvider time)
+{
+    public const int DelayMsMin = 20, DelayMsMax = 1000;
+
+    private const int GapMs = 5;
+
+    // A delayed request keeps its memory. Beyond this much, requests are not delayed.
+    private const long DelayedBytesMax = 8 << 20, RequestOverheadBytes = 2 << 10;
+
+    private readonly Lock _gate = new();
+    private readonly long _startedAt = time.GetTimestamp();
+    private double _tokens = double.MaxValue;
+    private double _filledMs;
+    private double _lastDueMs;
+    private int _overflowMs;
+    private long _delayedBytes;
+
+    private double NowMs => time.GetElapsedTime(_startedAt).TotalMilliseconds;
+
+    public bool TryTake(long perSecond)
+    {
+        lock (_gate)
+        {
+            var now = NowMs;
+            _tokens = Math.Min(perSecond, _tokens + ((now - _filledMs) * perSecond / 1000));
+            _filledMs = now;
+            var hasToken = _tokens >= 1;
+            _tokens -= hasToken ? 1 : 0;
+            return hasToken;
+        }
+    }
+
+    /// <summary>Delays a request, and returns for how long.</summary>
+    /// <param name="bytes">The size of the request.</param>
+    /// <param name="timeLeft">How long its client still waits. The response must arrive well before that.</param>
+    public async ValueTask<TimeSpan> DelayAsync(long bytes, TimeSpan timeLeft)
+    {
+        var began = time.GetTimestamp();
+        bytes += RequestOverheadBytes;
+        if (Interlocked.Add(ref _delayedBytes, bytes) <= DelayedBytesMax)
+        {
+            var delayMs = Math.Clamp(timeLeft.TotalMilliseconds / 2, 0, NextDelayMs());
+            await Task.Delay(TimeSpan.FromMilliseconds(delayMs), time);
+        }
+
+        Interlocked.Add(ref _delayedBytes, -bytes);
+        return time.GetElapsedTime(began);
+    }
+
+    private double NextDelayMs()
+    {
+        lock (_gate)
+        {
+            var now = NowMs;
+            var delay = Math.Max(DelayMsMin, _lastDueMs + GapMs - now);
+            if (delay <= DelayMsMax)
+            {
+                _lastDueMs = now + delay;
+                return delay;
+            }
+
+            _overflowMs = (_overflowMs + 1) % (DelayMsMax / 2);
+            return DelayMsMax - _overflowMs;
+        }
+    }
+}

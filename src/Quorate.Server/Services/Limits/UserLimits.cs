@@ -1,0 +1,155 @@
+using Quorate.Mvcc;
+
+namespace Quorate.Server.Services;
+
+/// <summary>What happens to a request that exceeds its user's rate.</summary>
+internal enum OverRate
+{
+    /// <summary>It is rejected after a short delay.</summary>
+    Reject,
+
+    /// <summary>It is served after a short delay, because it frees something or clients would not retry it.</summary>
+    Delay,
+
+    /// <summary>It is served, and does not count.</summary>
+    Ignore,
+}
+
+/// <summary>
+/// Enforces the request rate, watchers and leases of users on this member; see docs/operations/policies.md.
+/// </summary>
+internal sealed class UserLimits(
+    UserRules rules, LimitRejections rejections, ReadPipeline reads, MemoryBudget memory, TimeProvider time)
+{
+    // How long a grant with an unknown outcome is expected to take effect, if it ever does.
+    private static readonly TimeSpan GrantDoubt = TimeSpan.FromSeconds(10);
+
+    private readonly WatcherCounts _watchers = new();
+    private readonly LeaseCounts _leases = new(() => ReadLeases(reads), time);
+
+    /// <summary>How the rate applies to a call, unless its API knows that it only frees something.</summary>
+    public static OverRate DefaultFor(Access access) => access switch
+    {
+        Access.Anyone or Access.Admin or Access.Setup or Access.Join => OverRate.Ignore,
+        Access.Root or Access.UserOrPeer or Access.ScopedPerRequest => OverRate.Delay,
+        _ => OverRate.Reject,
+    };
+
+    /// <summary>Whether <see cref="AdmitAsync"/> can have an effect.</summary>
+    public bool HasRate(Caller caller) => rules.Find(caller) is { Policy.MaxRequestsPerSecond: > 0 };
+
+    /// <summary>Counts a request against its caller's rate. Returns null, or the error.</summary>
+    /// <param name="caller">The caller.</param>
+    /// <param name="over">What happens if it exceeds the rate.</param>
+    /// <param name="bytes">The memory that the request holds.</param>
+    /// <param name="timeLeft">The time until the client's deadline, if it has one.</param>
+    public async ValueTask<Failure?> AdmitAsync(Caller caller, OverRate over, long bytes = 0, TimeSpan? timeLeft = null)
+    {
+        if (over == OverRate.Ignore || rules.Find(caller) is not { Policy.MaxRequestsPerSecond: > 0 } limit)
+        {
+            return null;
+        }
+
+        var throttle = over == OverRate.Reject ? limit.Rejecting : limit.Delaying;
+        if (throttle.TryTake(limit.Policy.MaxRequestsPerSecond))
+        {
+            return null;
+        }
+
+        await DelayAsync(caller, throttle, bytes, timeLeft ?? TimeSpan.MaxValue);
+        return over == OverRate.Reject ? rejections.Count(caller, limit.TooFast) : null;
+    }
+
+    /// <summary>Counts a watcher until the slot is disposed, unless the caller has too many.</summary>
+    public Outcome<WatcherSlot> AddWatcher(Caller caller)
+    {
+        var limit = rules.Find(caller);
+        return _watchers.TryAdd(UserRules.NameOf(caller), limit?.Policy.MaxWatchers ?? 0) is { } slot
+            ? slot
+            : rejections.Count(caller, limit!.TooManyWatchers);
+    }
+
+    /// <summary>Proposes a grant and counts its lease, unless the caller has too many.</summary>
+    public async ValueTask<Outcome<ApplyResult>> GrantAsync(KvCalls kv, LeaseGrantCommand grant, CallOptions options)
+    {
+        var (name, limit) = (UserRules.NameOf(options.Caller), rules.Find(options.Caller));
+        if (!_leases.TryBegin(name, limit?.Policy.MaxLeases ?? 0)
+            && await BeginAtLimitAsync(name, limit!, options) is { } error)
+        {
+            return error;
+        }
+
+        Effect? failed = Effect.Unknown;
+        try
+        {
+            var outcome = await kv.WriteAsync(grant, options);
+            failed = outcome.Refused?.Effect;
+            return outcome;
+        }
+        finally
+        {
+            if (_leases.End(name, failed == Effect.NotDone ? 0 : grant.Id, failed is null ? default : GrantDoubt))
+            {
+                reads.Values.Scheduler.Queue(WorkKind.Read, _leases.SweepAll);
+            }
+        }
+    }
+
+    /// <summary>What the user or address of a policy holds on this member.</summary>
+    public (long Watchers, long Leases) UsageOf(string user)
+    {
+        var name = UserRules.AddressIn(user) is { } address ? PeerAddress.HostOf(address) : user;
+        _leases.Sweep(name);
+        return (_watchers.Of(name), _leases.Of(name));
+    }
+
+    private static LeaseTable? ReadLeases(ReadPipeline reads)
+    {
+        try
+        {
+            using var view = reads.Open(Privilege.Root, Caller.Node).TryGet(out var opened, out _) ? opened : null;
+            return view?.Leases;
+        }
+        catch (ObjectDisposedException)
+        {
+            // A queued sweep can outlive the node.
+            return null;
+        }
+    }
+
+    private async ValueTask<Failure?> BeginAtLimitAsync(string name, UserLimit limit, CallOptions options)
+    {
+        if (await SweepAndBeginAsync(name, limit))
+        {
+            return null;
+        }
+
+        // The caller may have revoked a lease through another member a moment ago.
+        await reads.RequestReadIndexAsync(options);
+        if (await SweepAndBeginAsync(name, limit))
+        {
+            return null;
+        }
+
+        // A sweep that was skipped may be due after the delay.
+        await DelayAsync(options.Caller, limit.Rejecting, bytes: 0, options.Deadline.Left);
+        return await SweepAndBeginAsync(name, limit) ? null : rejections.Count(options.Caller, limit.TooManyLeases);
+    }
+
+    private async ValueTask<bool> SweepAndBeginAsync(string name, UserLimit limit)
+    {
+        if (_leases.Of(name) > LeaseCounts.CheapLeasesMax)
+        {
+            await reads.Values.Scheduler.SwitchToAsync(WorkKind.Read);
+        }
+
+        _leases.Sweep(name);
+        return _leases.TryBegin(name, limit.Policy.MaxLeases);
+    }
+
+    private async ValueTask DelayAsync(Caller caller, Throttle throttle, long bytes, TimeSpan timeLeft)
+    {
+        var delay = memory.IsTight ? default : await throttle.DelayAsync(bytes, timeLeft);
+        caller.Usage.Delay += delay;
+    }
+}

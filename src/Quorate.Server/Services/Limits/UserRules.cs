@@ -1,0 +1,96 @@
+using System.Net;
+using Quorate.Mvcc;
+using Quorate.Node;
+
+namespace Quorate.Server.Services;
+
+/// <summary>A user's policy, with the state that enforces it on this member.</summary>
+/// <param name="Policy">The limits.</param>
+/// <param name="Rejecting">For <see cref="OverRate.Reject"/> requests.</param>
+/// <param name="Delaying">For <see cref="OverRate.Delay"/> requests, which a flood of others must not hold up.</param>
+internal sealed record UserLimit(UserPolicy Policy, Throttle Rejecting, Throttle Delaying)
+{
+    public Failure TooFast { get; } = Exceeded(
+        Policy, LimitRejections.Rate, Policy.MaxRequestsPerSecond, "send fewer requests");
+
+    public Failure TooManyWatchers { get; } = Exceeded(
+        Policy, LimitRejections.Watchers, Policy.MaxWatchers, "cancel unused watches");
+
+    public Failure TooManyLeases { get; } = Exceeded(
+        Policy, LimitRejections.Leases, Policy.MaxLeases, "revoke unused leases");
+
+    private static Failure Exceeded(UserPolicy policy, string reason, long max, string advice) => new(
+        FailureCode.LimitExceeded,
+        $"{ErrorTexts.LimitExceeded}user \"{policy.User}\" has {reason.Replace('_', '-')} {max}; {advice}, or ask an "
+        + "administrator to raise the limit")
+    {
+        Reason = reason,
+        HarmlessToRepeat = reason == LimitRejections.Rate,
+    };
+}
+
+/// <summary>Finds the limits of a caller in the current policy table, without a lock or an allocation.</summary>
+internal sealed class UserRules(IHostedMember member, TimeProvider time)
+{
+    private readonly Lock _gate = new();
+    private volatile Lookup _lookup = new(PolicyTable.Empty, [], []);
+
+    /// <summary>The name under which a caller is counted: its user, or else its address.</summary>
+    public static string NameOf(Caller caller) => caller.User ?? caller.Credentials.ToString();
+
+    /// <summary>The limits of a caller; null if it has none.</summary>
+    public UserLimit? Find(Caller caller)
+    {
+        var lookup = _lookup;
+        if (ReadTable() != lookup.Table)
+        {
+            lookup = Rebuild();
+        }
+
+        return lookup.ByName.Count == 0 || ReferenceEquals(caller, Caller.Node) ? null
+            : caller is { User: null, Credentials.Address: { } address } ? lookup.ByAddress.GetValueOrDefault(address)
+            : lookup.ByName.GetValueOrDefault(NameOf(caller));
+    }
+
+    /// <summary>The address that a policy names, if any. The parser alone would also accept the user "42".</summary>
+    public static IPAddress? AddressIn(string name) =>
+        IPAddress.TryParse(name, out var address) && (name.Contains(':') || name == $"{address}") ? address : null;
+
+    private PolicyTable ReadTable()
+    {
+        try
+        {
+            return member.Policies;
+        }
+        catch (Exception gone) when (gone is MemberRestartingException or ObjectDisposedException)
+        {
+            return _lookup.Table;
+        }
+    }
+
+    private Lookup Rebuild()
+    {
+        lock (_gate)
+        {
+            var next = new Lookup(ReadTable(), [], []);
+            foreach (var policy in next.Table.Users)
+            {
+                var limit = _lookup.ByName.GetValueOrDefault(policy.User) is { } old && old.Policy == policy
+                    ? old
+                    : new UserLimit(policy, new Throttle(time), new Throttle(time));
+                next.ByName[policy.User] = limit;
+                if (AddressIn(policy.User) is { } address)
+                {
+                    // A dual-stack listener reports IPv4 clients by their mapped addresses.
+                    next.ByAddress[address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address] = limit;
+                    next.ByAddress[address.MapToIPv6()] = limit;
+                }
+            }
+
+            return _lookup = next;
+        }
+    }
+
+    private sealed record Lookup(
+        PolicyTable Table, Dictionary<string, UserLimit> ByName, Dictionary<IPAddress, UserLimit> ByAddress);
+}

@@ -1,0 +1,30 @@
+namespace Quorate.Server.Services;
+
+/// <summary>What some requests have cost.</summary>
+/// <param name="Requests">Their number, including those that failed.</param>
+/// <param name="Bytes">The size of the requests and responses.</param>
+/// <param name="Time">The sum of their latencies.</param>
+/// <param name="Rejected">How many exceeded the limit of a policy.</param>
+internal readonly record struct Cost(long Requests = 0, long Bytes = 0, TimeSpan Time = default, long Rejected = 0)
+{
+    /// <summary>One positive number, in which a request, a kilobyte and a millisecond count the same.</summary>
+    public long Weight => Math.Max(1, (Requests * 1000) + Bytes + (Time.Ticks / TimeSpan.TicksPerMicrosecond));
+
+    public static Cost operator +(in Cost a, in Cost b) =>
+        new(a.Requests + b.Requests, a.Bytes + b.Bytes, a.Time + b.Time, a.Rejected + b.Rejected);
+
+    public Cost Scale(double share) => new(
+        (long)Math.Round(Requests * share), (long)Math.Round(Bytes * share), Time * share,
+        (long)Math.Round(Rejected * share));
+}
+
+/// <summary>What loads are grouped by.</summary>
+internal enum LoadGroup
+{
+    Users,
+    Addresses,
+    Prefixes,
+}
+
+/// <summary>Part of the load of a user, an address or a prefix. Rows with the same group and name add up.</summary>
+internal readonly record struct LoadRow(LoadGroup Group, string Name, Cost Load);
