@@ -246,9 +246,9 @@ public sealed class ReadView : IDisposable
     public IEnumerable<KeyVersion> ReadVersions() =>
         ReadVersions(static (_, _) => true).Select(static one => one.Version);
 
-    /// <summary>Lists the uncompacted versions with only the lengths of their values. It reads no file.</summary>
+    /// <summary>Lists all kept versions with only the lengths of their values. It reads no file.</summary>
     internal IEnumerable<(KeyVersion Version, int ValueLength)> ReadVersionLengths() =>
-        ReadVersions(static (_, _) => false);
+        ReadVersions(static (_, _) => false, VersionSet.All);
 
     /// <summary>
     /// Lists a set of versions, and reads only the values selected by revision and sub-revision.

@@ -25,6 +25,53 @@ public sealed record StateImport(
     /// <summary>The users and roles.</summary>
     internal AuthTable Auth { get; private init; } = AuthTable.Empty;
 
+    private IEnumerable<SavedStamp>? Stamps { get; init; }
+
+    private PolicyTable Policies { get; init; } = PolicyTable.Empty;
+
+    private FloorTable Floors { get; init; } = FloorTable.Empty;
+
+    /// <summary>
+    /// The same state with what feature level 8 adds. Its hash differs, so a member that was restored by a release that
+    /// drops this gets another cluster id.
+    /// </summary>
+    internal StateImport WithExtras(IEnumerable<SavedStamp> stamps, PolicyTable policies, FloorTable floors) =>
+        this with { Stamps = stamps, Policies = policies, Floors = floors, Hash = Hash ^ (1UL << 62) };
+
+    /// <summary>Drops the history after a revision, which must not be below any floor.</summary>
+    internal StateImport UpTo(Revision last)
+    {
+        var compact = new[] { last, CompactRevision }.Min();
+        return this with
+        {
+            Revision = last,
+            CompactRevision = compact,
+            Versions = Versions.TakeWhile(version => version.Kv.ModRevision <= last),
+            Stamps = Stamps?.TakeWhile(one => one.Revision <= last.Value),
+            Floors = Floors.WithRanges(Floors.Ranges, new[] { compact, Floors.LastCompaction(compact) }.Min(), compact),
+            BumpMarker = BumpMarker <= last.Value ? BumpMarker : 0,
+        };
+    }
+
+    /// <summary>Jumps to a revision and compacts there, except for the history that policies keep.</summary>
+    internal StateImport BumpTo(Revision revision)
+    {
+        var floors = new HistoryFloors(Floors.Ranges, CompactRevision.Value);
+        var kept = Policies.Prefixes.Where(static one => one.KeepHistorySeconds > 0).Select(static one => one.Prefix)
+            .ToList();
+        var lastStampMs = ReplayClock().LastStampMs;
+        var ranges = floors.SplitAt(kept.Concat(kept.Select(static prefix => KeyRange.PrefixEnd(prefix))))
+            .Select(start => kept.Exists(prefix => start.AsSpan().StartsWith(prefix))
+                ? new FloorRange(start, floors.Of(start), floors.FindHighest(start, [])?.UnixMs ?? 0)
+                : new FloorRange(start, revision.Value, lastStampMs));
+        return WithBumpMarker(revision.Value) with
+        {
+            Revision = revision,
+            CompactRevision = revision,
+            Floors = Floors.WithRanges(ranges, revision, revision),
+        };
+    }
+
     /// <summary>
     /// The same state with users and roles, unless they were never changed. Its hash differs, so a member that was
     /// restored by a release that drops them gets another cluster id.
@@ -58,10 +105,10 @@ public sealed record StateImport(
         Encode(MetaRow.Of(view.Root), view.Root.Tables, FindKept(view), write);
     }
 
-    private static void Encode(
+    private void Encode(
         MetaRow meta, ReplicatedTables tables, IEnumerable<KeyVersion> versions, Action<ReadOnlySpan<byte>> write)
     {
-        using var next = versions.GetEnumerator();
+        using var next = StampList.Join(versions, Stamps ?? []).GetEnumerator();
         var (encoder, buffer) = (new StateEncoder(meta, tables, WriteVersion), new ArrayBufferWriter<byte>());
         while (encoder.WriteNext(buffer, StepBytes))
         {
@@ -76,14 +123,17 @@ public sealed record StateImport(
                 return false;
             }
 
-            var (kv, subRevision, isDelete) = next.Current;
-            writer.WriteVersion(target, KvRow.Of(StoredKeyValue.Of(kv), subRevision, isDelete));
+            var ((kv, subRevision, isDelete), (_, changes, stamp)) = next.Current;
+            var row = KvRow.Of(StoredKeyValue.Of(kv), subRevision, isDelete);
+            writer.WriteVersion(
+                target, row with { Stamp = Stamp.Read(stamp.Span), EndsRevision = subRevision + 1L == changes });
             return true;
         }
     }
 
     private static KeyVersion CheckSize(KeyVersion version) =>
-        StateFormat.KvFixedBytes + version.Kv.Key.Length + version.Kv.Value.Length <= StateFormat.RowBytesMax
+        StateFormat.KvFixedBytes + version.Kv.Key.Length + version.Kv.Value.Length + Stamp.FixedBytes
+        + Stamp.NameBytesMax <= StateFormat.RowBytesMax
             ? version
             : throw StateFormatException.Broken(StateFormat.Kv, $"has no row above {StateFormat.RowBytesMax} bytes");
 
@@ -96,9 +146,10 @@ public sealed record StateImport(
         using var loader = new StateLoader(options);
         var leases = Leases.Aggregate(LeaseTable.Empty, static (table, lease) => table.With(lease));
         var tables = ReplicatedTables.Empty(new StateMachineOptions());
-        for (var at = 0; at < tables.Count; at++)
+        var (clock, lastStampMs) = ReplayClock();
+        foreach (var table in new ReplicatedTable[] { leases, Auth, Policies, Floors, clock })
         {
-            tables = tables.With(at, tables[at] switch { LeaseTable => leases, AuthTable => Auth, var other => other });
+            tables = tables.With(tables.Find(table.Name), table);
         }
 
         var meta = new MetaRow
@@ -109,20 +160,26 @@ public sealed record StateImport(
 
             // The lowest level that holds all of it, so that every build makes the same state from one backup. Users
             // and roles are therefore in force from the first entry on, before any leader could raise the level.
-            FeatureLevel = Auth == AuthTable.Empty ? leases.Level : Auth.Level,
+            FeatureLevel = Stamps is not null ? Stamp.FirstLevel : Auth == AuthTable.Empty ? leases.Level : Auth.Level,
             Limits = StateLimits.Default,
             BumpMarker = BumpMarker,
+            LastStampMs = lastStampMs,
         };
         var versions = Versions.Select(CheckSize);
         Encode(meta, tables, withValues ? versions : versions.Select(DropValue), loader.Feed);
         return loader.Complete();
     }
 
+    // The gaps let the restored cluster correct stamps from a clock that was still ahead at the time of the backup.
+    private (ClockTable Clock, long LastStampMs) ReplayClock() => (Stamps ?? [])
+        .Select(static one => Stamp.Read(one.Stamp.Span).UnixMs)
+        .Aggregate((Clock: ClockTable.Empty, Ms: 0L), static (last, ms) => (last.Clock.Advance(last.Ms, ms), ms));
+
     // Leaves out the versions that compaction has removed.
     private IEnumerable<KeyVersion> FindKept(ReadView view)
     {
         using var all = Versions.GetEnumerator();
-        foreach (var kept in view.ReadVersions())
+        foreach (var (kept, _) in view.ReadVersionLengths())
         {
             do
             {

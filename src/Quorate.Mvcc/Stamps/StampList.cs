@@ -1,30 +1,61 @@
 namespace Quorate.Mvcc;
 
-/// <summary>Lists stamps by revision, as a backup holds them.</summary>
+/// <summary>What a backup holds about a revision.</summary>
+/// <param name="Revision">The revision.</param>
+/// <param name="Changes">The number of its changes; 0 if the last one is not kept.</param>
+/// <param name="Stamp">Its encoded stamp, with caps applied; empty if it has none.</param>
+internal readonly record struct SavedStamp(long Revision, uint Changes, ReadOnlyMemory<byte> Stamp);
+
+/// <summary>Converts between the stamps of versions and a list of them by revision.</summary>
 internal static class StampList
 {
-    /// <summary>The encoded, corrected stamp of each kept revision, oldest first; empty where there is none.</summary>
-    public static IEnumerable<(long Revision, ReadOnlyMemory<byte> Stamp)> Read(ReadView view)
+    /// <summary>Lists the revisions that have a kept version, oldest first.</summary>
+    public static IEnumerable<SavedStamp> Read(ReadView view)
     {
         StoreInvariant.Holds(view.Scope is null, "only an unrestricted view reads all stamps");
-        var (scan, revision) = (new RecordScan(view.Root.Records), 0L);
-        while (Next(view.Root, ref scan, ref revision) is { } stamp)
+        var scan = new RecordScan(view.Root.Records);
+        while (Next(view.Root, ref scan) is { } stamp)
         {
-            yield return (revision, stamp);
+            yield return stamp;
         }
     }
 
-    private static unsafe byte[]? Next(StoreRoot root, ref RecordScan scan, ref long revision)
+    /// <summary>Pairs versions with their stamps. As at apply, one without a stamp gets the previous time.</summary>
+    public static IEnumerable<(KeyVersion Version, SavedStamp Saved)> Join(
+        IEnumerable<KeyVersion> versions, IEnumerable<SavedStamp> stamps)
     {
-        while (scan.Next() is var record && record is not null)
+        using var next = stamps.GetEnumerator();
+        var (hasNext, saved) = (next.MoveNext(), default(SavedStamp));
+        foreach (var version in versions)
         {
-            if (record->ModRevision > revision && root.Floors.Keeps(record))
+            var revision = version.Kv.ModRevision.Value;
+            for (; hasNext && next.Current.Revision <= revision; hasNext = next.MoveNext())
             {
-                revision = record->ModRevision;
-                return root.StampOf(record).ToBytes();
+                saved = next.Current;
             }
+
+            if (saved.Revision != revision && Stamp.Read(saved.Stamp.Span).UnixMs is > 0 and var unixMs)
+            {
+                saved = new SavedStamp(revision, Changes: 0, new Stamp(unixMs, AuthorKind.Unknown, []).ToBytes());
+            }
+
+            yield return (version, saved);
+        }
+    }
+
+    // Stops before the first record of the revision after the one that it returns.
+    private static unsafe SavedStamp? Next(StoreRoot root, ref RecordScan scan)
+    {
+        Record* last = null;
+        var (ahead, floors) = (scan, root.Floors);
+        while (ahead.Next() is var record && record is not null
+            && (last is null || record->ModRevision == last->ModRevision))
+        {
+            last = floors.Keeps(record) ? record : last;
+            scan = ahead;
         }
 
-        return null;
+        return last is null ? null : new SavedStamp(
+            last->ModRevision, last->EndsRevision ? last->SubRevision + 1 : 0, root.StampOf(last).ToBytes());
     }
 }

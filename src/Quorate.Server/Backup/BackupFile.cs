@@ -20,6 +20,7 @@ public sealed class BackupFile
     private readonly IFile _file;
     private readonly BoltReader _bolt;
     private readonly ReadOnlyMemory<byte> _marker;
+    private readonly bool _hasExtras;
 
     /// <summary>Opens a snapshot. The file must stay open while this object is used.</summary>
     public BackupFile(IFile file)
@@ -49,6 +50,9 @@ public sealed class BackupFile
         }
 
         Revision = new[] { Revision.Empty, CompactRevision, RevisionOf(newest.Span) }.Max();
+        var origin = EntriesOf(BackupExtras.Origin).ToList();
+        HasStaleExtras = origin.Exists(entry => BackupExtras.AreStale(entry, Revision, CompactRevision));
+        _hasExtras = origin.Count > 0 && !HasStaleExtras;
     }
 
     /// <summary>The checksum over its content, which <c>etcdctl snapshot status</c> prints too.</summary>
@@ -73,8 +77,24 @@ public sealed class BackupFile
     public bool HasDigest => _file.Length % SectorBytes == SHA256.HashSizeInBytes;
 
     // Without the bump marker, which has no key.
-    internal IEnumerable<KeyVersion> Versions => EntriesOf(BackupSchema.Keys)
+    internal IEnumerable<KeyVersion> Versions => BackupExtras
+        .Merge(EntriesOf(BackupSchema.Keys), ExtrasOf(BackupExtras.History))
         .Select(BackupSchema.DecodeVersion).Where(static version => !version.Kv.Key.IsEmpty);
+
+    /// <summary>Whether its stamps, policies and kept history are ignored, because etcd has changed the rest.</summary>
+    internal bool HasStaleExtras { get; }
+
+    /// <summary>The oldest revision at which it has all keys.</summary>
+    internal Revision OldestRevision => new(
+        Floors.Ranges.Select(static range => range.Floor).DefaultIfEmpty(CompactRevision.Value).Append(1).Max());
+
+    /// <summary>The time of each revision that has one, oldest first.</summary>
+    internal IEnumerable<(long Revision, long UnixMs)> Times =>
+        Stamps.Select(static one => (one.Revision, Stamp.Read(one.Stamp.Span).UnixMs));
+
+    private IEnumerable<SavedStamp> Stamps => BackupExtras.DecodeStamps(ExtrasOf(BackupExtras.Stamps));
+
+    private FloorTable Floors => BackupExtras.DecodeTable(FloorTable.Empty, ExtrasOf);
 
     /// <summary>Throws unless the file ends with the SHA-256 of its contents.</summary>
     /// <param name="progress">Receives the number of bytes read so far.</param>
@@ -98,14 +118,19 @@ public sealed class BackupFile
     public int CountKeys() => SortedHistory.Of(Versions, static version => version.IsDelete)
         .Count(static version => version is { IsLatest: true, Fact: false });
 
-    /// <summary>Its key history, leases, users and roles. The keys are read when the state is loaded.</summary>
+    /// <summary>Its history, leases, users, roles and policies. The keys are read when it is loaded.</summary>
     public StateImport ToState()
     {
-        Lease[] leases = [.. EntriesOf(BackupSchema.Leases).Select(BackupSchema.DecodeLease)];
+        var leases = ReadLeases(Revision);
         var auth = BackupAuth.Decode(
             Find(BackupAuth.State, BackupAuth.EnabledKey), Find(BackupAuth.State, BackupAuth.RevisionKey),
             EntriesOf(BackupAuth.Roles), EntriesOf(BackupAuth.Users));
         var state = new StateImport(Revision, CompactRevision, Versions, leases, Hash).WithAuth(auth);
+        if (_hasExtras)
+        {
+            state = state.WithExtras(Stamps, BackupExtras.DecodeTable(PolicyTable.Empty, ExtrasOf), Floors);
+        }
+
         return _marker.IsEmpty ? state : state.WithBumpMarker(RevisionOf(_marker.Span).Value);
     }
 
@@ -119,9 +144,9 @@ public sealed class BackupFile
         }
 
         // A key whose lease does not exist would never expire.
-        var versions = Versions.TakeWhile(version => version.Kv.ModRevision <= at);
+        state = state.UpTo(at);
         var known = state.Leases.Select(static lease => lease.Id).Append(0).ToHashSet();
-        var recreated = SortedHistory.Of(versions, static version => version.Kv.Lease)
+        var recreated = SortedHistory.Of(state.Versions, static version => version.Kv.Lease)
             .Where(version => version.IsLatest && !known.Contains(version.Fact))
             .Select(static version => version.Fact).Distinct().Order()
             .Select(static id => new Lease(id, RecreatedLeaseSeconds, RenewedAt: 1));
@@ -129,9 +154,7 @@ public sealed class BackupFile
         // The hash differs, so that members restored at different revisions reject each other even after a bump.
         return state with
         {
-            Revision = at,
-            Versions = versions,
-            Leases = [.. state.Leases, .. recreated],
+            Leases = [.. ReadLeases(at), .. recreated],
             Hash = state.Hash ^ ulong.RotateLeft((ulong)at.Value, 32),
         };
     }
@@ -139,8 +162,13 @@ public sealed class BackupFile
     private static Revision RevisionOf(ReadOnlySpan<byte> key) =>
         key.IsEmpty ? Revision.NeverCompacted : BackupSchema.DecodeRevision(key).Revision;
 
+    private Lease[] ReadLeases(Revision newest) => BackupExtras.AddGrants(
+        EntriesOf(BackupSchema.Leases).Select(BackupSchema.DecodeLease), ExtrasOf(BackupExtras.Leases), newest);
+
     private IEnumerable<BoltEntry> EntriesOf(string name) =>
         _bolt.Buckets.FirstOrDefault(bucket => bucket.Name == name)?.Entries ?? [];
+
+    private IEnumerable<BoltEntry> ExtrasOf(string name) => _hasExtras ? EntriesOf(name) : [];
 
     private ReadOnlySpan<byte> Find(string bucket, string key) =>
         EntriesOf(bucket).FirstOrDefault(entry => Ascii.Equals(entry.Key.Span, key)).Value.Span;

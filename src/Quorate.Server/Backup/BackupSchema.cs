@@ -33,18 +33,21 @@ internal static class BackupSchema
     /// <param name="isOutline">Whether the keys' entries only need the right lengths. That reads no file.</param>
     /// <param name="cancellationToken">Ends the enumerations.</param>
     public static BoltBucket[] BucketsOf(ReadView view, bool isOutline, CancellationToken cancellationToken) =>
-        BucketsOf(view, view.ReadVersions((_, _) => !isOutline), isOutline, cancellationToken);
+        BucketsOf(view, view.Revision, set => view.ReadVersions((_, _) => !isOutline, set), isOutline, cancellationToken);
 
-    /// <summary>The buckets of a view, with the given key history in place of its own.</summary>
+    /// <summary>The buckets of a view, with the given revision and key history in place of its own.</summary>
     public static BoltBucket[] BucketsOf(
-        ReadView view, IEnumerable<(KeyVersion, int ValueLength)> history, bool isOutline,
+        ReadView view, Revision revision, Func<VersionSet, IEnumerable<(KeyVersion, int)>> history, bool isOutline,
         CancellationToken cancellationToken) =>
     [
-        new(Keys, KeysOf(view, history, isOutline, cancellationToken)),
+        new(Keys, KeysOf(new(view.Root.BumpMarker), history(VersionSet.Uncompacted), isOutline, cancellationToken)),
         new(Leases, view.Leases.Leases.OrderBy(static lease => (ulong)lease.Id).Select(Encode)),
         new(Meta, MetaOf(view)),
         .. BackupAuth.BucketsOf(view.Auth),
         .. EmptyBuckets.Select(static name => new BoltBucket(name, [])),
+        .. BackupExtras.BucketsOf(
+            view, revision, KeysOf(Revision.None, history(VersionSet.Retained), isOutline, cancellationToken),
+            cancellationToken),
     ];
 
     /// <exception cref="InvalidDataException">The bytes are not a revision key.</exception>
@@ -98,9 +101,8 @@ internal static class BackupSchema
     }
 
     private static IEnumerable<BoltEntry> KeysOf(
-        ReadView view, IEnumerable<(KeyVersion, int)> history, bool isOutline, CancellationToken cancellationToken)
+        Revision marker, IEnumerable<(KeyVersion, int)> history, bool isOutline, CancellationToken cancellationToken)
     {
-        var marker = new Revision(view.Root.BumpMarker);
         var isMarkerDue = marker.Value > 0;
         byte[] blank = [];
         foreach (var (version, valueLength) in history)

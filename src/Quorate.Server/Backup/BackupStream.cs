@@ -22,8 +22,11 @@ internal static class BackupStream
     /// <summary>Writes the backup of a salvaged data directory, given a view of its state.</summary>
     public static void Write(Stream target, ReadView view, SalvagedState state, bool keepsUncertain)
     {
+        var revision = state.ReadHistory(keepsUncertain, isOutline: true, VersionSet.Uncompacted)
+            .Select(static one => one.Version.Kv.ModRevision).Concat([Revision.Empty, view.CompactRevision]).Max();
         foreach (var (bytes, _) in Of(isOutline => BackupSchema.BucketsOf(
-            view, state.ReadHistory(keepsUncertain, isOutline), isOutline, CancellationToken.None)))
+            view, revision, set => state.ReadHistory(keepsUncertain, isOutline, set), isOutline,
+            CancellationToken.None)))
         {
             target.Write(bytes);
         }

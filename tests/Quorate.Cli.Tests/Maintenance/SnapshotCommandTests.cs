@@ -38,7 +38,7 @@ public sealed class SnapshotCommandTests : IAsyncLifetime
 
     [Fact]
     public async Task Status_counts_the_keys_that_exist() =>
-        Assert.Matches(@"^[0-9a-f]+, 5, 1, 57 kB, \n$", (await TestRun.OfAsync(["snapshot", "status", Saved])).Out);
+        Assert.Matches(@"^[0-9a-f]+, 5, 1, 82 kB, \n$", (await TestRun.OfAsync(["snapshot", "status", Saved])).Out);
 
     [Fact]
     public async Task Restored_members_form_a_cluster_at_the_bumped_revision()

@@ -110,8 +110,10 @@ internal sealed class StoppedNode : IApplySink
         var batch = new WalBatch(GroupId.First);
         batch.Begin(new WriteId(_last.Index.Value + (Term << 32)), new HardState(new Term(Term), NodeId.None));
         batch.CommitHint = _last.Index;
-        foreach (var payload in commands.Select(static command => CommandCodec.ToBytes(command)))
+        foreach (var command in commands)
         {
+            var stamp = new Stamp(1_800_000_000_000 + (long)_last.Index.Value, AuthorKind.User, "bob"u8);
+            var payload = CommandCodec.ToBytes(command, default, command is FeatureLevelCommand ? default : stamp);
             _last = new EntryId(new Term(Term), _last.Index.Next);
             var record = new byte[EntryRecord.SizeOf(payload.Length)];
             var header = new EntryHeader(_last, EntryKind.Command, ProposalId.None, record.Length);

@@ -79,7 +79,7 @@ internal static class DbCommand
         // Reading the values verifies them, which startup does not do.
         using var machine = LogReplay.Load(directory, survey.Last.Index);
         using var view = machine.OpenView();
-        return use(view.ReadVersions());
+        return use(view.ReadVersions(static (_, _) => true, Mvcc.VersionSet.All).Select(static one => one.Version));
     }
 
     private static Listing<PrefixUsage> Listing() => new(

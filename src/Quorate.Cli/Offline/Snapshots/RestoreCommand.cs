@@ -35,13 +35,20 @@ internal static class RestoreCommand
             var member = options.ReadMember(parsed, context);
             return new SnapshotInput(context, path, member.DataDirectory).Use(backup =>
             {
-                var state = options.ReadState(parsed, backup);
+                var state = options.ReadState(parsed, backup, context);
                 if (!parsed.GetValue(skip))
                 {
                     Verify(context, backup, path);
                 }
 
                 var cluster = Restore(context, state, member);
+                if (backup.HasStaleExtras)
+                {
+                    context.Error.WriteLine(
+                        "note: etcd has changed this data since Quorate saved it, so its policies, kept history, times "
+                        + "and authors are not restored");
+                }
+
                 if (parsed.GetValue(json))
                 {
                     context.Out.WriteLine(ToJson(state.Auth, member, cluster));

@@ -4,6 +4,7 @@ using Quorate.Mvcc;
 using Quorate.Node;
 using Quorate.Server;
 using Command = System.CommandLine.Command;
+using HistoryPoint = Quorate.Client.HistoryPoint;
 
 namespace Quorate.Cli.Offline.Snapshots;
 
@@ -29,6 +30,9 @@ internal sealed class RestoreOptions
     private readonly Option<long> _revision = NumberOption.Create(
         "--revision", "Restore the keys as they were at this revision. [default: the snapshot's latest]");
 
+    private readonly Option<HistoryPoint?> _at = PointOption.Create(
+        "--at", "Like --revision, but also accepts a timestamp or an age such as '10m ago'.");
+
     private readonly Option<long> _bump = NumberOption.Create(
         "--bump-revision", "Increase the revision by N, to exceed any that clients have seen.");
 
@@ -39,7 +43,7 @@ internal sealed class RestoreOptions
 
     public void AddTo(Command command)
     {
-        foreach (var option in new Option[] { _path, _name, _list, _token, _urls, _revision, _bump, _compacted })
+        foreach (var option in new Option[] { _path, _name, _list, _token, _urls, _revision, _at, _bump, _compacted })
         {
             command.Options.Add(option);
         }
@@ -81,11 +85,13 @@ internal sealed class RestoreOptions
     }
 
     /// <summary>The state of a backup at the chosen revision, with the bump if one is asked for.</summary>
-    public StateImport ReadState(ParseResult parsed, BackupFile backup)
+    public StateImport ReadState(ParseResult parsed, BackupFile backup, CliContext context)
     {
-        var (first, last) = (Math.Max(1, backup.CompactRevision.Value), backup.Revision.Value);
-        var at = parsed.GetResult(_revision) is null ? last : parsed.GetValue(_revision);
-        Refuse(_revision, at >= first && at <= last
+        var (first, last) = (backup.OldestRevision.Value, backup.Revision.Value);
+        var (point, hasRevision) = (parsed.GetValue(_at), parsed.GetResult(_revision) is not null);
+        Refuse(_at, point is not null && hasRevision ? $"and {_revision.Name} cannot be used together" : null);
+        var at = hasRevision ? parsed.GetValue(_revision) : Resolve(point ?? HistoryPoint.Now, backup, context);
+        Refuse(hasRevision ? _revision : _at, at >= first && at <= last
             ? null
             : $"{at} is not in this snapshot, which holds revisions {first} to {last}");
         var state = backup.ToState(new Revision(at));
@@ -98,8 +104,31 @@ internal sealed class RestoreOptions
         }
 
         Refuse(_bump, bump <= most ? null : $"must be at most {most}");
-        var revision = new Revision(last + bump);
-        return state.WithBumpMarker(revision.Value) with { Revision = revision, CompactRevision = revision };
+        return state.BumpTo(new Revision(last + bump));
+    }
+
+    private long Resolve(HistoryPoint point, BackupFile backup, CliContext context)
+    {
+        var unixMs = point.Time?.ToUnixTimeMilliseconds()
+            ?? (context.Time.GetUtcNow().ToUnixTimeMilliseconds() - (long?)point.Age?.TotalMilliseconds);
+        if (unixMs is null)
+        {
+            return point.Revision ?? backup.Revision.Value;
+        }
+
+        var (oldest, newest) = (backup.OldestRevision.Value, backup.Revision.Value);
+        var times = backup.Times.Where(one => one.Revision >= oldest);
+        var (first, last) = (times.FirstOrDefault(), times.LastOrDefault());
+        Refuse(_at, first.Revision == 0 ? $"needs a revision from {oldest} to {newest}: the snapshot has no times"
+            : unixMs < first.UnixMs ? $"'{point}' is not in this snapshot, whose times begin at {Show(first.UnixMs)}"
+            : null);
+        var found = unixMs >= last.UnixMs ? last with { Revision = newest } : times.Last(one => one.UnixMs <= unixMs);
+        context.Error.WriteLine(
+            $"note: '{point}' is revision {found.Revision} of {newest}, written at {Show(found.UnixMs)}; restore any "
+            + $"other members with --at {found.Revision}");
+        return found.Revision;
+
+        static HistoryPoint Show(long ms) => HistoryPoint.AtTime(DateTimeOffset.FromUnixTimeMilliseconds(ms));
     }
 
     private static Option<string> Text(string name, string value, string words, string? usual = null) => new(name)

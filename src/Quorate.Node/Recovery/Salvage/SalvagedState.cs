@@ -13,18 +13,21 @@ internal sealed record SalvagedState(StateMachine Machine, SalvageLosses Losses)
     /// </summary>
     /// <param name="keepsUncertain">Whether to leave out that extra revision.</param>
     /// <param name="isOutline">Whether to leave out the values.</param>
-    public IEnumerable<(KeyVersion Version, int ValueLength)> ReadHistory(bool keepsUncertain, bool isOutline)
+    /// <param name="set">The versions to list.</param>
+    public IEnumerable<(KeyVersion Version, int ValueLength)> ReadHistory(
+        bool keepsUncertain, bool isOutline, VersionSet set)
     {
         using var view = Machine.OpenView();
         foreach (var (version, length) in view.ReadVersions(
-            (revision, sub) => !isOutline && !Losses.IsDamaged(new VersionId(revision, sub))))
+            (revision, sub) => !isOutline && !Losses.IsDamaged(new VersionId(revision, sub)), set))
         {
             yield return Losses.IsDamaged(VersionId.Of(version))
                 ? Delete(version.Kv.Key, version.Kv.ModRevision, version.SubRevision)
                 : (version, length);
         }
 
-        foreach (var (sub, key) in Losses.Uncertain.Where(key => !keepsUncertain && key.Revision is not null).Index())
+        var deletes = !keepsUncertain && set.HasFlag(VersionSet.Uncompacted);
+        foreach (var (sub, key) in Losses.Uncertain.Where(key => deletes && key.Revision is not null).Index())
         {
             yield return Delete(key.Key, view.Revision.Next, (uint)sub);
         }

@@ -1,0 +1,147 @@
+using System.Buffers.Binary;
+using Quorate.Mvcc;
+using Quorate.Storage;
+
+namespace Quorate.Server;
+
+/// <summary>The buckets for stamps, policies and kept history, which etcd ignores; see docs/format/backup.md.</summary>
+internal static class BackupExtras
+{
+    public const string Origin = "quorate";
+    public const string History = "quorate-history";
+    public const string Leases = "quorate-leases";
+    public const string Stamps = "quorate-stamps";
+
+    private const int StampsPerEntry = 64;
+    private const int StampOffset = sizeof(long) + sizeof(uint);
+
+    private static ReadOnlySpan<byte> VersionKey => "1"u8;
+
+    /// <summary>The buckets of a view; none if it has nothing that etcd's buckets lack.</summary>
+    /// <param name="view">The state.</param>
+    /// <param name="revision">The backup's revision.</param>
+    /// <param name="history">The entries of the versions that only a floor keeps.</param>
+    /// <param name="cancellationToken">Ends the enumerations.</param>
+    public static BoltBucket[] BucketsOf(
+        ReadView view, Revision revision, IEnumerable<BoltEntry> history, CancellationToken cancellationToken)
+    {
+        ReplicatedTable[] tables = [view.Root.Tables.Policies, CapFloors(view.Root.Tables, view.CompactRevision)];
+        var stamps = StampList.Read(view).Where(static one => !one.Stamp.IsEmpty);
+        if (tables.All(static table => table.Rows == 0) && (view.Root.FeatureLevel < Stamp.FirstLevel || !stamps.Any()))
+        {
+            return [];
+        }
+
+        byte[] origin =
+            [.. BackupSchema.BigEndian(revision.Value), .. BackupSchema.BigEndian(view.CompactRevision.Value)];
+        return
+        [
+            new(Origin, [new BoltEntry(VersionKey.ToArray(), origin)]),
+            new(History, view.Root.Floors.IsUniform ? [] : history),
+            new(Leases, view.Leases.Leases.OrderBy(static lease => (ulong)lease.Id).Select(static lease =>
+                new BoltEntry(BackupSchema.BigEndian(lease.Id), BackupSchema.BigEndian(lease.GrantRevision)))),
+            new(Stamps, stamps.Chunk(StampsPerEntry).Select(run => EncodeStamps(run, cancellationToken))),
+            .. tables.Select(static table => new BoltBucket(BucketOf(table), EncodeRows(table))),
+        ];
+    }
+
+    /// <summary>Whether etcd has changed the history since Quorate wrote these buckets.</summary>
+    public static bool AreStale(BoltEntry origin, Revision revision, Revision compact) =>
+        origin.Key.Span.SequenceEqual(VersionKey) && origin.Value.Length == 2 * sizeof(long)
+            ? revision.Value > BinaryPrimitives.ReadInt64BigEndian(origin.Value.Span)
+                || compact.Value != BinaryPrimitives.ReadInt64BigEndian(origin.Value.Span[sizeof(long)..])
+            : throw new InvalidDataException($"its bucket '{Origin}' is damaged, or from a newer version of Quorate");
+
+    /// <exception cref="StateFormatException">A row is invalid.</exception>
+    public static T DecodeTable<T>(T empty, Func<string, IEnumerable<BoltEntry>> entriesOf)
+        where T : ReplicatedTable => entriesOf(BucketOf(empty))
+        .Aggregate(empty, static (table, entry) => (T)table.WithRow(entry.Value.Span, StateLimits.Default));
+
+    /// <summary>Adds the revisions of their grants to leases.</summary>
+    public static Lease[] AddGrants(IEnumerable<Lease> leases, IEnumerable<BoltEntry> entries, Revision newest)
+    {
+        var grants = new Dictionary<long, long>();
+        foreach (var entry in entries)
+        {
+            if (!BinaryPrimitives.TryReadInt64BigEndian(entry.Key.Span, out var id)
+                || !BinaryPrimitives.TryReadInt64BigEndian(entry.Value.Span, out var revision) || revision < 0)
+            {
+                throw new InvalidDataException($"its bucket '{Leases}' is damaged");
+            }
+
+            // The restored cluster uses later revisions again.
+            grants[id] = revision <= newest.Value ? revision : 0;
+        }
+
+        return [.. leases.Select(lease => lease with { GrantRevision = grants.GetValueOrDefault(lease.Id) })];
+    }
+
+    /// <summary>Decodes stamps. Their times are put in order, which those of a salvaged directory may not be.</summary>
+    public static IEnumerable<SavedStamp> DecodeStamps(IEnumerable<BoltEntry> entries)
+    {
+        var (last, unixMs) = (0L, 0L);
+        foreach (var entry in entries)
+        {
+            for (var rest = entry.Value; !rest.IsEmpty;)
+            {
+                if (!BinaryPrimitives.TryReadInt64BigEndian(rest.Span, out var revision) || revision <= last
+                    || rest.Length < StampOffset
+                    || Stamp.Read(rest.Span[StampOffset..]) is not { IsKnown: true } stamp)
+                {
+                    throw new InvalidDataException($"the time and author after revision {last} are damaged");
+                }
+
+                (last, unixMs) = (revision, Math.Max(unixMs, stamp.UnixMs));
+                var changes = BinaryPrimitives.ReadUInt32BigEndian(rest.Span[sizeof(long)..]);
+                rest = rest[(StampOffset + stamp.Length)..];
+                yield return new SavedStamp(revision, changes, stamp.At(unixMs).ToBytes());
+            }
+        }
+    }
+
+    /// <summary>Merges the entries of two buckets in key order.</summary>
+    public static IEnumerable<BoltEntry> Merge(IEnumerable<BoltEntry> first, IEnumerable<BoltEntry> second)
+    {
+        using var left = first.GetEnumerator();
+        using var right = second.GetEnumerator();
+        for (var (hasLeft, hasRight) = (left.MoveNext(), right.MoveNext()); hasLeft || hasRight;)
+        {
+            var isLeft = !hasRight || (hasLeft && KeyRange.Order.Compare(left.Current.Key, right.Current.Key) < 0);
+            yield return isLeft ? left.Current : right.Current;
+            (hasLeft, hasRight) = isLeft ? (left.MoveNext(), hasRight) : (hasLeft, right.MoveNext());
+        }
+    }
+
+    // A backup has no caps, so they are applied to all its times.
+    private static FloorTable CapFloors(ReplicatedTables tables, Revision compact) => tables.Floors.WithRanges(
+        tables.Floors.Ranges.Select(range => range with { UnixMs = tables.Clock.Cap(range.Floor, range.UnixMs) }),
+        tables.Floors.LastCompaction(compact), compact);
+
+    private static string BucketOf(ReplicatedTable table) => $"{Origin}-{table.Name}";
+
+    private static IEnumerable<BoltEntry> EncodeRows(ReplicatedTable table)
+    {
+        for (var at = 0; at < table.Rows; at++)
+        {
+            var row = new byte[table.RowLength(at)];
+            table.WriteRow(at, row);
+            yield return new BoltEntry(BackupSchema.BigEndian(at), row);
+        }
+    }
+
+    private static BoltEntry EncodeStamps(SavedStamp[] run, CancellationToken cancellationToken)
+    {
+        cancellationToken.ThrowIfCancellationRequested();
+        var value = new byte[run.Sum(static one => StampOffset + one.Stamp.Length)];
+        var rest = value.AsSpan();
+        foreach (var (revision, changes, stamp) in run)
+        {
+            BinaryPrimitives.WriteInt64BigEndian(rest, revision);
+            BinaryPrimitives.WriteUInt32BigEndian(rest[sizeof(long)..], changes);
+            stamp.Span.CopyTo(rest[StampOffset..]);
+            rest = rest[(StampOffset + stamp.Length)..];
+        }
+
+        return new BoltEntry(value.AsMemory(0, sizeof(long)), value);
+    }
+}
