@@ -111,6 +111,29 @@ public sealed partial class Member : IDisposable
     /// <inheritdoc cref="IHostedMember.Auth"/>
     internal AuthTable Auth => Tables.Auth;
 
+    /// <inheritdoc cref="IHostedMember.FeatureLevel"/>
+    internal uint FeatureLevel
+    {
+        get
+        {
+            try
+            {
+                return _group.State.FeatureLevel;
+            }
+            catch (ObjectDisposedException)
+            {
+                return 0;
+            }
+        }
+    }
+
+    /// <inheritdoc cref="IHostedMember.IsAboutToStamp"/>
+    internal bool IsAboutToStamp => FeatureLevel < Stamp.FirstLevel && _group.Status.Raft is var raft
+        && raft.Leader != NodeId.None && _process.Seams.State.FeatureLevel >= Stamp.FirstLevel
+        && Array.TrueForAll<NodeId>(
+            [.. raft.Config.Voters, .. raft.Config.OutgoingVoters, .. raft.Config.Learners],
+            id => id == raft.Self || _process.Hub.FeatureLevelOf(id) >= Stamp.FirstLevel);
+
     /// <summary>Recovers the data directory and creates a member. It contacts no peer until it is pumped.</summary>
     /// <exception cref="MemberStartException">The settings do not fit the directory.</exception>
     /// <exception cref="StorageException">The directory cannot be used; the message says why.</exception>

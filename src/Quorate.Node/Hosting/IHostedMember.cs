@@ -55,6 +55,12 @@ public interface IHostedMember
     /// <inheritdoc cref="ClusterClock.NowMs"/>
     internal long ClusterTimeMs => 0;
 
+    /// <summary>The cluster's feature level as applied here; 0 while the member is being replaced. Cheap.</summary>
+    internal uint FeatureLevel => 0;
+
+    /// <summary>Whether there is a leader and all members support stamps, but the level has not risen yet.</summary>
+    internal bool IsAboutToStamp => false;
+
     /// <summary>The policies that this member has applied.</summary>
     /// <exception cref="MemberRestartingException">The member is being replaced.</exception>
     internal PolicyTable Policies

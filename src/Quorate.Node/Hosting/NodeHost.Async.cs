@@ -152,6 +152,12 @@ public sealed partial class NodeHost
     long IHostedMember.ClusterTimeMs => _member.ClusterClock.NowMs;
 
     /// <inheritdoc/>
+    uint IHostedMember.FeatureLevel => _member.FeatureLevel;
+
+    /// <inheritdoc/>
+    bool IHostedMember.IsAboutToStamp => _member.IsAboutToStamp;
+
+    /// <inheritdoc/>
     AuthTable IHostedMember.Auth => Tables.Auth;
 
     /// <inheritdoc/>

@@ -40,7 +40,7 @@ internal sealed class GroupLeases
     }
 
     /// <summary>Called by the node loop when ticks have passed. Adds what is due to the turn's proposals.</summary>
-    public void Tick(Queue<ProposalRequest> proposals)
+    public void Tick(Queue<ProposalRequest> proposals, long clusterTimeMs)
     {
         var state = _store.Root;
         _clock.Advance(state, _status.Raft);
@@ -53,7 +53,7 @@ internal sealed class GroupLeases
         }
 
         var deadline = _context.Clock.Now + _context.Options.ElectionTicks;
-        foreach (var command in _expirer.Next(_store, state.Applied.Term))
+        foreach (var command in _expirer.Next(_store, state.Applied.Term, clusterTimeMs))
         {
             proposals.Enqueue(new ProposalRequest(command, deadline, _expirer));
         }

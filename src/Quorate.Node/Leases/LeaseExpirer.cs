@@ -50,7 +50,7 @@ internal sealed class LeaseExpirer(LeaseClock clock) : IProposalWaiter
     }
 
     /// <summary>The commands to propose now, on a leader that has applied an entry of its own term.</summary>
-    public List<byte[]> Next(StateInUse store, ulong term)
+    public List<byte[]> Next(StateInUse store, ulong term, long clusterTimeMs)
     {
         var isNewTerm = Interlocked.Exchange(ref _term, term) != term;
         var granted = _granted.Count;
@@ -73,7 +73,7 @@ internal sealed class LeaseExpirer(LeaseClock clock) : IProposalWaiter
         Scan(state, commands);
         if (clock.IsRunning && !state.Tables.Alarms.StopsWrites)
         {
-            ExpireDue(leases, checkpoints, commands);
+            ExpireDue(leases, checkpoints, state.FeatureLevel < Stamp.FirstLevel ? 0 : clusterTimeMs, commands);
         }
 
         Interlocked.Add(ref _inFlight, commands.Count);
@@ -108,7 +108,7 @@ internal sealed class LeaseExpirer(LeaseClock clock) : IProposalWaiter
         }
     }
 
-    private void ExpireDue(LeaseTable leases, LeaseCheckpoints checkpoints, List<byte[]> commands)
+    private void ExpireDue(LeaseTable leases, LeaseCheckpoints checkpoints, long stampMs, List<byte[]> commands)
     {
         var (nowMs, commandsMax) = (clock.NowMs, InFlightMax - Volatile.Read(ref _inFlight));
         for (var left = LeasesPerTick;
@@ -124,7 +124,8 @@ internal sealed class LeaseExpirer(LeaseClock clock) : IProposalWaiter
             var waitMs = clock.MsLeft(lease, checkpoints) + MarginMs;
             if (waitMs <= 0)
             {
-                commands.Add(CommandCodec.ToBytes(new LeaseRevokeCommand(id, lease.RenewedAt)));
+                var stamp = Stamp.OfExpiry(stampMs, id);
+                commands.Add(CommandCodec.ToBytes(new LeaseRevokeCommand(id, lease.RenewedAt), head: default, stamp));
             }
 
             // An expiry may be lost, or a renewal may overtake it.

@@ -29,6 +29,9 @@ internal sealed class GroupLogger(ILogger logger, NodeMetrics metrics, IReadOnly
     /// <summary>Forgets that name when the link goes down.</summary>
     public void Parted(NodeId id) => _met.Remove(id);
 
+    /// <summary>Logs that the leader caps stamps that are this far in the future.</summary>
+    public void CorrectingStamps(long seconds) => logger.CorrectingStamps(seconds);
+
     /// <summary>Logs an event of the Raft core. Returns true if it changed the leader or this member's role.</summary>
     public bool Tell(RaftFact fact)
     {

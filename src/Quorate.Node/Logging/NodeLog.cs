@@ -323,6 +323,12 @@ internal static partial class NodeLog
         "The disk of {Path} is running out of space. Deleted the {MiB} MiB ballast file, which is kept for this case.")]
     public static partial void BallastReleased(this ILogger logger, string path, long miB);
 
+    [LoggerMessage(
+        1178, LogLevel.Warning,
+        "The newest revision is {Seconds} s in the future, because the clock was ahead. Setting the times of all such "
+        + "revisions to the current time.")]
+    public static partial void CorrectingStamps(this ILogger logger, long seconds);
+
     [LoggerMessage(1085, LogLevel.Warning, "Alarm raised: {Alarm}.")]
     public static partial void AlarmRaised(this ILogger logger, string alarm);
 

@@ -32,8 +32,10 @@ internal sealed class InternalProposals(
 
     private readonly TransactionExpirer _transactions = new(time);
 
+    private readonly ClockCorrector _corrector = new(ClusterClock.ReportTicks * 3 / 2);
+
     /// <summary>Updates the cluster clock. Called at startup and at each tick.</summary>
-    public void TickClock() => clusterClock.Tick(core.Config.Config, lastStampMs: 0);
+    public void TickClock() => clusterClock.Tick(core.Config.Config, store.Root.LastStampMs);
 
     /// <summary>Adds what is due to the proposals of this turn.</summary>
     public void AddTo(Queue<ProposalRequest> proposals)
@@ -66,7 +68,14 @@ internal sealed class InternalProposals(
             proposals.Enqueue(new ProposalRequest(compaction, deadline, _compactor));
         }
 
-        leases.Tick(proposals);
+        var isSoleVoter = core.Config.Config.Voters.Length == 1;
+        if (_corrector.Next(store.Root, clusterClock.NowMs, leads && clusterClock.IsAgreed, isSoleVoter) is { } cap)
+        {
+            context.Facts.CorrectingStamps((cap.LastStampMs - cap.NowMs) / 1000);
+            proposals.Enqueue(new ProposalRequest(CommandCodec.ToBytes(cap), deadline, _corrector));
+        }
+
+        leases.Tick(proposals, clusterClock.NowMs);
         foreach (var end in _transactions.Next(store, leads))
         {
             proposals.Enqueue(new ProposalRequest(end, deadline, _transactions));

@@ -44,7 +44,8 @@ internal sealed class AdminGuard(IHostedMember member, bool isOpen, bool allowsR
             + "--insecure-admin to allow any host");
     }
 
-    private async ValueTask<bool> IsMemberAsync(IPAddress source, CancellationToken cancellationToken)
+    /// <summary>Whether a member's peer URL has this address.</summary>
+    public async ValueTask<bool> IsMemberAsync(IPAddress source, CancellationToken cancellationToken)
     {
         foreach (var info in member.Status.Members)
         {

@@ -7,10 +7,11 @@ namespace Quorate.Server;
 /// <param name="Address">The remote address; null for a caller in this process.</param>
 internal readonly record struct Credentials(IPAddress? Address)
 {
-    /// <summary>Marks a request that a member has forwarded. Its value is the certificate's user, or "-".</summary>
+    /// <summary>Marks a request that a member has forwarded. It names the certificate's user, or the address.</summary>
     public const string ForwardedHeader = "quorate-forwarded";
 
     private const string BasicScheme = "Basic ", BearerScheme = "Bearer ", NoUser = "-", UserPrefix = "user=";
+    private const string AddressPrefix = "for=";
 
     /// <summary>Whether a web page sent the request, other than the node's own dashboard.</summary>
     public bool IsWebPage { get; private init; }
@@ -32,6 +33,9 @@ internal readonly record struct Credentials(IPAddress? Address)
 
     /// <summary>The value of <see cref="ForwardedHeader"/>, which anyone can send.</summary>
     public string? Forwarded { get; private init; }
+
+    /// <summary>The client's address in <see cref="Forwarded"/>, whether or not that is true.</summary>
+    public IPAddress? ForwardedFor => IPAddress.TryParse(After(AddressPrefix, Forwarded), out var given) ? given : null;
 
     /// <summary>
     /// The verified certificate of the original caller. A forwarded request never gets the identity of its connection,
@@ -80,7 +84,10 @@ internal readonly record struct Credentials(IPAddress? Address)
     public IEnumerable<(string Name, string Value)> ToForwardedHeaders()
     {
         yield return (
-            ForwardedHeader, Certificate?.CommonName is { } user ? UserPrefix + Uri.EscapeDataString(user) : NoUser);
+            ForwardedHeader,
+            Certificate?.CommonName is { } user ? UserPrefix + Uri.EscapeDataString(user)
+            : Address is null ? NoUser
+            : AddressPrefix + Address);
         if ((Token is null ? Basic : Token) is { } secret && Ascii.IsValid(secret) && !secret.Any(char.IsControl))
         {
             yield return ("authorization", (Token is null ? BasicScheme : BearerScheme) + secret);

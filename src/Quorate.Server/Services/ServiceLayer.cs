@@ -48,7 +48,7 @@ internal sealed class ServiceLayer : IDisposable
         Monitor = new RequestMonitor(member, outages, Rejections, options.SlowRequest, time, logger);
         var causes = new TimeoutCauses(member, settings);
         var backlog = new Backlog(member, options.Limits.Unapplied);
-        var proposer = new Proposer(member, Authorizer, attempts, causes, backlog, Monitor);
+        var proposer = new Proposer(member, Authorizer, new Authors(guard), attempts, causes, backlog, Monitor);
         var values = new ValueReads(scheduler ?? new ThreadScheduler(), time, logger);
         var reads = new ReadPipeline(member, Authorizer, attempts, causes, Monitor, proposer.Freshness, values);
         Limits = new UserLimits(new UserRules(member, time), Rejections, reads, Memory, time);

@@ -9,6 +9,10 @@ internal sealed class PolledMember(IHostedMember host, TimeProvider time) : IHos
 {
     private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(10);
 
+    uint IHostedMember.FeatureLevel => host.FeatureLevel;
+
+    bool IHostedMember.IsAboutToStamp => host.IsAboutToStamp;
+
     public MemberStatus Status => host.Status;
 
     public RaftStatus Raft => host.Raft;

@@ -1,0 +1,57 @@
+using System.Net;
+using System.Text;
+using System.Text.Unicode;
+using Quorate.Mvcc;
+
+namespace Quorate.Server.Services;
+
+/// <summary>The encoded author of a caller's writes.</summary>
+/// <param name="Source">The user's name or the client's address.</param>
+/// <param name="Kind">Which of them it is.</param>
+/// <param name="Name">Its text in UTF-8.</param>
+internal sealed record CallerAuthor(object? Source, AuthorKind Kind, byte[] Name);
+
+/// <summary>Finds the author of a write. Recent ones are cached, so a put formats nothing. Thread-safe.</summary>
+/// <param name="guard">Knows the members' addresses.</param>
+internal sealed class Authors(AdminGuard guard)
+{
+    private static readonly CallerAuthor Server = new(Source: null, AuthorKind.System, []);
+
+    private readonly CallerAuthor?[] _recent = new CallerAuthor?[4096];
+
+    /// <summary>The caller's user, else its address, else the server itself.</summary>
+    public ValueTask<CallerAuthor> OfAsync(Caller caller, CancellationToken callerGone) => caller switch
+    {
+        { User: { } user } => new(Find(user)),
+        { Credentials: { Address: { } sender, ForwardedFor: { } client } } =>
+            OfForwardedAsync(caller, sender, client, callerGone),
+        { Credentials.Address: { } address } => new(Find(address)),
+        _ => new(Server),
+    };
+
+    private static CallerAuthor Encode(object source)
+    {
+        if (source is IPAddress address)
+        {
+            var plain = address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address;
+            return new CallerAuthor(source, AuthorKind.Address, Encoding.UTF8.GetBytes(plain.ToString()));
+        }
+
+        // While auth is off, a certificate can have a longer name than any user. It is cut after a whole character.
+        Span<byte> name = stackalloc byte[Stamp.NameBytesMax];
+        _ = Utf8.FromUtf16((string)source, name, out _, out var length);
+        return new CallerAuthor(source, AuthorKind.User, name[..length].ToArray());
+    }
+
+    private async ValueTask<CallerAuthor> OfForwardedAsync(
+        Caller caller, IPAddress sender, IPAddress client, CancellationToken callerGone) => Find(
+        caller.Credentials.Presented is { IsMember: true } || await guard.IsMemberAsync(sender, callerGone)
+            ? client
+            : sender);
+
+    private CallerAuthor Find(object source)
+    {
+        ref var slot = ref _recent[source.GetHashCode() & (_recent.Length - 1)];
+        return slot is { } cached && source.Equals(cached.Source) ? cached : slot = Encode(source);
+    }
+}

@@ -1,0 +1,90 @@
+using Quorate.Mvcc;
+using Quorate.Node;
+using Quorate.Server.Tests.Http;
+using Quorate.Server.Tests.Nodes;
+using Authors = Quorate.Server.Services.Authors;
+using IPAddress = System.Net.IPAddress;
+
+namespace Quorate.Server.Tests.Service;
+
+/// <summary>Which author and time the server gives a revision.</summary>
+public sealed class AuthorTests
+{
+    private const long Start = 1_800_000_000_000, Hour = 3_600_000;
+
+    [Fact]
+    public async Task Writes_locks_revokes_and_expiries_have_authors_from_the_first_revision()
+    {
+        using var temp = new TempDirectory();
+        await using var node = RunningNode.Lone(temp.Path, Compat.None, "n1")[0];
+        var began = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
+        await node.StartAsync();
+
+        await node.PostAsync("/key?wait=1m", """{"a":"1"}""");
+        await node.PostAsync("/v3/lease/grant", """{"ID":1,"TTL":600}""");
+        await node.PostAsync("/v3/lock/lock", """{"name":"bA==","lease":1}""");
+        await node.PostAsync("/v3/lease/revoke", """{"ID":1}""");
+        await node.PostAsync("/v3/lease/grant", """{"ID":255,"TTL":3}""");
+        await node.PostAsync("/v3/kv/put", """{"key":"aw==","lease":255}""");
+        await Eventually.HoldsAsync(() => Task.FromResult(Stamps().Count == 5));
+
+        Assert.Equal(
+            [.. Enumerable.Repeat("Address 127.0.0.1", 4), "Lease 00000000000000ff"],
+            Stamps().Select(static stamp => $"{stamp.Kind} {stamp.Author}"));
+        Assert.All(Stamps(), stamp => Assert.InRange(stamp.UnixMs, began, began + Hour));
+
+        List<RevisionStamp> Stamps()
+        {
+            using var view = node.Server.Member.OpenView();
+            return [.. StampList.Read(view).Select(static one => Stamp.Read(one.Stamp.Span).Copy())];
+        }
+    }
+
+    [Theory]
+    [InlineData("bob", "127.0.0.3", false, "User bob")]
+    [InlineData(null, "::ffff:127.0.0.3", false, "Address 127.0.0.3")]
+    [InlineData(null, "127.0.0.3", true, "Address 127.0.0.9")]
+    [InlineData(null, "127.0.0.2", false, "Address 127.0.0.9")]
+    [InlineData(null, null, false, "System ")]
+    public async Task Only_a_member_can_name_the_address_of_a_forwarded_request(
+        string? user, string? sender, bool hasMemberCertificate, string expected)
+    {
+        using var member = new FakeMember();
+        var status = member.Status;
+        member.Status = status with { Members = [status.Members[0] with { PeerUrls = ["http://127.0.0.2:1"] }] };
+        var authors = new Authors(new AdminGuard(member, isOpen: true, allowsRemoteSetup: false));
+        var credentials = Credentials.Of(
+            sender is null ? null : IPAddress.Parse(sender),
+            new VerifiedCertificate(null, IsPeer: true) { IsMember = hasMemberCertificate }, authorization: null,
+            new Credentials(IPAddress.Parse("127.0.0.9")).ToForwardedHeaders().Single().Value);
+        var caller = new Caller(credentials) { User = user };
+
+        var author = await authors.OfAsync(caller, CancellationToken.None);
+
+        Assert.Equal(expected, $"{author.Kind} {System.Text.Encoding.UTF8.GetString(author.Name)}");
+        Assert.Same(author, await authors.OfAsync(caller, CancellationToken.None));
+    }
+
+    [Theory]
+    [InlineData(Hour, true, true, 0)]
+    [InlineData(Hour, true, false, 2)]
+    [InlineData(Hour, false, false, -1)]
+    [InlineData(1000, true, true, -1)]
+    public void Leader_corrects_stamps_after_a_jump_but_not_after_an_idle_period(
+        long stepMs, bool mayPropose, bool isSoleVoter, int expectedTick)
+    {
+        using var machine = new StateMachine(new StateMachineOptions());
+        var (corrector, state) = (new ClockCorrector(settleTicks: 3), machine.Board.Current);
+        for (var now = Start; now <= Start + Hour; now += stepMs)
+        {
+            Assert.Null(corrector.Next(state, now, mayPropose, isSoleVoter));
+        }
+
+        var tables = state.Tables.With(ReplicatedTables.ClockAt, ClockTable.Empty.Advance(Start, Start + Hour));
+        state = state with { LastStampMs = Start + Hour, Tables = tables };
+        var proposedAt = Enumerable.Range(0, 9)
+            .FirstOrDefault(tick => corrector.Next(state, Start + tick, mayPropose, isSoleVoter) is not null, -1);
+
+        Assert.Equal(expectedTick, proposedAt);
+    }
+}
