@@ -1,18 +1,22 @@
+using System.Diagnostics;
 using Quorate.Eng;
 
 namespace Quorate.Compare;
 
-/// <summary>What a get and a put cost as the store grows, at one node of the first form.</summary>
+/// <summary>What a get, a put and a key's history cost as the store grows, at one node of the first form.</summary>
 internal sealed class Growth(Settings settings, Report report)
 {
+    private const int HistoryReads = 1000;
+
     /// <summary>Measures and prints; false when requests failed.</summary>
     public async Task<bool> MeasureAsync()
     {
         report.Line($"One node of the form `{settings.Contenders[1].Name}`; 64 outstanding on 8 connections, all keys "
             + $"equally likely. Medians of {settings.Rounds} turns of {settings.Seconds} s.");
         report.Line();
-        report.Line("| keys | MiB | gets a second | CPU µs each | puts a second | CPU µs each |");
-        report.Line("|--:|--:|--:|--:|--:|--:|");
+        report.Line("| keys | MiB | gets a second | CPU µs each | puts a second | CPU µs each "
+            + "| history of a key, p50 ms | p99 ms |");
+        report.Line("|--:|--:|--:|--:|--:|--:|--:|--:|");
         var errors = 0L;
         for (var keys = 10_000L; keys <= settings.Keys; keys *= 10)
         {
@@ -36,9 +40,28 @@ internal sealed class Growth(Settings settings, Report report)
                     + $"| {turns.Median(turn => turn.NodesProcessor.TotalMicroseconds / turn.Operations):F0} |";
             }
 
-            report.Line(row);
+            var times = await TimeHistoryAsync(side, keys);
+            report.Line($"{row} {times[HistoryReads / 2]:F2} | {times[HistoryReads * 99 / 100]:F2} |");
         }
 
         return errors == 0;
+    }
+
+    // Reads the history of random keys, one at a time over HTTP. Returns the sorted times in milliseconds.
+    private static async Task<double[]> TimeHistoryAsync(Side side, long keys)
+    {
+        using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
+        var (random, times) = (new Random(1), new double[HistoryReads]);
+        for (var read = 0; read < times.Length; read++)
+        {
+            var (key, start) = ($"k{random.NextInt64(keys):D15}", Stopwatch.GetTimestamp());
+            var history = await http.GetStringAsync($"{side.Cluster.Nodes[0].Url}/history/{key}");
+            times[read] = history.Contains(key, StringComparison.Ordinal)
+                ? Stopwatch.GetElapsedTime(start).TotalMilliseconds
+                : throw new InvalidDataException($"{key} has no history: {history}");
+        }
+
+        Array.Sort(times);
+        return times;
     }
 }
