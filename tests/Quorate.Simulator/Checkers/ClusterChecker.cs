@@ -48,7 +48,10 @@ internal sealed partial class ClusterChecker(int machines, int electionTicks, Hi
     public AuthChecker? Auth { get; init; }
 
     /// <summary>The feature level in force.</summary>
-    public FeatureBook Features { get; } = new(machines);
+    public required FeatureBook Features { get; init; }
+
+    /// <summary>Stamps, kept history and prefix limits; null in workloads without them.</summary>
+    public RevisionChecker? Revisions { get; init; }
 
     /// <summary>The highest committed index.</summary>
     public LogIndex Committed => new((ulong)_committed.Last);
@@ -113,6 +116,7 @@ internal sealed partial class ClusterChecker(int machines, int electionTicks, Hi
             {
                 Features.EntrySeen(header.Id, payload);
                 Auth?.EntrySeen(header.Id, payload.Span);
+                Revisions?.EntrySeen(header.Id, payload.Span);
             }
 
             if (header.Kind == EntryKind.ConfigChange && ClusterConfig.TryRead(payload.Span, out var config))
@@ -214,6 +218,7 @@ internal sealed partial class ClusterChecker(int machines, int electionTicks, Hi
             $"node {node} applied {index}; its disk holds {_disks[node]}");
         Features.Applied(node, index, view.Root.FeatureLevel);
         Auth?.Applied(node, view);
+        Revisions?.Applied(node, view);
         shadow.Applied = new LogIndex(index);
         if (!mayDiffer && !_hashes.TryAdd(index, hash))
         {
@@ -413,6 +418,7 @@ internal sealed partial class ClusterChecker(int machines, int electionTicks, Hi
             Features.Committed(id);
             Auth?.Committed(id);
             history.Committed(index.Value, operation);
+            Revisions?.Committed(id);
             Leases.Committed(index.Value, operation);
             LeaseTimes.Committed(index.Value, operation);
         }

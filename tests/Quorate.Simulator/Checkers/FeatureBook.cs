@@ -9,7 +9,7 @@ namespace Quorate.Simulator;
 /// Holds feature levels against the committed log: the level in force rises once every machine can, is the same
 /// everywhere at an equal index, and what it brings stands in no log before it.
 /// </summary>
-internal sealed class FeatureBook(int machines)
+internal sealed class FeatureBook(int machines, uint oldLevel)
 {
     private const string Name = "Features";
     private readonly bool[] _isUpgraded = new bool[machines];
@@ -17,8 +17,14 @@ internal sealed class FeatureBook(int machines)
     private readonly HashSet<EntryId> _commands = [];
     private readonly List<(ulong Index, uint Level)> _levels = [(0, 1)];
 
+    /// <summary>The level that machines support until they are upgraded.</summary>
+    public uint OldLevel => oldLevel;
+
+    /// <summary>Whether the upgrade is to <see cref="NextLevelTable"/>, and not to a real level.</summary>
+    public bool IsNextMadeUp => oldLevel == FeatureLevels.Latest;
+
     /// <summary>Whether the next level is in force, by the committed log.</summary>
-    public bool HasRisen => _levels[^1].Level == NextLevelTable.NextLevel;
+    public bool HasRisen => _levels[^1].Level > oldLevel;
 
     /// <summary>A machine has the next build, for the first time or again.</summary>
     public void Upgraded(int node) => _isUpgraded[node] = true;
@@ -36,7 +42,7 @@ internal sealed class FeatureBook(int machines)
             && command is FeatureLevelCommand { Level: var level })
         {
             Demand(
-                level <= FeatureLevels.Latest || !_isUpgraded.Contains(false),
+                level <= oldLevel || !_isUpgraded.Contains(false),
                 $"the level rises at {id}, and machine {Array.IndexOf(_isUpgraded, false)} has the old build");
             _raises[id] = level;
         }

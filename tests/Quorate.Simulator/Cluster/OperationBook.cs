@@ -206,7 +206,7 @@ internal sealed class OperationBook(SeedPlan plan, FaultTable table)
         Lease = lease, RenewedAt = renewedAt, AtRevision = atRevision,
     };
 
-    private static string Text(ReadOnlyMemory<byte> bytes) => Encoding.Latin1.GetString(bytes.Span);
+    public static string Text(ReadOnlyMemory<byte> bytes) => Encoding.Latin1.GetString(bytes.Span);
 
     private Operation Put(
         SimRandom client, int id, int clientNumber, int node, long now, OperationKind kind, int count)

@@ -47,6 +47,8 @@ internal sealed class SimCluster : IDisposable
         {
             FindOperation = Operations.Find,
             Leases = new LeaseChecker(_awake, History, Table),
+            Features = new FeatureBook(Plan.Machines, options.Workload.UpgradesFrom),
+            Revisions = options.Workload.HistoryClients > 0 ? new RevisionChecker(this, _random.Fork("reads")) : null,
             LeaseTimes = new LeaseTimeChecker(Events, History),
             Auth = options.Workload.AuthClients + options.Workload.ServiceClients > 0 ? new AuthChecker(Table) : null,
         };
@@ -79,6 +81,9 @@ internal sealed class SimCluster : IDisposable
         _auth = new AuthClients(this, options.Workload.AuthClients, _random.Fork("auth"));
         Services = options.Workload.ServiceClients > 0
             ? new ServiceClients(this, options.Workload.ServiceClients, _random.Fork("services"))
+            : null;
+        HistoryClients = options.Workload.HistoryClients > 0
+            ? new HistoryClients(this, options.Workload.HistoryClients, _random.Fork("history clients"))
             : null;
         Network.RefusesAtEmptyAddresses = Plan.Has(FaultKind.ClusterMoved);
         _faults = new FaultDriver(this, _random.Fork("faults"), options.Workload);
@@ -120,6 +125,9 @@ internal sealed class SimCluster : IDisposable
 
     /// <summary>The clients of the service layer; null in workloads without them.</summary>
     public ServiceClients? Services { get; }
+
+    /// <summary>The clients of history and policies; null in workloads without them.</summary>
+    public HistoryClients? HistoryClients { get; }
 
     public List<SimNode> Nodes { get; } = [];
 
@@ -171,6 +179,7 @@ internal sealed class SimCluster : IDisposable
             _locks.Begin();
             _auth.Begin();
             Services?.Begin();
+            HistoryClients?.Begin();
             IsFaulty = true;
             Traps.Begin();
             _faults.Begin();
@@ -196,6 +205,7 @@ internal sealed class SimCluster : IDisposable
             _locks.RequireProgress(core);
             RequireLiveness(core);
             Services?.RequireService(MembersAmong(core));
+            HistoryClients?.RequireRecovery(core);
             if (round == _options.Workload.Rounds - 1)
             {
                 _abandonedLeases.RequireEnd(core);

@@ -6,7 +6,7 @@ namespace Quorate.Simulator;
 /// <content>Which build of the program a machine runs.</content>
 internal sealed partial class SimNode
 {
-    private static readonly string WordsOfOldBuild = $"this node supports only level {FeatureLevels.Latest}";
+    private string WordsOfOldBuild => $"this node supports only level {_cluster.Checker.Features.OldLevel}";
 
     /// <summary>Whether it starts, or has started, the build of the next feature level.</summary>
     public bool IsNextBuild { get; private set; }
@@ -21,8 +21,8 @@ internal sealed partial class SimNode
         RetiredNodesMax = 16,
         SegmentBytes = _cluster.Plan.StoreSegmentBytes << (Number % 2),
         PoisonFreedMemory = _cluster.Plan.IsPoisoned,
-        FeatureLevel = IsNextBuild ? NextLevelTable.NextLevel : FeatureLevels.Latest,
-        LaterTables = IsNextBuild ? [NextLevelTable.Empty] : [],
+        FeatureLevel = _cluster.Checker.Features.OldLevel + (IsNextBuild ? 1u : 0),
+        LaterTables = IsNextBuild && _cluster.Checker.Features.IsNextMadeUp ? [NextLevelTable.Empty] : [],
     };
 
     /// <summary>The process ends, maybe without a word to its peers, and comes back as another build.</summary>

@@ -311,6 +311,7 @@ internal sealed partial class SimNode : ISimHost, ISimLogDiskOwner, IDisposable
         _hasStarted |= !IsForeign;
         member.FactHappened = fact => FactHappened(member, fact);
         _cluster.Services?.OnStarted(this, _host!);
+        _cluster.HistoryClients?.OnStarted(this, _host!);
     }
 
     private void FactHappened(Member member, RaftFact fact)

@@ -20,7 +20,9 @@ internal sealed class Upgrader(SimCluster cluster, SimRandom random)
     {
         if (IsAsked)
         {
-            cluster.Events.After(random.Between(1_000_000L, cluster.Plan.FaultUs), Step);
+            // The features of a real level need most of the run.
+            var latestUs = cluster.Plan.FaultUs / (cluster.Checker.Features.IsNextMadeUp ? 1 : 10);
+            cluster.Events.After(random.Between(1_000_000L, latestUs), Step);
             if (cluster.Plan.Has(FaultKind.OldBuildStarted) && random.Chance(0.5))
             {
                 cluster.Events.After(PollUs, RollBackWhenLevelRises);
@@ -39,12 +41,12 @@ internal sealed class Upgrader(SimCluster cluster, SimRandom random)
 
     /// <summary>Whether the next level is in force on all of these.</summary>
     public bool IsInForce(IReadOnlyList<SimNode> core) => !IsAsked
-        || core.All(node => node.IsUp && node.Member!.Machine.FeatureLevel == NextLevelTable.NextLevel);
+        || core.All(node => node.IsUp && node.Member!.Machine.FeatureLevel > cluster.Checker.Features.OldLevel);
 
     /// <summary>The machines agree with the committed log on what the next level brought.</summary>
     public void DemandTally(IReadOnlyList<SimNode> core)
     {
-        if (!IsAsked)
+        if (!IsAsked || !cluster.Checker.Features.IsNextMadeUp)
         {
             return;
         }

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using Quorate.Mvcc;
 
 namespace Quorate.Simulator;
 
@@ -37,6 +38,12 @@ internal sealed class Workload
 
     /// <summary>How many clients call the service layer. If there are any, no other clients run.</summary>
     public int ServiceClients { get; init; }
+
+    /// <summary>How many clients use history and policies. If there are any, no other clients run.</summary>
+    public int HistoryClients { get; init; }
+
+    /// <summary>The feature level before the upgrade. From the latest, machines upgrade to a made-up one.</summary>
+    public uint UpgradesFrom { get; init; } = FeatureLevels.Latest;
 
     /// <summary>For how long faults strike.</summary>
     public int? FaultSeconds { get; init; }

@@ -6,7 +6,7 @@ namespace Quorate.Simulator;
 /// </summary>
 internal sealed class SimTime(EventQueue events, double rate) : TimeProvider
 {
-    private static readonly DateTimeOffset Epoch = new(2030, 1, 1, 0, 0, 0, TimeSpan.Zero);
+    public static readonly DateTimeOffset Epoch = new(2030, 1, 1, 0, 0, 0, TimeSpan.Zero);
     private TimeSpan _wallOffset;
 
     /// <summary>How fast this clock runs: 1.05 is five percent too fast.</summary>

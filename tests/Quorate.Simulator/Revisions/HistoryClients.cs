@@ -1,0 +1,212 @@
+using System.Net;
+using Quorate.Mvcc;
+using Quorate.Node;
+using Quorate.Server;
+using Quorate.Server.Services;
+using static Quorate.Simulator.OperationBook;
+using static Quorate.Simulator.RevisionChecker;
+
+namespace Quorate.Simulator;
+
+/// <summary>
+/// Clients that write, revert, copy, move, compact, purge and set policies through the real service layer, while one
+/// machine's wall clock jumps away and back.
+/// </summary>
+internal sealed class HistoryClients(SimCluster cluster, int count, SimRandom random)
+{
+    private const string Editor = "editor-";
+    private readonly SimServer?[] _servers = new SimServer[cluster.Plan.Machines];
+    private readonly int _wrongMachine = random.Below(cluster.Plan.Machines);
+    private TimeSpan _clockError;
+    private int _requests;
+    private long _leases;
+
+    private RevisionChecker Checker => cluster.Checker.Revisions!;
+
+    private RevisionState State => Checker.Model.State;
+
+    /// <summary>Starts the clients and the clock jumps. They run until the faults end.</summary>
+    public void Begin()
+    {
+        Repeat(100_000 / count, Send);
+        Repeat(5_000_000, () =>
+        {
+            // Of two clocks that disagree, members without any stamp choose the earlier one.
+            var sign = cluster.Nodes.TrueForAll(HasStamps) ? random.Pick([1, -1]) : 1;
+            SetClockError(TimeSpan.FromDays(_clockError == TimeSpan.Zero ? sign * random.Between(3, 400) : 0));
+        });
+    }
+
+    public void OnStarted(SimNode node, NodeHost host) => _servers[node.Number] = new SimServer(
+        node, host, cluster.OptionsOf(node.Number), random.Fork($"threads {node.Number} {node.Lives}"));
+
+    /// <summary>Once all clocks are right, a write at any member gets the real time, whatever came before.</summary>
+    public void RequireRecovery(IReadOnlyList<SimNode> members)
+    {
+        SetClockError(TimeSpan.Zero);
+        cluster.RunFor(4_000_000);
+        foreach (var server in members.Select(node => _servers[node.Number]!))
+        {
+            var (revision, sentMs) = (State.Revision, Checker.RealMs);
+            server.Executor.Start(() => WriteAsync(server, new PutCommand(Bytes("unlimited"), Bytes("v"))));
+            cluster.RunUntil(
+                () => State.LastChange("unlimited", State.Revision) > revision, 20 * cluster.Plan.ElectionTimeoutUs,
+                "write at every member");
+            var offMs = State.Current.Stamp.UnixMs - sentMs;
+            Require(Math.Abs(offMs) < 1000, $"all clocks are right, but a new stamp is {offMs} ms off");
+        }
+
+        var editors = State.Revisions.Select(static one => one.Stamp.Author)
+            .Where(static author => author?.StartsWith(Editor, StringComparison.Ordinal) == true).ToList();
+        Require(editors.Distinct().Count() == editors.Count, $"one of {editors.Count} edits was applied twice");
+    }
+
+    private static bool HasStamps(SimNode node) => node.IsUp && node.Member!.Machine.Board.Current.LastStampMs > 0;
+
+    private void Repeat(long meanUs, Action action) => cluster.Events.After(1 + random.Exponential(meanUs), () =>
+    {
+        if (cluster.IsFaulty)
+        {
+            action();
+            Repeat(meanUs, action);
+        }
+    });
+
+    private void SetClockError(TimeSpan error)
+    {
+        cluster.Trace(cluster.Nodes[_wrongMachine], $"has a clock that is {error.Days} days off");
+        cluster.Table.Count(FaultKind.WallJump);
+        cluster.Nodes[_wrongMachine].JumpWall(error - _clockError);
+        _clockError = error;
+    }
+
+    private void Send()
+    {
+        if (random.Chance(0.7))
+        {
+            Call(server => WriteAsync(server, DrawCommand()));
+            return;
+        }
+
+        // A retry at any member may overtake the first attempt.
+        var (edit, editor) = (DrawEdit(), $"{Editor}{++_requests}");
+        Call(server => EditAsync(server, edit, editor));
+        if (random.Chance(0.3))
+        {
+            cluster.Events.After(random.Exponential(20_000), () => Call(server => EditAsync(server, edit, editor)));
+        }
+    }
+
+    private void Call(Func<SimServer, Task> call)
+    {
+        if (random.Pick(_servers) is { Node.IsUp: true } server)
+        {
+            server.Executor.Start(() => call(server));
+        }
+    }
+
+    private async Task WriteAsync(SimServer server, Command command)
+    {
+        var isStamped = server.Host.Member.Machine.FeatureLevel >= Stamp.FirstLevel;
+        var options = DrawOptions(server, random.Pick(["alice", "bob", null]));
+        var outcome = await server.Services.Kv.WriteAsync(command, options);
+        if (outcome.TryGet(out var done, out _) && isStamped && (command is PutCommand or TxnCommand
+            || (command is DeleteRangeCommand && done.Deleted > 0)))
+        {
+            CheckAuthor(done.Revision.Value, options.Caller);
+        }
+    }
+
+    private async Task EditAsync(SimServer server, KeyEdit edit, string editor)
+    {
+        var (edits, options) = (server.Services.Edits, DrawOptions(server, editor) with { RequestId = Bytes(editor) });
+        var isStamped = server.Host.Member.Machine.FeatureLevel >= Stamp.FirstLevel;
+        EditResult? preview = null;
+        if (random.Chance(0.3)
+            && (await edits.RunAsync(edit, isDryRun: true, default, options)).TryGet(out preview, out _))
+        {
+            EditChecker.Check(State, edit, preview, isDryRun: true);
+            await Task.Delay(TimeSpan.FromMilliseconds(random.Below(100)), server.Executor.Time);
+        }
+
+        var outcome = await edits.RunAsync(edit, isDryRun: false, preview?.Preview, options);
+        if (!outcome.TryGet(out var result, out _))
+        {
+            cluster.Table.Count(FaultKind.EditRejected);
+            return;
+        }
+
+        EditChecker.Check(State, edit, result, isDryRun: false);
+        if (result.IsReplayed)
+        {
+            cluster.Table.Count(FaultKind.EditReplayed);
+            return;
+        }
+
+        RequireSame((preview ?? result).Changes.Select(Describe), result.Changes.Select(Describe), "a previewed edit");
+        if (result.Revision > 0 && isStamped)
+        {
+            CheckAuthor(result.Revision, options.Caller);
+            cluster.Table.Count(edit switch
+            {
+                _ when result.Skipped.Count > 0 => FaultKind.EndedLeaseSkipped,
+                KeyEdit.Revert => FaultKind.KeysReverted,
+                KeyEdit.Undo => FaultKind.RevisionUndone,
+                _ => FaultKind.KeysCopied,
+            });
+        }
+    }
+
+    private void CheckAuthor(long revision, Caller caller)
+    {
+        var stamp = State[revision].Stamp;
+        var (kind, author) = caller.User is { } user
+            ? (AuthorKind.User, user)
+            : (AuthorKind.Address, $"{caller.Credentials.Address}");
+        Require((stamp.Kind, stamp.Author) == (kind, author), $"{author} wrote revision {revision}, which has {stamp}");
+    }
+
+    private CallOptions DrawOptions(SimServer server, string? user)
+    {
+        var timeout = TimeSpan.FromMicroseconds(random.Between(2, 6) * cluster.Plan.ElectionTimeoutUs);
+        var caller = new Caller(new Credentials(IPAddress.Parse($"192.0.2.{random.Between(1, 3)}"))) { User = user };
+        return new CallOptions(Deadline.After(server.Executor.Time, timeout), caller) { Wait = timeout };
+    }
+
+    private Command DrawCommand()
+    {
+        var (keys, prefix) = (RevisionState.DrawSpan(random), Bytes(random.Pick(RevisionState.Prefixes)));
+        return random.Below(100) switch
+        {
+            0 => new PurgeCommand(keys.Key, keys.RangeEnd),
+            < 4 => PolicyCommand.ForPrefix(prefix, keepHistorySeconds: random.Pick([0, 1, 3, 10, 86_400])),
+            < 7 => PolicyCommand.ForPrefix(
+                prefix, maxBytes: random.Pick([0, 0, 80, 160]), maxKeys: random.Pick([0, 0, 2, 4])),
+            < 12 => new CompactCommand(State.DrawRevision(random)),
+            < 16 => new LeaseGrantCommand(++_leases, random.Between(1, 3)),
+            < 26 => new DeleteRangeCommand(keys.Key, keys.RangeEnd),
+            < 40 => new TxnCommand(
+                [], [.. RevisionState.In(keys).Select(key => new TxnOperation.Put(DrawPut(key)))], []),
+            _ => DrawPut(random.Pick(RevisionState.AllKeys)),
+        };
+    }
+
+    private PutCommand DrawPut(string key) => new(
+        Bytes(key), Bytes(random.Chance(0.1) ? "same" : $"v{++_requests}{new string('x', random.Below(40))}"),
+        random.Chance(0.2) ? Math.Max(0, _leases - random.Below(2)) : 0);
+
+    private KeyEdit DrawEdit()
+    {
+        var (keys, revision, isPrefix) =
+            (RevisionState.DrawSpan(random), State.DrawRevision(random), random.Chance(0.5));
+        var names = isPrefix ? RevisionState.Prefixes[1..] : RevisionState.AllKeys;
+        return random.Below(3) switch
+        {
+            0 => new KeyEdit.Revert(keys, StorePoint.AtRevision(revision)),
+            1 => new KeyEdit.Undo(revision, isPrefix ? keys : null),
+            _ => new KeyEdit.Copy(
+                Bytes(random.Pick(names)), Bytes(random.Pick(names)), isPrefix, IsMove: random.Chance(0.5),
+                Overwrites: random.Chance(0.6)),
+        };
+    }
+}

@@ -1,0 +1,81 @@
+using System.Collections.Immutable;
+using Quorate.Mvcc;
+
+namespace Quorate.Simulator;
+
+/// <summary>A key's value and lease.</summary>
+internal sealed record Content(string Value, long Lease)
+{
+    public static Content? Of(KeyValue? stored) =>
+        stored is { } kv ? new Content(OperationBook.Text(kv.Value), kv.Lease) : null;
+}
+
+/// <summary>All keys after one revision, those that it changed, and the leases that existed.</summary>
+internal sealed record ModelRevision(
+    ImmutableDictionary<string, Content> Keys, string[] Changed, RevisionStamp Stamp, ImmutableHashSet<long> Leases)
+{
+    public Content? this[string key] => Keys.GetValueOrDefault(key);
+
+    public PrefixUsage UsageOf(string prefix)
+    {
+        var live = RevisionState.Under(prefix).Where(Keys.ContainsKey).ToList();
+        return new PrefixUsage(live.Sum(key => key.Length + Keys[key].Value.Length), live.Count);
+    }
+}
+
+/// <summary>The range in which a key's floor must lie, and the revision at its last purge.</summary>
+internal readonly record struct FloorBounds(long Min, long Max, long PurgedAt);
+
+/// <summary>The state of <see cref="RevisionModel"/> at one log index. It never forgets a revision.</summary>
+internal sealed record RevisionState
+{
+    /// <summary>The prefixes that clients use. The first contains the next two.</summary>
+    public static readonly string[] Prefixes = ["a/", "a/x/", "a/y/", "b/", "c/"];
+
+    /// <summary>The keys that clients use, in order.</summary>
+    public static readonly string[] AllKeys =
+        [.. from prefix in Prefixes[1..] from name in "123" select prefix + name];
+
+    private static readonly ModelRevision Empty = new([], [], default, []);
+
+    /// <summary>By revision. An empty store has revision 1.</summary>
+    public ImmutableList<ModelRevision> Revisions { get; init; } = [Empty, Empty];
+
+    public ImmutableDictionary<string, PrefixPolicy> Policies { get; init; } = [];
+
+    public ImmutableDictionary<string, FloorBounds> Floors { get; init; } =
+        AllKeys.ToImmutableDictionary(static key => key, static _ => new FloorBounds(-1, -1, 0));
+
+    public ImmutableHashSet<long> Leases { get; init; } = [];
+
+    public long CompactRevision { get; init; } = -1;
+
+    public long Revision => Revisions.Count - 1;
+
+    public ModelRevision Current => Revisions[^1];
+
+    public ModelRevision this[long revision] => Revisions[(int)revision];
+
+    public static IEnumerable<string> Under(string prefix) =>
+        AllKeys.Where(key => key.StartsWith(prefix, StringComparison.Ordinal));
+
+    public static IEnumerable<string> In(KeySpan span) => AllKeys.Where(key => span.Contains(OperationBook.Bytes(key)));
+
+    /// <summary>One key, one prefix or all keys.</summary>
+    public static KeySpan DrawSpan(SimRandom random) => (random.Below(8), random.Pick(Prefixes)) switch
+    {
+        (0, _) => new KeySpan(OperationBook.Bytes("a"), OperationBook.Bytes("d")),
+        (1 or 2 or 3, _) => new KeySpan(OperationBook.Bytes(random.Pick(AllKeys))),
+        (_, var prefix) => new KeySpan(OperationBook.Bytes(prefix), ServiceRead.EndOf(prefix)),
+    };
+
+    /// <summary>A revision, usually a recent one.</summary>
+    public long DrawRevision(SimRandom random) => Math.Max(1, Revision - random.Exponential(random.Pick([3, 20, 100])));
+
+    /// <summary>The last revision up to a given one that changed a key, or -1.</summary>
+    public long LastChange(string key, long upTo) =>
+        upTo < 0 ? -1 : Revisions.FindLastIndex((int)upTo, revision => revision.Changed.Contains(key));
+
+    /// <summary>The last revision whose time is known and not after a given one, or -1.</summary>
+    public long LastAt(long unixMs) => Revisions.FindLastIndex(one => one.Stamp.IsKnown && one.Stamp.UnixMs <= unixMs);
+}
