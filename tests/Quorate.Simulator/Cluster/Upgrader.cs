@@ -8,6 +8,9 @@ internal sealed class Upgrader(SimCluster cluster, SimRandom random)
 {
     private const long PollUs = 1000;
 
+    // The features of a real level need most of the run.
+    private int Speed => cluster.Checker.Features.IsNextMadeUp ? 1 : 8;
+
     private bool IsAsked => cluster.Plan.Has(FaultKind.MachineUpgraded);
 
     /// <summary>
@@ -20,9 +23,7 @@ internal sealed class Upgrader(SimCluster cluster, SimRandom random)
     {
         if (IsAsked)
         {
-            // The features of a real level need most of the run.
-            var latestUs = cluster.Plan.FaultUs / (cluster.Checker.Features.IsNextMadeUp ? 1 : 10);
-            cluster.Events.After(random.Between(1_000_000L, latestUs), Step);
+            cluster.Events.After(random.Between(1_000_000L, cluster.Plan.FaultUs / Speed), Step);
             if (cluster.Plan.Has(FaultKind.OldBuildStarted) && random.Chance(0.5))
             {
                 cluster.Events.After(PollUs, RollBackWhenLevelRises);
@@ -77,7 +78,7 @@ internal sealed class Upgrader(SimCluster cluster, SimRandom random)
         }
 
         // Short enough for a machine to be gone again before it has heard of anything.
-        cluster.Events.After(random.Between(100_000L, 8_000_000L), Step);
+        cluster.Events.After(random.Between(100_000L, 8_000_000L / Speed), Step);
     }
 
     // Only a machine that has not learned of the new level can start the old build and be rejected by its peers.

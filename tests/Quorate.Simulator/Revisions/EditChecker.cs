@@ -1,4 +1,5 @@
 using Quorate.Mvcc;
+using Quorate.Server;
 using Quorate.Server.Services;
 using static Quorate.Simulator.OperationBook;
 using static Quorate.Simulator.RevisionChecker;
@@ -38,10 +39,37 @@ internal static class EditChecker
         }
     }
 
+    /// <summary>If no key has changed since the request was sent, the state must explain the error.</summary>
+    public static void CheckRejection(RevisionState state, KeyEdit edit, Failure error, long sentAt)
+    {
+        var (keys, now) = (KeysOf(edit).ToList(), state.Current);
+        var floor = edit.Reads is [{ RangeEnd.IsEmpty: true }] ? state.Floors[keys[0]].Max : state.CompactRevision;
+        var isExplained = (edit, error.Code) switch
+        {
+            (KeyEdit.Revert revert, FailureCode.Compacted) => revert.To.Revision < floor,
+            (KeyEdit.Undo undo, FailureCode.Compacted) => undo.Revision <= floor,
+            _ when sentAt < state.Revision => true,
+            (KeyEdit.Copy, FailureCode.NotFound) => keys.TrueForAll(key => now[key] is null),
+            (KeyEdit.Copy copy, FailureCode.Conflict) => !copy.Overwrites
+                && keys.Exists(key => now[key] is not null && now[DestinationOf(copy, key)] is not null),
+            (_, FailureCode.Conflict) when !now.Leases.IsSubsetOf(state.Leases) => true,
+            (KeyEdit.Undo undo, FailureCode.Conflict) =>
+                keys.Intersect(state[undo.Revision].Changed).Any(key => now[key] != state[undo.Revision][key]),
+            (_, var code) => code is not (FailureCode.Conflict or FailureCode.NotFound or FailureCode.Internal),
+        };
+        Require(isExplained, $"{edit} fails at revision {state.Revision} without a cause: {error.Message}");
+    }
+
+    private static IEnumerable<string> KeysOf(KeyEdit edit) =>
+        edit.Reads is [var named, ..] ? RevisionState.In(named) : RevisionState.AllKeys;
+
+    private static string DestinationOf(KeyEdit.Copy copy, string key) =>
+        Text(copy.Destination) + key[copy.Source.Length..];
+
     private static IEnumerable<(string Key, Content? Content)> ComputeTargets(
         RevisionState state, ModelRevision before, KeyEdit edit, string what)
     {
-        foreach (var key in edit.Reads is [var named, ..] ? RevisionState.In(named) : RevisionState.AllKeys)
+        foreach (var key in KeysOf(edit))
         {
             switch (edit)
             {
@@ -53,7 +81,7 @@ internal static class EditChecker
                     yield return (key, state[undo.Revision - 1][key]);
                     break;
                 case KeyEdit.Copy copy when before[key] is { } content:
-                    var destination = Text(copy.Destination) + key[copy.Source.Length..];
+                    var destination = DestinationOf(copy, key);
                     Require(copy.Overwrites || before[destination] is null, $"{what} overwrites {destination}");
                     yield return (destination, content);
                     yield return (key, copy.IsMove ? null : content);

@@ -121,6 +121,7 @@ internal sealed class HistoryClients(SimCluster cluster, int count, SimRandom ra
     {
         var (edits, options) = (server.Services.Edits, DrawOptions(server, editor) with { RequestId = Bytes(editor) });
         var isStamped = server.Host.Member.Machine.FeatureLevel >= Stamp.FirstLevel;
+        var sentAt = State.Revision;
         EditResult? preview = null;
         if (random.Chance(0.3)
             && (await edits.RunAsync(edit, isDryRun: true, default, options)).TryGet(out preview, out _))
@@ -130,8 +131,9 @@ internal sealed class HistoryClients(SimCluster cluster, int count, SimRandom ra
         }
 
         var outcome = await edits.RunAsync(edit, isDryRun: false, preview?.Preview, options);
-        if (!outcome.TryGet(out var result, out _))
+        if (!outcome.TryGet(out var result, out var error))
         {
+            EditChecker.CheckRejection(State, edit, error, sentAt);
             cluster.Table.Count(FaultKind.EditRejected);
             return;
         }
@@ -169,7 +171,9 @@ internal sealed class HistoryClients(SimCluster cluster, int count, SimRandom ra
     private CallOptions DrawOptions(SimServer server, string? user)
     {
         var timeout = TimeSpan.FromMicroseconds(random.Between(2, 6) * cluster.Plan.ElectionTimeoutUs);
-        var caller = new Caller(new Credentials(IPAddress.Parse($"192.0.2.{random.Between(1, 3)}"))) { User = user };
+
+        // For any other address, the admin guard would resolve the names of the members.
+        var caller = new Caller(new Credentials(IPAddress.Parse($"127.0.0.{random.Between(1, 3)}"))) { User = user };
         return new CallOptions(Deadline.After(server.Executor.Time, timeout), caller) { Wait = timeout };
     }
 

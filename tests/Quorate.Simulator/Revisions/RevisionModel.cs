@@ -75,7 +75,8 @@ internal sealed class RevisionModel(FaultTable table)
         }
     }
 
-    private bool IsOutdated(CommitCommand commit) => commit.Base.Value < State.CompactRevision
+    private bool IsOutdated(CommitCommand commit) =>
+        (commit.Reads.Count > 0 && commit.Base.Value < State.CompactRevision)
         || commit.Reads.SelectMany(RevisionState.In).Any(
             key => State.LastChange(key, State.Revision) > commit.Base.Value);
 

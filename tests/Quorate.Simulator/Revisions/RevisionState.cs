@@ -70,7 +70,7 @@ internal sealed record RevisionState
     };
 
     /// <summary>A revision, usually a recent one.</summary>
-    public long DrawRevision(SimRandom random) => Math.Max(1, Revision - random.Exponential(random.Pick([3, 20, 100])));
+    public long DrawRevision(SimRandom random) => Math.Max(1, Revision - random.Exponential(random.Pick([2, 10, 60])));
 
     /// <summary>The last revision up to a given one that changed a key, or -1.</summary>
     public long LastChange(string key, long upTo) =>

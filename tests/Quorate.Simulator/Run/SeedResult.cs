@@ -40,7 +40,8 @@ internal sealed record SeedResult(
         }
 
         var operations = cluster.History.Completed + cluster.Transactions.History.Count
-            + cluster.Table[FaultKind.LockAcquired] + cluster.Table[FaultKind.CallServed];
+            + cluster.Table[FaultKind.LockAcquired] + cluster.Table[FaultKind.CallServed]
+            + (cluster.Checker.Revisions?.Model.State.Revision ?? 0);
         return new SeedResult(
             seed, operations, cluster.ElapsedUs, cluster.Hash, cluster.Table, checker,
             objection.Length == 0 ? "" : $"{objection}{Environment.NewLine}  {cluster.Plan}");
