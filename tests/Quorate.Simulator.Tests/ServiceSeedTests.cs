@@ -8,15 +8,17 @@ public sealed class ServiceSeedTests
     public void Members_grant_only_what_the_model_permits_in_every_state()
     {
         var faults = new FaultTable();
-        foreach (var (name, seed) in new[] { ("service", 1u), ("service", 2u), ("service-lost-log", 1u) })
+        static bool IsWanted(FaultKind kind) => kind is >= FaultKind.CallServed and <= FaultKind.CallAtRemoved;
+
+        // Which seeds reach the rare states changes with every change of the node.
+        for (var seed = 1UL; seed <= 3 || (seed <= 30 && faults.NeverFired.Any(IsWanted)); seed++)
         {
-            var result = Run(name, seed);
+            var result = Run(seed % 3 == 0 ? "service-lost-log" : "service", seed);
             Assert.Equal("", result.Objection);
             faults.Add(result.Faults);
         }
 
-        Assert.DoesNotContain(
-            faults.NeverFired, kind => kind is >= FaultKind.CallServed and <= FaultKind.CallAtRemoved);
+        Assert.DoesNotContain(faults.NeverFired, IsWanted);
     }
 
     [Fact]
