@@ -19,7 +19,10 @@ internal static class ValueReaders
     ];
 
     public static readonly string[] Http =
-        ["http-get", "http-range", "balsa", "gateway", "ui-keys", "ui-search", "ui-history"];
+    [
+        "http-get", "http-range", "balsa", "gateway", "ui-keys", "ui-search", "ui-history", "changes", "range-at",
+        "copy",
+    ];
 
     public static readonly string[] Writes = ["put", "delete", "write-txn"];
 
@@ -82,6 +85,9 @@ internal static class ValueReaders
         {
             "http-get" => cluster.Node.GetAsync($"/key/{key}"),
             "http-range" => cluster.Node.GetAsync($"/range?prefix={api}/"),
+            "changes" => cluster.Node.GetAsync($"/history/{key}"),
+            "range-at" => cluster.Node.GetAsync($"/range?prefix={api}/&at=now"),
+            "copy" => cluster.Node.PostAsync($"/copy?source={key}&destination=copied", ""),
             "balsa" => cluster.Node.GetAsync($"/get?key={key}"),
             "gateway" => cluster.Node.PostAsync("/v3/kv/range", $$"""{"key":"{{Bytes(key).ToBase64()}}"}"""),
             "ui-keys" => cluster.Node.GetAsync($"/ui/api/keys?prefix={Encode($"{api}/")}"),

@@ -17,6 +17,33 @@ public sealed class HistoryServiceTests(SecuredNode node) : IClassFixture<Secure
     private readonly History.HistoryClient _history = new(node.Channel);
 
     [Fact]
+    public async Task Administrator_finds_and_undoes_a_delete_after_a_compaction()
+    {
+        var (alice, key, end) = (await node.AddUserAsync("alice"), Bytes("alice/"), Bytes("alice0"));
+        await KeepAsync("alice/");
+        var written = await WriteAsync([.. Enumerable.Range(0, 1000).Select(static i => $"alice/{i}")]);
+        await node.Kv.DeleteRangeAsync(new() { Key = key, RangeEnd = end }, alice);
+        await node.Kv.CompactAsync(new() { Revision = await WriteAsync("other"), Physical = true }, node.Root);
+
+        var change = Assert.Single((await _history.ChangesAsync(
+            new() { Key = key, RangeEnd = end, Author = "alice", LimitPerRevision = 1 }, node.Root)).Changes);
+        var undo = new RevertRequest { Revision = change.Event.Kv.ModRevision, Options = new() { DryRun = true } };
+        var preview = await _history.RevertAsync(undo, node.Root);
+        undo.Options = new() { Preview = preview.Preview, RequestId = Bytes("undo") };
+        var done = await _history.RevertAsync(undo, node.Root);
+
+        Assert.Equal((Stamp.Types.Kind.User, 999), (change.Stamp.Kind, change.Omitted));
+        Assert.Equal((0, 1000, written + 3), (preview.Revision, done.Diffs.Count, done.Revision));
+        Assert.Equal(done.Revision, (await _history.RevertAsync(undo, node.Root)).Revision);
+        Assert.Empty((await _history.DiffAsync(
+            new() { Key = key, RangeEnd = end, From = new() { Revision = written } }, alice)).Diffs);
+        var old = await SendAsync("GET", $"/range?prefix=alice/&at={written}&count", alice);
+        Assert.Equal(1000, old.Json.GetProperty("kvs").GetArrayLength());
+        Assert.Equal("precondition_failed", (await SendAsync("GET", $"/range?prefix=alice/&revision={written}")).Code);
+        await AssertAuditedAsync($"revision {undo.Revision}", times: 2);
+    }
+
+    [Fact]
     public async Task Revision_that_is_partly_hidden_or_partly_kept_is_undone_only_with_a_prefix()
     {
         var bob = await node.AddUserAsync("bob");

@@ -1,4 +1,5 @@
 using Quorate.Mvcc;
+using Quorate.Node;
 
 namespace Quorate.Server.Services;
 
@@ -6,13 +7,13 @@ namespace Quorate.Server.Services;
 internal sealed record TransitionPage(ReadPoint At, KeyTransition[] Items, byte[] Cursor, long From, long To);
 
 /// <summary>Reads and purges history, including what policies keep across compactions.</summary>
-internal sealed class HistoryCalls(KvCalls kv, TimeProvider time)
+internal sealed class HistoryCalls(IHostedMember member, KvCalls kv, TimeProvider time)
 {
     /// <summary>Bytes reserved for each byte of a response: its copy, and its encoding, which may be JSON.</summary>
     public const int Copies = 3;
 
     /// <summary>The time from which a point such as "10m ago" counts back.</summary>
-    public long NowMs => time.GetUtcNow().ToUnixTimeMilliseconds();
+    public long NowMs => member.ClusterTimeMs is > 0 and var ms ? ms : time.GetUtcNow().ToUnixTimeMilliseconds();
 
     /// <summary>Reads a page of changes.</summary>
     /// <param name="query">Selects them.</param>
