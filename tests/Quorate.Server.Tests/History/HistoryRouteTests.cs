@@ -112,6 +112,7 @@ public sealed class HistoryRouteTests : IAsyncLifetime
     [InlineData("POST", "/move?source=a/1&destination=a/2", 409, "\"a/2\" already exists")]
     [InlineData("POST", "/copy?source=%1b&destination=b", 404, "source \"\\x1b\"")]
     [InlineData("DELETE", "/history", 400, "to purge all keys")]
+    [InlineData("DELETE", "/history?key=/app/pw", 400, "must be base64url")]
     [InlineData("DELETE", "/key/a/1?at=1", 400, "unknown query parameter")]
     [InlineData("GET", "/key/a/1?at=1", 404, "did not exist at revision 1")]
     [InlineData("GET", "/range?at=10m+ago", 412, "before times were recorded")]

@@ -79,6 +79,17 @@ public sealed class HistoryServiceTests(SecuredNode node) : IClassFixture<Secure
     }
 
     [Fact]
+    public async Task Purge_counts_the_keys_that_it_matches_including_deleted_ones()
+    {
+        await WriteAsync("leak/1", "leak/2");
+        await node.Kv.DeleteRangeAsync(new() { Key = Bytes("leak/1") }, node.Root);
+
+        Assert.Equal(2, (await SendAsync("DELETE", "/history?prefix=leak/")).Json.GetProperty("matched").GetInt64());
+        Assert.Equal(1, (await _history.PurgeAsync(new() { Key = Bytes("leak/2") }, node.Root)).Matched);
+        Assert.Equal(0, (await _history.PurgeAsync(new() { Key = Bytes("laek/2") }, node.Root)).Matched);
+    }
+
+    [Fact]
     public async Task Move_of_ten_thousand_keys_may_exceed_the_request_size_but_one_more_key_is_rejected()
     {
         var embedded = new History.HistoryClient(node.Node.Server.CallInvoker);

@@ -108,9 +108,9 @@ internal sealed class HistoryService(ServiceLayer services, GrpcCalls calls) : H
     /// <inheritdoc/>
     public override async Task<PurgeResponse> Purge(PurgeRequest request, ServerCallContext context)
     {
-        var (at, compacted) = calls.Settle(
+        var (at, compacted, matched) = calls.Settle(
             await services.History.PurgeAsync(ToKeys(request.Key, request.RangeEnd), calls.OptionsOf(context)));
-        return new PurgeResponse { Header = calls.HeaderAt(at), CompactRevision = compacted.Value };
+        return new PurgeResponse { Header = calls.HeaderAt(at), CompactRevision = compacted.Value, Matched = matched };
     }
 
     private static KeySpan ToKeys(ByteString key, ByteString rangeEnd) => new(key.Memory, rangeEnd.Memory);

@@ -79,7 +79,7 @@ internal sealed partial class RangeParameters
         return read;
     }
 
-    private void Take(ReadOnlySpan<char> text, string[] known, TimeSpan timeoutMax, bool acceptsKey = false)
+    private void Take(ReadOnlySpan<char> text, string[] known, TimeSpan timeoutMax)
     {
         var rest = new StringBuilder();
         foreach (var range in text.Split('&'))
@@ -107,7 +107,7 @@ internal sealed partial class RangeParameters
         var fault = KeyQuery.Parse(rest.ToString(), timeoutMax, out var common);
         Fault ??= fault;
         Require(
-            acceptsKey || common.Key is null,
+            common.Key is null,
             "key= is only valid on /key; select a range with prefix=, or with start= and end=");
         Common = common;
     }

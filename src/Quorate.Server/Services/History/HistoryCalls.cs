@@ -6,6 +6,9 @@ namespace Quorate.Server.Services;
 /// <summary>A page of changes or differences; see <see cref="VersionSelection"/>.</summary>
 internal sealed record TransitionPage(ReadPoint At, KeyTransition[] Items, byte[] Cursor, long From, long To);
 
+/// <summary>The state after a purge, and how many keys it matched, including deleted ones.</summary>
+internal sealed record PurgeResult(Revision At, Revision Compacted, long Matched);
+
 /// <summary>Reads and purges history, including what policies keep across compactions.</summary>
 internal sealed class HistoryCalls(IHostedMember member, KvCalls kv, TimeProvider time)
 {
@@ -63,9 +66,12 @@ internal sealed class HistoryCalls(IHostedMember member, KvCalls kv, TimeProvide
     }
 
     /// <summary>Discards all versions of some keys except the current ones.</summary>
-    public async ValueTask<Outcome<(Revision At, Revision Compacted)>> PurgeAsync(KeySpan keys, CallOptions options)
+    public async ValueTask<Outcome<PurgeResult>> PurgeAsync(KeySpan keys, CallOptions options)
     {
-        if ((HistoryFailures.Validate(keys)
+        var matched = HistoryFailures.Validate(keys) ?? await HistoryRead.RunAsync<long>(
+            kv.Reads, Privilege.Root, options with { Level = ReadLevel.Default },
+            context => new PendingCopy<long>(Bytes: 0, context.View.History.Keys(keys).LongCount));
+        if ((matched.Refused
             ?? (await kv.WriteAsync(new PurgeCommand(keys.Key, keys.RangeEnd), options)).Refused) is { } error)
         {
             return error;
@@ -78,7 +84,7 @@ internal sealed class HistoryCalls(IHostedMember member, KvCalls kv, TimeProvide
 
         using (view)
         {
-            return (view.Revision, view.CompactRevision);
+            return new PurgeResult(view.Revision, view.CompactRevision, matched.Value);
         }
     }
 

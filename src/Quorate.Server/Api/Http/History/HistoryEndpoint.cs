@@ -51,6 +51,7 @@ internal sealed class HistoryEndpoint(
             responder.StampRevision(http.Response, purged.At);
             json.WriteNumber("revision", purged.At.Value);
             json.WriteNumber("compactRevision", purged.Compacted.Value);
+            json.WriteNumber("matched", purged.Matched);
         });
     });
 

@@ -17,8 +17,13 @@ internal sealed partial class RangeParameters
     public static RangeParameters OfHistory(string? path, ReadOnlySpan<char> text, string[] known, TimeSpan timeoutMax)
     {
         var read = new RangeParameters();
-        read.Take(text, known, timeoutMax, acceptsKey: true);
-        var key = read.Common.Key;
+        read.Take(text, [.. known, "key"], timeoutMax);
+
+        // Unlike /key, this rejects standard base64, which a plain key such as /app/pw could be mistaken for.
+        read.Require(
+            Base64Url.IsValid(read.Bytes("key")),
+            "key= must be base64url (letters, digits, '-' and '_'); put a plain key in the path, as on /key/<key>");
+        var key = read._values.ContainsKey("key") ? read.Token("key") : null;
         if (path is not null)
         {
             read.Require(key is null, "the key is given twice: in the path and as ?key=");
