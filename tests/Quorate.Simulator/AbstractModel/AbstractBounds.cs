@@ -1,14 +1,12 @@
 namespace Quorate.Simulator;
 
-/// <summary>How far the exploration goes.</summary>
+/// <summary>The limits of the state space to explore.</summary>
 internal sealed record AbstractBounds(ulong TermMax, int EntriesMax, int WritesMax, bool WithDuplicates)
 {
-    /// <summary>
-    /// Three nodes, two terms, three entries, four messages in flight, two writes on the way to a disk.
-    /// </summary>
+    /// <summary>Three nodes, two terms, three entries, four messages in flight and two pending disk writes.</summary>
     public static AbstractBounds Full { get; } = new(TermMax: 2, EntriesMax: 3, WritesMax: 2, WithDuplicates: true);
 
-    /// <summary>The same with one change of the configuration and one write on its way, without doubles.</summary>
+    /// <summary>Adds one configuration change, but allows only one pending write and no duplicate messages.</summary>
     public static AbstractBounds Changing { get; } = new(TermMax: 2, EntriesMax: 3, WritesMax: 1, WithDuplicates: false)
     {
         Change = AbstractChange.Joint,
@@ -24,9 +22,9 @@ internal enum AbstractChange
     /// <summary>Never.</summary>
     None,
 
-    /// <summary>In two steps (thesis 4.3).</summary>
+    /// <summary>By joint consensus (thesis 4.3).</summary>
     Joint,
 
-    /// <summary>In one step, although the two majorities need not meet: the explorer must find out.</summary>
+    /// <summary>In one step. The two majorities need not overlap, so the explorer must find a violation.</summary>
     AtOnce,
 }

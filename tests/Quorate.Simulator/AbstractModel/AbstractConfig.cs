@@ -1,19 +1,19 @@
 namespace Quorate.Simulator;
 
 /// <summary>
-/// The one change of configuration that the abstract model knows, from three voters to the third alone: a majority of
-/// the three need not contain it, so the two configurations decide together in between. In force is what the log says.
+/// The abstract model's only configuration change: from three voters to the third alone. A majority of the three need
+/// not include that node, so the change needs joint consensus. Each node uses the latest configuration in its log.
 /// </summary>
 internal static class AbstractConfig
 {
     private const int New = 3;
 
-    /// <summary>Whether the change makes this node unlike the others.</summary>
+    /// <summary>Whether the change breaks the symmetry between this node and the others.</summary>
     public static bool IsSpecial(AbstractBounds bounds, int id) => bounds.Change != AbstractChange.None && id == New;
 
     /// <summary>
-    /// Whether a leader may take the next step: behind an entry of its own term that is committed, and, to leave the
-    /// joint configuration, once that is.
+    /// Whether a leader may append the next configuration. An entry of its own term and all earlier configurations must
+    /// be committed.
     /// </summary>
     public static bool MayChange(AbstractBounds bounds, in AbstractNode node)
     {
@@ -31,7 +31,7 @@ internal static class AbstractConfig
     public static bool MayCommit(AbstractBounds bounds, in AbstractNode leader, int index, int holders) =>
         leader.Log.TermAt(index) == leader.Term && IsQuorum(bounds, leader.Log, holders);
 
-    /// <summary>Whether these nodes, one bit each, are a quorum of what a log says.</summary>
+    /// <summary>Whether a bit set of nodes is a quorum of the log's latest configuration.</summary>
     public static bool IsQuorum(AbstractBounds bounds, AbstractLog log, int nodes)
     {
         var changes = Changes(log);
@@ -40,7 +40,7 @@ internal static class AbstractConfig
     }
 
     /// <summary>
-    /// Whether a committed log is where it must be. Its end may have been counted by a configuration behind it.
+    /// Whether a quorum holds the committed log. A later configuration may have committed its last entries.
     /// </summary>
     public static bool IsKept(AbstractBounds bounds, AbstractLog committed, int holders) =>
         IsQuorum(bounds, committed, holders) || (Changes(committed) > 0 && IsNewQuorum(holders));

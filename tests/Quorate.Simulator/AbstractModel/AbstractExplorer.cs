@@ -3,17 +3,15 @@ using System.Diagnostics;
 namespace Quorate.Simulator;
 
 /// <summary>
-/// Visits, breadth first, every state that the abstract model can reach within its bounds, and holds each against
+/// Visits, breadth first, every state that the abstract model can reach within its bounds, and checks each against
 /// <see cref="AbstractLaws"/>.
 /// </summary>
 internal static class AbstractExplorer
 {
     private const int StatesMax = 120_000_000;
 
-    /// <summary>
-    /// Explores until no state is new, or until the time or the memory is used up; says how far it came.
-    /// </summary>
-    /// <exception cref="CheckerException">A law does not hold in a state that can be reached.</exception>
+    /// <summary>Explores until there are no new states, or until time or memory runs out.</summary>
+    /// <exception cref="CheckerException">A reachable state violates an invariant.</exception>
     public static AbstractExploration Explore(AbstractBounds bounds, TimeSpan within)
     {
         var watch = Stopwatch.StartNew();
@@ -58,10 +56,10 @@ internal static class AbstractExplorer
     }
 }
 
-/// <summary>How far an exploration came.</summary>
-/// <param name="States">Different states seen.</param>
-/// <param name="Depth">Steps from the first state whose states were all visited.</param>
-/// <param name="IsAll">Whether there are no more.</param>
+/// <summary>The result of an exploration.</summary>
+/// <param name="States">The number of distinct states visited.</param>
+/// <param name="Depth">The greatest depth at which all states were visited.</param>
+/// <param name="IsAll">Whether the state space was exhausted.</param>
 internal sealed record AbstractExploration(long States, int Depth, bool IsAll)
 {
     public override string ToString() =>

@@ -3,7 +3,7 @@ namespace Quorate.Simulator;
 /// <summary>What must hold in every state of the abstract model (thesis, figure 3.2).</summary>
 internal static class AbstractLaws
 {
-    /// <summary>Election safety and leader completeness, at the moment a node starts to lead.</summary>
+    /// <summary>Checks election safety and leader completeness when a node becomes leader.</summary>
     public static void HoldAtElection(in AbstractState state, int id)
     {
         ref readonly var node = ref state.Nodes[id - 1];
@@ -21,7 +21,7 @@ internal static class AbstractLaws
     }
 
     /// <summary>
-    /// Log matching, state machine safety, and durability of what is committed. Notes what is committed.
+    /// Checks log matching, state machine safety and durability, and records newly committed entries.
     /// </summary>
     public static void Hold(ref AbstractState state, AbstractBounds bounds)
     {

@@ -20,7 +20,7 @@ internal readonly record struct AbstractLog(byte Bits) : ITermLog
     public AbstractLog Append(ulong term, bool isChange) => new((byte)((Bits & ~3) | (Last + 1)
         | ((int)(term - 1) << (TermsAt + Last)) | ((isChange ? 1 : 0) << (ChangesAt + Last))));
 
-    /// <summary>The first entries.</summary>
+    /// <summary>The log up to an index.</summary>
     public AbstractLog Prefix(int last)
     {
         var kept = (1 << last) - 1;

@@ -26,7 +26,7 @@ internal readonly record struct AbstractMessage(uint Bits)
 
     public ulong Term => (Bits >> 6) & 3;
 
-    /// <summary>Append: the entry before the first. Acknowledgement: what matches.</summary>
+    /// <summary>Append: the index of the previous entry. Acknowledgement: the match index.</summary>
     public int Index => (int)(Bits >> 8) & 3;
 
     /// <summary>Append: the leader's log up to the last entry sent. VoteRequest: the candidate's log.</summary>

@@ -1,6 +1,6 @@
 namespace Quorate.Simulator;
 
-/// <summary>One node of the abstract model: what it knows, what its disk holds, and what is on the way there.</summary>
+/// <summary>One node of the abstract model: its volatile state, durable state and pending writes.</summary>
 internal struct AbstractNode
 {
     public const int Follower = 0;
@@ -13,10 +13,10 @@ internal struct AbstractNode
     public byte Commit;
     public AbstractLog Log;
 
-    /// <summary>Candidate: who voted for it, its own durable vote included; one bit a node.</summary>
+    /// <summary>Candidate: one bit per vote received, including its own once that is durable.</summary>
     public byte Votes;
 
-    /// <summary>Leader: what each follower acknowledged; two bits a node.</summary>
+    /// <summary>Leader: each follower's match index, in two bits per node.</summary>
     public byte Match;
 
     public byte DurableTerm;
@@ -50,14 +50,14 @@ internal struct AbstractNode
         }
     }
 
-    /// <summary>The process ends: what is not on the disk is gone.</summary>
+    /// <summary>Discards all state that is not durable.</summary>
     public void Crash() => this = new AbstractNode
     {
         Term = DurableTerm, Vote = DurableVote, Log = DurableLog,
         DurableTerm = DurableTerm, DurableVote = DurableVote, DurableLog = DurableLog,
     };
 
-    /// <summary>All of it as two words, for hashing.</summary>
+    /// <summary>Adds the node's state to the hash, as two words.</summary>
     public readonly void Pack(ref AbstractHash hash)
     {
         hash.Add(Term | ((ulong)Vote << 2) | ((ulong)Role << 4) | ((ulong)Commit << 6) | ((ulong)Log.Bits << 8)
@@ -81,7 +81,7 @@ internal struct AbstractWrite
     public readonly uint Packed => IsSome ? 1U | ((uint)Term << 1) | ((uint)Vote << 3) | ((uint)Log.Bits << 5) : 0;
 }
 
-/// <summary>128 bits that stand for a state in the set of those seen.</summary>
+/// <summary>A 128-bit fingerprint that identifies a state in the visited set.</summary>
 internal struct AbstractHash
 {
     private ulong _low;

@@ -1,8 +1,7 @@
 namespace Quorate.Simulator;
 
 /// <summary>
-/// Takes messages out of flight that can change nothing any more, whatever happens: states that differ only by them
-/// are one.
+/// Drops in-flight messages that can no longer have any effect, so that states which differ only in them are merged.
 /// </summary>
 internal static class AbstractPruning
 {
@@ -26,7 +25,7 @@ internal static class AbstractPruning
             return true;
         }
 
-        // A node that candidates or leads has its term on disk, so it never does so again in the same term.
+        // A candidate or leader has persisted its term, so it never campaigns again in that term.
         return message.Kind switch
         {
             AbstractMessage.Vote => receiver.Role != AbstractNode.Candidate || receiver.Term != message.Term

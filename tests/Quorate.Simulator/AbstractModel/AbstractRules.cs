@@ -1,6 +1,6 @@
 namespace Quorate.Simulator;
 
-/// <summary>A log as the abstract model sees it: a term at each index from 1 on.</summary>
+/// <summary>A log reduced to the term at each index, starting at 1.</summary>
 internal interface ITermLog
 {
     int Last { get; }
@@ -10,8 +10,8 @@ internal interface ITermLog
 }
 
 /// <summary>
-/// The rules of Raft (thesis, figure 3.1 and chapter 3.6), said once: the abstract model explores what they allow,
-/// and the trace check holds every step of a simulated node against them.
+/// The rules of Raft (thesis, figure 3.1 and chapter 3.6). The abstract model explores the steps that they allow, and
+/// the trace check validates every step of a simulated node against them.
 /// </summary>
 internal static class AbstractRules
 {
@@ -21,10 +21,10 @@ internal static class AbstractRules
     public static bool IsUpToDate(ulong lastTerm, int lastIndex, ulong ourLastTerm, int ourLastIndex) =>
         lastTerm > ourLastTerm || (lastTerm == ourLastTerm && lastIndex >= ourLastIndex);
 
-    /// <summary>One vote a term.</summary>
+    /// <summary>A node votes at most once per term.</summary>
     public static bool IsFreeToVote(ulong vote, ulong candidate) => vote == 0 || vote == candidate;
 
-    /// <summary>Thesis 3.5: entries follow only behind the entry that they followed at the leader.</summary>
+    /// <summary>Thesis 3.5: a follower accepts entries only if its log has the leader's previous entry.</summary>
     public static bool Holds<TLog>(TLog log, int index, ulong term)
         where TLog : struct, ITermLog => index <= log.Last && log.TermAt(index) == term;
 
@@ -33,8 +33,8 @@ internal static class AbstractRules
         entryTerm == leaderTerm && IsQuorum(holders, voters);
 
     /// <summary>
-    /// Whether a log may become this other one at a follower: each index either kept, or taken from the leader's;
-    /// nothing is cut unless it conflicts with what the leader has there.
+    /// Whether a change to a follower's log is valid. Each entry is kept or copied from the leader, and the log is
+    /// truncated only where it conflicts with the leader's.
     /// </summary>
     public static bool MayFollow<TLog>(TLog before, TLog after, TLog leader, int from)
         where TLog : struct, ITermLog

@@ -3,7 +3,8 @@ using System.Runtime.CompilerServices;
 namespace Quorate.Simulator;
 
 /// <summary>
-/// A state of the abstract cluster: three nodes, at most four messages in flight, and what history needs.
+/// A state of the abstract cluster: three nodes, at most four messages in flight, and the history that the invariants
+/// need.
 /// </summary>
 internal struct AbstractState
 {
@@ -24,7 +25,9 @@ internal struct AbstractState
 
     public void SetLeader(ulong term, int node) => Leaders |= (byte)(node << (2 * ((int)term - 1)));
 
-    /// <summary>Puts a message in flight; one too many is lost, and a double is no other message.</summary>
+    /// <summary>
+    /// Puts a message in flight. It is dropped if the network is full or already holds the same message.
+    /// </summary>
     public void Send(AbstractMessage message)
     {
         if (message.Bits == 0 || MessageCount == MessagesMax)

@@ -1,8 +1,8 @@
 namespace Quorate.Simulator;
 
 /// <summary>
-/// The steps that the abstract cluster may take. A node acts on what it remembers; votes, vote requests and
-/// acknowledgements leave only when the disk holds what they say; a crash may come at any time and forgets the rest.
+/// The transitions of the abstract cluster. A node acts on its in-memory state, but sends votes, vote requests and
+/// acknowledgements only once they are durable. It may crash at any time and lose its volatile state.
 /// </summary>
 internal sealed class AbstractSteps(AbstractBounds bounds)
 {
@@ -30,7 +30,7 @@ internal sealed class AbstractSteps(AbstractBounds bounds)
     private void Campaign(AbstractState state, int id)
     {
         ref var node = ref state.Nodes[id - 1];
-        // The nodes of the first state are alike: let the first one begin.
+        // The nodes are symmetric in the initial state, so only the first one needs to campaign.
         var isSymmetric = state.Leaders == 0 && id > 1 && !AbstractConfig.IsSpecial(bounds, id) && IsUntouched(state);
         if (node.Role == AbstractNode.Leader || node.Term == bounds.TermMax || isSymmetric
             || !node.HasRoom(bounds.WritesMax))
@@ -73,7 +73,7 @@ internal sealed class AbstractSteps(AbstractBounds bounds)
         }
     }
 
-    // Appends leave beside the leader's own write. A heartbeat is an empty append.
+    // Appends are sent in parallel with the leader's own write. A heartbeat is an empty append.
     private void Replicate(in AbstractState state, int id)
     {
         ref readonly var node = ref state.Nodes[id - 1];
@@ -89,7 +89,7 @@ internal sealed class AbstractSteps(AbstractBounds bounds)
                 continue;
             }
 
-            // The two ends of what a leader may try: behind what it knows to match, and behind its last but one.
+            // Only the two extremes are explored: all entries after the match index, and the last entry alone.
             var match = node.MatchOf(to);
             Send(state, node, id, to, match);
             if (node.Log.Last - 1 > match)

@@ -26,7 +26,7 @@ internal sealed class AuthChecker(FaultTable table)
     /// <summary>Called with the key and value of a put that takes effect, and the state before it.</summary>
     public Action<string, string, AuthState>? PutApplied { get; set; }
 
-    /// <summary>A command was seen for the first time, on its way to a disk.</summary>
+    /// <summary>Records a command when it is first written to any disk.</summary>
     public void EntrySeen(EntryId id, ReadOnlySpan<byte> payload)
     {
         if (CommandCodec.TryRead(payload, out var command, out _) && command is AuthCommand or PutCommand)
@@ -35,7 +35,7 @@ internal sealed class AuthChecker(FaultTable table)
         }
     }
 
-    /// <summary>The next entry of the log is committed.</summary>
+    /// <summary>Called for each committed entry, in order.</summary>
     public void Committed(EntryId id)
     {
         var command = _seen.Remove(id, out var entry) && IsPermitted(entry.Head, entry.Command) ? entry.Command : null;
@@ -53,7 +53,7 @@ internal sealed class AuthChecker(FaultTable table)
             _roles.Select(role => (role.Key, role.Value.AsEnumerable())), _tokens);
     }
 
-    /// <summary>A member has applied the log up to the index of this view.</summary>
+    /// <summary>Checks a member's state at its applied index.</summary>
     public void Applied(int node, ReadView view)
     {
         var auth = view.Auth;

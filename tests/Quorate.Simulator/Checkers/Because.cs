@@ -3,7 +3,7 @@ using System.Runtime.CompilerServices;
 namespace Quorate.Simulator;
 
 /// <summary>
-/// The words of an objection, put together only when its condition is false: checkers ask millions of times a seed.
+/// A failure message that is formatted only if the condition is false, because checks run millions of times per seed.
 /// </summary>
 [InterpolatedStringHandler]
 internal ref struct Because

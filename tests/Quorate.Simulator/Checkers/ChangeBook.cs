@@ -4,8 +4,7 @@ using Quorate.Raft;
 namespace Quorate.Simulator;
 
 /// <summary>
-/// Every change of the members that was asked for, and what committed configurations did: whatever happened was
-/// asked for by somebody who was not told that it was not done.
+/// Checks that every committed membership change comes from a request that was not reported as rejected.
 /// </summary>
 internal sealed class ChangeBook
 {
@@ -14,7 +13,7 @@ internal sealed class ChangeBook
     private readonly List<Roster> _committed = [Roster.Empty];
     private (ClusterConfig Config, Roster Roster) _last = (ClusterConfig.Empty, Roster.Empty);
 
-    /// <summary>Somebody asks.</summary>
+    /// <summary>Records a request.</summary>
     public AskedChange Asked(MemberChange change)
     {
         var asked = new AskedChange(change, _committed.Count - 1);
@@ -31,13 +30,13 @@ internal sealed class ChangeBook
         return asked;
     }
 
-    /// <summary>Whether a member was at these addresses when a change was asked for, or at some time since.</summary>
+    /// <summary>Whether a member has had these addresses at any time since the change was requested.</summary>
     public bool WasAt(AskedChange asked, NodeId member, IReadOnlyList<string> urls) => _committed
         .Skip(asked.RostersBefore)
         .Any(roster => roster.Find(member) is { } found
             && found.PeerUrls.Order(StringComparer.Ordinal).SequenceEqual(urls.Order(StringComparer.Ordinal)));
 
-    /// <summary>The next configuration is committed.</summary>
+    /// <summary>Called for each committed configuration, in order.</summary>
     public void Committed(ClusterConfig config)
     {
         var roster = Roster.Of(config);
@@ -70,7 +69,7 @@ internal sealed class ChangeBook
         _last = (config, roster);
     }
 
-    /// <summary>Somebody was told that it was not done; nothing of it may have been.</summary>
+    /// <summary>Checks that no rejected request has taken effect.</summary>
     public void Judge()
     {
         foreach (var effect in _effects)
@@ -121,15 +120,17 @@ internal sealed class ChangeBook
     }
 }
 
-/// <summary>A change that was asked for, and what its waiter was told.</summary>
-/// <param name="change">What was asked for.</param>
-/// <param name="rostersBefore">How many rosters had been committed before the one in force then.</param>
+/// <summary>A requested membership change and its reported outcome.</summary>
+/// <param name="change">The requested change.</param>
+/// <param name="rostersBefore">
+/// The position, among the committed rosters, of the one that was current at the request.
+/// </param>
 internal sealed class AskedChange(MemberChange change, int rostersBefore)
 {
     public int RostersBefore => rostersBefore;
 
     public MemberChange Change => change;
 
-    /// <summary>Null while nothing was told.</summary>
+    /// <summary>Null until an outcome is reported.</summary>
     public ChangeOutcome? Outcome { get; set; }
 }

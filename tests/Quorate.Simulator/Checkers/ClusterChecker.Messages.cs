@@ -3,10 +3,10 @@ using Quorate.Raft;
 
 namespace Quorate.Simulator;
 
-/// <content>What the messages of a node claim, held against its disk.</content>
+/// <content>Checks that a node persists state before it sends messages that depend on it.</content>
 internal sealed partial class ClusterChecker
 {
-    /// <summary>A frame leaves a node: what it claims must be on its disk.</summary>
+    /// <summary>Checks an outgoing frame against the sender's durable state.</summary>
     public void FrameLeaves(int node, ReadOnlySpan<byte> body)
     {
         var kind = PeerFrame.KindOf(body);
@@ -30,8 +30,8 @@ internal sealed partial class ClusterChecker
         switch (sent.Message)
         {
             case Message.VoteResponse { Granted: true } given:
-                // One write may bring a vote and a later term at once: the disk then shows the later one only, and
-                // nobody can be voted for in the earlier one any more.
+                // One write may cover both a vote and a later term. The disk then shows only the later term, which also
+                // rules out another vote in the earlier one.
                 NoteVote(node, new HardState(given.Term, given.To));
                 break;
             case Message.HeartbeatResponse response:
@@ -46,7 +46,7 @@ internal sealed partial class ClusterChecker
         }
     }
 
-    // What each message claims: docs/raft/durability.md.
+    // docs/raft/durability.md lists the state that must be durable before each message.
     private bool IsTrueOf(DurableLog disk, Message message) => message switch
     {
         Message.VoteRequest vote =>
@@ -60,14 +60,14 @@ internal sealed partial class ClusterChecker
         Message.SnapshotResponse { Wanted: false } answer =>
             disk.HardState.Term >= answer.Term && (disk.Holds(answer.Last) || !Leads(answer.To, answer.Term)),
 
-        // Refusals rest on a term, a vote or a log that must not be forgotten; and a leader's term is durable.
+        // A rejection depends on a term, vote or log that must be durable. So must a leader's term.
         Message.VoteResponse or Message.PreVoteResponse or Message.AppendResponse or Message.SnapshotResponse
             or Message.HeartbeatRequest => disk.HardState.Term >= message.Term,
         Message.HeartbeatResponse or Message.PreVoteRequest => true,
         _ => throw new SimulatorException($"nobody says what {message} claims"),
     };
 
-    // Who does not lead the term of an answer is only told of that term.
+    // A response to a node that is not the leader of its term conveys nothing but that term.
     private bool Leads(NodeId id, Term term) =>
         _leaders.TryGetValue(term.Value, out var leader) && _idOf[leader.Node] == id;
 
@@ -83,8 +83,8 @@ internal sealed partial class ClusterChecker
             return false;
         }
 
-        // A held answer may leave late, when a later leader has replaced the entry already; but never before that or
-        // the entry itself is on the disk.
+        // A deferred response may be sent after a later leader has replaced the entry, but never before the entry or
+        // its replacement is durable.
         return disk.Holds(new EntryId(new Term(leader.Log.TermAt((int)answer.Index.Value)), answer.Index))
             || (disk.HardState.Term > answer.Term && !disk.IsPrefixOf(leader.Log));
     }

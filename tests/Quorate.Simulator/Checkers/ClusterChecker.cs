@@ -6,10 +6,10 @@ using Quorate.Raft;
 namespace Quorate.Simulator;
 
 /// <summary>
-/// Holds every step of every node against the laws of Raft and against the abstract model: what changed since the
-/// last look must be a step, or some steps, that <see cref="AbstractRules"/> allow in what the whole cluster was.
+/// Checks every node against Raft's invariants and the abstract model. Each change since the previous check must be a
+/// sequence of steps that <see cref="AbstractRules"/> allow in the cluster's state.
 /// </summary>
-/// <remarks>Incremental: a look costs what changed, not what there is.</remarks>
+/// <remarks>Checks are incremental: their cost depends on the size of the change, not of the state.</remarks>
 internal sealed partial class ClusterChecker(int machines, int electionTicks, HistoryChecker history)
 {
     private readonly Dictionary<ulong, int> _nodeOf = [];
@@ -35,13 +35,13 @@ internal sealed partial class ClusterChecker(int machines, int electionTicks, Hi
     /// <summary>Finds the operation that a command's bytes belong to; null for none.</summary>
     public required Func<ReadOnlyMemory<byte>, Operation?> FindOperation { get; init; }
 
-    /// <summary>The changes of members that were asked for.</summary>
+    /// <summary>The requested membership changes.</summary>
     public ChangeBook Changes { get; } = new();
 
-    /// <summary>When leases may end.</summary>
+    /// <summary>Checks that no lease expires early.</summary>
     public required LeaseChecker Leases { get; init; }
 
-    /// <summary>When leases expire, by the time with a leader.</summary>
+    /// <summary>Checks lease expiry against the time during which there was a leader.</summary>
     public required LeaseTimeChecker LeaseTimes { get; init; }
 
     /// <summary>Users, roles and authorization; null in workloads without them.</summary>
@@ -59,19 +59,19 @@ internal sealed partial class ClusterChecker(int machines, int electionTicks, Hi
     /// <summary>The configuration of the highest committed index.</summary>
     public ClusterConfig CommittedConfig => _configs.At(_committed, _committed.Last).Config;
 
-    /// <summary>Whether a committed configuration named it once, maybe as announced.</summary>
+    /// <summary>Whether any committed configuration has included the node, even if only as announced.</summary>
     public bool WasMember(NodeId id) => _members.Contains(id.Value);
 
-    /// <summary>Whether a committed configuration named it once, and the newest does not.</summary>
+    /// <summary>Whether the node was a member, but is not in the latest committed configuration.</summary>
     public bool IsRemoved(NodeId id) => WasMember(id) && Roster.Of(CommittedConfig).Find(id) is null;
 
-    /// <summary>Whether a node's log has a configuration at or behind an index.</summary>
+    /// <summary>Whether a node's log has a configuration at or after an index.</summary>
     public bool HasConfigFrom(int node, LogIndex from) =>
         _configs.At(_shadows[node].Log, _shadows[node].Log.Last).Index >= from;
 
     /// <summary>
-    /// A machine's directory is gone: nobody is that member now. Since it never votes again, what it had acknowledged
-    /// still counts as held: a quorum without it needs one of the others that hold it.
+    /// Records the loss of a machine's data directory. That member never votes again, so the entries that it
+    /// acknowledged still count: any quorum without it includes another node that holds them.
     /// </summary>
     public void Forget(int node)
     {
@@ -82,16 +82,16 @@ internal sealed partial class ClusterChecker(int machines, int electionTicks, Hi
         _disks[node] = new DurableLog();
     }
 
-    /// <summary>The machine that is a member now; null for none.</summary>
+    /// <summary>The machine that runs this member; null if there is none.</summary>
     public int? MachineOf(NodeId id) =>
         _nodeOf.TryGetValue(id.Value, out var node) && _idOf[node] == id ? node : null;
 
-    /// <summary>The machine that is a member, or was the last to be it; null for none.</summary>
+    /// <summary>The machine that runs or last ran this member; null if there is none.</summary>
     public int? LastMachineOf(NodeId id) => _nodeOf.TryGetValue(id.Value, out var node) ? node : null;
 
     public DurableLog DiskOf(int node) => _disks[node];
 
-    /// <summary>Whether a machine holds again all that its disk had lost.</summary>
+    /// <summary>Whether a machine has recovered all entries that its disk lost.</summary>
     public bool IsWhole(int node) =>
         !_lostDisks.TryGetValue(_idOf[node].Value, out var lost) || _disks[node].Last >= lost.Last;
 
@@ -106,7 +106,7 @@ internal sealed partial class ClusterChecker(int machines, int electionTicks, Hi
         }
     }
 
-    /// <summary>An entry was seen on its way to a disk.</summary>
+    /// <summary>Records an entry that is being written to a disk.</summary>
     public void EntrySeen(EntryHeader header, ReadOnlyMemory<byte> payload)
     {
         if (!_entries.ContainsKey(header.Id))
@@ -134,7 +134,7 @@ internal sealed partial class ClusterChecker(int machines, int electionTicks, Hi
         NoteVote(node, _disks[node].HardState);
     }
 
-    /// <summary>The core of a node tells a fact. Its state has changed already.</summary>
+    /// <summary>Called for each event from a node's Raft core, after its state has changed.</summary>
     public void FactHappened(int node, RaftCore core, RaftStatus before, RaftFact fact)
     {
         _stickiness.FactHappened(before, fact, fact is RaftFact.VoteCast vote && IsTransfer(vote));
@@ -160,7 +160,7 @@ internal sealed partial class ClusterChecker(int machines, int electionTicks, Hi
         }
     }
 
-    /// <summary>The node loop of a node was pumped.</summary>
+    /// <summary>Checks a node after its node loop has run.</summary>
     public void Pumped(int node, RaftCore core)
     {
         var shadow = _shadows[node];
@@ -184,7 +184,7 @@ internal sealed partial class ClusterChecker(int machines, int electionTicks, Hi
         shadow.Role = core.Role.Role;
     }
 
-    /// <summary>A process has ended, maybe within a turn: what it had decided may have left already.</summary>
+    /// <summary>Called when a process crashes. That may be in mid-iteration, after it has sent some messages.</summary>
     public void Crashed(int node, RaftCore core)
     {
         var shadow = _shadows[node];
@@ -199,10 +199,10 @@ internal sealed partial class ClusterChecker(int machines, int electionTicks, Hi
         }
     }
 
-    /// <summary>The hash that whole members were seen to have at an index, or null.</summary>
+    /// <summary>The state hash of uncorrupted members at an index; null if none was observed.</summary>
     public ulong? HashAt(ulong index) => _hashes.TryGetValue(index, out var hash) ? hash : null;
 
-    /// <summary>The apply loop of a node was pumped.</summary>
+    /// <summary>Checks a node after its apply loop has run.</summary>
     public void Applied(int node, ReadView view, bool mayDiffer)
     {
         var (index, hash) = (view.Applied.Index, view.Hash);
@@ -260,7 +260,7 @@ internal sealed partial class ClusterChecker(int machines, int electionTicks, Hi
             $"node {node} votes for {after.Vote}, which does not ask for term {after.Term}");
         var last = campaign.Last;
 
-        // Since the last look the log has only grown, unless a part of it was cut.
+        // Since the previous check the log has only grown, unless it was truncated.
         var ours = shadow.Log.LastId;
         Demand(
             shadow.IsTruncated || AbstractRules.IsUpToDate(
@@ -277,8 +277,8 @@ internal sealed partial class ClusterChecker(int machines, int electionTicks, Hi
         var isOneTerm = shadow.HardState.Term.Value == term;
         if (!isOneTerm || !AbstractRules.Holds(before.View, CommonBase(core), core.Log.Before.Term.Value))
         {
-            // With several leaders since the last look, or a snapshot whose last entry the log did not hold, so that
-            // all of it went (Raft, figure 13), the check of log matching is enough.
+            // Checking log matching is enough if there were several leaders since the previous check, or if a snapshot
+            // replaced the whole log (Raft, figure 13).
             return;
         }
 
@@ -312,7 +312,7 @@ internal sealed partial class ClusterChecker(int machines, int electionTicks, Hi
         }
     }
 
-    // Thesis 9.6: nobody raises the term before a quorum has said that it would elect it, unless it was told to run.
+    // Thesis 9.6: a node increments its term only after winning a pre-vote, unless the election was forced.
     private void Campaigned(int node, RaftCore core, RaftFact.Campaigned campaigned)
     {
         var term = campaigned.Term.Value;
@@ -365,7 +365,7 @@ internal sealed partial class ClusterChecker(int machines, int electionTicks, Hi
         _leaders[term] = (node, new TermList(), won.Noop.Index);
         if (core.Role.Role != RaftRole.Leader || core.HardState.Term != won.Term)
         {
-            // Deposed in the same turn, as after a pause: it has sent nothing.
+            // It was deposed in the same iteration, for example after a pause, and has sent nothing.
             return;
         }
 
@@ -424,7 +424,7 @@ internal sealed partial class ClusterChecker(int machines, int electionTicks, Hi
         }
     }
 
-    // A leader counts by the newest configuration of its log (thesis 4.1), and may have appended one since it counted.
+    // A leader uses the latest configuration in its log (thesis 4.1), but may have appended another since the commit.
     private bool IsHeldByQuorum(TermList log, EntryId last)
     {
         for (var upTo = log.Last; ;)
@@ -448,8 +448,8 @@ internal sealed partial class ClusterChecker(int machines, int electionTicks, Hi
         (MachineOf(voter) is { } machine && _disks[machine].Holds(entry))
         || (_lostDisks.TryGetValue(voter.Value, out var lost) && lost.Holds(entry));
 
-    // An entry with a configuration is committed by that configuration: a joint one by both majorities, also where the
-    // next one, and what it committed, followed in the same turn.
+    // A configuration entry needs a quorum of that configuration, and a joint one needs both majorities. This holds
+    // even if the next configuration was appended and committed in the same iteration.
     private void DemandQuorumOfConfigs(TermList log, RaftCore core, LogIndex commit)
     {
         for (var (index, config) = _configs.At(log, (int)commit.Value); index > Committed;)
@@ -462,8 +462,8 @@ internal sealed partial class ClusterChecker(int machines, int electionTicks, Hi
         }
     }
 
-    // Thesis 4.1 and its cure of single-server changes: one change at a time, each on a committed one, and none before
-    // an entry of the leader's own term is committed.
+    // Thesis 4.1, with the fix for single-server changes: a leader appends a configuration only after the previous one
+    // and an entry of its own term are committed.
     private void CheckConfigAppended(TermList log, int index, LogIndex noop, RaftCore core)
     {
         log.Add(core.HardState.Term.Value);
@@ -497,8 +497,8 @@ internal sealed partial class ClusterChecker(int machines, int electionTicks, Hi
         Changes.Committed(config);
     }
 
-    // A directory goes to another member only while it holds nothing but what its start list makes of it: who waits for
-    // the others has taken part in nothing. One that was reset is another directory.
+    // A data directory may change its member ID only while it holds just the bootstrap entry, because it has not taken
+    // part in Raft yet. A directory that was reset counts as a new one.
     private void BecomesMember(int node, NodeId self, bool isTakenOver)
     {
         var shadow = _shadows[node];
@@ -516,7 +516,7 @@ internal sealed partial class ClusterChecker(int machines, int electionTicks, Hi
         ? core.HardState.Term.Value
         : shadow.Role == RaftRole.Leader ? shadow.HardState.Term.Value : 0;
 
-    // Takes over what changed at the end of a log. Log matching: an entry has one entry before it, on every node.
+    // Copies the changed tail of a log, and checks log matching: an entry has the same predecessor on every node.
     private void TakeLog(NodeShadow shadow, RaftLog log)
     {
         var kept = Math.Min(shadow.Log.Last, (int)log.LastIndex.Value);
@@ -529,7 +529,7 @@ internal sealed partial class ClusterChecker(int machines, int electionTicks, Hi
         shadow.Log.CutBehind(kept);
         if (bound > 0 && !shadow.Log.Holds(log.Before))
         {
-            // Under a snapshot everything is committed, and known as such.
+            // All entries that a snapshot covers are already known to be committed.
             shadow.Log.CutBehind(0);
             while (shadow.Log.Last < bound)
             {

@@ -3,14 +3,14 @@ using Quorate.Raft;
 namespace Quorate.Simulator;
 
 /// <summary>
-/// Every configuration that was appended anywhere, by the entry that carries it. What a node holds to be in force is
-/// not asked: that follows from its log.
+/// Every configuration that any node has appended, by entry. A node's current configuration is derived from its log,
+/// independently of what the node reports.
 /// </summary>
 internal sealed class ConfigBook
 {
     private readonly List<(EntryId Id, ClusterConfig Config)> _written = [];
 
-    /// <summary>Notes the configuration of an entry: an entry has one, on every node.</summary>
+    /// <summary>Records an entry's configuration, which must be the same on every node.</summary>
     public void Add(EntryId id, ClusterConfig config)
     {
         var at = _written.Count;
@@ -31,7 +31,7 @@ internal sealed class ConfigBook
         _written.Insert(at, (id, config));
     }
 
-    /// <summary>Thesis 4.1: in force is the latest configuration of a log, here of its entries up to one.</summary>
+    /// <summary>The latest configuration in a log, up to an index (thesis 4.1).</summary>
     public (LogIndex Index, ClusterConfig Config) At(TermList log, int upTo)
     {
         for (var at = _written.Count - 1; at >= 0; at--)
@@ -46,7 +46,7 @@ internal sealed class ConfigBook
         return (LogIndex.Zero, ClusterConfig.Empty);
     }
 
-    /// <summary>Notes the configurations that a log has, also those on no disk yet.</summary>
+    /// <summary>Records the configurations in a log, including those that are not durable yet.</summary>
     public void Learn(RaftLog log)
     {
         foreach (var config in log.Configs)
@@ -59,8 +59,8 @@ internal sealed class ConfigBook
     }
 
     /// <summary>
-    /// The configuration in force in a node's log, of its entries up to one. Entries that it has trimmed are committed,
-    /// so another entry that once stood there, and was truncated, does not count.
+    /// The latest configuration in a node's log, up to an index. Trimmed entries are committed, so a truncated entry
+    /// that once had the same index is ignored.
     /// </summary>
     public (LogIndex Index, ClusterConfig Config) At(RaftLog log, TermList committed, LogIndex upTo)
     {
@@ -77,7 +77,9 @@ internal sealed class ConfigBook
         return (LogIndex.Zero, ClusterConfig.Empty);
     }
 
-    /// <summary>Whether a majority of the voters, in a joint configuration of both lists, says so.</summary>
+    /// <summary>
+    /// Whether a predicate holds for a majority of the voters; in a joint configuration, of both sets.
+    /// </summary>
     public static bool IsQuorum(ClusterConfig config, Func<NodeId, bool> says) =>
         !config.Voters.IsEmpty && IsMajority(config.Voters, says)
         && (!config.IsJoint || IsMajority(config.OutgoingVoters, says));

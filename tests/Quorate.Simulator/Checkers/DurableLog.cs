@@ -4,8 +4,8 @@ using Quorate.Storage;
 namespace Quorate.Simulator;
 
 /// <summary>
-/// What the disk of one node surely holds of its log: built from the frames whose sync has returned, without a look
-/// at the node. It is what a message may claim.
+/// The durable part of a node's log, built from synced frames without consulting the node. Outgoing messages are
+/// checked against it.
 /// </summary>
 internal sealed class DurableLog
 {
@@ -15,20 +15,20 @@ internal sealed class DurableLog
 
     public EntryId Before { get; private set; }
 
-    /// <summary>What it says to be committed. It never says less later.</summary>
+    /// <summary>The durable commit index, which never decreases.</summary>
     public LogIndex Commit { get; private set; }
 
     public LogIndex LastIndex => Before.Index + _terms.Count;
 
     public EntryId Last => _terms.Count == 0 ? Before : new EntryId(new Term(_terms[^1]), LastIndex);
 
-    /// <summary>Whether this very entry is on the disk, or under a snapshot that is.</summary>
+    /// <summary>Whether this entry is durable, in the log or in a snapshot.</summary>
     public bool Holds(EntryId id) =>
         id.Index <= Before.Index || (id.Index <= LastIndex && TermAt(id.Index) == id.Term);
 
     public Term TermAt(LogIndex index) => new(_terms[(int)(index.Value - Before.Index.Value) - 1]);
 
-    /// <summary>A frame is durable.</summary>
+    /// <summary>Records a synced frame.</summary>
     public void Apply(DurableFrame frame)
     {
         HardState = frame.HardState;
@@ -45,7 +45,7 @@ internal sealed class DurableLog
         }
     }
 
-    /// <summary>Takes over what recovery has made durable.</summary>
+    /// <summary>Resets to the state that recovery has made durable.</summary>
     public void Restart(HardState hardState, RaftLog log)
     {
         HardState = hardState;
@@ -66,8 +66,7 @@ internal sealed class DurableLog
     }
 
     /// <summary>
-    /// Whether a recovered log is this one. Where the recovered one begins later, a snapshot stands for the rest; what
-    /// it ends with must be the same.
+    /// Whether a recovered log equals this one. A snapshot may replace a prefix, but the tail must match.
     /// </summary>
     public bool IsSameAs(HardState hardState, RaftLog log)
     {
@@ -95,8 +94,8 @@ internal sealed class DurableLog
     }
 
     /// <summary>
-    /// Whether a member has begun again without its log, and knows how much it may have held. It votes for nobody who
-    /// lacks what it had acknowledged, so that still counts as held; see docs/raft/lost-log.md.
+    /// Whether a member has restarted without its log, but with a bound on what it held. It votes for no candidate that
+    /// lacks entries which it acknowledged, so those still count; see docs/raft/lost-log.md.
     /// </summary>
     public bool IsLostBy(RaftCore core) =>
         core.Log.Last == EntryId.Zero && core.HardState.Term > HardState.Term && core.LastHeld >= Last
@@ -105,7 +104,6 @@ internal sealed class DurableLog
     /// <summary>A copy of this one, or the other one if that holds later entries.</summary>
     public DurableLog OrNewer(DurableLog? other) => other is null || Last >= other.Last ? Copy() : other;
 
-    /// <summary>Whether all of it stands in a leader's log as well.</summary>
     public bool IsPrefixOf(TermList leader) =>
         (int)LastIndex.Value <= leader.Last && leader.TermAt((int)LastIndex.Value) == Last.Term.Value;
 
@@ -145,7 +143,7 @@ internal sealed class DurableLog
     }
 }
 
-/// <summary>One frame of a log, as the disk was given it.</summary>
+/// <summary>One log frame, as submitted to the disk.</summary>
 internal sealed class DurableFrame
 {
     public required HardState HardState { get; init; }

@@ -3,15 +3,15 @@ using Quorate.Raft;
 namespace Quorate.Simulator;
 
 /// <summary>
-/// A leader calls appends lost only by an echo that says so: one that names a beat, and less than had been sent before
-/// that beat. What was sent behind it may still be on its way.
+/// Checks that a leader treats appends as lost only if a heartbeat response reports fewer than were sent before that
+/// heartbeat. Later appends may still be in flight.
 /// </summary>
 internal sealed class EchoChecker
 {
     private const string Missed = "it received ";
     private readonly HashSet<(ulong Peer, ulong Leader, string Words)> _echoes = [];
 
-    /// <summary>A member gives a message to the network.</summary>
+    /// <summary>Called for each message that a member sends.</summary>
     public void Sent(Message message)
     {
         if (message is Message.HeartbeatResponse echo && echo.Received < echo.Sent)
@@ -20,7 +20,7 @@ internal sealed class EchoChecker
         }
     }
 
-    /// <summary>A core tells a fact.</summary>
+    /// <summary>Called for each event from a Raft core.</summary>
     public void FactHappened(NodeId self, RaftFact fact)
     {
         if (fact is RaftFact.ProbeStarted probe && probe.Because.StartsWith(Missed, StringComparison.Ordinal)

@@ -6,8 +6,8 @@ using Quorate.Raft;
 namespace Quorate.Simulator;
 
 /// <summary>
-/// Holds feature levels against the committed log: the level in force rises once every machine can, is the same
-/// everywhere at an equal index, and what it brings stands in no log before it.
+/// Checks feature levels against the committed log. The level rises only once all machines support it, is equal on all
+/// members at each index, and no log contains its commands earlier.
 /// </summary>
 internal sealed class FeatureBook(int machines, uint oldLevel)
 {
@@ -26,15 +26,15 @@ internal sealed class FeatureBook(int machines, uint oldLevel)
     /// <summary>Whether the next level is in force, by the committed log.</summary>
     public bool HasRisen => _levels[^1].Level > oldLevel;
 
-    /// <summary>A machine has the next build, for the first time or again.</summary>
+    /// <summary>Records that a machine has been upgraded, possibly after a rollback.</summary>
     public void Upgraded(int node) => _isUpgraded[node] = true;
 
-    /// <summary>A command was seen for the first time, on its way to a disk.</summary>
+    /// <summary>Records a command when it is first written to any disk.</summary>
     public void EntrySeen(EntryId id, ReadOnlyMemory<byte> payload)
     {
         if (payload.Span[1] == NextLevelTable.CommandKind)
         {
-            // A member proposes such a command only when it has applied the rise, so the rise is committed by now.
+            // A member proposes such a command only after applying the new level, which must therefore be committed.
             Demand(HasRisen, $"a command of the next level stands at {id}, and that level is not in force");
             _commands.Add(id);
         }
@@ -48,7 +48,7 @@ internal sealed class FeatureBook(int machines, uint oldLevel)
         }
     }
 
-    /// <summary>The next entry of the log is committed.</summary>
+    /// <summary>Called for each committed entry, in order.</summary>
     public void Committed(EntryId id)
     {
         Demand(HasRisen || !_commands.Contains(id), $"the command at {id} is committed before its level is in force");
@@ -58,17 +58,19 @@ internal sealed class FeatureBook(int machines, uint oldLevel)
         }
     }
 
-    /// <summary>A machine has applied the log up to an index. Equal at every index, the level never falls.</summary>
+    /// <summary>
+    /// Checks a machine's level at its applied index. This also ensures that the level never decreases.
+    /// </summary>
     public void Applied(int node, ulong index, uint level)
     {
         var expected = _levels.FindLast(risen => risen.Index <= index).Level;
         Demand(level == expected, $"level {level} is in force on machine {node} at {index}, not level {expected}");
     }
 
-    /// <summary>A client that asked for a command of the next level was answered.</summary>
-    /// <param name="outcome">The answer.</param>
-    /// <param name="levelAsked">The level in force on the asked machine when it was asked.</param>
-    /// <param name="levelNow">The same, now.</param>
+    /// <summary>Checks the response to a command of the next level.</summary>
+    /// <param name="outcome">The response.</param>
+    /// <param name="levelAsked">The machine's feature level at the time of the request.</param>
+    /// <param name="levelNow">Its current feature level.</param>
     public void Answered(in ProposeOutcome outcome, uint levelAsked, uint levelNow)
     {
         Demand(
@@ -79,7 +81,7 @@ internal sealed class FeatureBook(int machines, uint oldLevel)
             $"a command of the next level was not refused at level {levelNow}, but {outcome}");
     }
 
-    /// <summary>The numbers that were added are those of the committed log.</summary>
+    /// <summary>Checks a node's count and sum against the committed log.</summary>
     public void DemandTally(int node, ReadView view, ModelStore model)
     {
         var tables = view.Root.Tables;
@@ -89,7 +91,7 @@ internal sealed class FeatureBook(int machines, uint oldLevel)
             $"machine {node} counts {tally.Count} numbers of sum {tally.Sum}, not {model.Added} of {model.Sum}");
     }
 
-    /// <summary>Only where the next level is in force can a peer or a log be too new.</summary>
+    /// <summary>A node may be rejected as too old only once the next level is active.</summary>
     public void TooOld(int node, string words) =>
         Demand(HasRisen, $"machine {node} meets a feature level that is not in force: {words}");
 

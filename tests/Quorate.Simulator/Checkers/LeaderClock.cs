@@ -2,7 +2,7 @@ namespace Quorate.Simulator;
 
 /// <summary>Virtual time during which the cluster had a running leader.</summary>
 /// <param name="events">Virtual time.</param>
-/// <param name="allowanceUs">How much of each period without a leader is counted all the same.</param>
+/// <param name="allowanceUs">How much of each leaderless period still counts.</param>
 internal sealed class LeaderClock(EventQueue events, long allowanceUs)
 {
     private long _countedUs;

@@ -3,9 +3,8 @@ using Quorate.Mvcc;
 namespace Quorate.Simulator;
 
 /// <summary>
-/// Leases against time: none is ended for its age before it has lived, counted from when its last renewal was
-/// committed, which is later than when that was sent, whatever a leader does that was paused, deposed or has just
-/// begun.
+/// Checks that no lease expires early, even under a paused, deposed or new leader. The TTL is counted from the commit
+/// of the last renewal, which is stricter than counting from when it was sent.
 /// </summary>
 internal sealed class LeaseChecker(AwakeClock clock, HistoryChecker history, FaultTable table)
 {
@@ -15,7 +14,7 @@ internal sealed class LeaseChecker(AwakeClock clock, HistoryChecker history, Fau
     private const double FastestClock = 1.05;
     private readonly Dictionary<ulong, long> _renewedUs = [];
 
-    /// <summary>The next entry of the log is committed, and the model has applied it.</summary>
+    /// <summary>Called for each committed entry, after the model has applied it.</summary>
     public void Committed(ulong index, Operation? operation)
     {
         if (operation?.Kind is OperationKind.LeaseGrant or OperationKind.LeaseRenew)
@@ -28,7 +27,7 @@ internal sealed class LeaseChecker(AwakeClock clock, HistoryChecker history, Fau
         }
     }
 
-    /// <summary>A machine that has applied everything has the leases of the committed log.</summary>
+    /// <summary>Checks that a fully applied node has the same leases as the model.</summary>
     public void DemandTable(int node, ReadView view)
     {
         if (!view.Leases.Leases.SequenceEqual(history.Model.Leases))

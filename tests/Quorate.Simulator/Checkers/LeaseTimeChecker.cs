@@ -26,7 +26,7 @@ internal sealed class LeaseTimeChecker(EventQueue events, HistoryChecker history
         _atLeast.LeaderRuns();
     }
 
-    /// <summary>The next entry of the log is committed, and the model has applied it.</summary>
+    /// <summary>Called for each committed entry, after the model has applied it.</summary>
     public void Committed(ulong index, Operation? operation)
     {
         if (operation?.Kind is OperationKind.LeaseGrant or OperationKind.LeaseRenew)

@@ -2,7 +2,7 @@ using Quorate.Raft;
 
 namespace Quorate.Simulator;
 
-/// <summary>What the checkers saw of a node when they last looked.</summary>
+/// <summary>A node's state at the previous check.</summary>
 internal sealed class NodeShadow
 {
     public HardState HardState { get; set; }
@@ -13,7 +13,7 @@ internal sealed class NodeShadow
 
     public LogIndex Applied { get; set; }
 
-    /// <summary>The term of each entry of its log, from index 1; what was trimmed stays here.</summary>
+    /// <summary>The term of each log entry from index 1, including trimmed entries.</summary>
     public TermList Log { get; } = new();
 
     public bool IsTruncated { get; set; }

@@ -5,8 +5,8 @@ using Quorate.Raft;
 namespace Quorate.Simulator;
 
 /// <summary>
-/// No silent stream. It keeps streams open at one process, as its server would, and checks that they end when the
-/// member is removed, rejected, replaced, corrupt or cut off, and that they are served otherwise.
+/// Checks that no stream stalls silently. It keeps streams open at one process, as its server would, and checks that
+/// they end when the member is removed, rejected, replaced, corrupt or cut off, and that they are served otherwise.
 /// </summary>
 internal sealed class SilentStreamChecker : IWatchOwner
 {

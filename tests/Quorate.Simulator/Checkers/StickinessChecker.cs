@@ -3,10 +3,9 @@ using Quorate.Raft;
 namespace Quorate.Simulator;
 
 /// <summary>
-/// Thesis 4.2.3: a member that hears a leader lets nobody raise its term by asking for a vote. The facts do not say
-/// which message raised a term. So only the clear case is judged: the next fact is the vote, and nobody had sent this
-/// member an answer of that term, which would have raised it too. A term in which the leader was said to be gone is
-/// left out.
+/// Thesis 4.2.3: a vote request must not raise the term of a member that is in contact with a leader. Events do not
+/// show which message raised a term, so only the clear case is checked: the next event is the vote, and the member was
+/// sent no response with that term. Terms whose leader was reported dead are skipped.
 /// </summary>
 internal sealed class StickinessChecker(int electionTicks)
 {
@@ -14,7 +13,7 @@ internal sealed class StickinessChecker(int electionTicks)
     private readonly Dictionary<ulong, Term> _doubted = [];
     private (ulong Node, Term From, Term To, RaftStatus Before)? _raised;
 
-    /// <summary>A member gives a message to the network.</summary>
+    /// <summary>Called for each message that a member sends.</summary>
     public void Sent(Message message)
     {
         if (message is Message.VoteResponse or Message.PreVoteResponse or Message.AppendResponse
@@ -25,7 +24,9 @@ internal sealed class StickinessChecker(int electionTicks)
         }
     }
 
-    /// <summary>A core tells a fact. <paramref name="before"/> is what it published last.</summary>
+    /// <summary>
+    /// Called for each event from a Raft core. <paramref name="before"/> is its last published status.
+    /// </summary>
     public void FactHappened(RaftStatus before, RaftFact fact, bool isTransfer)
     {
         var self = before.Self.Value;

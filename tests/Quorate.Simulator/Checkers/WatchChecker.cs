@@ -5,35 +5,35 @@ using Quorate.Node;
 namespace Quorate.Simulator;
 
 /// <summary>
-/// One watcher, on whichever machines it was: it is told each change of its range once, in order, whole revisions at a
-/// time, and a mark only once it was told all before it. All that it is told stands in the one log by revision.
+/// Checks one watcher against the model, across reconnects. It must receive each change in its range once, in order and
+/// in whole revisions, and a progress notification only after all earlier changes.
 /// </summary>
 internal sealed class WatchChecker(ModelStore model, string low, string high)
 {
     private const string Name = "Watch";
 
-    /// <summary>The first revision of which it has not heard; 0 before it knows where it begins.</summary>
+    /// <summary>The next expected revision; 0 until the start revision is known.</summary>
     public long Next { get; set; }
 
-    /// <summary>Leaves out writes.</summary>
+    /// <summary>Whether puts are filtered out.</summary>
     public bool NoPuts { get; init; }
 
-    /// <summary>Leaves out deletes.</summary>
+    /// <summary>Whether deletes are filtered out.</summary>
     public bool NoDeletes { get; init; }
 
-    /// <summary>Is told the version before each change.</summary>
+    /// <summary>Whether events include the previous version.</summary>
     public bool WithBefore { get; init; }
 
-    /// <summary>What it asks of the next machine.</summary>
+    /// <summary>The query that resumes the watch.</summary>
     public WatchQuery Query => new(OperationBook.Bytes(low), high == low + "\0" ? default : OperationBook.Bytes(high))
     {
         From = Next, NoPuts = NoPuts, NoDeletes = NoDeletes, WithBefore = WithBefore,
     };
 
-    /// <summary>Whether it has heard of everything there is.</summary>
+    /// <summary>Whether the watcher has reached the model's revision.</summary>
     public bool HasHeardAll => Next > model.Revision;
 
-    /// <summary>It was told all changes of whole revisions, up to one.</summary>
+    /// <summary>Checks a batch of events, which must be complete up to a revision.</summary>
     public void Changed(IReadOnlyList<WatchEvent> changes, long upTo)
     {
         Demand(upTo <= model.Revision, $"hears of revision {upTo}; {model.Revision} is the newest that is committed");
@@ -51,7 +51,7 @@ internal sealed class WatchChecker(ModelStore model, string low, string high)
         Next = upTo + 1;
     }
 
-    /// <summary>It was told that it had heard of everything up to a revision.</summary>
+    /// <summary>Checks a progress notification.</summary>
     public void Reached(long revision)
     {
         foreach (var untold in model.Changes.Between(Next, revision))
@@ -62,7 +62,7 @@ internal sealed class WatchChecker(ModelStore model, string low, string high)
         Next = Math.Max(Next, revision + 1);
     }
 
-    /// <summary>It was told that its history is given up. It goes on with what is left.</summary>
+    /// <summary>Handles cancellation by compaction. The watcher resumes at the oldest remaining revision.</summary>
     public void Compacted(long oldest)
     {
         Demand(Next < oldest && oldest <= model.CompactRevision,
@@ -81,7 +81,7 @@ internal sealed class WatchChecker(ModelStore model, string low, string high)
         Demand(told.IsDelete == expected.IsDelete && kv == expected.Kv,
             $"hears of {new KeyChange(told.IsDelete, kv, null)}, not of {expected}");
 
-        // What stood before the compact revision may be gone, and not everybody asks.
+        // The previous version may have been compacted, or not requested.
         var before = told.Before is { } shown ? OperationBook.PairOf(shown) : (Pair?)null;
         var mayLack = !WithBefore || kv.ModRevision <= model.CompactRevision;
         Demand(before == expected.Before || (before is null && mayLack),

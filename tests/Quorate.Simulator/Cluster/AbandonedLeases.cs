@@ -5,8 +5,8 @@ using Quorate.Raft;
 namespace Quorate.Simulator;
 
 /// <summary>
-/// The clients have gone, so every lease must expire promptly: also while the leader changes every two seconds, and
-/// when members restart in the middle of a lease.
+/// Checks that leases expire promptly once the clients stop, even while the leader changes every two seconds, and when
+/// members restart in the middle of a lease.
 /// </summary>
 internal sealed class AbandonedLeases(SimCluster cluster, SimRandom random) : IProposalWaiter
 {
@@ -17,7 +17,8 @@ internal sealed class AbandonedLeases(SimCluster cluster, SimRandom random) : IP
     private const long ProbeSeconds = 8;
     private const long RestartAfterUs = 5_000_000;
 
-    // What the lease clock may lose: a round trip or two, and for a restart a checkpoint interval and the redial.
+    // The time that the lease clock may lose: a round trip or two per transfer, and a checkpoint interval plus the
+    // reconnect per restart.
     private const long TransferCostUs = 100_000;
     private const long RestartCostUs = 1_500_000;
 
@@ -27,7 +28,7 @@ internal sealed class AbandonedLeases(SimCluster cluster, SimRandom random) : IP
     private bool _movesLeaders;
     private long _disturbedUs;
 
-    /// <summary>A healed cluster expires what nobody renews.</summary>
+    /// <summary>Checks that a healed cluster expires all leases that are not renewed.</summary>
     public void RequireEnd(IReadOnlyList<SimNode> core)
     {
         var model = cluster.History.Model;

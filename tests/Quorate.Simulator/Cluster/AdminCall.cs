@@ -3,7 +3,7 @@ using Quorate.Raft;
 
 namespace Quorate.Simulator;
 
-/// <summary>A change that the administrator has asked for: what it is told must be so.</summary>
+/// <summary>A membership request, which checks that its reported outcome is true.</summary>
 internal sealed class AdminCall(SimCluster cluster, MemberChange change) : IChangeWaiter
 {
     private readonly AskedChange _asked = cluster.Checker.Changes.Asked(change);
@@ -35,7 +35,7 @@ internal sealed class AdminCall(SimCluster cluster, MemberChange change) : IChan
         }
     }
 
-    /// <summary>The process that was asked may have ended without a word.</summary>
+    /// <summary>Stops waiting, because the process may have crashed without responding.</summary>
     public void GiveUp()
     {
         _isGivenUp = !IsTold;
@@ -50,7 +50,7 @@ internal sealed class AdminCall(SimCluster cluster, MemberChange change) : IChan
             MemberChange.Remove remove =>
                 committed.IsJoint || Roster.Of(committed).Find(remove.Member) is null,
 
-            // It must have been so at some time since it was asked for: a leader that was replaced knows older ones.
+            // The addresses need only have matched at some time since the request: a deposed leader has stale ones.
             MemberChange.Update update => cluster.Checker.Changes.WasAt(_asked, update.Member, update.PeerUrls),
             _ => cluster.Checker.WasMember(member),
         };
@@ -61,7 +61,7 @@ internal sealed class AdminCall(SimCluster cluster, MemberChange change) : IChan
     }
 }
 
-/// <summary>Somebody who asked that leadership be handed over.</summary>
+/// <summary>A leadership transfer request.</summary>
 internal sealed class TransferCall(SimNode asked)
 {
     private readonly SimProcess _life = asked.Process!;

@@ -4,8 +4,8 @@ using Quorate.Raft;
 namespace Quorate.Simulator;
 
 /// <summary>
-/// Asks random members for changes of the members, one after the other and several at once, moves leadership, and
-/// does what people do to machines: resets directories of removed members, moves machines, loses a disk.
+/// Simulates an operator. It sends sequential and concurrent membership changes to random members, transfers
+/// leadership, resets removed members, moves machines and wipes disks.
 /// </summary>
 internal sealed class Administrator(SimCluster cluster, SimRandom random)
 {
@@ -35,7 +35,9 @@ internal sealed class Administrator(SimCluster cluster, SimRandom random)
         }
     }
 
-    /// <summary>Takes leave of members of a healed cluster that will not come; true once there are none.</summary>
+    /// <summary>
+    /// Removes or replaces permanently lost members of a healed cluster. Returns true once there are none.
+    /// </summary>
     public bool HasMendedAll(IReadOnlyList<SimNode> core)
     {
         var members = cluster.MembersAmong(core);
@@ -60,7 +62,7 @@ internal sealed class Administrator(SimCluster cluster, SimRandom random)
         return false;
     }
 
-    /// <summary>Asks a healed cluster for a change, again if need be; true once one was done.</summary>
+    /// <summary>Requests a change from a healed cluster, with retries. Returns true once one has succeeded.</summary>
     public bool IsServed(IReadOnlyList<SimNode> core)
     {
         if (_last is not { Change: MemberChange.Announce } or { IsTold: true, IsDone: false })
@@ -169,8 +171,8 @@ internal sealed class Administrator(SimCluster cluster, SimRandom random)
         _ => null,
     };
 
-    // Only of a member that is removed for good: its entries count in no quorum any more; or of a machine whose disk
-    // was lost, which nobody hears.
+    // Resets only a removed member, whose entries no longer count toward a quorum, or a wiped machine, which its peers
+    // ignore.
     private void ResetIfLost(SimNode machine)
     {
         var isRemoved = machine is { IsForeign: false, Member: { } member }
@@ -181,8 +183,8 @@ internal sealed class Administrator(SimCluster cluster, SimRandom random)
         }
     }
 
-    // One after the other, since members that move at the same time cannot find each other. A member that has not read
-    // the configuration yet cannot tell the others where it is.
+    // Moves one member at a time, because members that move together cannot find each other. A member cannot announce
+    // its address until it has read the configuration.
     private void MoveIfAlone(SimNode machine)
     {
         var roster = Roster.Of(cluster.Checker.CommittedConfig);
@@ -211,7 +213,7 @@ internal sealed class Administrator(SimCluster cluster, SimRandom random)
         }
     }
 
-    // While the leader asks an announced machine who it is, one change follows another: of a member that never answers.
+    // Makes a burst of changes to an unresponsive member while the leader probes an announced machine's identity.
     private void BeginFlurry(SimNode leader)
     {
         var roster = Roster.Of(cluster.Checker.CommittedConfig);
@@ -240,7 +242,7 @@ internal sealed class Administrator(SimCluster cluster, SimRandom random)
 
     private bool IsNobodys(MemberInfo member) => cluster.Nodes.TrueForAll(node => node.Url != member.PeerUrls[0]);
 
-    // A cluster of one lives its own life: it takes writes, and may take other machines in.
+    // A separate single-node cluster accepts writes and may add other machines.
     private void AskForeign(FaultKind deed, SimNode machine)
     {
         if (machine is not { IsForeign: true, IsUp: true, IsPaused: false })
@@ -254,8 +256,7 @@ internal sealed class Administrator(SimCluster cluster, SimRandom random)
             return;
         }
 
-        // The only member of the cluster that the checkers follow must not be taken over, which could happen while it
-        // holds nothing.
+        // The checked cluster's only member must not be added to another cluster, which is possible while it is empty.
         var other = cluster.Nodes[random.Between(Math.Min(1, cluster.Plan.Voters - 1), cluster.Nodes.Count - 1)];
         if (other != machine && (cluster.Plan.Voters > 1 || other.Number > 0))
         {

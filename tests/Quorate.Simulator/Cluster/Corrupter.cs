@@ -5,10 +5,10 @@ using Quorate.Node;
 namespace Quorate.Simulator;
 
 /// <summary>
-/// Makes the state of one member at a time differ, in ways that no client can see, so that all other checkers stay as
-/// strict as they are. Demands that it is whole again within a minute, and that it gives up its log only when it was
-/// named and a quorum of others holds that; and in every run, that nobody else is ever found corrupt. The
-/// one exception is a member that names a segment of its own that has rotted. It is repaired under the same rules.
+/// Corrupts one member at a time, invisibly to clients, so that the other checkers stay strict. The member must recover
+/// within a minute, and may discard its log only if an alarm names it and a quorum of the others holds that log. In any
+/// run, no other member may be reported as corrupt, except one that reports its own damaged segment. That one is
+/// repaired under the same rules.
 /// </summary>
 internal sealed class Corrupter(SimCluster cluster, SimRandom random)
 {
@@ -16,13 +16,14 @@ internal sealed class Corrupter(SimCluster cluster, SimRandom random)
     private const long LookUs = 100_000;
     private const uint Stain = 1 << 30;
 
-    // Who has applied an alarm since the last strike. It may be disarmed again while their word is on its way.
+    // The alarms that each node has applied since the last corruption. One may be disarmed while its report is in
+    // flight.
     private readonly HashSet<(SimNode By, Alarm Alarm)> _named = [];
     private SimNode? _victim;
     private bool _isFound;
     private bool _isDamageFound;
 
-    /// <summary>Begins, if this seed does.</summary>
+    /// <summary>Starts the scenario, if the seed enables it.</summary>
     public void Begin()
     {
         if (cluster.Plan.Has(FaultKind.RecordSpoiled))
@@ -31,13 +32,13 @@ internal sealed class Corrupter(SimCluster cluster, SimRandom random)
         }
     }
 
-    /// <summary>Runs until the last victim is whole.</summary>
+    /// <summary>Runs until the last corrupted member is repaired.</summary>
     public void RequireEnd() => cluster.RunUntil(() => _victim is null, 2 * MinuteUs, "end of the last repair");
 
-    /// <summary>Whether the state of a machine may differ.</summary>
+    /// <summary>Whether this machine's state may be corrupt.</summary>
     public bool HasStruck(SimNode node) => node == _victim;
 
-    /// <summary>The node loop of a machine was pumped.</summary>
+    /// <summary>Called after a machine's node loop has run.</summary>
     public void Pumped(SimNode node, Member member)
     {
         if (_isDamageFound || (_victim is not null && _isFound))
@@ -60,14 +61,14 @@ internal sealed class Corrupter(SimCluster cluster, SimRandom random)
         Demand(node == _victim, $"node {node.Number} is whole, and says that {finding}");
         if (!_isFound)
         {
-            // Just when it is needed for a majority.
+            // Pauses a random node, so that the corrupt member may be needed for a quorum.
             _isFound = true;
             var other = cluster.Nodes[random.Below(cluster.Nodes.Count)];
             cluster.Events.After(0, () => other.Pause(random.Between(1L, 3 * cluster.Plan.ElectionTimeoutUs)));
         }
     }
 
-    /// <summary>A machine is about to give up its log.</summary>
+    /// <summary>Called before a machine discards its log.</summary>
     public void RepairBegins(SimNode node, Member member)
     {
         var (alarm, last) = (new Alarm(member.Self.Value, AlarmKind.Corrupt), member.Core.Last);
@@ -78,7 +79,7 @@ internal sealed class Corrupter(SimCluster cluster, SimRandom random)
             $"node {node.Number} gives up a log that ends at {last}; {holders} others name it and hold as much");
         if (node != _victim)
         {
-            // Alarms are still followed: a crash may undo this repair, and the next try then rests on the same alarm.
+            // Alarms are still tracked: a crash may undo this repair, and the retry then relies on the same alarm.
             cluster.Table.Count(FaultKind.DamageRepaired);
             _named.Clear();
         }
@@ -95,7 +96,7 @@ internal sealed class Corrupter(SimCluster cluster, SimRandom random)
         }
     }
 
-    // The last record of its revision, so that the order of the records stays one that a snapshot may have.
+    // Corrupts the last record of a revision, so that the record order stays valid for a snapshot.
     private static unsafe void StainRecord(ReadView view, long revision)
     {
         var scan = RecordScan.From(view.Root.Records, revision);
@@ -163,7 +164,7 @@ internal sealed class Corrupter(SimCluster cluster, SimRandom random)
 
         Demand(cluster.Events.Now < untilUs, $"node {victim.Number} is not {(_isFound ? "repaired" : "found out")}");
 
-        // The seed may kill it at every try, and keep it down for seconds.
+        // The seed may kill the member during every repair attempt, and keep it down for seconds.
         cluster.Events.After(LookUs, () => Follow(victim, untilUs + (victim.IsUp ? 0 : LookUs)));
     }
 

@@ -4,21 +4,21 @@ using Quorate.Raft;
 namespace Quorate.Simulator;
 
 /// <summary>
-/// A voter loses its disk, once or twice in a run, where the others are a quorum without it; until it is replaced,
-/// people leave the others alone, as a quorum that is lost comes back by no protocol.
+/// Wipes a voter's disk once or twice per run, if the others form a quorum without it. The administrator leaves the
+/// others alone until it is replaced, because Raft cannot recover from a lost quorum.
 /// </summary>
 internal sealed class DiskLoss(SimCluster cluster, SimRandom random)
 {
-    // What was asked before is decided, and no request of it is on its way any more.
+    // Long enough for all earlier membership requests to complete or leave the network.
     private const long QuietUs = 10_000_000;
     private const int TriesMax = 10;
     private long _askedUs = -QuietUs;
     private int _tries;
 
-    /// <summary>A disk is about to be lost, or was, and its member is a member still.</summary>
+    /// <summary>Whether a disk loss is imminent, or the affected member has not been removed yet.</summary>
     public bool IsUnderWay { get; private set; }
 
-    /// <summary>Draws when it happens.</summary>
+    /// <summary>Schedules the loss at a random time.</summary>
     public void Begin()
     {
         IsUnderWay = false;
@@ -29,7 +29,7 @@ internal sealed class DiskLoss(SimCluster cluster, SimRandom random)
         }
     }
 
-    /// <summary>Somebody asks for a change.</summary>
+    /// <summary>Records the time of a membership request.</summary>
     public void Asked() => _askedUs = cluster.Events.Now;
 
     /// <summary>Whether a kind of change may be asked for now.</summary>

@@ -4,15 +4,15 @@ using Quorate.Raft;
 namespace Quorate.Simulator;
 
 /// <summary>
-/// A leader is cut off and hangs. Meanwhile the others elect another one and move a member that was announced. When the
-/// old leader goes on, and before it hears of that, it is asked to move that member to where it knows it to be.
+/// Partitions and pauses a leader, while the others elect a new one and change an announced member's address. When the
+/// old leader resumes, still unaware of that, it gets a request to set the member's old address.
 /// </summary>
 internal sealed class LateLeader(SimCluster cluster, SimRandom random)
 {
     private const long PauseUs = 20_000_000;
     private int _names;
 
-    /// <summary>Begins, if this seed does.</summary>
+    /// <summary>Starts the scenario, if the seed enables it.</summary>
     public void Begin()
     {
         if (cluster.Plan.Has(FaultKind.LateLeaderAsked))

@@ -1,8 +1,8 @@
 namespace Quorate.Simulator;
 
 /// <summary>
-/// Draws what clients ask of leases. They keep a few in mind, which they renew again and again and hang keys on, also
-/// when those are over; whatever they forget is renewed by nobody, and ends.
+/// Generates lease operations. Clients keep renewing a few leases and attaching keys to them, even after they have
+/// expired. The other leases are abandoned and expire.
 /// </summary>
 internal sealed class LeaseBook(SeedPlan plan, FaultTable table)
 {
@@ -10,10 +10,10 @@ internal sealed class LeaseBook(SeedPlan plan, FaultTable table)
     private static readonly int[] Lives = [1, 1, 2, 2, 3, 4, 6, 10, 20];
     private readonly List<long> _kept = [];
 
-    /// <summary>Whether a client asks something of a lease next.</summary>
+    /// <summary>Decides whether a client's next operation is on a lease.</summary>
     public bool IsNext(SimRandom client) => plan.Has(FaultKind.LeaseEnded) && client.Chance(0.2);
 
-    /// <summary>The lease that a key is to hang on; 0 for none.</summary>
+    /// <summary>Picks the lease to attach a key to; 0 for none.</summary>
     public long DrawForKey(SimRandom client) =>
         plan.Has(FaultKind.LeaseEnded) && _kept.Count > 0 && client.Chance(0.3) ? client.Pick(_kept) : 0;
 
@@ -30,7 +30,7 @@ internal sealed class LeaseBook(SeedPlan plan, FaultTable table)
         var isRevoked = draw == 1 && plan.Has(FaultKind.LeaseRevoked);
         if (isRevoked)
         {
-            // Once each: the entry of a revocation names its lease, and nothing else.
+            // Each lease is revoked only once, because only the lease ID identifies the request in the log.
             table.Count(FaultKind.LeaseRevoked);
             _kept.Remove(lease);
         }
@@ -49,7 +49,7 @@ internal sealed class LeaseBook(SeedPlan plan, FaultTable table)
             _kept.RemoveAt(client.Below(KeptMax));
         }
 
-        // Half of them below zero, as other systems' clients choose them.
+        // Half of the IDs are negative, as with some third-party clients.
         var lease = id % 2 == 0 ? id : -id;
         _kept.Add(lease);
         return new Operation

@@ -3,17 +3,17 @@ using Quorate.Raft;
 namespace Quorate.Simulator;
 
 /// <summary>
-/// A follower's disk loses its log at the worst time: the leader and that follower alone hold what was acknowledged
-/// last, and the leader's process ends before or while it brings everything back. Who lets that follower vote or run as
-/// if it had held nothing then gets a leader without those writes. Sometimes one of the slots beside the log is lost,
-/// too: then the member must not start, until that is found again.
+/// Deletes a follower's log at the worst time: only it and the leader hold the latest acknowledged writes, and the
+/// leader crashes before it has replicated them again. If the follower then voted or campaigned as if it had held
+/// nothing, those writes would be lost. Sometimes a hard state slot is lost too, and the member must not start until it
+/// is restored.
 /// </summary>
 internal sealed class LogLoss(SimCluster cluster, SimRandom random)
 {
     private const long RestUs = 10_000_000;
     private SimNode? _victim;
 
-    /// <summary>Begins, if this seed does.</summary>
+    /// <summary>Starts the scenario, if the seed enables it.</summary>
     public void Begin()
     {
         if (cluster.Plan.Has(FaultKind.LogLost))
@@ -22,7 +22,7 @@ internal sealed class LogLoss(SimCluster cluster, SimRandom random)
         }
     }
 
-    /// <summary>Faults are over: what no member can do without is found again.</summary>
+    /// <summary>Restores the lost slot when the faults end, because the member cannot start without it.</summary>
     public void End() => _victim?.FindSlot();
 
     private void LeaveBehind()

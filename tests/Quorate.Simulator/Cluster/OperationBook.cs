@@ -4,8 +4,7 @@ using Quorate.Mvcc;
 namespace Quorate.Simulator;
 
 /// <summary>
-/// Draws what clients ask, and knows each write again by its bytes: every command is unique, so that an entry of the
-/// log names the one request it came from.
+/// Generates client operations. Every command has unique bytes, so a log entry identifies its request.
 /// </summary>
 internal sealed class OperationBook(SeedPlan plan, FaultTable table)
 {
@@ -23,8 +22,8 @@ internal sealed class OperationBook(SeedPlan plan, FaultTable table)
     private long _compactAsked = 1;
 
     /// <summary>
-    /// Finds the operation of a command. One that names no client, since a member has proposed it by itself or since it
-    /// is a renewal, gets an operation of its own; null for what no model knows.
+    /// Finds the operation of a command. Renewals and a member's own proposals identify no client, and get a new
+    /// operation. Returns null for commands that are not modeled.
     /// </summary>
     public Operation? Find(ReadOnlyMemory<byte> command) =>
         _byCommand.GetValueOrDefault(Encoding.Latin1.GetString(command.Span)) ?? ReadUnsigned(command);
@@ -75,17 +74,17 @@ internal sealed class OperationBook(SeedPlan plan, FaultTable table)
         }
     }
 
-    /// <summary>A put, as the last phase asks it.</summary>
+    /// <summary>A put for the liveness phase.</summary>
     public Operation DrawPut(SimRandom client, int clientNumber, int node, long now) =>
         Put(client, ++_last, clientNumber, node, now, OperationKind.Put, 1);
 
-    /// <summary>A command of the next feature level: it adds its own number.</summary>
+    /// <summary>A command of the next feature level, which adds the operation's ID to a sum.</summary>
     public Operation DrawAdd(int clientNumber, int node, long now) => new()
     {
         Id = ++_last, Client = clientNumber, Node = node, Kind = OperationKind.Add, InvokedUs = now,
     };
 
-    /// <summary>A read of everything, as the last phase asks it.</summary>
+    /// <summary>A read of all keys for the liveness phase.</summary>
     public Operation DrawReadOfAll(int clientNumber, int node, long now) => new()
     {
         Id = ++_last, Client = clientNumber, Node = node, Kind = OperationKind.Read, InvokedUs = now,
@@ -109,7 +108,7 @@ internal sealed class OperationBook(SeedPlan plan, FaultTable table)
     public static RangeQuery QueryOf(Operation read) =>
         new(Bytes(read.Low), Bytes(read.High)) { Revision = read.AtRevision };
 
-    /// <summary>Runs a read on a view and notes what it showed.</summary>
+    /// <summary>Runs a read on a view and records the result.</summary>
     public static void Answer(Operation read, ReadView view) =>
         Answer(read, view.Revision.Value, view.Range(QueryOf(read)));
 
@@ -120,7 +119,7 @@ internal sealed class OperationBook(SeedPlan plan, FaultTable table)
         read.Seen = result.Kvs.Select(PairOf).ToArray();
     }
 
-    /// <summary>Notes what a write was answered with.</summary>
+    /// <summary>Records the result of a write.</summary>
     public void Written(Operation write, in ApplyResult result)
     {
         write.Revision = result.Revision.Value;
@@ -137,7 +136,7 @@ internal sealed class OperationBook(SeedPlan plan, FaultTable table)
         }
     }
 
-    /// <summary>A version as the store shows it.</summary>
+    /// <summary>Converts a stored version to the model's type.</summary>
     public static Pair PairOf(KeyValue kv) => new(
         Text(kv.Key), Text(kv.Value), kv.CreateRevision.Value, kv.ModRevision.Value, kv.Version) { Lease = kv.Lease };
 
@@ -242,7 +241,7 @@ internal sealed class OperationBook(SeedPlan plan, FaultTable table)
             guards[i] = new Guard(DrawKey(client), target, client.Pick(GuardRelations), number, value);
         }
 
-        // Whether its read finds that revision compacted must be the same on every node.
+        // All nodes must agree on whether the revision that the transaction reads is compacted.
         var atRevision = plan.Has(FaultKind.CompactedReadInTxn) && client.Chance(0.5) ? client.Between(1, revision) : 0;
         var read = DrawKey(client);
         return new Operation
@@ -255,7 +254,7 @@ internal sealed class OperationBook(SeedPlan plan, FaultTable table)
         };
     }
 
-    // The end of the range names the operation; no key lies between the two ends that this makes different.
+    // The operation's ID is appended to the range end to make the command unique. That adds no keys to the range.
     private Operation Delete(SimRandom client, int id, int clientNumber, int node, long now)
     {
         var low = DrawKey(client);

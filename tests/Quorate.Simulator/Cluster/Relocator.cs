@@ -1,16 +1,16 @@
 namespace Quorate.Simulator;
 
 /// <summary>
-/// Moves all machines at once. Each comes back at another address, one that is new or that another machine had, and is
-/// started with a list of all the new ones: by that alone can they find each other.
+/// Moves all machines at once, to new addresses or to each other's. They restart with a list of the new addresses,
+/// which is their only way to find each other.
 /// </summary>
 internal sealed class Relocator(SimCluster cluster, SimRandom random)
 {
-    // Long enough for the members to note where they are, unless something hinders them.
+    // Long enough for the members to record their new addresses, unless a fault intervenes.
     private const long RestUs = 10_000_000;
     private int _moves;
 
-    /// <summary>Begins to move machines, if this seed does.</summary>
+    /// <summary>Starts the scenario, if the seed enables it.</summary>
     public void Begin()
     {
         if (cluster.Plan.Has(FaultKind.ClusterMoved))
@@ -31,7 +31,7 @@ internal sealed class Relocator(SimCluster cluster, SimRandom random)
 
     private void Move()
     {
-        // A list that changes before the cluster has begun makes another cluster.
+        // Changing the member list before bootstrap would create a different cluster.
         if (!cluster.Nodes.TrueForAll(static node => node.HasDirectory))
         {
             return;
@@ -42,7 +42,7 @@ internal sealed class Relocator(SimCluster cluster, SimRandom random)
         var taken = cluster.Nodes.ConvertAll(static node => node.Url);
         var changesPlaces = random.Chance(0.5);
 
-        // In two steps, so that no address is two machines' for a moment.
+        // Moves in two steps, so that two machines never share an address.
         foreach (var node in cluster.Nodes)
         {
             node.Move($"http://n{node.Number + 1}-{_moves}:2380");

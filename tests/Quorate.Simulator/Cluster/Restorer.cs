@@ -4,18 +4,18 @@ using Quorate.Raft;
 namespace Quorate.Simulator;
 
 /// <summary>
-/// Puts an older copy of a follower's disk back, at the worst time: the leader and that follower alone hold what was
-/// acknowledged last, and once the follower is back the leader's process ends. Whoever counts that follower then elects
-/// a log without those writes. In the end its own disk is found again.
+/// Rolls back a follower's disk at the worst time: only it and the leader hold the latest acknowledged writes, and the
+/// leader crashes once the follower has restarted. Counting that follower's vote would elect a leader without those
+/// writes. The follower gets its original disk back at the end.
 /// </summary>
 internal sealed class Restorer(SimCluster cluster, SimRandom random)
 {
-    // So long the leader has to find out; who does not notice it goes on all the same.
+    // How long the leader has to detect the rollback. The scenario then continues regardless.
     private const long NoticedUs = 10_000_000;
     private const long RestUs = 10_000_000;
     private SimNode? _back;
 
-    /// <summary>Begins, if this seed does.</summary>
+    /// <summary>Starts the scenario, if the seed enables it.</summary>
     public void Begin()
     {
         if (cluster.Plan.Has(FaultKind.DirectoryWentBack))
@@ -24,7 +24,7 @@ internal sealed class Restorer(SimCluster cluster, SimRandom random)
         }
     }
 
-    /// <summary>Faults are over: every member has its own disk.</summary>
+    /// <summary>Restores the original disk when the faults end.</summary>
     public void End()
     {
         if (_back is { IsBack: true })

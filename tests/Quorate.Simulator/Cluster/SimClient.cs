@@ -5,7 +5,7 @@ using Quorate.Raft;
 namespace Quorate.Simulator;
 
 /// <summary>
-/// One client: asks, waits for the answer, thinks, asks again. It hears by callbacks and never blocks.
+/// A client that sends one request at a time, with pauses in between. It uses callbacks and never blocks.
 /// </summary>
 internal sealed class SimClient(SimCluster cluster, int number, SimRandom random)
 {
@@ -18,13 +18,13 @@ internal sealed class SimClient(SimCluster cluster, int number, SimRandom random
 
     private OperationBook Operations => cluster.Operations;
 
-    /// <summary>Every request of the last phase was answered.</summary>
+    /// <summary>Whether all requests of the liveness phase have completed.</summary>
     public bool HasAskedItsLast => _core is not null && _lastRequestsLeft <= 0;
 
-    /// <summary>It waits for no answer.</summary>
+    /// <summary>Whether no request is outstanding.</summary>
     public bool IsIdle => _call is null;
 
-    /// <summary>Asks whatever it likes, of any node.</summary>
+    /// <summary>Starts sending random requests to random nodes.</summary>
     public void Resume()
     {
         _core = null;
@@ -32,7 +32,7 @@ internal sealed class SimClient(SimCluster cluster, int number, SimRandom random
         Think();
     }
 
-    /// <summary>From here on every request goes to a healed node; four must succeed, asked again if need be.</summary>
+    /// <summary>Sends all further requests to healed nodes. Four must succeed, with retries if needed.</summary>
     public void AskTheLast(IReadOnlyList<SimNode> core)
     {
         _core = core;
@@ -43,7 +43,7 @@ internal sealed class SimClient(SimCluster cluster, int number, SimRandom random
         }
     }
 
-    /// <summary>Reads twice from a healed node, while nobody writes; it may be refused, and asks again then.</summary>
+    /// <summary>Reads twice from a healed node while there are no writes. Rejected reads are retried.</summary>
     public void OnlyRead(IReadOnlyList<SimNode> core)
     {
         _onlyReads = true;
@@ -53,7 +53,7 @@ internal sealed class SimClient(SimCluster cluster, int number, SimRandom random
         Think();
     }
 
-    /// <summary>The node has ticked: what it was asked must be answered by its deadline.</summary>
+    /// <summary>Checks after each tick that the outstanding request has not missed its deadline.</summary>
     public void DemandAnswer(SimNode node)
     {
         if (_call is { } call && call.Node == node && node.Ticks > call.DueTick)
@@ -62,10 +62,10 @@ internal sealed class SimClient(SimCluster cluster, int number, SimRandom random
         }
     }
 
-    /// <summary>Asks no more.</summary>
+    /// <summary>Stops sending requests.</summary>
     public void Rest() => _isResting = true;
 
-    /// <summary>The node that was asked has ended: its answer will never come.</summary>
+    /// <summary>Abandons a request to a node that has stopped.</summary>
     public void NodeEnded(SimNode node)
     {
         if (_call is { } call && call.Node == node)
@@ -147,7 +147,7 @@ internal sealed class SimClient(SimCluster cluster, int number, SimRandom random
         }
     }
 
-    // Half of them as a thread of their own would, with apply going on between any two steps.
+    // Half of these reads simulate a separate thread: apply may run between any two of their steps.
     private void ReadStale(Call call, Member member)
     {
         if (_core is not null || random.Chance(0.5))
@@ -166,7 +166,7 @@ internal sealed class SimClient(SimCluster cluster, int number, SimRandom random
     {
         if (machine != call.Node.Member!.Machine)
         {
-            // A snapshot has taken its place: the reader would begin again.
+            // A snapshot has replaced the state, so a real reader would start over.
             reader.Unpin();
             Finish(call, OperationOutcome.NotDone);
         }
@@ -189,7 +189,8 @@ internal sealed class SimClient(SimCluster cluster, int number, SimRandom random
         Finish(call, isDone ? OperationOutcome.Done : OperationOutcome.NotDone);
     }
 
-    // A thread may be withheld for an election timeout when the deadline passes, and another one when it tells so.
+    // The scheduler may delay both the thread that detects a timeout and the one that reports it, each by an election
+    // timeout.
     private int DrawDeadline(Call call)
     {
         var ticks = DrawDeadline();
@@ -259,7 +260,7 @@ internal sealed class SimClient(SimCluster cluster, int number, SimRandom random
         Think();
     }
 
-    /// <summary>One request, and who waits for it.</summary>
+    /// <summary>One outstanding request of a client.</summary>
     private sealed class Call(SimClient client, SimNode node, Operation operation, bool isOfTheLast)
         : IProposalWaiter, IReadWaiter
     {
@@ -272,7 +273,7 @@ internal sealed class SimClient(SimCluster cluster, int number, SimRandom random
 
         public bool IsOfTheLast => isOfTheLast;
 
-        /// <summary>The tick of its node by which it is answered.</summary>
+        /// <summary>The node's tick by which the response is due.</summary>
         public long DueTick { get; set; } = long.MaxValue;
 
         public void Completed(in ProposeOutcome outcome)

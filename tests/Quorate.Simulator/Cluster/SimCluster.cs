@@ -91,7 +91,7 @@ internal sealed class SimCluster : IDisposable
 
     public ulong Seed { get; }
 
-    /// <summary>The cluster that the checkers follow; 0 before its first node has started.</summary>
+    /// <summary>The ID of the checked cluster; 0 until its first node has started.</summary>
     public UInt128 Id { get; set; }
 
     public SeedPlan Plan { get; }
@@ -108,7 +108,7 @@ internal sealed class SimCluster : IDisposable
 
     public OperationBook Operations { get; }
 
-    /// <summary>Which machine may lose what.</summary>
+    /// <summary>Limits which machines may lose data.</summary>
     public FaultAtlas Atlas { get; }
 
     public Upgrader Upgrader { get; }
@@ -117,10 +117,10 @@ internal sealed class SimCluster : IDisposable
 
     public StoreTraps Traps { get; }
 
-    /// <summary>Those who watch.</summary>
+    /// <summary>The watch clients.</summary>
     public WatchClients Watches { get; }
 
-    /// <summary>Those who run transactions.</summary>
+    /// <summary>The transaction clients.</summary>
     public TxnClients Transactions { get; }
 
     /// <summary>The clients of the service layer; null in workloads without them.</summary>
@@ -131,28 +131,28 @@ internal sealed class SimCluster : IDisposable
 
     public List<SimNode> Nodes { get; } = [];
 
-    /// <summary>The machines that are in no cluster of their own.</summary>
+    /// <summary>The machines that have not formed a separate cluster.</summary>
     public IReadOnlyList<SimNode> WatchedNodes => Plan.Spares == 0 ? Nodes : Nodes.FindAll(node => !node.IsForeign);
 
     public ILoggerFactory Loggers { get; }
 
-    /// <summary>Whether faults strike at the moment.</summary>
+    /// <summary>Whether faults are being injected.</summary>
     public bool IsFaulty { get; private set; }
 
-    /// <summary>Whether anybody hears what happens.</summary>
+    /// <summary>Whether tracing is enabled.</summary>
     public bool IsTraced => _options.Trace is not null;
 
-    /// <summary>How long a tick is.</summary>
+    /// <summary>The duration of a tick.</summary>
     public long TickUs => 10_000;
 
-    /// <summary>A number that stands for everything that happened, in its order.</summary>
+    /// <summary>A hash of all events, in order.</summary>
     public ulong Hash => _hash;
 
     /// <summary>The virtual time that passed.</summary>
     public long ElapsedUs => Events.Now;
 
     /// <summary>Runs the whole seed.</summary>
-    /// <exception cref="CheckerException">A promise was broken.</exception>
+    /// <exception cref="CheckerException">An invariant was violated.</exception>
     public void Run()
     {
         foreach (var node in Nodes)
@@ -220,7 +220,7 @@ internal sealed class SimCluster : IDisposable
         Checker.Changes.Judge();
     }
 
-    /// <summary>Lets go of the memory of processes that still run.</summary>
+    /// <summary>Frees the memory of processes that are still running.</summary>
     public void Dispose()
     {
         foreach (var node in Nodes)
@@ -229,7 +229,7 @@ internal sealed class SimCluster : IDisposable
         }
     }
 
-    /// <summary>The options of a node: the same at every start, but for where the others are.</summary>
+    /// <summary>A node's options. Only the peer addresses can change between restarts.</summary>
     public MemberOptions OptionsOf(int number) => new()
     {
         Name = $"n{number + 1}",
@@ -268,7 +268,7 @@ internal sealed class SimCluster : IDisposable
             : new HistoryKept(TimeSpan.FromSeconds(Plan.HistorySeconds)),
     };
 
-    // Who has a directory needs a list only to find those that have moved.
+    // An initialized node needs the member list only to find peers that have moved.
     private StartMember[] StartListOf(SimNode started)
     {
         var isNew = !started.HasDirectory;
@@ -278,7 +278,7 @@ internal sealed class SimCluster : IDisposable
             : [];
     }
 
-    /// <summary>Those of some machines that the committed configuration names.</summary>
+    /// <summary>Selects the machines that are in the committed configuration.</summary>
     public IReadOnlyList<SimNode> MembersAmong(IReadOnlyList<SimNode> nodes) => Plan.Spares == 0
         ? nodes
         : nodes.Where(IsMember).ToArray();
@@ -288,8 +288,7 @@ internal sealed class SimCluster : IDisposable
         && Checker.CommittedConfig.Contains(member.Self);
 
     /// <summary>
-    /// Whether a member knows that the newest configuration that is committed anywhere is, and will know it after a
-    /// power failure.
+    /// Whether a member has durably recorded the commit of the cluster's latest committed configuration.
     /// </summary>
     public bool KnowsMembers(Member member) =>
         member.Core.CommittedConfig.Index <= LogIndex.Min(member.Core.Commit, member.Core.Status().Persisted)
@@ -298,7 +297,7 @@ internal sealed class SimCluster : IDisposable
     /// <summary>A leader has appended a change of the members.</summary>
     public void LeaderChangesMembers(SimNode leader) => _faults.LeaderChangesMembers(leader);
 
-    /// <summary>A pump of a node has run.</summary>
+    /// <summary>Called after one of a node's loops has run.</summary>
     public void Stepped(SimNode node, Pump pump, Member member)
     {
         var core = member.Core;
@@ -310,10 +309,10 @@ internal sealed class SimCluster : IDisposable
     /// <summary>A node has ticked.</summary>
     public void Ticked(SimNode node) => _clients.ForEach(client => client.DemandAnswer(node));
 
-    /// <summary>A machine has begun to run, or runs no more.</summary>
+    /// <summary>Called when a machine starts or stops running.</summary>
     public void RunsOrNot() => _awake.Note(Nodes.Exists(static node => node is { IsUp: true, IsPaused: false }));
 
-    /// <summary>A node's process has ended: nobody will answer what it had taken.</summary>
+    /// <summary>Called when a node's process exits. Its outstanding requests get no response.</summary>
     public void NodeEnded(SimNode node)
     {
         Mix((ulong)node.Number | 0x100);
@@ -340,7 +339,7 @@ internal sealed class SimCluster : IDisposable
             return;
         }
 
-        // What a member has left behind, when it began again, is read no more.
+        // Only the newest WAL directory counts: those that a repair left behind are never read.
         var log = node.Disk.List("/data").Where(static name => name.StartsWith("wal", StringComparison.Ordinal))
             .MaxBy(static name => (name.Length, name));
         foreach (var file in node.Disk.UnsyncedFiles($"/data/{log}/"))
@@ -362,7 +361,7 @@ internal sealed class SimCluster : IDisposable
         }
     }
 
-    /// <summary>Runs until something holds; it must within the time.</summary>
+    /// <summary>Runs until a condition holds, and fails the seed at the time limit.</summary>
     public void RunUntil(Func<bool> holds, long withinUs, string what)
     {
         var until = Events.Now + withinUs;
@@ -382,7 +381,7 @@ internal sealed class SimCluster : IDisposable
         var timeoutUs = Plan.ElectionTimeoutUs;
         if (Plan.Spares > 0)
         {
-            // Members that have not joined by then will not come any more.
+            // A member that has not joined by then never will.
             RunFor(10 * timeoutUs);
             RunUntil(
                 () => _administrator.HasMendedAll(core), 20 * timeoutUs * (1 + Plan.Machines),
@@ -392,7 +391,7 @@ internal sealed class SimCluster : IDisposable
         RunUntil(() => HasOneCommit(core), (20 * timeoutUs) + TransferUs(core), "agreement of the healed quorum");
         RunUntil(() => Upgrader.IsInForce(core), 20 * timeoutUs, "rise of the feature level");
 
-        // The last slow write may still cost a leader its place; then everything must succeed at once.
+        // The last slow write may still depose a leader. After that, requests must succeed promptly.
         RunFor(4 * timeoutUs);
         if (Plan.Spares > 0)
         {
@@ -428,7 +427,7 @@ internal sealed class SimCluster : IDisposable
         }
     }
 
-    // Whoever has lost its log needs all of the state, in chunks that may be small and wait for each other.
+    // A member that lost its log needs the whole state, possibly in small chunks that are sent one at a time.
     private long TransferUs(IReadOnlyList<SimNode> core)
     {
         const int roundUs = 2000;
@@ -443,8 +442,7 @@ internal sealed class SimCluster : IDisposable
             + ((core.Count - 1) * most * 1_000_000 / Plan.SnapshotSendBytesPerSecond);
     }
 
-    // Where clients write, a write may help a read along that would wait for ever. So some nodes start again, and then
-    // nobody writes.
+    // A write can unblock a read that would otherwise hang. So this restarts some nodes, and then only reads.
     private void RequireQuietReads(IReadOnlyList<SimNode> core)
     {
         foreach (var node in core)

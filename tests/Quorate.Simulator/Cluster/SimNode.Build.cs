@@ -14,7 +14,7 @@ internal sealed partial class SimNode
     // It was given another build, and has not started since.
     private bool IsReplaced { get; set; }
 
-    // Memory settings are each node's own: what is replicated must not depend on them.
+    // Memory settings differ between nodes, because replicated state must not depend on them.
     private StateMachineOptions StateOptions => new()
     {
         ChunkBytes = 1024 << (Number % 3),
@@ -25,7 +25,7 @@ internal sealed partial class SimNode
         LaterTables = IsNextBuild && _cluster.Checker.Features.IsNextMadeUp ? [NextLevelTable.Empty] : [],
     };
 
-    /// <summary>The process ends, maybe without a word to its peers, and comes back as another build.</summary>
+    /// <summary>Restarts the process with another build, possibly without notifying its peers.</summary>
     public void Install(bool isNextBuild)
     {
         _cluster.Trace(this, isNextBuild ? "gets the next build" : "gets the old build");
@@ -38,7 +38,7 @@ internal sealed partial class SimNode
         }
     }
 
-    // The words tell people which build is needed.
+    // The error message must name the required build.
     private bool IsTooOld(Exception fault) => !IsNextBuild
         && fault is UnknownCommandException or StateFormatException
         && fault.Message.Contains(WordsOfOldBuild, StringComparison.Ordinal);

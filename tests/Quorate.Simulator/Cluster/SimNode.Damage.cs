@@ -3,14 +3,14 @@ using Quorate.Storage;
 
 namespace Quorate.Simulator;
 
-/// <content>What its disk loses, and what it may stop for then.</content>
+/// <content>Disk damage, and the failures that it may cause.</content>
 internal sealed partial class SimNode
 {
     private const int PageBytes = 4096;
 
     private readonly HashSet<string> _rotted = [];
 
-    // What stood in a slot that is lost.
+    // The original content of a lost hard state slot.
     private (SimInode File, int At, byte[] Content)? _lostSlot;
 
     // A sector of its disk has rotted, or its log is lost.
@@ -32,7 +32,7 @@ internal sealed partial class SimNode
     public bool HasDamagedSegments() => _rotted.Any(SimDisk.IsSegment)
         && (!IsUp || Member!.Corruption is not null || (HasRottedSegment && StoreRot.MayBeDamaged(Disk, Member)));
 
-    /// <summary>A bit flips in a value, an index or a root.</summary>
+    /// <summary>Flips a bit in a value, an index or a root.</summary>
     public void RotCheckpoint(FaultKind kind)
     {
         if (IsUp && _cluster.Atlas.TryHarm(this) && StoreRot.TryStrike(Disk, Member!, kind, _storeRandom))
@@ -41,7 +41,7 @@ internal sealed partial class SimNode
         }
     }
 
-    /// <summary>A sector that its disk had synced is not as it was written.</summary>
+    /// <summary>Corrupts a synced sector.</summary>
     public void Rot(FaultKind kind)
     {
         if (_segmentInUse is not null && _cluster.Atlas.TryHarm(this)
@@ -52,8 +52,8 @@ internal sealed partial class SimNode
     }
 
     /// <summary>
-    /// The process ends, and the first frames of its log are gone; with them one of the two slots that say which term
-    /// and vote were the last. False when the log is so short that nobody could tell.
+    /// Kills the process and destroys the first frames of its log, optionally with one of the two slots that hold the
+    /// term and vote. Returns false if the log is too short for the loss to be detectable.
     /// </summary>
     public bool TryLoseLog(bool withSlot)
     {
@@ -75,7 +75,9 @@ internal sealed partial class SimNode
         return true;
     }
 
-    /// <summary>The slot that was lost is there again. Its member had stopped at once, and changed nothing.</summary>
+    /// <summary>
+    /// Restores the lost slot. This is safe because the member exited at startup without changing anything.
+    /// </summary>
     public void FindSlot()
     {
         if (_lostSlot is var (file, at, content))
@@ -95,7 +97,7 @@ internal sealed partial class SimNode
 
     private void LoseSlot(SimInode slots)
     {
-        // The newer one is the worse loss.
+        // Losing the newer slot is the harder case.
         var first = BinaryPrimitives.ReadUInt64LittleEndian(slots.Cached[8..]);
         var second = BinaryPrimitives.ReadUInt64LittleEndian(slots.Cached[(PageBytes + 8)..]);
         var at = first > second ? 0 : PageBytes;
@@ -112,7 +114,7 @@ internal sealed partial class SimNode
         return oldest is null || $"{folder}/{oldest}" == inUse ? null : Disk.Find($"{folder}/{oldest}");
     }
 
-    // Whatever the disk has lost, the node may stop for damage only.
+    // After data loss, the node may exit only with an error that reports the damage.
     private bool IsForDamage(Exception fault)
     {
         for (var cause = fault; _isDamaged && cause is not null; cause = cause.InnerException)

@@ -8,22 +8,22 @@ namespace Quorate.Simulator;
 /// <content>Which cluster a machine belongs to, and what becomes of its directory and its address.</content>
 internal sealed partial class SimNode
 {
-    /// <summary>How a process starts where there is no directory yet.</summary>
+    /// <summary>How a process bootstraps if it has no data directory.</summary>
     public Beginning Begins { get; private set; }
 
-    /// <summary>Where its Raft listener is reached.</summary>
+    /// <summary>The peer URL.</summary>
     public string Url { get; private set; }
 
     /// <summary>Whether its disk holds a data directory.</summary>
     public bool HasDirectory => Disk.Exists("/data/identity");
 
-    /// <summary>It belongs to a cluster of its own, which no checker of the cluster knows.</summary>
+    /// <summary>Whether it belongs to a separate cluster, which the checkers ignore.</summary>
     public bool IsForeign { get; private set; }
 
-    /// <summary>Its disk was lost, and it came back as if nothing had been.</summary>
+    /// <summary>Whether it lost its disk and restarted with its original flags.</summary>
     public bool IsWiped { get; private set; }
 
-    /// <summary>It runs on an older copy of its disk, and must take part in nothing.</summary>
+    /// <summary>Whether it runs on an older copy of its disk, and so must not take part in Raft.</summary>
     public bool IsBack => _ownDisk is not null;
 
     /// <summary>Whether it runs and belongs to no cluster.</summary>
@@ -35,7 +35,7 @@ internal sealed partial class SimNode
     // Its own disk, while an older copy of it is in use.
     private SimDisk? _ownDisk;
 
-    // Who it was before its disk was lost.
+    // Its member ID before the disk was lost.
     private NodeId _lostSelf;
 
     private bool _hasBegunRepair;
@@ -43,7 +43,7 @@ internal sealed partial class SimNode
     // Writes that its own cluster has acknowledged.
     private int _ownWrites;
 
-    /// <summary>The process ends, and its directory is made a new one, as <c>quorate reset</c> does.</summary>
+    /// <summary>Stops the process and resets its data directory, like <c>quorate reset</c>.</summary>
     public void Reset(bool isAlone)
     {
         LoseDirectory(isAlone ? Beginning.Alone : Beginning.Unconfigured);
@@ -51,7 +51,7 @@ internal sealed partial class SimNode
         _cluster.Table.Count(FaultKind.DirectoryReset);
     }
 
-    /// <summary>The machine loses its disk, and starts again by the flags with which it first started.</summary>
+    /// <summary>Erases the disk and restarts with the original bootstrap flags.</summary>
     public void Wipe()
     {
         _lostSelf = Member!.Self;
@@ -60,7 +60,7 @@ internal sealed partial class SimNode
         _cluster.Table.Count(FaultKind.VoterWiped);
     }
 
-    /// <summary>The process ends, and comes back on a copy of its disk that was made earlier.</summary>
+    /// <summary>Restarts the process on an older copy of its disk.</summary>
     public void GoBack(SimDisk copy)
     {
         Kill(withPower: true);
@@ -68,14 +68,14 @@ internal sealed partial class SimNode
         _cluster.Table.Count(FaultKind.DirectoryWentBack);
     }
 
-    /// <summary>The process ends, and comes back on its own disk, as that was left.</summary>
+    /// <summary>Restarts the process on its original disk.</summary>
     public void ComeRight()
     {
         Kill(withPower: true);
         (_ownDisk, Disk) = (null, _ownDisk!);
     }
 
-    /// <summary>The process ends, and comes back at another address.</summary>
+    /// <summary>Restarts the process at another address.</summary>
     public void Move(string url)
     {
         Kill(withPower: true);
@@ -83,7 +83,7 @@ internal sealed partial class SimNode
         Url = url;
     }
 
-    /// <summary>Asks its host to begin a cluster of one, or to belong to none any more.</summary>
+    /// <summary>Makes the node form a single-node cluster, or become unconfigured.</summary>
     public void Become(bool isAlone) => Enter(Process!, () =>
     {
         var waiter = new StepWaiter(this, isAlone);
@@ -97,7 +97,7 @@ internal sealed partial class SimNode
         }
     });
 
-    /// <summary>Writes to the cluster of its own.</summary>
+    /// <summary>Writes to the node's separate cluster.</summary>
     public void WriteOwn()
     {
         var command = CommandCodec.ToBytes(new PutCommand("own"u8.ToArray(), "data"u8.ToArray()));
@@ -120,7 +120,7 @@ internal sealed partial class SimNode
         _cluster.Id = Begins == Beginning.Listed && _cluster.Id == UInt128.Zero ? cluster : _cluster.Id;
         IsForeign = cluster != UInt128.Zero && cluster != _cluster.Id;
 
-        // Taken in under a new id, it is a member like any other.
+        // Once it is added under a new ID, it is an ordinary member.
         IsWiped &= cluster == UInt128.Zero || member.Self == _lostSelf;
         if (IsForeign && member.Core.Last.Index == LogIndex.Zero.Next)
         {
@@ -186,8 +186,7 @@ internal sealed partial class SimNode
         MemberStarts(member);
     }
 
-    // A member says that it was removed if and only if a committed configuration has removed it: ids are never used
-    // again.
+    // A member reports its removal if and only if that is committed. Member IDs are never reused.
     private void DemandTrulyRemoved(Member member)
     {
         if (member.NodeState == NodeState.WentBack && !IsBack)
@@ -203,7 +202,7 @@ internal sealed partial class SimNode
         }
     }
 
-    // Told once, and "done" means that it is so.
+    // Checks that the outcome is reported once, and that a successful change has taken effect.
     private sealed class StepWaiter(SimNode node, bool isAlone) : IChangeWaiter
     {
         private bool _isTold;
@@ -234,10 +233,10 @@ internal sealed partial class SimNode
     }
 }
 
-/// <summary>How a process starts where there is no directory yet.</summary>
+/// <summary>How a process bootstraps if it has no data directory.</summary>
 internal enum Beginning
 {
-    /// <summary>As a voter of the start list.</summary>
+    /// <summary>As a voter in the initial member list.</summary>
     Listed,
 
     /// <summary>In no cluster.</summary>

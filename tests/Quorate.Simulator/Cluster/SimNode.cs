@@ -8,8 +8,8 @@ using Quorate.Storage;
 namespace Quorate.Simulator;
 
 /// <summary>
-/// One machine of the cluster: its disk and its clock, which stay, and the process on it, which comes and goes. The
-/// process runs the real host and its members; here are its threads, as events in the order of the seed.
+/// One machine. Its disk and clock outlive its processes. Each process runs the real host and member, whose threads are
+/// simulated as events in an order that the seed determines.
 /// </summary>
 internal sealed partial class SimNode : ISimHost, ISimLogDiskOwner, IDisposable
 {
@@ -34,7 +34,7 @@ internal sealed partial class SimNode : ISimHost, ISimLogDiskOwner, IDisposable
     private long _pausedUs;
     private string? _segmentInUse;
 
-    // Of the newest frame that is durable; another one while the first frame of a segment is under way.
+    // The segment of the newest durable frame. It lags while the first frame of a new segment is being written.
     private string? _segmentOfNewest;
     private long _failedReadsBefore;
 
@@ -94,12 +94,12 @@ internal sealed partial class SimNode : ISimHost, ISimLogDiskOwner, IDisposable
     /// <summary>How often a process was started on it.</summary>
     public int Lives => _lives;
 
-    /// <summary>Ticks that it was told, but for those that it missed in a pause.</summary>
+    /// <summary>The number of ticks delivered, excluding those missed during a pause.</summary>
     public long Ticks { get; private set; }
 
     public static string UrlOf(int number) => $"http://n{number + 1}:2380";
 
-    /// <summary>Starts a process on what the disk holds. It may end while it starts.</summary>
+    /// <summary>Starts a process from the data on disk. It may crash during startup.</summary>
     public void Start()
     {
         if (Process is { IsAlive: true })
@@ -144,7 +144,7 @@ internal sealed partial class SimNode : ISimHost, ISimLogDiskOwner, IDisposable
         _cluster.RunsOrNot();
     }
 
-    /// <summary>The process ends between two of its steps, or in the middle of a log write.</summary>
+    /// <summary>Kills the process between two steps, or during a log write.</summary>
     public void Kill(bool withPower)
     {
         if (Process is not { IsAlive: true } life)
@@ -161,7 +161,7 @@ internal sealed partial class SimNode : ISimHost, ISimLogDiskOwner, IDisposable
         Ended(life, withPower);
     }
 
-    /// <summary>The process ends at one of its next seam calls.</summary>
+    /// <summary>Schedules a crash at one of the process's next I/O calls.</summary>
     public void DoomSoon() => Process?.Doom(_random.Below(60));
 
     public void Pause(long forUs)
@@ -187,7 +187,7 @@ internal sealed partial class SimNode : ISimHost, ISimLogDiskOwner, IDisposable
         IsPaused = false;
         _cluster.RunsOrNot();
 
-        // The timer thread tells what it missed, up to one election timeout.
+        // The timer thread delivers the missed ticks, up to one election timeout.
         var missed = Math.Min((Now - _pausedUs) / _cluster.TickUs, _cluster.Plan.ElectionTicks);
         for (var i = 1; i < missed; i++)
         {
@@ -209,12 +209,14 @@ internal sealed partial class SimNode : ISimHost, ISimLogDiskOwner, IDisposable
         _host = null;
     }
 
-    /// <summary>Tells the core that its leader's process is gone, true or not: a hint to liveness only.</summary>
+    /// <summary>
+    /// Reports to the core that the leader has died. The hint may be false, and must affect only liveness.
+    /// </summary>
     public void SayLeaderGone() => Guard(Process!, () => Member!.Core.LeaderGone(Member.Core.HardState.Term));
 
     public void JumpWall(TimeSpan by) => _time.JumpWall(by);
 
-    /// <summary>Runs something in a life of the process; when it is paused, once it runs again.</summary>
+    /// <summary>Runs an action in the given process, or defers it while the process is paused.</summary>
     public void Enter(SimProcess life, Action action)
     {
         if (!life.IsAlive)
@@ -334,7 +336,7 @@ internal sealed partial class SimNode : ISimHost, ISimLogDiskOwner, IDisposable
         }
     }
 
-    /// <summary>Bytes of another machine came.</summary>
+    /// <summary>Records that data has arrived from another machine.</summary>
     public void Hears(int host) => (_ticksSinceHeard[host], _heardPeer) = (0, true);
 
     private void Tick(SimProcess life)
@@ -353,8 +355,8 @@ internal sealed partial class SimNode : ISimHost, ISimLogDiskOwner, IDisposable
         Later(_time.ToVirtual(_cluster.TickUs), () => Tick(life));
     }
 
-    // Thesis 6.2: a leader that hears no quorum steps down after an election timeout. Three of them leave room for
-    // ticks that a turn takes late.
+    // Thesis 6.2: a leader without a quorum steps down after an election timeout. The check allows three, because ticks
+    // may be processed late.
     private void DemandQuorumOfLeader(Member member)
     {
         for (var host = 0; host < _ticksSinceHeard.Length; host++)
@@ -403,7 +405,7 @@ internal sealed partial class SimNode : ISimHost, ISimLogDiskOwner, IDisposable
         return _pumpRandom.Below(!compacts || _pumpRandom.Chance(0.03) ? 20_000 : 100);
     }
 
-    // A thread wakes when the scheduler lets it; sometimes that is long after.
+    // Simulates scheduling delay, which is occasionally long.
     private long DrawPumpDelay()
     {
         if (_cluster.IsFaulty && _cluster.Plan.Has(FaultKind.PumpWithheld) && _pumpRandom.Chance(0.002))
@@ -432,7 +434,7 @@ internal sealed partial class SimNode : ISimHost, ISimLogDiskOwner, IDisposable
                 hasMore = host.Member.NodeHasWork;
                 break;
             case Pump.Apply:
-                // As a runner does: a brief batch by itself, and then whatever is left.
+                // As in production, a short batch is applied inline first, and then the rest.
                 if (max == 1 || host.PumpBriefApply())
                 {
                     host.PumpApply(max);
@@ -474,7 +476,7 @@ internal sealed partial class SimNode : ISimHost, ISimLogDiskOwner, IDisposable
         _cluster.Services?.Checker.OnApplied(this, view.Applied.Index);
     }
 
-    // Whatever ends the process ends here: a crash of the seed's, a disk that failed, or a fault of ours.
+    // Catches everything that stops the process: an injected crash, a disk failure or a bug.
     private void Guard(SimProcess life, Action action)
     {
         try
@@ -503,12 +505,12 @@ internal sealed partial class SimNode : ISimHost, ISimLogDiskOwner, IDisposable
         }
     }
 
-    // A node may stop by itself only for what its disk has just done to it.
+    // A node may exit by itself only because of an injected disk fault.
     private void DemandCause(Exception fault)
     {
         _cluster.Trace(this, fault.Message);
 
-        // At a start, a snapshot that cannot be read is passed over: then it may be the one that was needed.
+        // Startup skips an unreadable snapshot, and then reports damage if it needed that one.
         var isPassedOver = fault is DamageException && Member is null && DiskFaults.FailedReads > _failedReadsBefore;
         if (!isPassedOver && !IsForDamage(fault) && !DiskFaults.HasCaused(fault))
         {
@@ -547,7 +549,7 @@ internal sealed partial class SimNode : ISimHost, ISimLogDiskOwner, IDisposable
     }
 }
 
-/// <summary>The pumps of a host, each a thread in production.</summary>
+/// <summary>The loops of a host. Each has its own thread in production.</summary>
 internal enum Pump
 {
     Node,
@@ -555,7 +557,7 @@ internal enum Pump
     Background,
     Host,
 
-    /// <summary>Has nothing to do before somebody watches, and signals then.</summary>
+    /// <summary>Idle until the first watcher signals it.</summary>
     Watch,
     WatchReads,
 }

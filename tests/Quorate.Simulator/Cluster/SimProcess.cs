@@ -1,8 +1,8 @@
 namespace Quorate.Simulator;
 
 /// <summary>
-/// One life of a node's process. Every seam call of the node passes through <see cref="Touch"/>, so that each is a
-/// place where the process can end; what a dead process still calls has no effect.
+/// One run of a node's process. Every simulated I/O call passes through <see cref="Touch"/>, which makes it a possible
+/// crash point. Calls from a dead process have no effect.
 /// </summary>
 internal sealed class SimProcess
 {
@@ -10,21 +10,21 @@ internal sealed class SimProcess
 
     public bool IsAlive { get; private set; } = true;
 
-    /// <summary>Whether the process ends at a coming seam call.</summary>
+    /// <summary>Whether a crash is scheduled.</summary>
     public bool IsDoomed => _touchesLeft >= 0;
 
     /// <summary>Whether a checker is making the calls, so that they neither fail nor end the process.</summary>
     public bool IsInspected { get; set; }
 
-    /// <summary>Lets the process end at the seam call behind the next <paramref name="touches"/>.</summary>
+    /// <summary>Schedules a crash after <paramref name="touches"/> more I/O calls.</summary>
     public void Doom(int touches) => _touchesLeft = touches;
 
-    /// <summary>Takes the doom back.</summary>
+    /// <summary>Cancels the scheduled crash.</summary>
     public void Spare() => _touchesLeft = -1;
 
     public void Kill() => IsAlive = false;
 
-    /// <exception cref="SimulatedCrashException">The process ends here, or has ended.</exception>
+    /// <exception cref="SimulatedCrashException">The process crashes at this call, or is already dead.</exception>
     public void Touch()
     {
         if (!IsAlive)

@@ -3,8 +3,8 @@ using Quorate.Mvcc;
 namespace Quorate.Simulator;
 
 /// <summary>
-/// A reader on another thread than apply, one step at a time: it takes the newest root, publishes its pin, looks
-/// whether the root is still the newest, and reads. Between any two steps apply may go on and free memory.
+/// Simulates a reader thread in steps: load the newest root, pin it, check that it is still the newest, and read. Apply
+/// may run and free memory between any two steps.
 /// </summary>
 /// <remarks>The steps are those of <see cref="RootBoard.Pin"/>, which one thread would run without a break.</remarks>
 internal sealed class SlowReader

@@ -2,7 +2,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Quorate.Simulator;
 
-/// <summary>The log of a node's member as lines of the trace.</summary>
+/// <summary>Writes a member's log messages to the trace.</summary>
 internal sealed class TraceLogger(Action<string> trace) : ILogger, ILoggerFactory
 {
     public ILogger CreateLogger(string categoryName) => this;

@@ -1,8 +1,8 @@
 namespace Quorate.Simulator;
 
 /// <summary>
-/// Gives the machines the build of the next feature level, one by one, and sometimes takes one back. Once that level is
-/// in force a machine that starts with the old build must be refused, and then goes on with the new one.
+/// Upgrades the machines to the next feature level one by one, with occasional rollbacks. Once that level is active, a
+/// machine that starts the old build must be rejected, and is then upgraded again.
 /// </summary>
 internal sealed class Upgrader(SimCluster cluster, SimRandom random)
 {
@@ -14,11 +14,11 @@ internal sealed class Upgrader(SimCluster cluster, SimRandom random)
     private bool IsAsked => cluster.Plan.Has(FaultKind.MachineUpgraded);
 
     /// <summary>
-    /// Whether a machine may stay cut off: only when the level has risen, since a missing member holds that up.
+    /// Whether a machine may stay partitioned. The level must have risen first, because a missing member blocks that.
     /// </summary>
     public bool MayLeaveBehind => !IsAsked || cluster.Checker.Features.HasRisen;
 
-    /// <summary>Begins, now or so late that the healed quorum does the rest.</summary>
+    /// <summary>Starts the upgrade, either now or so late that it finishes after the faults end.</summary>
     public void Begin()
     {
         if (IsAsked)
@@ -40,11 +40,11 @@ internal sealed class Upgrader(SimCluster cluster, SimRandom random)
         }
     }
 
-    /// <summary>Whether the next level is in force on all of these.</summary>
+    /// <summary>Whether the next level is active on all these machines.</summary>
     public bool IsInForce(IReadOnlyList<SimNode> core) => !IsAsked
         || core.All(node => node.IsUp && node.Member!.Machine.FeatureLevel > cluster.Checker.Features.OldLevel);
 
-    /// <summary>The machines agree with the committed log on what the next level brought.</summary>
+    /// <summary>Checks the next level's table on each machine against the committed log.</summary>
     public void DemandTally(IReadOnlyList<SimNode> core)
     {
         if (!IsAsked || !cluster.Checker.Features.IsNextMadeUp)
@@ -77,7 +77,7 @@ internal sealed class Upgrader(SimCluster cluster, SimRandom random)
             Upgrade(random.Pick(old));
         }
 
-        // Short enough for a machine to be gone again before it has heard of anything.
+        // The delay can be so short that a machine restarts again before it receives any message.
         cluster.Events.After(random.Between(100_000L, 8_000_000L / Speed), Step);
     }
 

@@ -3,8 +3,8 @@ using Quorate.Node;
 namespace Quorate.Simulator;
 
 /// <summary>
-/// Somebody who watches a few ranges at one machine, and goes on at another when that ends, or as he likes, from the
-/// revision behind the last that he has read of.
+/// A client that watches a few ranges at one machine. When that machine stops, or at random, it resumes at another from
+/// the next unread revision.
 /// </summary>
 internal sealed class WatchClient(SimCluster cluster, SimRandom random)
 {
@@ -14,13 +14,13 @@ internal sealed class WatchClient(SimCluster cluster, SimRandom random)
     private WatchStream? _stream;
     private int _round;
 
-    /// <summary>Whether he has read all there is, and knows it.</summary>
+    /// <summary>Whether all its watchers have reached the latest revision.</summary>
     public bool HasHeardAll => _entries.TrueForAll(static entry => entry.Heard.HasHeardAll);
 
-    /// <summary>For how long he himself will not read yet.</summary>
+    /// <summary>The time until the client resumes reading.</summary>
     public long PauseLeftUs => Math.Max(0, (_stream?.ReadsAtUs ?? 0) - cluster.Events.Now);
 
-    /// <summary>Watches at any machine, whatever he likes.</summary>
+    /// <summary>Starts random watches at a random machine.</summary>
     public void Begin()
     {
         _core = null;
@@ -28,7 +28,7 @@ internal sealed class WatchClient(SimCluster cluster, SimRandom random)
         ActLater(++_round);
     }
 
-    /// <summary>From here on he watches at a healed machine, and asks how far he is until he has heard all.</summary>
+    /// <summary>Switches to a healed machine, and requests progress notifications until it has caught up.</summary>
     public void CatchUp(IReadOnlyList<SimNode> core)
     {
         _core = core;
@@ -41,7 +41,7 @@ internal sealed class WatchClient(SimCluster cluster, SimRandom random)
         AskAgain();
     }
 
-    /// <summary>The member that ran on a machine is gone, and with it its streams.</summary>
+    /// <summary>Called when a member stops, which closes its streams.</summary>
     public void MemberEnded(SimNode node)
     {
         if (_stream?.Node == node)
@@ -51,7 +51,7 @@ internal sealed class WatchClient(SimCluster cluster, SimRandom random)
         }
     }
 
-    /// <summary>He reads that a watcher was added.</summary>
+    /// <summary>Handles the confirmation of a new watcher.</summary>
     public void Added(Watcher watcher, long at)
     {
         if (Find(watcher) is { } entry)
@@ -61,11 +61,11 @@ internal sealed class WatchClient(SimCluster cluster, SimRandom random)
         }
     }
 
-    /// <summary>He reads what has changed.</summary>
+    /// <summary>Handles a batch of events.</summary>
     public void Changed(Watcher watcher, IReadOnlyList<WatchEvent> changes, long upTo) =>
         Find(watcher)?.Heard.Changed(changes, upTo);
 
-    /// <summary>He reads that a watcher, or all that were added, were told everything up to a revision.</summary>
+    /// <summary>Handles a progress notification for one watcher, or for all confirmed ones.</summary>
     public void Reached(Watcher? watcher, long revision)
     {
         cluster.Table.Count(FaultKind.WatchProgress);
@@ -78,7 +78,7 @@ internal sealed class WatchClient(SimCluster cluster, SimRandom random)
         }
     }
 
-    /// <summary>He reads that a watcher has ended, since its history is given up; he watches what is left.</summary>
+    /// <summary>Handles cancellation by compaction, and resumes at the oldest remaining revision.</summary>
     public void Compacted(Watcher watcher, long oldest)
     {
         cluster.Table.Count(FaultKind.WatchCompacted);
@@ -92,7 +92,7 @@ internal sealed class WatchClient(SimCluster cluster, SimRandom random)
     /// <summary>A member could not read a change from its disk, so the client resumes on a new stream.</summary>
     public void Failed() => Move(_stream!);
 
-    // A machine that has not applied yet what it had answered with before takes no watchers.
+    // A restarted machine accepts watchers only once it has reapplied the state that it served before.
     private void Connect()
     {
         if (_stream is not null)
@@ -134,7 +134,7 @@ internal sealed class WatchClient(SimCluster cluster, SimRandom random)
     {
         if (cluster.IsFaulty && round == _round)
         {
-            // Sometimes a few things at once, before the machine has done the first.
+            // Sometimes sends several requests before the machine has handled the first.
             do
             {
                 Act();
@@ -230,14 +230,14 @@ internal sealed class WatchClient(SimCluster cluster, SimRandom random)
 
     private Entry? Find(Watcher watcher) => _entries.Find(entry => entry.Watcher == watcher);
 
-    /// <summary>One watcher, which is another one at each machine.</summary>
+    /// <summary>One logical watch, which gets a new watcher at each machine.</summary>
     private sealed class Entry(WatchChecker heard)
     {
         public WatchChecker Heard => heard;
 
         public Watcher? Watcher { get; set; }
 
-        /// <summary>Whether he has read that the machine knows of it.</summary>
+        /// <summary>Whether the client has received the confirmation.</summary>
         public bool IsAdded { get; set; }
     }
 }

@@ -1,21 +1,21 @@
 namespace Quorate.Simulator;
 
-/// <summary>Those who watch. None in some seeds.</summary>
+/// <summary>The watch clients of a run. Some seeds have none.</summary>
 internal sealed class WatchClients(SimCluster cluster, SimRandom random)
 {
     private readonly WatchClient[] _clients = Enumerable.Range(0, cluster.Plan.WatchClients)
         .Select(number => new WatchClient(cluster, random.Fork($"client {number}")))
         .ToArray();
 
-    /// <summary>Faults strike from here on.</summary>
+    /// <summary>Starts the clients at the beginning of the fault phase.</summary>
     public void Begin() => Array.ForEach(_clients, static client => client.Begin());
 
-    /// <summary>The member that ran on a machine is gone.</summary>
+    /// <summary>Called when a member stops, which closes its streams.</summary>
     public void MemberEnded(SimNode node) => Array.ForEach(_clients, client => client.MemberEnded(node));
 
     /// <summary>
-    /// At a healed quorum everybody hears of everything, soon. He may have to read of each revision by itself, and
-    /// takes up to a millisecond for that. A pause that he began while faults struck is not the cluster's.
+    /// Checks that all watchers catch up promptly in a healed cluster. The limit allows a millisecond per revision,
+    /// plus the rest of any pause that a client began during the faults.
     /// </summary>
     public void RequireAllHeard(IReadOnlyList<SimNode> core)
     {

@@ -4,8 +4,8 @@ using Quorate.Node;
 namespace Quorate.Simulator;
 
 /// <summary>
-/// A client's watchers at one machine. What they are told waits here, in order and not much of it, until the client
-/// reads it; when the stream ends, the rest is lost.
+/// A client's watch stream at one machine. Responses wait in a small queue until the client reads them, and are lost
+/// when the stream closes.
 /// </summary>
 internal sealed class WatchStream(SimCluster cluster, SimRandom random, SimNode node, WatchClient client) : IWatchOwner
 {
@@ -23,7 +23,7 @@ internal sealed class WatchStream(SimCluster cluster, SimRandom random, SimNode 
     /// <summary>When the client reads next, or has read last.</summary>
     public long ReadsAtUs { get; private set; }
 
-    /// <summary>Nothing more is read.</summary>
+    /// <summary>Closes the stream.</summary>
     public void End() => _isEnded = true;
 
     /// <summary>Sends a request to the node. As on a gRPC stream, it waits while the buffer is full.</summary>

@@ -2,12 +2,12 @@ using Quorate.Storage;
 
 namespace Quorate.Simulator;
 
-/// <summary>What a disk does wrong at the moment. The fault plan turns these; the disk reads them.</summary>
+/// <summary>A disk's current fault settings. The fault plan sets them, and the disk reads them.</summary>
 internal sealed class DiskFaults(SimRandom random, FaultTable table)
 {
     private readonly HashSet<Exception> _thrown = new(ReferenceEqualityComparer.Instance);
 
-    /// <summary>Chance that a sync fails, with what Linux does then.</summary>
+    /// <summary>The probability that a sync fails, with Linux's semantics.</summary>
     public double SyncErrorChance { get; set; }
 
     /// <summary>Chance that a read fails.</summary>
@@ -28,10 +28,10 @@ internal sealed class DiskFaults(SimRandom random, FaultTable table)
     /// <summary>Whether an overwrite needs free space too, as on btrfs or ZFS. True for half of all disks.</summary>
     public bool IsCopyOnWrite { get; } = random.Fork("copy on write").Chance(0.5);
 
-    /// <summary>Chance that a write that grows a file stops half way for want of room.</summary>
+    /// <summary>The probability that a write which grows a file runs out of space partway.</summary>
     public double ShortWriteChance { get; set; }
 
-    /// <summary>Chance that a write to a snapshot never reaches the disk, which says that it did.</summary>
+    /// <summary>The probability that a snapshot write is silently lost.</summary>
     public double SpoiledSnapshotChance { get; set; }
 
     /// <summary>Mean time of a log write and its sync.</summary>
@@ -45,7 +45,7 @@ internal sealed class DiskFaults(SimRandom random, FaultTable table)
     /// <summary>No log write ends before this virtual time.</summary>
     public long HungUntilUs { get; set; }
 
-    /// <summary>Whether a read may fail now: what cannot be read may be lost to its process for good.</summary>
+    /// <summary>Whether a read may fail now. A read error can amount to permanent data loss.</summary>
     public Func<bool> MayLose { get; set; } = static () => true;
 
     /// <summary>Called before each call on a root, a segment or their directory. It may end the process.</summary>
@@ -65,7 +65,7 @@ internal sealed class DiskFaults(SimRandom random, FaultTable table)
         table.Count(kind);
     }
 
-    /// <summary>Notes what the disk is about to throw at its process.</summary>
+    /// <summary>Records an injected exception before it is thrown.</summary>
     public T Thrown<T>(T fault)
         where T : StorageException
     {
@@ -73,7 +73,7 @@ internal sealed class DiskFaults(SimRandom random, FaultTable table)
         return fault;
     }
 
-    /// <summary>Whether the disk threw this fault, or the one that it came from.</summary>
+    /// <summary>Whether this exception or its cause was injected by the disk.</summary>
     public bool HasCaused(Exception fault)
     {
         for (var cause = fault; cause is not null; cause = cause.InnerException)
@@ -87,7 +87,7 @@ internal sealed class DiskFaults(SimRandom random, FaultTable table)
         return false;
     }
 
-    /// <summary>A fault that strikes by chance; counted when it does.</summary>
+    /// <summary>Decides at random whether to inject a fault, and counts it if so.</summary>
     public bool Strikes(double chance, FaultKind kind)
     {
         if (!random.Chance(chance) || (kind == FaultKind.ReadError && !MayLose()))
@@ -99,7 +99,7 @@ internal sealed class DiskFaults(SimRandom random, FaultTable table)
         return true;
     }
 
-    /// <summary>From here on nothing goes wrong, and nothing is slow.</summary>
+    /// <summary>Turns off all faults and slowdowns.</summary>
     public void Heal()
     {
         SyncErrorChance = ReadErrorChance = ShortWriteChance = SpikeChance = SpoiledSnapshotChance = 0;

@@ -1,16 +1,15 @@
 namespace Quorate.Simulator;
 
 /// <summary>
-/// What a disk does to a sector that it had written and synced. Files whose rot nobody can tell from a write that was
-/// never acknowledged are spared: the segment with the newest frame, and the one before it while that frame is under
-/// way (docs/format/wal.md, "Undetected damage").
+/// Corrupts synced sectors. It skips files in which damage looks like an unacknowledged write: the segment with the
+/// newest frame, and the previous one while that frame is being written (docs/format/wal.md, "Undetected damage").
 /// </summary>
 internal static class SectorRot
 {
     private const int SectorBytes = 512;
     private const int PageBytes = 4096;
 
-    /// <summary>Harms a sector of the log or of a snapshot; false when there is none to harm.</summary>
+    /// <summary>Corrupts a sector of the log or of a snapshot. Returns false if none is eligible.</summary>
     public static bool TryStrike(SimDisk disk, FaultKind kind, string[] inUse, SimRandom random)
     {
         var files = new List<SimInode>();
@@ -35,12 +34,12 @@ internal static class SectorRot
                 Array.Clear(sector);
                 break;
             case FaultKind.WriteLost:
-                // The sector holds what an older file had left there.
+                // The sector holds stale data from another file.
                 var older = OtherThan(file, files, random).Cached;
                 older.Slice(Math.Min(at, older.Length - SectorBytes), SectorBytes).CopyTo(sector);
                 break;
             default:
-                // What was meant for another place of the file was written here: a sector, or a whole page.
+                // A misdirected write: a sector or page lands at the wrong offset.
                 var bytes = file.Length >= PageBytes && random.Chance(0.5) ? PageBytes : SectorBytes;
                 at = random.Below(file.Length / bytes) * bytes;
                 sector = file.Cached.Slice(random.Below(file.Length / bytes) * bytes, bytes).ToArray();

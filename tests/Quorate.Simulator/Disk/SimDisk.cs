@@ -1,12 +1,12 @@
 namespace Quorate.Simulator;
 
 /// <summary>
-/// The disk of one simulated machine: names and files, each with what processes see and what a power failure
-/// leaves. It outlives the processes that use it.
+/// A simulated disk. Directory entries and files each have a cached state, and a durable state that survives a power
+/// failure. The disk outlives the processes that use it.
 /// </summary>
 /// <remarks>
-/// Directory operations become durable by <see cref="SyncDirectory"/>. What a power failure leaves of the others is
-/// the journal's choice: an ordered prefix of them (<c>strict</c> false), or none (<c>strict</c> true).
+/// <see cref="SyncDirectory"/> makes directory operations durable. A power failure keeps a prefix of the unsynced ones,
+/// or none if <c>strict</c> is true.
 /// </remarks>
 internal sealed class SimDisk(SimRandom random, bool strict, FaultTable table)
 {
@@ -18,13 +18,11 @@ internal sealed class SimDisk(SimRandom random, bool strict, FaultTable table)
     /// <summary>The size of all its files.</summary>
     public long UsedBytes => _names.Values.Sum(static inode => (long)(inode?.Length ?? 0));
 
-    /// <summary>Whether a name, file or directory, is there.</summary>
     public bool Exists(string path) => _names.ContainsKey(path);
 
     /// <summary>The file of this name, or null.</summary>
     public SimInode? Find(string path) => _names.GetValueOrDefault(path);
 
-    /// <summary>Another disk that holds what this one does now.</summary>
     public SimDisk Copy()
     {
         var copy = new SimDisk(random.Fork("copy"), strict, table);
@@ -60,7 +58,7 @@ internal sealed class SimDisk(SimRandom random, bool strict, FaultTable table)
         }
     }
 
-    /// <summary>Makes an empty file in place of whatever bore the name.</summary>
+    /// <summary>Creates an empty file, replacing any at that path.</summary>
     public SimInode CreateFile(string path)
     {
         var inode = new SimInode();
@@ -73,7 +71,7 @@ internal sealed class SimDisk(SimRandom random, bool strict, FaultTable table)
 
     public void Delete(string path) => Change(new NameChange(path, null, IsDelete: true, From: null));
 
-    /// <summary>The names in this directory are durable from here on.</summary>
+    /// <summary>Makes the directory's entries durable.</summary>
     public void SyncDirectory(string directory)
     {
         if (strict)

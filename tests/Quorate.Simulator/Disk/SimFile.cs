@@ -22,7 +22,7 @@ internal sealed class SimFile(
         }
     }
 
-    /// <summary>Whether what stands there would survive a power failure.</summary>
+    /// <summary>Whether this byte range would survive a power failure.</summary>
     public bool IsDurable(long offset, long length) => inode.IsDurable(offset, length);
 
     public int Read(long offset, Span<byte> target)
@@ -61,7 +61,7 @@ internal sealed class SimFile(
             DemandRoomToOverwrite(offset, bytes);
         }
 
-        // What was to be written is not there, and nobody says so.
+        // The write may be lost without an error.
         var isLost = _isInStore && faults.SpoiledSnapshotChance > 0
             && faults.Strikes(faults.SpoiledSnapshotChance, FaultKind.SnapshotSpoiled);
         inode.Write((int)offset, isLost ? new byte[bytes.Length] : bytes);
@@ -135,7 +135,7 @@ internal sealed class SimFile(
         }
     }
 
-    // A file that cannot grow may have taken a part of what it was given.
+    // A write that runs out of space may be partly applied.
     private void DemandRoom(long offset, ReadOnlySpan<byte> bytes)
     {
         if (faults.IsFull || offset + bytes.Length - inode.Length > faults.FreeBytes)

@@ -3,8 +3,8 @@ using Quorate.Storage;
 namespace Quorate.Simulator;
 
 /// <summary>
-/// The disk as one process of a node sees it. Every call is a place where the process can end. It is stricter than a
-/// real one: deleting a segment that is still open fails the seed.
+/// The disk as one process of a node sees it. Every call is a possible crash point. It is stricter than a real one:
+/// deleting a segment that is still open fails the seed.
 /// </summary>
 internal sealed class SimFileSystem(SimDisk disk, SimProcess process, DiskFaults faults) : IFileSystem
 {
@@ -16,7 +16,7 @@ internal sealed class SimFileSystem(SimDisk disk, SimProcess process, DiskFaults
         RefuseWhenFull(path);
         disk.CreateDirectory(Normal(path));
 
-        // The real one makes the new name durable at once.
+        // The real file system also makes the new name durable at once.
         SyncDirectory(SimDisk.Parent(Normal(path)));
     }
 

@@ -4,8 +4,8 @@ namespace Quorate.Simulator;
 /// One file of a simulated disk: what processes see (the page cache) and what would be left after a power failure.
 /// </summary>
 /// <remarks>
-/// Law: with no write in <see cref="_unsynced"/> and no sync that ever failed, both are equal. A kill of the process
-/// leaves the page cache as it is; a power failure decides write by write.
+/// Invariant: both are equal if <see cref="_unsynced"/> is empty and no sync has failed. Killing the process keeps the
+/// page cache. A power failure treats each unsynced write separately.
 /// </remarks>
 internal sealed class SimInode
 {
@@ -40,7 +40,7 @@ internal sealed class SimInode
             && _cached.AsSpan(from, to - from).SequenceEqual(_durable.AsSpan(from, to - from));
     }
 
-    /// <summary>The file as a copy of it would be: what readers see, all of it durable.</summary>
+    /// <summary>Copies the cached content into a new, fully durable file.</summary>
     public SimInode Copy() => new()
     {
         _cached = Cached.ToArray(),
@@ -69,7 +69,7 @@ internal sealed class SimInode
     public bool IsUnreadable(long offset, long length) =>
         length > 0 && offset < _unreadable.End && offset + length > _unreadable.Start;
 
-    /// <summary>The medium changes behind everyone's back, and no cache hides it.</summary>
+    /// <summary>Silently corrupts both the durable and the cached bytes.</summary>
     public void Rot(int offset, ReadOnlySpan<byte> bytes)
     {
         IsRotted = true;
@@ -77,7 +77,7 @@ internal sealed class SimInode
         Put(ref _durable, ref _durableLength, offset, bytes);
     }
 
-    /// <summary>Everything written so far is durable from here on.</summary>
+    /// <summary>Makes all previous writes durable.</summary>
     public void Sync()
     {
         foreach (var write in _unsynced)
@@ -150,7 +150,7 @@ internal sealed class SimInode
         }
     }
 
-    // A device that writes sectors of 4 KiB had begun with them: whatever stood there is gone.
+    // An interrupted write on a device with 4 KiB sectors destroys their old content.
     private void SpoilPages(int offset, int length)
     {
         var from = Math.Min(offset / PageBytes * PageBytes, _durableLength);
@@ -204,6 +204,6 @@ internal sealed class SimInode
         }
     }
 
-    // Bytes null: the length was set to Offset.
+    // If Bytes is null, this sets the file's length to Offset.
     private readonly record struct UnsyncedWrite(int Offset, byte[]? Bytes);
 }

@@ -3,8 +3,8 @@ using Quorate.Storage;
 namespace Quorate.Simulator;
 
 /// <summary>
-/// The log writer's disk: a write ends at a virtual time of its own. Until then the process may end in the middle
-/// of its system calls.
+/// The log writer's disk. Each write completes after a virtual delay, during which the process may crash between its
+/// system calls.
 /// </summary>
 internal sealed class SimLogDisk(
     SimProcess process, DiskFaults faults, ILogDiskListener listener, ISimLogDiskOwner owner) : ILogDisk, IDisposable
@@ -24,7 +24,7 @@ internal sealed class SimLogDisk(
         owner.Later(DrawLatency(), TryComplete);
     }
 
-    /// <summary>The member stops, and its process lives on: the write under way ends first.</summary>
+    /// <summary>Completes the outstanding write when the member stops but its process keeps running.</summary>
     public void Dispose()
     {
         if (process.IsAlive)
@@ -32,7 +32,7 @@ internal sealed class SimLogDisk(
             Complete();
         }
 
-        // Its end may have brought the next one, which a stopped log thread does not begin.
+        // Its completion may have queued another write, which a stopped log thread would not start.
         _outstanding = null;
     }
 
@@ -51,7 +51,7 @@ internal sealed class SimLogDisk(
         }
         catch (SimulatedCrashException)
         {
-            // The crash that was asked for.
+            // This is the injected crash.
         }
         catch (StorageException)
         {
@@ -111,15 +111,15 @@ internal sealed class SimLogDisk(
     }
 }
 
-/// <summary>The node that a log disk belongs to, as the disk needs it.</summary>
+/// <summary>The log disk's callbacks to its node.</summary>
 internal interface ISimLogDiskOwner
 {
     long Now { get; }
 
-    /// <summary>Runs something for this life of the node's process, if it still lives by then.</summary>
+    /// <summary>Runs an action after a delay, if the same process is still alive.</summary>
     void Later(long delayUs, Action action);
 
-    /// <summary>The disk was given this write.</summary>
+    /// <summary>Called when a write is submitted.</summary>
     void WriteBegins(DiskWrite write);
 
     /// <summary>The disk has synced this write; the node does not know yet.</summary>

@@ -2,18 +2,18 @@ namespace Quorate.Simulator;
 
 /// <summary>
 /// Keeps a quorum of intact copies of every entry and snapshot: only one machine at a time may lose data, until it has
-/// restarted and holds all of it again. Damage to a segment stays latent until it is read, so a machine is not whole
-/// while it has a rotted one.
+/// restarted and holds all of it again. Damage to a segment stays latent until it is read, so a machine is not intact
+/// while it has a damaged segment.
 /// </summary>
 internal sealed class FaultAtlas(SimCluster cluster)
 {
     private SimNode? _harmed;
     private int _livesThen;
 
-    /// <summary>Whether every machine is whole. <see cref="SpreadDamage"/> keeps its own account.</summary>
+    /// <summary>Whether every machine is intact. <see cref="SpreadDamage"/> tracks its damage separately.</summary>
     public bool IsWhole => !cluster.Plan.Has(FaultKind.SeveralDamaged) && (_harmed is null || IsMended(_harmed));
 
-    /// <summary>Asks whether a machine may lose something now. If so it does, and no other one may.</summary>
+    /// <summary>Returns whether a machine may lose data now. If so, it becomes the only one that may.</summary>
     public bool TryHarm(SimNode node)
     {
         if (_harmed != node && !(IsWhole && cluster.Nodes.TrueForAll(other => !other.IsWiped)))

@@ -1,6 +1,6 @@
 namespace Quorate.Simulator;
 
-/// <summary>Makes faults strike, as the seed has drawn them, and heals a quorum in the end.</summary>
+/// <summary>Injects the seed's faults, and heals a quorum at the end.</summary>
 internal sealed class FaultDriver(SimCluster cluster, SimRandom random, Workload workload)
 {
     private readonly List<FaultKind> _strikes = [];
@@ -8,7 +8,7 @@ internal sealed class FaultDriver(SimCluster cluster, SimRandom random, Workload
 
     private SeedPlan Plan => cluster.Plan;
 
-    /// <summary>Turns on what lasts, and begins to draw what strikes.</summary>
+    /// <summary>Enables the continuous faults and starts scheduling the one-off ones.</summary>
     public void Begin()
     {
         _core = null;
@@ -50,7 +50,7 @@ internal sealed class FaultDriver(SimCluster cluster, SimRandom random, Workload
         var isCore = cluster.Nodes.Select(core.Contains).ToArray();
         cluster.Network.SetCuts((from, to) => !isCore[from] || !isCore[to]);
 
-        // Also those that are left behind: whoever waits for one of them must be told that time is over.
+        // Nodes that stay partitioned resume too, so that their pending requests can time out.
         cluster.Nodes.ForEach(static node => node.Resume());
         foreach (var node in core)
         {
@@ -64,7 +64,7 @@ internal sealed class FaultDriver(SimCluster cluster, SimRandom random, Workload
     }
 
     /// <summary>
-    /// A leader has appended a change: sometimes it finds itself cut off with it, alone or with a few.
+    /// Sometimes isolates a leader, alone or with a few peers, just after it appends a membership change.
     /// </summary>
     public void LeaderChangesMembers(SimNode leader)
     {
@@ -85,7 +85,7 @@ internal sealed class FaultDriver(SimCluster cluster, SimRandom random, Workload
         After((long)((1 + (random.Fraction() * 5)) * Plan.ElectionTimeoutUs), Mend);
     }
 
-    /// <summary>A process ended: it comes back after a while, unless it is left behind.</summary>
+    /// <summary>Restarts a stopped process after a delay, unless it is outside the healed quorum.</summary>
     public void NodeEnded(SimNode node)
     {
         if (_core is not null && !_core.Contains(node))
@@ -234,7 +234,7 @@ internal sealed class FaultDriver(SimCluster cluster, SimRandom random, Workload
         }
     }
 
-    // As when a laptop sleeps.
+    // Pauses all machines, as when a laptop sleeps.
     private void SuspendAll()
     {
         cluster.Table.Count(FaultKind.SuspendOfAll);
@@ -266,7 +266,7 @@ internal sealed class FaultDriver(SimCluster cluster, SimRandom random, Workload
         After((long)((0.1 + (random.Fraction() * 9.9)) * Plan.ElectionTimeoutUs), Mend);
     }
 
-    // Says which machine cannot reach which, by places in an order that was drawn.
+    // Whether a partition blocks this link. Machines are identified by their positions in a random order.
     private bool IsCut(FaultKind kind, int from, int to, bool isOneWay)
     {
         var (half, last) = (Plan.Machines / 2, Plan.Machines - 1);
@@ -300,7 +300,7 @@ internal sealed class FaultDriver(SimCluster cluster, SimRandom random, Workload
 
     private void Mend() => cluster.Network.SetCuts((_, _) => false);
 
-    // What a strike left behind ends by itself, unless everything was healed meanwhile.
+    // Schedules the end of a fault, unless the cluster is healed first.
     private void After(long delayUs, Action action) => cluster.Events.After(delayUs, () =>
     {
         if (cluster.IsFaulty)

@@ -12,7 +12,7 @@ internal sealed class FaultTable
 
     public IEnumerable<FaultKind> NeverFired => Kinds.Where(kind => _counts[(int)kind] == 0);
 
-    /// <summary>Whether it happens only in workloads that ask for it: all of a run is about it then.</summary>
+    /// <summary>Whether a fault dominates a run, and so occurs only in workloads that request it.</summary>
     public static bool IsAskedFor(FaultKind kind) => kind >= FaultKind.MachineUpgraded;
 
     public void Count(FaultKind kind) => _counts[(int)kind]++;
@@ -25,7 +25,7 @@ internal sealed class FaultTable
         }
     }
 
-    /// <summary>One line a kind, as in <c>message-lost  1234</c>.</summary>
+    /// <summary>One line per kind, as in <c>message-lost  1234</c>.</summary>
     public IEnumerable<string> Lines() => Kinds.Select(kind => $"  {NameOf(kind),-28}{_counts[(int)kind],12:N0}");
 
     /// <summary>The name of a kind as users write it, as in <c>power-failure</c>.</summary>

@@ -3,8 +3,8 @@ using Quorate.Node;
 namespace Quorate.Simulator;
 
 /// <summary>
-/// How much may wait in each queue of a node. Most seeds have a few that are so small that every client meets them:
-/// what is refused must be told, and what is full must empty again.
+/// The capacity of each queue in a node. Most seeds make a few so small that every client hits them. Rejections must
+/// then be reported, and full queues must drain.
 /// </summary>
 internal sealed class SeedBounds(SimRandom random)
 {
@@ -16,7 +16,9 @@ internal sealed class SeedBounds(SimRandom random)
 
     public int PendingReads { get; } = Draw(random, Usual.PendingReadsMax, 1, 3);
 
-    /// <summary>Room for what a leader says in one turn: else the last of it would never be heard.</summary>
+    /// <summary>
+    /// Must hold all that a leader sends in one iteration, or its last messages would always be dropped.
+    /// </summary>
     public long PeerBytes { get; } = Draw(random, Usual.PeerBytesMax, 4096, 65_536);
 
     public long UnpersistedBytes { get; } = Draw(random, Usual.UnpersistedBytesMax, 1, 1000);

@@ -1,8 +1,8 @@
 namespace Quorate.Simulator;
 
 /// <summary>
-/// What a seed draws before it runs: the shape of the cluster, and which faults are switched on (swarm testing: each
-/// with a chance of one half, so that some runs have few and let them go deep).
+/// A seed's cluster shape and enabled faults. Each fault is enabled with probability one half (swarm testing), so that
+/// some runs explore a few faults in depth.
 /// </summary>
 internal sealed class SeedPlan
 {
@@ -63,15 +63,15 @@ internal sealed class SeedPlan
 
     public int Clients { get; }
 
-    /// <summary>Those who watch, beside them.</summary>
+    /// <summary>The number of additional clients that watch.</summary>
     public int WatchClients { get; }
 
     public int WatchStepBytes { get; }
 
-    /// <summary>How long history is kept, before a leader compacts it by itself; 0 where clients compact.</summary>
+    /// <summary>The retention for automatic compaction; 0 if clients compact.</summary>
     public int HistorySeconds { get; }
 
-    /// <summary>The rest between two checks of all records.</summary>
+    /// <summary>The pause between scrubs.</summary>
     public int ScrubSeconds { get; }
 
     public int ElectionTicks { get; }
@@ -103,15 +103,15 @@ internal sealed class SeedPlan
 
     public int EntryCacheBytes { get; }
 
-    /// <summary>How much may wait where.</summary>
+    /// <summary>The queue capacities.</summary>
     public SeedBounds Bounds { get; }
 
     public int Keys { get; }
 
-    /// <summary>Mean time between an answer and a client's next call.</summary>
+    /// <summary>The mean time between a response and the client's next request.</summary>
     public long ThinkUs { get; }
 
-    /// <summary>How long faults happen.</summary>
+    /// <summary>The duration of the fault phase.</summary>
     public long FaultUs { get; }
 
     /// <summary>Whether a power failure drops every name that was not synced.</summary>
@@ -120,10 +120,10 @@ internal sealed class SeedPlan
     /// <summary>Whether the cluster may elect its first leader before faults begin.</summary>
     public bool IsWarmedUp { get; }
 
-    /// <summary>Whether freed memory of the store is overwritten, so that who still reads it is found out.</summary>
+    /// <summary>Whether freed store memory is overwritten, to detect use after free.</summary>
     public bool IsPoisoned { get; }
 
-    /// <summary>The faults that this seed knows.</summary>
+    /// <summary>The faults that this seed enables.</summary>
     public IReadOnlySet<FaultKind> FaultKinds { get; }
 
     public long ElectionTimeoutUs => ElectionTicks * 10_000L;

@@ -5,8 +5,8 @@ using Quorate.Mvcc;
 namespace Quorate.Simulator;
 
 /// <summary>
-/// A scenario: which faults every seed of it has, which none has, and what else is fixed. Read from
-/// <c>workloads/NAME.json</c>; what a file does not say, the seed draws.
+/// A scenario from <c>workloads/NAME.json</c>: required faults, excluded faults and fixed settings. The seed chooses
+/// whatever the file omits.
 /// </summary>
 internal sealed class Workload
 {
@@ -27,7 +27,7 @@ internal sealed class Workload
     /// <summary>How many clients watch.</summary>
     public int? WatchClients { get; init; }
 
-    /// <summary>How many clients run transactions. Where some do, nobody else asks anything.</summary>
+    /// <summary>How many clients run transactions. If there are any, no other clients send requests.</summary>
     public int TransactionClients { get; init; }
 
     /// <summary>How many clients compete for a lock. If there are any, no other clients run.</summary>
@@ -45,7 +45,7 @@ internal sealed class Workload
     /// <summary>The feature level before the upgrade. From the latest, machines upgrade to a made-up one.</summary>
     public uint UpgradesFrom { get; init; } = FeatureLevels.Latest;
 
-    /// <summary>For how long faults strike.</summary>
+    /// <summary>The duration of the fault phase.</summary>
     public int? FaultSeconds { get; init; }
 
     public int? SnapshotCount { get; init; }
@@ -60,22 +60,24 @@ internal sealed class Workload
     /// <summary>The size of each disk. If it is set, the seed runs <see cref="SpaceExhaustion"/>.</summary>
     public long? DiskBytes { get; init; }
 
-    /// <summary>Without it an election timeout, so that more outcomes are known and can be judged.</summary>
+    /// <summary>Defaults to an election timeout, so that more outcomes are known and can be checked.</summary>
     public int? ForwardGraceTicks { get; init; }
 
-    /// <summary>Without it followers draw from all timeouts, the staggered ones too, and collide more.</summary>
+    /// <summary>
+    /// If false, followers pick from all election timeouts, including the staggered ones, and collide more often.
+    /// </summary>
     public bool StaggersElections { get; init; }
 
-    /// <summary>Faults of every seed.</summary>
+    /// <summary>Faults that are enabled in every seed.</summary>
     public IReadOnlyList<FaultKind> Always { get; init; } = [];
 
-    /// <summary>Faults of no seed.</summary>
+    /// <summary>Faults that are disabled in every seed.</summary>
     public IReadOnlyList<FaultKind> Never { get; init; } = [];
 
-    /// <summary>Mean time from one fault that strikes the cluster to the next, in election timeouts.</summary>
+    /// <summary>The mean time between faults, in election timeouts.</summary>
     public double FaultEvery { get; init; } = 3;
 
-    /// <summary>How often faults strike and a quorum is healed.</summary>
+    /// <summary>The number of cycles of injecting faults and healing a quorum.</summary>
     public int Rounds { get; init; } = 1;
 
     /// <summary>Chance that a seed overwrites freed memory of the store.</summary>
@@ -89,7 +91,7 @@ internal sealed class Workload
 
     public static Workload Swarm { get; } = new() { OddChance = 0.25, RotChance = 0.3 };
 
-    /// <summary>Reads a workload, or says why it cannot.</summary>
+    /// <summary>Loads a workload, or returns false with an error message.</summary>
     public static bool TryLoad(string name, out Workload workload, out string error)
     {
         workload = Swarm;

@@ -3,17 +3,15 @@ using System.Runtime.InteropServices;
 namespace Quorate.Simulator;
 
 /// <summary>One change of one key, as the committed log made it.</summary>
-/// <param name="IsDelete">Whether the key went.</param>
-/// <param name="Kv">The version that was written; of a delete the key and the revision alone.</param>
+/// <param name="IsDelete">Whether the key was deleted.</param>
+/// <param name="Kv">The new version. A delete has only the key and revision.</param>
 /// <param name="Before">The version before; null where there was none.</param>
 internal readonly record struct KeyChange(bool IsDelete, Pair Kv, Pair? Before)
 {
     public override string ToString() => $"{(IsDelete ? "-" : "+")}{Kv}";
 }
 
-/// <summary>
-/// All changes in one log by revision. Whatever a watcher of whichever machine is told stands in here, in this order.
-/// </summary>
+/// <summary>All changes, by revision. Every watcher on every machine must receive its events in this order.</summary>
 internal sealed class ChangeLog
 {
     private const long FirstRevision = 2;

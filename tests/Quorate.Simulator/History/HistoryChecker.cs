@@ -4,13 +4,13 @@ using Quorate.Mvcc;
 namespace Quorate.Simulator;
 
 /// <summary>
-/// Judges every answer that a client got, by the committed log. The log gives all writes an order; so a history is
-/// linearizable if and only if each answer equals what the model says at its place in that order, and no place
-/// contradicts real time: what was called after an answer stands behind what was answered.
+/// Checks every response against the committed log, which orders all writes. A history is linearizable if and only if
+/// each response matches the model at its position in the log, and the order respects real time: an operation comes
+/// after all that completed before it was invoked.
 /// </summary>
 /// <remarks>
-/// Linear in the length of the history, and it judges while the run goes on. Unknown outcomes stay open: they may
-/// stand in the log or not. What was refused must not stand in it; nothing stands in it twice.
+/// The check is incremental and takes linear time. An operation with an unknown outcome may be in the log, a rejected
+/// one must not be, and none may appear twice.
 /// </remarks>
 internal sealed class HistoryChecker
 {
@@ -30,13 +30,13 @@ internal sealed class HistoryChecker
 
     public long Completed { get; private set; }
 
-    /// <summary>The highest revision that any client was told of.</summary>
+    /// <summary>The highest revision returned to any client.</summary>
     public long RevisionTold => _revisionTold;
 
-    /// <summary>What the entry at this place did.</summary>
+    /// <summary>The model's result for the entry at this index.</summary>
     public ModelAnswer AnswerAt(ulong index) => _answers[checked((int)index)];
 
-    /// <summary>A client calls.</summary>
+    /// <summary>Records the start of an operation.</summary>
     public void Invoked(Operation operation)
     {
         operation.IndexFloor = _indexTold;
@@ -44,7 +44,7 @@ internal sealed class HistoryChecker
         _operations.Add(operation);
     }
 
-    /// <summary>A client was answered. Its outcome stands in the operation.</summary>
+    /// <summary>Records the completion of an operation, whose outcome is already set.</summary>
     public void Returned(Operation operation)
     {
         if (operation.Outcome == OperationOutcome.Done)
@@ -61,7 +61,7 @@ internal sealed class HistoryChecker
         _unjudged.Enqueue(operation);
     }
 
-    /// <summary>The next entry of the log is committed; null for one that no client wrote.</summary>
+    /// <summary>Applies the next committed entry. The operation is null if no client wrote it.</summary>
     public void Committed(ulong index, Operation? operation)
     {
         var before = Model.Revision;
@@ -85,7 +85,7 @@ internal sealed class HistoryChecker
             $"is committed at {index}, before revision {operation.RevisionFloor}, which was seen before it was called");
     }
 
-    /// <summary>Judges the answers given since the last call.</summary>
+    /// <summary>Checks the responses since the previous call.</summary>
     public void Judge()
     {
         while (_unjudged.TryDequeue(out var operation))
@@ -94,7 +94,7 @@ internal sealed class HistoryChecker
         }
     }
 
-    /// <summary>The run is over: nothing that was answered may be left to judge.</summary>
+    /// <summary>Verifies at the end of the run that no response is left unchecked.</summary>
     public void Finish()
     {
         Judge();

@@ -1,16 +1,15 @@
 namespace Quorate.Simulator;
 
 /// <summary>
-/// Searches for an order of a whole history of one key in which each operation takes effect between its call and
-/// its answer (Wing and Gong, with Lowe's memory of what was tried). An outcome that is unknown is left open: the
-/// operation may take effect at any time behind its call, or never.
+/// Searches for a linearization of one key's history (Wing and Gong, with Lowe's memoization). An operation with an
+/// unknown outcome may take effect at any time after its invocation, or never.
 /// </summary>
 /// <remarks>
-/// Exponential in the worst case: for small histories. <see cref="HistoryChecker"/> judges long ones.
+/// Exponential in the worst case: for small histories. <see cref="HistoryChecker"/> checks long ones.
 /// </remarks>
 public static class LinearizabilityChecker
 {
-    /// <summary>Whether there is such an order.</summary>
+    /// <summary>Whether the history is linearizable.</summary>
     public static bool Check(IReadOnlyList<RegisterOperation> history, string? initial = null)
     {
         if (history.Count > 63)
@@ -63,7 +62,7 @@ public static class LinearizabilityChecker
         return true;
     }
 
-    // Nothing that is called after this answer can take effect before it.
+    // An operation that is invoked after this response cannot take effect before it.
     private static long FirstReturn(RegisterOperation[] history, ulong done)
     {
         var first = long.MaxValue;

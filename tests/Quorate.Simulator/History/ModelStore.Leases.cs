@@ -2,7 +2,7 @@ using Quorate.Mvcc;
 
 namespace Quorate.Simulator;
 
-/// <content>Leases: which there are, and what hangs on them. When one is over is not for the store to say.</content>
+/// <content>The model's leases and their keys. The store does not decide when a lease expires.</content>
 internal sealed partial class ModelStore
 {
     private readonly SortedDictionary<long, Lease> _leases = [];

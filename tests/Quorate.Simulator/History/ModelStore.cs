@@ -3,8 +3,8 @@ using Quorate.Mvcc;
 namespace Quorate.Simulator;
 
 /// <summary>
-/// The dumb twin of the store: every version of every key in sorted lists. It is fed the committed log, entry by
-/// entry, and says what each answer must be.
+/// A simple reference model of the store, with every version of every key in sorted lists. It applies the committed log
+/// and predicts each response.
 /// </summary>
 internal sealed partial class ModelStore
 {
@@ -22,7 +22,7 @@ internal sealed partial class ModelStore
     /// <summary>How many numbers were added, by commands of the next feature level.</summary>
     public ulong Added { get; private set; }
 
-    /// <summary>Their sum.</summary>
+    /// <summary>The sum of the added numbers.</summary>
     public ulong Sum { get; private set; }
 
     /// <summary>Applies one committed entry; null for one that is not a client's.</summary>
@@ -92,7 +92,7 @@ internal sealed partial class ModelStore
 
     private bool IsReadable(long revision) => revision >= CompactRevision && revision <= Revision;
 
-    // A key that is not there has zeros for numbers, and no value to compare.
+    // A missing key has 0 in all numeric fields, and no value to compare.
     private bool Holds(Guard guard)
     {
         var found = Range(guard.Key, guard.Key + "\0", Revision);
@@ -172,7 +172,7 @@ internal sealed partial class ModelStore
         return null;
     }
 
-    // Value null: deleted.
+    // A null value is a tombstone.
     private readonly record struct KeyVersion(
         string? Value, long CreateRevision, long ModRevision, long Version, long Lease)
     {
@@ -180,10 +180,10 @@ internal sealed partial class ModelStore
     }
 }
 
-/// <summary>What the model says an entry did.</summary>
+/// <summary>The model's result for one entry.</summary>
 /// <param name="Revision">The revision right after it.</param>
-/// <param name="Deleted">How many keys went.</param>
-/// <param name="IsRejected">Whether the store said no.</param>
+/// <param name="Deleted">The number of deleted keys.</param>
+/// <param name="IsRejected">Whether the store rejected the command.</param>
 /// <param name="Succeeded">Whether the conditions of a transaction held.</param>
 /// <param name="Ended">The lease that it ended; none if its id is 0.</param>
 /// <param name="NotRenewed">Of a batch of renewals: the ids without a lease.</param>

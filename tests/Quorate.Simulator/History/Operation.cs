@@ -2,7 +2,7 @@ using Quorate.Mvcc;
 
 namespace Quorate.Simulator;
 
-/// <summary>What a client asked.</summary>
+/// <summary>The type of a client request.</summary>
 internal enum OperationKind
 {
     Put,
@@ -27,14 +27,14 @@ internal readonly record struct Pair(string Key, string Value, long CreateRevisi
     {
     }
 
-    /// <summary>The lease that it hangs on; 0 for none.</summary>
+    /// <summary>The attached lease; 0 for none.</summary>
     public long Lease { get; init; }
 
     public override string ToString() =>
         $"{Key}={Value}({CreateRevision},{ModRevision},{Version}{(Lease == 0 ? "" : $",lease {Lease}")})";
 }
 
-/// <summary>One condition of a transaction: what a key must be like.</summary>
+/// <summary>One comparison in a transaction.</summary>
 internal readonly record struct Guard(
     string Key, CompareTarget Target, CompareRelation Relation, long Number, string Value)
 {
@@ -42,7 +42,7 @@ internal readonly record struct Guard(
         $"{Key}.{Target} {Relation} {(Target == CompareTarget.Value ? Value : Number)}";
 }
 
-/// <summary>One request of one client, from its call to its answer.</summary>
+/// <summary>One client request and its response.</summary>
 internal sealed record Operation
 {
     public required int Id { get; init; }
@@ -77,18 +77,16 @@ internal sealed record Operation
     /// </summary>
     public long AtRevision { get; init; }
 
-    /// <summary>
-    /// Put and MultiPut: the lease that the keys hang on, 0 for none. What is asked of a lease: its id.
-    /// </summary>
+    /// <summary>Put and MultiPut: the lease to attach, or 0. Lease operations: the lease ID.</summary>
     public long Lease { get; init; }
 
     /// <summary>LeaseRenew, as read from the log: the entry, if it is a batch.</summary>
     public LeaseRenewBatchCommand? Batch { get; init; }
 
-    /// <summary>LeaseGrant: how many seconds it lives without being renewed.</summary>
+    /// <summary>LeaseGrant: the TTL in seconds.</summary>
     public long TimeToLive { get; init; }
 
-    /// <summary>LeaseRevoke: only if it was last renewed at this place in the log; 0 in any case.</summary>
+    /// <summary>LeaseRevoke: the log index that the last renewal must have; 0 to revoke unconditionally.</summary>
     public ulong RenewedAt { get; init; }
 
     /// <summary>Keyless: a command that changes no key and no lease, whatever its result.</summary>
@@ -98,13 +96,13 @@ internal sealed record Operation
 
     public long ReturnedUs { get; set; }
 
-    /// <summary>Writes that are done: the place in the log.</summary>
+    /// <summary>Successful writes: the log index.</summary>
     public ulong Index { get; set; }
 
-    /// <summary>The revision that the answer speaks of.</summary>
+    /// <summary>The revision in the response.</summary>
     public long Revision { get; set; }
 
-    /// <summary>Delete: how many keys went.</summary>
+    /// <summary>Delete: the number of deleted keys.</summary>
     public long Deleted { get; set; }
 
     /// <summary>Txn: whether the client was told that the guards hold.</summary>
@@ -113,18 +111,18 @@ internal sealed record Operation
     /// <summary>Reads, also in a transaction: what was seen.</summary>
     public IReadOnlyList<Pair> Seen { get; set; } = [];
 
-    /// <summary>Reads: why nothing was seen.</summary>
+    /// <summary>Reads: the error, if any.</summary>
     public ReadError ReadError { get; set; }
 
-    /// <summary>The state machine said no (compaction of the future, or of what is gone already).</summary>
+    /// <summary>Whether the state machine rejected it, as with compaction at a future or compacted revision.</summary>
     public bool IsRejected { get; set; }
 
-    /// <summary>The highest place in the log that any client had been told of when this was called.</summary>
+    /// <summary>The highest log index returned to any client before this operation began.</summary>
     public ulong IndexFloor { get; set; }
 
     /// <summary>
-    /// The highest revision that any client had been told of when this was called; for a read, by answers that are
-    /// never stale.
+    /// The highest revision returned to any client before this operation began. For a read, responses that may be stale
+    /// are excluded.
     /// </summary>
     public long RevisionFloor { get; set; }
 

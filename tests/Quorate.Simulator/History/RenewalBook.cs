@@ -12,11 +12,14 @@ internal sealed class RenewalBook
     /// <summary>An entry of renewals is committed.</summary>
     public void Committed(ulong index, IEnumerable<long> leases) => _unnamed.Add(index, [.. leases]);
 
-    /// <summary>A client has got the index of its renewal. False if there is none, or only another client's.</summary>
+    /// <summary>
+    /// Matches a successful renewal to its log index. Returns false if that entry has no unmatched renewal of the
+    /// lease.
+    /// </summary>
     public bool TryName(Operation renewal) =>
         _unnamed.TryGetValue(renewal.Index, out var leases) && leases.Remove(renewal.Lease);
 
-    /// <summary>A client does not know what became of its renewal.</summary>
+    /// <summary>Records a renewal whose outcome is unknown.</summary>
     public void NoteUnknown(Operation renewal) =>
         _unknown[renewal.Lease] = _unknown.GetValueOrDefault(renewal.Lease) + 1;
 

@@ -8,21 +8,21 @@ internal interface ISimHost
     /// <summary>The process that runs on it, or null.</summary>
     SimProcess? Process { get; }
 
-    /// <summary>Whether its process is stopped for a while: the network keeps what comes for it.</summary>
+    /// <summary>Whether its process is paused. The network buffers its incoming data meanwhile.</summary>
     bool IsPaused { get; }
 
-    /// <summary>Whether the machine has no power: nobody answers, not even with a refusal.</summary>
+    /// <summary>Whether the machine is powered off, so that connections time out instead of being refused.</summary>
     bool IsDark { get; }
 
-    /// <summary>When all that it has sent will have left it; at once, unless its line has a rate.</summary>
+    /// <summary>When its queued data will have been transmitted; immediately unless its bandwidth is limited.</summary>
     long SentAtUs => 0;
 
-    /// <summary>Runs something in this life of its process; whatever ends the process is taken care of.</summary>
+    /// <summary>Runs an action in the given process, and handles any crash.</summary>
     void Enter(SimProcess life, Action action);
 
     /// <summary>Bytes of another machine are about to be handed to the process.</summary>
     void Hears(int host);
 
-    /// <summary>The node gives a frame to the network: its body, without envelope.</summary>
+    /// <summary>Called with the body of each frame that the node sends.</summary>
     void FrameLeaves(ReadOnlySpan<byte> body);
 }

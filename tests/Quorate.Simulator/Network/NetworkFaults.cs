@@ -1,6 +1,6 @@
 namespace Quorate.Simulator;
 
-/// <summary>What the network does to messages at the moment. Cut links are the network's own matrix.</summary>
+/// <summary>The current message faults. The network tracks partitions separately.</summary>
 internal sealed class NetworkFaults
 {
     /// <summary>Chance that a frame never arrives.</summary>
@@ -16,10 +16,10 @@ internal sealed class NetworkFaults
 
     public double DelayMeanUs { get; set; } = 100;
 
-    /// <summary>Bytes that one direction of a connection holds; more is refused.</summary>
+    /// <summary>The buffer size of each direction of a connection. Sends beyond it are rejected.</summary>
     public int QueueBytesMax { get; set; } = 4 * 1024 * 1024;
 
-    /// <summary>Chance that what a connection is given ends it.</summary>
+    /// <summary>The probability that a send resets the connection.</summary>
     public double ResetChance { get; set; }
 
     public void Heal()

@@ -1,6 +1,6 @@
 namespace Quorate.Simulator;
 
-/// <summary>One connection: two ends, each with what is on its way to it.</summary>
+/// <summary>A connection with two ends, each of which queues its incoming data.</summary>
 internal sealed class SimConnection
 {
     private readonly SimNetwork _network;
@@ -21,7 +21,7 @@ internal sealed class SimConnection
     /// <summary>The end of the process that listened.</summary>
     public SimConnectionEnd Accepted { get; }
 
-    /// <summary>Ends at both sides at once; nothing more arrives.</summary>
+    /// <summary>Closes both ends at once and drops the data in flight.</summary>
     public void Reset(string why)
     {
         Dialed.EndSoon(why);
@@ -40,7 +40,7 @@ internal sealed class SimConnection
         ProcessEnded(Accepted, process, isTold);
     }
 
-    /// <summary>Ends an end whose other side has died without a word.</summary>
+    /// <summary>Closes an end whose peer has died without closing the connection.</summary>
     public void DropIfHalfOpen()
     {
         if (!Dialed.Transport.Process.IsAlive || !Accepted.Transport.Process.IsAlive)
@@ -49,7 +49,7 @@ internal sealed class SimConnection
         }
     }
 
-    /// <summary>Both ends are done with: the network need not know of it any more.</summary>
+    /// <summary>Removes the connection from the network once both ends are closed.</summary>
     public void ForgetIfDone()
     {
         if (!_isForgotten && Dialed.IsOver && Accepted.IsOver)

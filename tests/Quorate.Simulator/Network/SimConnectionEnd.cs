@@ -4,8 +4,8 @@ using Quorate.Node;
 namespace Quorate.Simulator;
 
 /// <summary>
-/// One end of a connection: what its process sends goes to <see cref="Other"/>, and what is on the way to this end
-/// waits here until its time has come and the link lets it through.
+/// One end of a connection. It sends to <see cref="Other"/>, and queues incoming data until that is due and the link is
+/// open.
 /// </summary>
 internal sealed class SimConnectionEnd(SimNetwork network, SimConnection connection, SimTransport transport)
     : IPeerConnection
@@ -30,7 +30,7 @@ internal sealed class SimConnectionEnd(SimNetwork network, SimConnection connect
     public TimeSpan? RoundTrip =>
         TimeSpan.FromMicroseconds(2 * (network.Faults.DelayMinUs + network.Faults.DelayMeanUs));
 
-    /// <summary>The handler was told the end, or there is nobody to tell.</summary>
+    /// <summary>Whether the handler was notified of the close, or its process is dead.</summary>
     public bool IsOver => IsEnded || !transport.Process.IsAlive;
 
     private bool IsEnded { get; set; }
@@ -76,7 +76,7 @@ internal sealed class SimConnectionEnd(SimNetwork network, SimConnection connect
         EndSoon("closed");
     }
 
-    /// <summary>This end hears that it is over, at once; nothing more arrives at it.</summary>
+    /// <summary>Closes this end without delivering the data in flight.</summary>
     public void EndSoon(string why)
     {
         if (!IsEnded)
@@ -88,10 +88,10 @@ internal sealed class SimConnectionEnd(SimNetwork network, SimConnection connect
         }
     }
 
-    /// <summary>This end hears that it is over, behind everything that is on its way to it.</summary>
+    /// <summary>Closes this end after the data in flight is delivered.</summary>
     public void QueueEnd(string why) => Schedule(new Parcel([], why), inOrder: true);
 
-    /// <summary>The link, or the process, may take again what it could not.</summary>
+    /// <summary>Resumes delivery after the link or the process was blocked.</summary>
     public void Resume()
     {
         while (_stalled.Count > 0 && !IsStopped)
@@ -103,7 +103,7 @@ internal sealed class SimConnectionEnd(SimNetwork network, SimConnection connect
     private bool IsStopped => network.IsBlocked(Other!.Transport.Host, transport.Host)
         || network.HostAt(transport.Host).IsPaused;
 
-    // Frames that nothing happens to go as one parcel, as they would in one segment of a stream.
+    // Frames without faults are delivered together, as in one TCP segment.
     private void SendFrames(ReadOnlySpan<byte> bytes)
     {
         var faults = network.Faults;
@@ -214,7 +214,7 @@ internal sealed class SimConnectionEnd(SimNetwork network, SimConnection connect
         transport.Tell(() => Offer(parcel.Bytes));
     }
 
-    // Parsers must bear any cut, so some parcels come in two pieces.
+    // Parsers must handle a split at any byte, so some data arrives in two pieces.
     private void Offer(byte[] bytes)
     {
         var cut = network.Random.Chance(0.1) ? network.Random.Below(bytes.Length + 1) : bytes.Length;
@@ -255,6 +255,6 @@ internal sealed class SimConnectionEnd(SimNetwork network, SimConnection connect
         _receivedCount += bytes.Length;
     }
 
-    // End not null: the connection ends here.
+    // A non-null End closes the connection.
     private readonly record struct Parcel(byte[] Bytes, string? End);
 }

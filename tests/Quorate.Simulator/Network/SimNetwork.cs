@@ -3,12 +3,12 @@ using Quorate.Node;
 namespace Quorate.Simulator;
 
 /// <summary>
-/// The network between the nodes: connections that deliver bytes in order, late, or never; links that can be cut in
-/// one direction; and, since Raft must bear it, frames that are lost, doubled and overtaken on the way.
+/// The simulated peer network. Connections deliver bytes in order, late or never, and links can be cut in one
+/// direction. Frames are also lost, duplicated and reordered, because Raft must tolerate that.
 /// </summary>
 /// <remarks>
-/// A cut or clogged link keeps what it was given, as a network that sends again does, and delivers it later. The
-/// handshake of a connection is never harmed frame by frame, only with its connection.
+/// A cut or clogged link delivers its data later, as TCP retransmission would. Handshakes are subject to connection
+/// faults, but not to frame faults.
 /// </remarks>
 internal sealed class SimNetwork(EventQueue events, SimRandom random, FaultTable table)
 {
@@ -23,7 +23,7 @@ internal sealed class SimNetwork(EventQueue events, SimRandom random, FaultTable
     public NetworkFaults Faults { get; } = new();
 
     /// <summary>
-    /// Whether a host answers at an address that nobody has, as where only a port has changed; else nobody does.
+    /// Whether connections to unused addresses are refused, as after a port change, instead of timing out.
     /// </summary>
     public bool RefusesAtEmptyAddresses { get; set; }
 
@@ -33,7 +33,7 @@ internal sealed class SimNetwork(EventQueue events, SimRandom random, FaultTable
 
     public void Count(FaultKind kind) => table.Count(kind);
 
-    /// <summary>Puts a machine on the network; its number is its place in the order of joining.</summary>
+    /// <summary>Adds a machine and returns its sequential number.</summary>
     public int Join(ISimHost host, string url)
     {
         _hosts.Add(host);
@@ -44,7 +44,7 @@ internal sealed class SimNetwork(EventQueue events, SimRandom random, FaultTable
         return _hosts.Count - 1;
     }
 
-    /// <summary>A machine has another address from here on; nobody is at the old one.</summary>
+    /// <summary>Changes a machine's address and frees the old one.</summary>
     public void Move(int host, string from, string to)
     {
         _hostOf.Remove(from);
@@ -56,7 +56,7 @@ internal sealed class SimNetwork(EventQueue events, SimRandom random, FaultTable
     /// <summary>Whether nothing passes from one machine to another now.</summary>
     public bool IsBlocked(int from, int to) => _cut[from, to] || _cloggedUntilUs[from, to] > events.Now;
 
-    /// <summary>Cuts and mends links, all at once: true is cut.</summary>
+    /// <summary>Sets the state of all links at once. The predicate returns true for those to cut.</summary>
     public void SetCuts(Func<int, int, bool> isCut)
     {
         for (var from = 0; from < _hosts.Count; from++)
@@ -70,7 +70,7 @@ internal sealed class SimNetwork(EventQueue events, SimRandom random, FaultTable
         ResumeAll();
     }
 
-    /// <summary>Nothing passes from one machine to the other for a while.</summary>
+    /// <summary>Temporarily blocks one direction of a link.</summary>
     public void Clog(int from, int to, long forUs)
     {
         _cloggedUntilUs[from, to] = events.Now + forUs;
@@ -78,7 +78,7 @@ internal sealed class SimNetwork(EventQueue events, SimRandom random, FaultTable
         events.After(forUs + 1, ResumeAll);
     }
 
-    /// <summary>No link is cut or clogged from here on.</summary>
+    /// <summary>Restores all cut and clogged links.</summary>
     public void Heal()
     {
         Faults.Heal();
@@ -86,7 +86,7 @@ internal sealed class SimNetwork(EventQueue events, SimRandom random, FaultTable
         SetCuts((_, _) => false);
     }
 
-    /// <summary>A link or a machine takes messages again: those that were kept for it go on.</summary>
+    /// <summary>Resumes delivery of messages that were held for a blocked link or a paused machine.</summary>
     public void ResumeAll()
     {
         foreach (var connection in _open.ToArray())
@@ -95,7 +95,7 @@ internal sealed class SimNetwork(EventQueue events, SimRandom random, FaultTable
         }
     }
 
-    /// <summary>Ends one connection, drawn by chance. Messages on their way are lost.</summary>
+    /// <summary>Resets a random connection. Messages in flight are lost.</summary>
     public void ResetAny()
     {
         if (_open.Count > 0)
@@ -107,7 +107,9 @@ internal sealed class SimNetwork(EventQueue events, SimRandom random, FaultTable
 
     public void Listen(int host, SimTransport transport) => _listeners[host] = transport;
 
-    /// <summary>A process has ended. Its machine says so to the others, unless it is dark.</summary>
+    /// <summary>
+    /// Handles a process exit. Its peers see their connections close, unless the machine has lost power.
+    /// </summary>
     public void ProcessEnded(SimProcess process, bool isTold)
     {
         foreach (var connection in _open.ToArray())

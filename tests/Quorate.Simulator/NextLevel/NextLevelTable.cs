@@ -4,28 +4,26 @@ using Quorate.Mvcc;
 namespace Quorate.Simulator;
 
 /// <summary>
-/// What a build of the next feature level has more: one table, a tally of numbers, and the command that adds one. It
-/// stands for whatever the next level will bring, so that upgrades can be tried before there is anything to bring.
+/// A made-up next feature level, for testing upgrades before a real one exists. It adds a table with a count and a sum,
+/// and a command that adds a number.
 /// </summary>
 internal sealed class NextLevelTable : ReplicatedTable
 {
-    /// <summary>The level that such a build knows.</summary>
+    /// <summary>The made-up feature level.</summary>
     public static readonly uint NextLevel = FeatureLevels.Latest + 1;
 
-    /// <summary>The kind of the command.</summary>
     public const byte CommandKind = 200;
 
     private const int RowBytes = 2 * sizeof(ulong);
 
     private NextLevelTable(ulong count, ulong sum) => (Count, Sum) = (count, sum);
 
-    /// <summary>Nothing was added yet.</summary>
     public static NextLevelTable Empty { get; } = new(0, 0);
 
     /// <summary>How many numbers were added.</summary>
     public ulong Count { get; }
 
-    /// <summary>Their sum.</summary>
+    /// <summary>The sum of the added numbers.</summary>
     public ulong Sum { get; }
 
     internal override string Name => "tally";
@@ -34,7 +32,7 @@ internal sealed class NextLevelTable : ReplicatedTable
 
     internal override int Rows => Count == 0 ? 0 : 1;
 
-    /// <summary>Settings of the store of such a build.</summary>
+    /// <summary>The store options of a build that supports this level.</summary>
     public static StateMachineOptions Options(int chunkBytes = 1024) => new()
     {
         ChunkBytes = chunkBytes, FeatureLevel = NextLevel, LaterTables = [Empty],

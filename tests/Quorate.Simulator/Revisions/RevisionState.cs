@@ -38,7 +38,7 @@ internal sealed record RevisionState
 
     private static readonly ModelRevision Empty = new([], [], default, []);
 
-    /// <summary>By revision. An empty store has revision 1.</summary>
+    /// <summary>Indexed by revision. An empty store has revision 1.</summary>
     public ImmutableList<ModelRevision> Revisions { get; init; } = [Empty, Empty];
 
     public ImmutableDictionary<string, PrefixPolicy> Policies { get; init; } = [];

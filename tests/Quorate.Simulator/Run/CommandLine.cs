@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace Quorate.Simulator;
 
-/// <summary>What the user asked for.</summary>
+/// <summary>The simulator's command-line options.</summary>
 internal sealed class CommandLine
 {
     public const string Usage =
@@ -44,7 +44,7 @@ internal sealed class CommandLine
 
     public string WorkloadName { get; private set; } = "";
 
-    /// <summary>Reads the arguments; false, with a sentence, when they cannot be.</summary>
+    /// <summary>Parses the arguments, or returns false with an error message.</summary>
     public static bool TryParse(IReadOnlyList<string> arguments, out CommandLine parsed, out string error)
     {
         parsed = new CommandLine();

@@ -8,7 +8,7 @@ internal sealed class RunOptions
 {
     public Workload Workload { get; init; } = Workload.Swarm;
 
-    /// <summary>Hears what happens, line by line; null for nobody.</summary>
+    /// <summary>Receives each trace line; null disables tracing.</summary>
     public Action<string>? Trace { get; init; }
 
     public ILoggerFactory Loggers { get; init; } = NullLoggerFactory.Instance;

@@ -1,13 +1,13 @@
 namespace Quorate.Simulator;
 
-/// <summary>What one seed gave.</summary>
+/// <summary>The result of running one seed.</summary>
 /// <param name="Seed">The seed.</param>
-/// <param name="Operations">Client operations that were done.</param>
+/// <param name="Operations">The number of completed client operations.</param>
 /// <param name="VirtualUs">Virtual time that passed.</param>
 /// <param name="Hash">The hash of its events.</param>
 /// <param name="Faults">How often each fault happened.</param>
-/// <param name="Checker">Who objected; empty when clean.</param>
-/// <param name="Objection">Why.</param>
+/// <param name="Checker">The checker that failed; empty if the seed passed.</param>
+/// <param name="Objection">The failure message.</param>
 internal sealed record SeedResult(
     ulong Seed, long Operations, long VirtualUs, ulong Hash, FaultTable Faults, string Checker, string Objection)
 {
@@ -30,7 +30,7 @@ internal sealed record SeedResult(
         }
         catch (Exception fault) when (fault is not SimulatorException)
         {
-            // Whatever product code lets escape is an objection too: in production it would end the process.
+            // An unhandled exception also fails the seed, because it would crash the process in production.
             checker = "Crash";
             objection = fault.ToString();
         }

@@ -1,8 +1,8 @@
 namespace Quorate.Simulator;
 
 /// <summary>
-/// Runs many seeds, one on each core at a time; they share nothing. Stops at the first objection, and runs every
-/// hundredth seed twice to see that a seed still stands for one run.
+/// Runs independent seeds in parallel, one per core, until the first failure. Every hundredth seed runs twice to check
+/// determinism.
 /// </summary>
 internal sealed class SeedRunner(RunOptions options, ulong from, int count)
 {
@@ -20,7 +20,7 @@ internal sealed class SeedRunner(RunOptions options, ulong from, int count)
 
     public FaultTable Faults => _faults;
 
-    /// <summary>Runs them; the result of the lowest seed that failed, or null.</summary>
+    /// <summary>Returns the result of the lowest failing seed, or null if all pass.</summary>
     public SeedResult? Run()
     {
         var workers = Enumerable.Range(0, Math.Min(Environment.ProcessorCount, count))
@@ -95,7 +95,7 @@ internal sealed class SeedRunner(RunOptions options, ulong from, int count)
         }
     }
 
-    // A run is worth something only if everything happened in it that was to happen.
+    // Checks coverage: a long run must have injected every expected kind of fault.
     private SeedResult? JudgeAll()
     {
         if (count < SeedsThatTellAll || options.Workload != Workload.Swarm)

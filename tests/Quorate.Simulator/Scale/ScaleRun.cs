@@ -5,7 +5,7 @@ using Quorate.Storage;
 
 namespace Quorate.Simulator;
 
-/// <summary>Clients at the leader that put again when they are answered, timed in virtual time.</summary>
+/// <summary>Measures closed-loop puts at the leader, in virtual time.</summary>
 internal sealed class ScaleRun(Member leader, SimNetwork network) : IProposalWaiter
 {
     private const int DeadlineTicks = 1000;
@@ -13,7 +13,7 @@ internal sealed class ScaleRun(Member leader, SimNetwork network) : IProposalWai
     private static readonly byte[] Put = CommandCodec.ToBytes(new PutCommand(new byte[16], new byte[256]));
     private int _done;
 
-    /// <summary>The model beside the simulation, as a table in Markdown.</summary>
+    /// <summary>A Markdown table that compares predicted and simulated throughput.</summary>
     public static IEnumerable<string> Table() =>
     [
         "| site | members | outstanding | bound by | bound, puts/s | simulated | share |",
@@ -27,10 +27,10 @@ internal sealed class ScaleRun(Member leader, SimNetwork network) : IProposalWai
                 + $"| {rate / bound.PerSecond:F2} |",
     ];
 
-    /// <summary>What a put takes in the log, and on the way to a follower.</summary>
+    /// <summary>The size of a put in the log and on the wire.</summary>
     public static int EntryBytes => EntryRecord.SizeOf(Put.Length);
 
-    /// <summary>Puts a virtual second.</summary>
+    /// <summary>Returns puts per virtual second.</summary>
     public static double Measure(Site site, int members, int outstanding)
     {
         var events = new EventQueue();

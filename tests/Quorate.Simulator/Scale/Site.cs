@@ -1,13 +1,13 @@
 namespace Quorate.Simulator;
 
 /// <summary>Machines and a network, and what the model of docs/performance.md expects of them.</summary>
-/// <param name="Name">What it stands for.</param>
-/// <param name="RoundTripUs">Between any two members.</param>
-/// <param name="SyncUs">A write of the log with its sync, of any size.</param>
-/// <param name="Megabits">What a machine can send in a second, to all others together.</param>
+/// <param name="Name">The name of the deployment.</param>
+/// <param name="RoundTripUs">The round-trip time between any two members.</param>
+/// <param name="SyncUs">The time to write and sync a log frame of any size.</param>
+/// <param name="Megabits">Each machine's total outgoing bandwidth, in Mbit/s.</param>
 internal sealed record Site(string Name, int RoundTripUs, int SyncUs, int Megabits)
 {
-    /// <summary>What applying a put takes.</summary>
+    /// <summary>The time to apply one put.</summary>
     public const int ApplyUs = 3;
 
     public static IReadOnlyList<Site> All { get; } =
@@ -18,7 +18,7 @@ internal sealed record Site(string Name, int RoundTripUs, int SyncUs, int Megabi
         new("regions", RoundTripUs: 30_000, SyncUs: 2000, Megabits: 1000),
     ];
 
-    /// <summary>The lowest of the bounds on puts a second.</summary>
+    /// <summary>The bottleneck, and the puts per second that it allows.</summary>
     public (string By, double PerSecond) FindBound(int members, int outstanding, int entryBytes) => new[]
     {
         (By: "latency", PerSecond: outstanding * 1e6 / (RoundTripUs + SyncUs)),

@@ -75,7 +75,7 @@ internal sealed class TimedMachine : ISimHost, ILogDisk
         _events.After(TickUs, Tick);
     }
 
-    // Returns its signal. It is busy for as long as the entries take that it has applied.
+    // Returns the action that wakes the thread. The thread stays busy in proportion to the entries that it applies.
     private Action StartThread(Func<int, int> pump)
     {
         var (isDue, freeAtUs) = (false, 0L);

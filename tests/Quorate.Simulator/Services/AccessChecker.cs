@@ -26,7 +26,7 @@ internal sealed class AccessChecker
     /// <summary>A member has started, for the first time or again.</summary>
     public void OnStarted(SimNode node, Member member)
     {
-        // A sole voter has nobody to catch up with.
+        // A sole voter has no peer to catch up with.
         var identity = _identities[node.Number] = (member.Self, member.Status().DirectoryId);
         _floors.TryAdd(identity, member.Raft.Config.Voters.Length == 1 ? 0 : Math.Max(1, _appliedAnywhere));
     }

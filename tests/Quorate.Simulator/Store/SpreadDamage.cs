@@ -15,7 +15,7 @@ internal sealed class SpreadDamage(SimCluster cluster, SimRandom random)
     private const long MeanPauseUs = 200_000;
     private const long RepairUs = 180_000_000;
 
-    /// <summary>Strikes while clients and other faults run, and leaves one copy of each version.</summary>
+    /// <summary>Injects damage while clients and other faults run, and leaves one copy of each version.</summary>
     /// <remarks>A compaction could remove that copy before the others have applied an entry that reads it.</remarks>
     public void Begin()
     {
@@ -34,7 +34,7 @@ internal sealed class SpreadDamage(SimCluster cluster, SimRandom random)
         }
     }
 
-    /// <summary>Strikes an idle cluster without sparing any copy, and checks the invariant.</summary>
+    /// <summary>Damages an idle cluster without sparing any copy, and checks the invariant.</summary>
     public void RequireExactLoss()
     {
         if (!cluster.Plan.Has(FaultKind.SeveralDamaged))

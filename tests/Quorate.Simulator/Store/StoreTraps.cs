@@ -6,7 +6,7 @@ namespace Quorate.Simulator;
 /// </summary>
 internal sealed class StoreTraps(SimCluster cluster, SimRandom random, Workload workload)
 {
-    // By phase, and then by effect.
+    // Indexed by phase, and then by effect.
     private static readonly FaultKind[][] Kinds =
     [
         [FaultKind.KillInCheckpoint, FaultKind.PowerFailureInCheckpoint, FaultKind.NoSpaceInCheckpoint],
@@ -66,7 +66,7 @@ internal sealed class StoreTraps(SimCluster cluster, SimRandom random, Workload 
 
     private void Arm(StorePhase phase)
     {
-        // Measured in the workload's time between faults. The rarer a phase is, the shorter is the rest.
+        // In units of the workload's time between faults. Rarer phases get shorter pauses.
         var rest = phase switch { StorePhase.Migration => 0, StorePhase.Receive or StorePhase.Install => 5, _ => 25 };
         var restUs = random.Exponential(rest * workload.FaultEvery * cluster.Plan.ElectionTimeoutUs);
         _traps[(int)phase] = (cluster.Events.Now + restUs, random.Below(2 << random.Below(6)));

@@ -1,8 +1,8 @@
 namespace Quorate.Simulator;
 
 /// <summary>
-/// Virtual time without that in which no machine ran. Of a suspend of all of them, no more counts than what the timer
-/// of a node tells when it goes on.
+/// Virtual time during which at least one machine ran. A suspension of all machines counts only for as long as a node's
+/// timer reports when it resumes.
 /// </summary>
 internal sealed class AwakeClock(EventQueue events, long toldAfterSuspendUs)
 {

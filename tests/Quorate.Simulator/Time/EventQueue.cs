@@ -1,7 +1,7 @@
 namespace Quorate.Simulator;
 
 /// <summary>
-/// Virtual time and what is to happen in it. Times are microseconds from the start of the run; events of the same
+/// The virtual clock and its scheduled events. Times are microseconds from the start of the run; events of the same
 /// time run in the order in which they were posted.
 /// </summary>
 internal sealed class EventQueue
@@ -41,7 +41,7 @@ internal sealed class EventQueue
         _heap[at] = entry;
     }
 
-    /// <summary>Runs the next event unless it lies behind <paramref name="untilUs"/>.</summary>
+    /// <summary>Runs the next event unless it is due after <paramref name="untilUs"/>.</summary>
     public bool RunNext(long untilUs)
     {
         if (_count == 0 || _heap[0].At > untilUs)

@@ -1,8 +1,8 @@
 namespace Quorate.Simulator;
 
 /// <summary>
-/// One node's clock: virtual time at a rate of its own, and a wall clock that may jump. Monotonic time never goes
-/// back. Nodes are ticked by the simulator, so a timer asked of this clock is a fault of the node.
+/// One node's clock: virtual time at a rate of its own, and a wall clock that may jump. Monotonic time never goes back.
+/// Nodes are ticked by the simulator, so creating a timer on this clock is a bug in the node.
 /// </summary>
 internal sealed class SimTime(EventQueue events, double rate) : TimeProvider
 {

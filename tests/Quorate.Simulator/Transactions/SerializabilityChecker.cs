@@ -1,13 +1,13 @@
 namespace Quorate.Simulator;
 
 /// <summary>
-/// Judges a history of transactions for strict serializability, by what clients saw and nothing else. The revisions
-/// that they were told claim a serial order. The checker runs the transactions in it, one at a time, on a sorted map:
-/// each must have read what stands there at its turn, and none may stand before one that ended before it began.
+/// Checks strict serializability using only what clients observed. It replays the transactions on a sorted map, in the
+/// order of their reported revisions. Each must have read the map's state at its turn, and none may precede one that
+/// completed before it began.
 /// </summary>
 /// <remarks>
-/// Nobody else writes, so a revision that no client was told of is a commit that was applied twice, or although it was
-/// refused. A conflict must name a revision that did change what was read.
+/// There are no other writers, so an unreported revision means that a commit was applied twice, or despite being
+/// rejected. A conflict must name a revision that changed the read set.
 /// </remarks>
 public sealed class SerializabilityChecker
 {
@@ -27,7 +27,7 @@ public sealed class SerializabilityChecker
         return checker.Replay(history, firstRevision) ?? checker.JudgeConflicts(history) ?? JudgeRealTime(history);
     }
 
-    // One that wrote nothing stands right behind the revision that it has read.
+    // A transaction without writes is ordered just after the revision that it read.
     private static long PlaceOf(TxnRecord txn) => txn.End == TxnEnd.Committed ? 2 * txn.Revision : (2 * txn.Base) + 1;
 
     private static string? JudgeRealTime(IEnumerable<TxnRecord> history)

@@ -30,10 +30,10 @@ internal sealed class TxnClient(SimCluster cluster, int number, SimRandom random
         Think();
     }
 
-    /// <summary>Ends what it has begun, at healed machines.</summary>
+    /// <summary>Finishes the current transaction at healed machines, and then stops.</summary>
     public void Rest(IReadOnlyList<SimNode> core) => _core = core;
 
-    /// <summary>Reads everything once more, after it has come to rest.</summary>
+    /// <summary>Reads all keys once more, after the client has stopped.</summary>
     public void Audit()
     {
         (_owesAudit, IsIdle) = (true, false);
@@ -77,7 +77,7 @@ internal sealed class TxnClient(SimCluster cluster, int number, SimRandom random
             Begun(result is { Error: ApplyError.None } granted ? granted.Revision : null, isFresh: true));
     }
 
-    // What is read ahead of apply counts once that entry is known to be committed.
+    // A read of unapplied entries counts only once they are known to be committed.
     private void BeginAtEndOfLog(Member member) => member.ReadTail(
         new LogIndex(member.Machine.Applied.Index), new LogIndex(ulong.MaxValue), Heard<CommittedEntry[]?>(entries =>
     {
@@ -184,7 +184,8 @@ internal sealed class TxnClient(SimCluster cluster, int number, SimRandom random
         Think();
     }
 
-    // Half of its time: clocks run fast, and a node that hung takes its ticks at once.
+    // Checks only the first half of the reservation's TTL: clocks run fast, and a resumed node gets its ticks in a
+    // burst.
     private void DemandClaimHeld(ApplyError error)
     {
         if (error == ApplyError.Conflict && _claim is { IsPin: false }
@@ -215,7 +216,7 @@ internal sealed class TxnClient(SimCluster cluster, int number, SimRandom random
     private void Propose(Member member, byte[] command, Action<ApplyResult?> told) =>
         member.Propose(command, DeadlineTicks, new ProposalWaiter(Heard(told)));
 
-    // The step has failed unless it leads to another in time.
+    // A step fails unless it schedules the next one before the timeout.
     private void Ask(Action<Member> step, Action failed)
     {
         var node = random.Pick(_core ?? cluster.Nodes);
@@ -227,7 +228,7 @@ internal sealed class TxnClient(SimCluster cluster, int number, SimRandom random
         }
     }
 
-    // The next step, in place of whatever was waited for.
+    // Schedules the next step and cancels the current wait.
     private void After(long us, Action next)
     {
         _step++;
@@ -235,7 +236,7 @@ internal sealed class TxnClient(SimCluster cluster, int number, SimRandom random
         cluster.Events.After(1 + us, () => due(next));
     }
 
-    // What comes when the client has gone on is not heard.
+    // Ignores callbacks that arrive after the client has moved to another step.
     private Action<T> Heard<T>(Action<T> hear)
     {
         var step = _step;

@@ -2,7 +2,7 @@ using Quorate.Mvcc;
 
 namespace Quorate.Simulator;
 
-/// <summary>Those who run transactions, in the workloads that have them, and what is demanded at the end.</summary>
+/// <summary>The transaction clients of a workload, and their final checks.</summary>
 internal sealed class TxnClients
 {
     private readonly SimCluster _cluster;
@@ -17,7 +17,9 @@ internal sealed class TxnClients
     /// <summary>The transactions that have ended.</summary>
     public List<TxnRecord> History { get; } = [];
 
-    /// <summary>Starts them, once the feature level allows their commands: it rises only while all are there.</summary>
+    /// <summary>
+    /// Starts the clients once the feature level allows transactions. It rises only while all members are up.
+    /// </summary>
     public void Begin()
     {
         _cluster.RunUntil(
@@ -26,7 +28,9 @@ internal sealed class TxnClients
         _clients.ForEach(client => client.Resume());
     }
 
-    /// <summary>In a healed quorum each commit learns its outcome, claims end, and the history is judged.</summary>
+    /// <summary>
+    /// In a healed cluster, waits for all commit outcomes and for claims to end, and then checks the history.
+    /// </summary>
     public void RequireEnd(IReadOnlyList<SimNode> core)
     {
         if (_clients.Count == 0)

@@ -1,6 +1,6 @@
 namespace Quorate.Simulator;
 
-/// <summary>What a transaction does: it reads some spans, and decides by what it saw what to write.</summary>
+/// <summary>A transaction that reads some spans and computes its writes from the results.</summary>
 public sealed record TxnProgram(string Name, TxnSpan[] Reads, Action<TxnRecord> Decide)
 {
     /// <summary>The accounts. Each begins at 0, so their total is 0 for ever.</summary>
@@ -9,8 +9,8 @@ public sealed record TxnProgram(string Name, TxnSpan[] Reads, Action<TxnRecord> 
     /// <summary>Reads everything, and writes nothing.</summary>
     public static TxnProgram Audit { get; } = new("audit", [TxnSpan.Prefix("t/")], static _ => { });
 
-    /// <summary>Draws one, each kind of which goes wrong under some weaker isolation.</summary>
-    /// <param name="below">Draws a number from 0 up to, and without, a bound.</param>
+    /// <summary>Picks a random program. Each kind exposes an anomaly under some weaker isolation level.</summary>
+    /// <param name="below">Returns a random number from 0 up to an exclusive bound.</param>
     public static TxnProgram Draw(Func<int, int> below) => below(12) switch
     {
         < 3 => Transfer(below(6), 1 + below(5), 1 + below(100)),
@@ -21,7 +21,7 @@ public sealed record TxnProgram(string Name, TxnSpan[] Reads, Action<TxnRecord> 
         _ => Audit,
     };
 
-    // Lost updates.
+    // Detects lost updates.
     private static TxnProgram Transfer(int account, int distance, int amount)
     {
         var (from, to) = ($"{Bank.Low}{account}", $"{Bank.Low}{(account + distance) % 6}");
@@ -48,7 +48,7 @@ public sealed record TxnProgram(string Name, TxnSpan[] Reads, Action<TxnRecord> 
 
     private static TxnProgram Count(string counter, int by) => new("count", [], txn => txn.Adjusts.Add((counter, by)));
 
-    // Who reads a counter must lose against those who add to it blindly.
+    // A transaction that reads a counter must conflict with concurrent blind increments.
     private static TxnProgram Drain(string counter) => new("drain", [TxnSpan.Key(counter)], txn =>
     {
         txn.Removes.Add(TxnSpan.Key(counter));

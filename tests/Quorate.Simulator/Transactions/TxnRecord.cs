@@ -12,11 +12,11 @@ public enum TxnEnd
     /// <summary>Its writes were acknowledged.</summary>
     Committed,
 
-    /// <summary>It was told of a conflict.</summary>
+    /// <summary>It was rejected with a conflict.</summary>
     Conflict,
 }
 
-/// <summary>The keys from one up to, and without, another.</summary>
+/// <summary>A half-open key range.</summary>
 public readonly record struct TxnSpan(string Low, string High)
 {
     public static TxnSpan Key(string key) => new(key, key + "\0");
@@ -65,10 +65,12 @@ public sealed class TxnRecord
 
     public TxnEnd End { get; set; }
 
-    /// <summary>The revision of its writes, or the one that it was told had broken its reads.</summary>
+    /// <summary>The revision of its writes, or of the reported conflict.</summary>
     public long Revision { get; set; }
 
-    /// <summary>Whether it commits. One that removes also puts or adjusts, so that it is sure of a revision.</summary>
+    /// <summary>
+    /// Whether it has writes. Removes always come with a put or an adjust, so that the commit creates a revision.
+    /// </summary>
     public bool Writes => Puts.Count + Adjusts.Count > 0;
 
     public IEnumerable<TxnRow> Seen => Reads.SelectMany(static read => read.Rows);
