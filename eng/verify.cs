@@ -1,7 +1,7 @@
 #:property PublishAot=false
-// The gate of every change: `dotnet run eng/verify.cs`, or `make verify`. It never writes a source file.
-// Format, build, tests (the links of the documents among them), 200 seeds. It goes on after a failure, so that one
-// run tells everything, and ends with 1 if anything failed.
+// Run this before every commit: `dotnet run eng/verify.cs`, or `make verify`. It never modifies a source file. It
+// checks formatting, builds, and runs the tests (including the link check) and 200 seeds. It continues after a failure
+// so that one run reports everything, and exits with 1 if anything failed.
 
 using System.Diagnostics;
 
@@ -34,7 +34,7 @@ static (bool Passed, TimeSpan Elapsed) Run(string name, string arguments)
     return (process.ExitCode == 0, clock.Elapsed);
 }
 
-// The folder above that holds the solution, whatever the current one is.
+// Searches upward for the folder that holds the solution.
 static string Root()
 {
     var at = new DirectoryInfo(Environment.CurrentDirectory);

@@ -46,7 +46,7 @@ public class Arguments
         return value;
     }
 
-    /// <summary>Refuses what no option took.</summary>
+    /// <summary>Rejects unrecognized arguments.</summary>
     public void RefuseOthers()
     {
         if (_left.Count > 0)

@@ -25,7 +25,7 @@ public sealed record Build(IReadOnlyList<string> Command)
         : throw new ArgumentException($"there is no etcd at {path}");
 
     /// <summary>
-    /// What a folder holds: a checkout with its Release build, the output of a build, or a published executable.
+    /// Finds the build in a folder: a checkout with a Release build, build output, or a published executable.
     /// </summary>
     public static Build In(string folder)
     {

@@ -1,16 +1,16 @@
 namespace Quorate.Eng;
 
-/// <summary>Reads back what was acknowledged and names what is not there.</summary>
+/// <summary>Reads back acknowledged writes and reports those that are missing.</summary>
 public static class Checker
 {
-    /// <summary>The keys whose value is missing or another one, by linearizable reads at all running nodes.</summary>
+    /// <summary>Finds the keys with a missing or wrong value, using linearizable reads at all running nodes.</summary>
     public static async Task<IReadOnlyList<string>> FindLostAsync(
         Cluster cluster, IEnumerable<KeyValuePair<string, string>> acknowledged)
     {
         var nodes = cluster.Nodes.Where(node => node.IsRunning).ToList();
         foreach (var node in nodes)
         {
-            // One may still be starting when the others have a leader.
+            // A node may still be starting when the others have elected a leader.
             await Cluster.WaitAsync(
                 $"answer of {node.Name}", TimeSpan.FromMinutes(1),
                 async () => await cluster.Client.StatusAsync(node.Url) is { Leader.Length: > 0 });

@@ -20,7 +20,7 @@ public static class Checkout
         return Directory.CreateDirectory(folder).FullName;
     }
 
-    /// <summary>Runs a program in the root to its end, and gives what it printed.</summary>
+    /// <summary>Runs a program in the repository root and returns its output.</summary>
     public static async Task<string> RunAsync(string program, params string[] arguments)
     {
         var start = new ProcessStartInfo(program, arguments) { WorkingDirectory = Root, RedirectStandardOutput = true };

@@ -93,7 +93,7 @@ public sealed class Client(TimeSpan timeout, SslClientAuthenticationOptions? tls
         answer.EnsureSuccessStatusCode();
     }
 
-    /// <summary>Has a member stand for election.</summary>
+    /// <summary>Makes a member start an election.</summary>
     public async Task ElectAsync(string node)
     {
         using var answer = await _http.PostAsync($"{node}/election", content: null);

@@ -24,7 +24,7 @@ public sealed class Cluster : IAsyncDisposable
         AppDomain.CurrentDomain.ProcessExit += (_, _) => KillAll();
     }
 
-    /// <summary>Those that belong to it now; never changed, only replaced.</summary>
+    /// <summary>The current members. The list is replaced, never modified.</summary>
     public IReadOnlyList<ClusterNode> Nodes => _nodes;
 
     public Client Client { get; }
@@ -56,7 +56,7 @@ public sealed class Cluster : IAsyncDisposable
             DisposeHttpClient = true,
         });
 
-    /// <summary>One more node, not started yet. It ends with the cluster.</summary>
+    /// <summary>Creates another node without starting it. It is killed with the cluster.</summary>
     public ClusterNode MakeSpare()
     {
         var (port, scheme) = (_portBase + (10 * _made.Count), Certificates is null ? "http" : "https");
@@ -74,7 +74,7 @@ public sealed class Cluster : IAsyncDisposable
         return node;
     }
 
-    /// <summary>A node that was started as a spare belongs to the cluster now, and one may have left it.</summary>
+    /// <summary>Updates the node list after a member was added, removed or replaced.</summary>
     public void Replace(ClusterNode? gone, ClusterNode? come) =>
         _nodes = [.. _nodes.Where(node => node != gone), .. come is null ? Array.Empty<ClusterNode>() : [come]];
 
@@ -89,11 +89,11 @@ public sealed class Cluster : IAsyncDisposable
         return await WaitForLeaderAsync(TimeSpan.FromMinutes(2));
     }
 
-    /// <summary>Stops all in order; false if one of them did not end well.</summary>
+    /// <summary>Stops all nodes gracefully. Returns false if any did not exit cleanly.</summary>
     public async Task<bool> StopAllAsync() =>
         (await Task.WhenAll(Nodes.Select(node => node.StopAsync()))).All(well => well);
 
-    /// <summary>kill -9 of all, within microseconds.</summary>
+    /// <summary>Sends SIGKILL to all nodes within microseconds.</summary>
     public void KillAll() => _made.ForEach(node => node.Kill());
 
     /// <summary>Kills all nodes and waits until they have exited.</summary>
@@ -103,7 +103,7 @@ public sealed class Cluster : IAsyncDisposable
         return Task.WhenAll(_made.Select(node => node.WaitForEndAsync()));
     }
 
-    /// <summary>The node that leads, once it can take a write.</summary>
+    /// <summary>Waits for a leader that accepts writes.</summary>
     public async Task<ClusterNode> WaitForLeaderAsync(TimeSpan limit)
     {
         ClusterNode? leader = null;
@@ -145,7 +145,7 @@ public sealed class Cluster : IAsyncDisposable
         return true;
     });
 
-    /// <summary>Waits until a node has applied what the leader had committed when asked, but for a few.</summary>
+    /// <summary>Waits until a node's applied index is within 100 entries of the leader's commit index.</summary>
     public Task WaitForCaughtUpAsync(ClusterNode node, ClusterNode leader, TimeSpan limit) =>
         WaitAsync("caught-up node", limit, async () =>
         {
@@ -174,7 +174,9 @@ public sealed class Cluster : IAsyncDisposable
         });
     }
 
-    /// <summary>Waits until all nodes have applied the same entry, and says whether their hashes agree there.</summary>
+    /// <summary>
+    /// Waits until all nodes have applied the same entry, and returns whether their hashes agree there.
+    /// </summary>
     public async Task<bool> HashesAgreeAsync(TimeSpan limit)
     {
         IReadOnlyList<NodeStatus?> statuses = [];

@@ -19,7 +19,7 @@ public sealed class ClusterNode(
 
     public string PeerUrl { get; } = $"{scheme}://127.0.0.1:{peerPort}";
 
-    /// <summary>Where it listens for members, if a relay stands at <see cref="PeerUrl"/>.</summary>
+    /// <summary>The peer listen URL, if a relay occupies <see cref="PeerUrl"/>.</summary>
     public string? ListenPeerUrl { get; set; }
 
     /// <summary>The client URL that it publishes instead of <see cref="Url"/>.</summary>
@@ -28,7 +28,7 @@ public sealed class ClusterNode(
     /// <summary>The node's data directory.</summary>
     public string Data { get; } = Path.Combine(folder, name);
 
-    /// <summary>What it runs from its next start on.</summary>
+    /// <summary>The build to run at the next start.</summary>
     public Build Build { get; set; } = build;
 
     public bool IsRunning => _process is { IsRunning: true };

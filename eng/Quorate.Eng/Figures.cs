@@ -1,9 +1,9 @@
 namespace Quorate.Eng;
 
-/// <summary>Arithmetic over what was measured.</summary>
+/// <summary>Statistics over measurements.</summary>
 public static class Figures
 {
-    /// <summary>The middle one, or the mean of the two in the middle. There must be one.</summary>
+    /// <summary>The median of a sequence, which must not be empty.</summary>
     public static double Median<T>(this IEnumerable<T> runs, Func<T, double> of)
     {
         var sorted = runs.Select(of).Order().ToList();

@@ -1,6 +1,6 @@
 namespace Quorate.Eng;
 
-/// <summary>Open, or closed until it is opened.</summary>
+/// <summary>Blocks its waiters while it is closed.</summary>
 public sealed class Gate
 {
     private volatile TaskCompletionSource _opened = Passed();

@@ -2,7 +2,7 @@ using Quorate.Client;
 
 namespace Quorate.Eng;
 
-/// <summary>The product's own client, held to one node at a time; for one caller.</summary>
+/// <summary>The .NET client, pinned to one node at a time. Each caller needs its own instance.</summary>
 internal sealed class GrpcKeyClient(TimeSpan timeout) : IKeyClient
 {
     private readonly Dictionary<string, QuorateClient> _clients = [];

@@ -1,9 +1,13 @@
 namespace Quorate.Eng;
 
-/// <summary>Puts and gets through one door, at the node whose URL is given, with the outcomes kept apart.</summary>
+/// <summary>
+/// Puts and gets through one API at a given node. It distinguishes acknowledged, rejected and unknown outcomes.
+/// </summary>
 public interface IKeyClient : IAsyncDisposable
 {
-    /// <summary>For one of several callers: they take the doors in turn, so that a promise is seen at both.</summary>
+    /// <summary>
+    /// Creates a caller's client. Callers alternate between HTTP and gRPC, so that checks cover both.
+    /// </summary>
     static IKeyClient For(int caller)
     {
         var timeout = TimeSpan.FromSeconds(15);

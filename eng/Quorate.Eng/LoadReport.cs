@@ -2,7 +2,7 @@ using System.Text.Json;
 
 namespace Quorate.Eng;
 
-/// <summary>What one run of the load tool gave.</summary>
+/// <summary>The result of one run of the load generator.</summary>
 public sealed record LoadReport(
     double Seconds,
     double Operations,
@@ -13,7 +13,7 @@ public sealed record LoadReport(
     TimeSpan LoadProcessor,
     TimeSpan NodesProcessor)
 {
-    /// <summary>Events that watchers were told meanwhile.</summary>
+    /// <summary>The number of events that watchers received.</summary>
     public long Told { get; init; }
 
     /// <summary>Transactions whose comparison failed.</summary>
@@ -27,7 +27,7 @@ public sealed record LoadReport(
     /// <summary>How many processors the nodes and the load tool kept busy.</summary>
     public double ProcessorsBusy => (NodesProcessor + LoadProcessor).TotalSeconds / Seconds;
 
-    /// <summary>Takes the times of the puts, or of what there was instead.</summary>
+    /// <summary>Parses a result. It uses the put latencies or, without puts, those of the operation that ran.</summary>
     public static LoadReport From(JsonElement json, TimeSpan nodesProcessor)
     {
         string[] kinds = ["put", "get", "txn", "renew", "grant"];

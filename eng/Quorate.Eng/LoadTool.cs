@@ -30,7 +30,7 @@ public sealed class LoadTool
     /// <summary>One run with the options given; its progress goes to our stderr.</summary>
     public Task<LoadReport> RunAsync(params string[] options) => RunAtAsync(_cluster.Urls, options);
 
-    /// <summary>The same at some of the nodes: their addresses, with commas between them.</summary>
+    /// <summary>Runs against only the nodes in a comma-separated list of URLs.</summary>
     public async Task<LoadReport> RunAtAsync(string urls, params string[] options)
     {
         string[] arguments = ["--endpoints", urls, "--json", .. _cluster.Certificates?.ClientFlags ?? [], .. options];

@@ -1,14 +1,14 @@
 namespace Quorate.Eng;
 
-/// <summary>What a client knows of a write.</summary>
+/// <summary>The outcome of a write, as the client sees it.</summary>
 public enum Outcome
 {
-    /// <summary>Answered with success: it must never be lost.</summary>
+    /// <summary>The write succeeded and must never be lost.</summary>
     Acknowledged,
 
-    /// <summary>Certainly not done.</summary>
+    /// <summary>The request definitely had no effect.</summary>
     Refused,
 
-    /// <summary>It may be done, now or later, or never.</summary>
+    /// <summary>The write may have been applied, or may still be.</summary>
     Unknown,
 }

@@ -2,7 +2,7 @@ using System.Text;
 
 namespace Quorate.Eng;
 
-/// <summary>A page of results: shown as it grows, and kept under <c>bench/results</c> when that is asked for.</summary>
+/// <summary>Prints results as they are added, and optionally saves them under <c>bench/results</c>.</summary>
 public sealed class Report(string name, bool keep)
 {
     private readonly StringBuilder _text = new();

@@ -4,8 +4,8 @@ using System.Diagnostics;
 namespace Quorate.Eng;
 
 /// <summary>
-/// Writes from several connections at once, every key once, and keeps the list of what was acknowledged: outside the
-/// nodes, so that they cannot agree with it by accident.
+/// Writes unique keys over several connections. It records acknowledged writes on the client side, so that the check is
+/// independent of the nodes.
 /// </summary>
 public sealed class Writers(Cluster cluster, int connections, string prefix)
 {
@@ -41,12 +41,12 @@ public sealed class Writers(Cluster cluster, int connections, string prefix)
         return Cluster.WaitAsync($"{writes} more writes", TimeSpan.FromMinutes(2), () => Acknowledged >= wanted);
     }
 
-    /// <summary>Holds the writers back once their requests in flight are answered.</summary>
+    /// <summary>Pauses the writers after their current requests.</summary>
     public void Pause() => _gate.Close();
 
     public void Resume() => _gate.Open();
 
-    /// <summary>The longest time without an acknowledged write, from the last one before a moment on.</summary>
+    /// <summary>The longest gap between acknowledged writes, starting at the last one before a given time.</summary>
     public TimeSpan LongestGapSince(long moment)
     {
         var times = _acknowledgedAt.Order().ToList();

@@ -169,7 +169,7 @@ internal sealed class Crowds(CheckContext context) : ICheck
         }
     }
 
-    // Clients that begin what they do not finish.
+    // Clients that start calls and never finish them.
     private async Task UnreadAsync(Scene scene)
     {
         const int Calls = 5000;
@@ -201,7 +201,7 @@ internal sealed class Crowds(CheckContext context) : ICheck
         ];
         foreach (var (name, headers, body) in reads)
         {
-            // The puts also see the end of the connection before this one.
+            // These puts also overlap the cleanup of the previous connection.
             var puts = scene.Puts.TimesAsync(_sample);
             using var wire = await Http2Wire.ConnectAsync(scene.Node.Url, window: 0);
             await wire.RepeatAsync(headers, body, Calls);
@@ -214,7 +214,7 @@ internal sealed class Crowds(CheckContext context) : ICheck
             (method, Http2Wire.HeadersOf($"/etcdserverpb.{method}"), Http2Wire.Message(request.ToByteArray()));
     }
 
-    // What it has missed must come once it reads again.
+    // A stalled watcher must receive all missed events once it resumes reading.
     private async Task StalledAsync(Scene scene)
     {
         var puts = context.Size(100_000, whenShort: 5000);

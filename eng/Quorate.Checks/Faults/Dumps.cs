@@ -69,7 +69,7 @@ internal sealed class Dumps(CheckContext context) : ICheck
         }
         catch (InvalidOperationException)
         {
-            // It exited between the two calls.
+            // The process exited between the two calls.
             await shell.WaitForExitAsync();
         }
 

@@ -141,7 +141,7 @@ internal sealed class FullDisk(CheckContext context) : ICheck
         return isServed && agree && lost.Count == 0;
     }
 
-    // Puts and gets at each of the three, all the time.
+    // Runs puts and gets continuously at all three nodes.
     private async Task<bool> ServeAsync()
     {
         Console.WriteLine("| asked | puts done | puts not done | gets right | gets not | slowest, ms |");

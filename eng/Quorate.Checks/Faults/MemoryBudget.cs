@@ -110,7 +110,7 @@ internal sealed class MemoryBudget(CheckContext context) : ICheck
 
     private static byte[] Rpc(string method) => HeadersOf($"/etcdserverpb.{method}");
 
-    // On new connections. Returns the error, or nothing.
+    // Uses new connections. Returns the error, if any.
     private static async Task<string> ModestRoundAsync(string url)
     {
         using var channel = GrpcChannel.ForAddress(url);

@@ -5,17 +5,17 @@ using System.Text.Json;
 namespace Quorate.Checks;
 
 /// <summary>
-/// Changes the members over HTTP, at whichever node answers. What is refused for now is asked for again, and counted.
+/// Changes the membership over HTTP, at any node that responds. Temporary rejections are counted and retried.
 /// </summary>
 internal sealed class Membership(Cluster cluster) : IDisposable
 {
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(2);
     private readonly HttpClient _http = new() { Timeout = TimeSpan.FromSeconds(30) };
 
-    /// <summary>How often each refusal was heard, by its word.</summary>
+    /// <summary>The number of rejections, by reason.</summary>
     public SortedDictionary<string, int> Refusals { get; } = new(StringComparer.Ordinal);
 
-    /// <summary>Adds a node that runs, and waits until it votes.</summary>
+    /// <summary>Adds a running node and waits until it is a voter.</summary>
     public async Task AddAsync(ClusterNode node)
     {
         await ChangeAsync(HttpMethod.Post, "/members", AddressOf(node));
@@ -23,7 +23,7 @@ internal sealed class Membership(Cluster cluster) : IDisposable
         await VotesAsync(node.Name);
     }
 
-    /// <summary>Lets a node that runs take a member's place.</summary>
+    /// <summary>Replaces a member with a running node.</summary>
     public async Task ReplaceAsync(ClusterNode old, ClusterNode node)
     {
         await ChangeAsync(HttpMethod.Post, $"/members/{old.Name}/replace", AddressOf(node));
@@ -55,7 +55,7 @@ internal sealed class Membership(Cluster cluster) : IDisposable
             }
             catch (HttpRequestException)
             {
-                // Asked next.
+                // Try the next node.
             }
         }
 
@@ -84,7 +84,7 @@ internal sealed class Membership(Cluster cluster) : IDisposable
         });
     }
 
-    // A removal whose answer was lost is done when there is no such member any more.
+    // A removal whose response was lost has succeeded if the member no longer exists.
     private async Task<bool> IsDoneAsync(HttpMethod method, HttpResponseMessage answer)
     {
         var error = await answer.Content.ReadFromJsonAsync<JsonElement>();

@@ -5,8 +5,8 @@ using System.Text;
 namespace Quorate.Checks;
 
 /// <summary>
-/// A relay in front of each node's Raft port, so that a node can be cut off from the others, without privileges, while
-/// clients still reach it. Bytes wait at the cut and nobody is told, as with a pulled cable.
+/// A TCP proxy in front of each node's peer port. It can partition a node without root privileges, while clients still
+/// reach it. Traffic stalls silently, as with an unplugged cable.
 /// </summary>
 internal sealed class PeerRelays : IDisposable
 {
@@ -44,7 +44,7 @@ internal sealed class PeerRelays : IDisposable
         }
     }
 
-    // Whatever fails closes both sides, which is all that a relay has to say.
+    // Any failure closes both sides; a relay has no other way to report it.
     private async Task RelayAsync(TcpClient accepted, ClusterNode called, int port)
     {
         using var near = accepted;

@@ -6,11 +6,11 @@ using Quorate.Protocol;
 namespace Quorate.Checks;
 
 /// <summary>How long puts took.</summary>
-/// <param name="Latencies">Of each, ascending.</param>
-/// <param name="Elapsed">Of all together.</param>
+/// <param name="Latencies">The latency of each put, in ascending order.</param>
+/// <param name="Elapsed">The duration of the whole run.</param>
 internal sealed record PutFigures(TimeSpan[] Latencies, TimeSpan Elapsed)
 {
-    /// <summary>A cell each: count, puts a second, median, 99 %, longest in ms.</summary>
+    /// <summary>Table cells: count, puts per second, and the median, p99 and maximum latency in ms.</summary>
     public string Cells => string.Join(
         " | ",
         $"{Latencies.Length}", $"{Latencies.Length / Elapsed.TotalSeconds:F0}", $"{At(0.5):F2}", $"{At(0.99):F2}",
@@ -27,7 +27,7 @@ internal sealed class PutMeter(GrpcChannel channel, int clients, Func<int, strin
     private readonly KV.KVClient _kv = new(channel);
     private int _count;
 
-    /// <summary>Puts until something else has ended.</summary>
+    /// <summary>Sends puts until another task completes.</summary>
     public async Task<PutFigures> WhileAsync(Task other)
     {
         var clock = Stopwatch.StartNew();
@@ -37,7 +37,7 @@ internal sealed class PutMeter(GrpcChannel channel, int clients, Func<int, strin
         return Of(all, clock.Elapsed);
     }
 
-    /// <summary>Puts so many values.</summary>
+    /// <summary>Sends a fixed number of puts.</summary>
     public async Task<PutFigures> TimesAsync(int times)
     {
         var clock = Stopwatch.StartNew();

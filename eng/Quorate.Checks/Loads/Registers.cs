@@ -6,8 +6,8 @@ using Quorate.Simulator;
 namespace Quorate.Checks;
 
 /// <summary>
-/// Clients that write and read the same few keys at the same time, at all nodes in turn, and keep the whole history.
-/// Each key is left after a while for the next, so that the search for an order stays short.
+/// Clients that concurrently read and write a few keys at all nodes, and record the history. They move to new keys
+/// periodically, to keep the linearizability search short.
 /// </summary>
 internal sealed class Registers(Cluster cluster, int clients)
 {
@@ -17,7 +17,7 @@ internal sealed class Registers(Cluster cluster, int clients)
     private long _begun;
     private volatile bool _stopped;
 
-    /// <summary>Operations whose outcome counts: done, or unknown writes.</summary>
+    /// <summary>The number of completed operations, plus writes with an unknown outcome.</summary>
     public long Operations => _histories.Values.Sum(history => (long)history.Count);
 
     public void Start() =>
@@ -29,7 +29,7 @@ internal sealed class Registers(Cluster cluster, int clients)
         return _running;
     }
 
-    /// <summary>The keys whose history has no order that explains it.</summary>
+    /// <summary>The keys whose history is not linearizable.</summary>
     public IReadOnlyList<string> FindWrong() =>
     [
         .. from history in _histories

@@ -36,13 +36,13 @@ internal sealed class TransactionLoad(Cluster cluster)
         }
     }
 
-    /// <summary>Reads everything, and says at which revision.</summary>
+    /// <summary>Reads all keys and returns the revision.</summary>
     public async Task<long> AuditAsync(TimeSpan limit) => (await RunAsync(TxnProgram.Audit).WaitAsync(limit)).Base;
 
     private static KeySpan ToSpan(TxnSpan span) =>
         new() { Key = CopyFromUtf8(span.Low), RangeEnd = CopyFromUtf8(span.High) };
 
-    // One try in twenty is given up at once, so that answers are lost also between the faults.
+    // One attempt in twenty is abandoned at once, so that responses are also lost between faults.
     private static async Task<T> PersistAsync<T>(Func<CallOptions, AsyncUnaryCall<T>> call)
     {
         while (true)

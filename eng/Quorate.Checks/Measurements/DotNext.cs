@@ -60,7 +60,7 @@ internal sealed class DotNext(CheckContext context) : ICheck
         return sides.All(side => side.Runs.All(runs => runs.All(run => run.Errors == 0)));
     }
 
-    // One turn. Only Quorate keeps history: it is compacted, so that every turn finds as much as the one before.
+    // Runs one turn. Only Quorate keeps history, which is compacted so that every turn starts with the same amount.
     private async Task<LoadReport> TurnAsync(
         LoadTool load, Side side, string kind, int outstanding, params string[] more)
     {

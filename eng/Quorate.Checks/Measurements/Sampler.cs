@@ -1,6 +1,6 @@
 namespace Quorate.Checks;
 
-/// <summary>Looks at the nodes ten times a second until it is disposed, and keeps the largest it saw.</summary>
+/// <summary>Samples the nodes' memory and WAL size ten times a second until disposed, and keeps the peaks.</summary>
 internal sealed class Sampler : IAsyncDisposable
 {
     private readonly Cluster _cluster;
@@ -15,10 +15,10 @@ internal sealed class Sampler : IAsyncDisposable
         _looking = LookAsync();
     }
 
-    /// <summary>Of each node.</summary>
+    /// <summary>The peak resident memory of each node.</summary>
     public long[] LargestResidentBytes { get; }
 
-    /// <summary>Of each node.</summary>
+    /// <summary>The peak WAL size of each node.</summary>
     public long[] LargestLogBytes { get; }
 
     public async ValueTask DisposeAsync()

@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace Quorate.Checks;
 
-/// <summary>One bug: what to replace where, and how it is looked for: by seeds, or by a class of tests.</summary>
+/// <summary>An injected bug: a text replacement, and the seeds or test class that must catch it.</summary>
 internal sealed record Mutant(string Name, string Sentence, string File, string Workload, int Seeds, string Tests,
     string Text, string Replacement)
 {

@@ -30,7 +30,7 @@ internal sealed partial class SourceCopy
 
     private string UnmutatedOutput => Path.Combine(_root, "unmutated");
 
-    /// <summary>Applies a mutant, builds, runs seeds until a checker objects, and takes the mutant back.</summary>
+    /// <summary>Applies a mutant, builds, runs seeds until one fails, and reverts the mutant.</summary>
     public MutantResult Judge(Mutant mutant, int seeds)
     {
         var file = Path.Combine(_root, mutant.File);
@@ -95,11 +95,11 @@ internal sealed partial class SourceCopy
             : new MutantResult(false, $"LIVED the tests {mutant.Tests}");
     }
 
-    // As in Quorate.Node.Tests.Loop.RotationTests.
+    // Derives the project from a class name such as Quorate.Node.Tests.Loop.RotationTests.
     private string ProjectOf(string tests) =>
         Path.Combine(_root, "tests", tests[..(tests.IndexOf(".Tests", StringComparison.Ordinal) + ".Tests".Length)]);
 
-    // What the simulator and the tests are built from; outputs stay where they are.
+    // Copies the sources of the simulator and the tests, and leaves build outputs in place.
     private void Refresh()
     {
         Directory.CreateDirectory(_root);
