@@ -8,7 +8,7 @@ using Quorate.Server.Api.Grpc.Marshalling;
 
 namespace Quorate.Benchmarks;
 
-/// <summary>From keys in the store to the bytes of an answer: by generated messages, and by our marshaller.</summary>
+/// <summary>Compares encoding a response through generated messages and through the hand-written marshaller.</summary>
 [MemoryDiagnoser]
 public class AnswerBenchmarks
 {

@@ -5,7 +5,7 @@ using Quorate.Storage;
 
 namespace Quorate.Benchmarks;
 
-/// <summary>A put as a command and as an entry record, there and back.</summary>
+/// <summary>Encodes and decodes a put, as a command and as an entry record.</summary>
 [MemoryDiagnoser]
 public class CodecBenchmarks
 {

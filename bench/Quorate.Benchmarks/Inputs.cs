@@ -3,12 +3,12 @@ using Quorate.Mvcc;
 
 namespace Quorate.Benchmarks;
 
-/// <summary>What the benchmarks are fed with.</summary>
+/// <summary>Input data for the benchmarks.</summary>
 internal static class Inputs
 {
     public static readonly IApplySink NoSink = new DeafSink();
 
-    /// <summary>Keys with a shared prefix and no order in what follows.</summary>
+    /// <summary>Keys with a shared prefix and unordered suffixes.</summary>
     public static byte[][] Keys(int count) =>
         [.. Enumerable.Range(0, count).Select(number => Encoding.ASCII.GetBytes($"/bench/{Spread(number):x16}"))];
 
@@ -18,7 +18,7 @@ internal static class Inputs
     {
         public void Completed(int ordinal, ApplyResult result)
         {
-            // Nobody waits in a benchmark.
+            // A benchmark has no waiters to notify.
         }
     }
 }

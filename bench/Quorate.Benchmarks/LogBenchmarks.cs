@@ -5,8 +5,8 @@ using Quorate.Storage;
 namespace Quorate.Benchmarks;
 
 /// <summary>
-/// One frame of the log, written and synced on the real disk under the temporary folder. Segments are made ready and
-/// trimmed between the frames, as the product does it in the background.
+/// Writes and syncs one WAL frame in the temporary folder. Segments are preallocated and trimmed between frames, as the
+/// server does in the background.
 /// </summary>
 [InvocationCount(64, unrollFactor: 1)]
 [IterationCount(30)]

@@ -3,7 +3,7 @@ using Quorate.Mvcc;
 
 namespace Quorate.Benchmarks;
 
-/// <summary>The versioned store and its index: overwrites in batches, gets, ranges, with many keys in it.</summary>
+/// <summary>Measures batched overwrites, gets and ranges on a store with many keys.</summary>
 [MemoryDiagnoser]
 public class StoreBenchmarks
 {
@@ -45,7 +45,7 @@ public class StoreBenchmarks
         _store.Dispose();
     }
 
-    /// <summary>One batch, one published root; the time is that of one put.</summary>
+    /// <summary>Applies one batch and publishes one root. The reported time is per put.</summary>
     [Benchmark(OperationsPerInvoke = PutsPerBatch)]
     public void Put() => Apply(first: Next(), step: 7_919);
 

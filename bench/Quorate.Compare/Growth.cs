@@ -3,7 +3,9 @@ using Quorate.Eng;
 
 namespace Quorate.Compare;
 
-/// <summary>What a get, a put and a key's history cost as the store grows, at one node of the first form.</summary>
+/// <summary>
+/// Measures gets, puts and key history as the store grows, on one node of the first contender after the baseline.
+/// </summary>
 internal sealed class Growth(Settings settings, Report report)
 {
     private const int HistoryReads = 1000;

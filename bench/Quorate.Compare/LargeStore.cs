@@ -3,7 +3,7 @@ using Quorate.Eng;
 
 namespace Quorate.Compare;
 
-/// <summary>What a store with many keys costs, and how soon it is back. One contender runs at a time.</summary>
+/// <summary>Measures the resource use and recovery time of a large store, one contender at a time.</summary>
 internal sealed class LargeStore(Settings settings, Report report)
 {
     private const string AKey = """{"key":"YQ=="}""";
@@ -86,7 +86,7 @@ internal sealed class LargeStore(Settings settings, Report report)
     {
         var (leader, fresh) = (await side.FindLeaderAsync(), side.Cluster.MakeSpare());
 
-        // Refused until all members have been in touch for a while.
+        // The request is rejected until all members have been connected for a while.
         await Cluster.WaitAsync("added member", Side.Patience, async () =>
             await side.AskAsync(leader, "cluster/member/add", $$"""{"peerURLs":["{{fresh.PeerUrl}}"]}""") is not null);
         var list = string.Join(',', side.Cluster.Nodes.Append(fresh).Select(node => $"{node.Name}={node.PeerUrl}"));

@@ -21,7 +21,7 @@ catch (ArgumentException e)
 
 if (settings.LoadExecutable is null)
 {
-    // Compiled ahead of time, it needs no warming up, and leaves the processor to the nodes.
+    // A Native AOT load generator needs no warm-up and leaves more CPU for the nodes.
     await Checkout.RunAsync(
         "dotnet", "publish", "bench/Quorate.Load", "-c", "Release", "-r", RuntimeInformation.RuntimeIdentifier,
         "-p:PublishAot=true", "--artifacts-path", Settings.LoadFolder + "/work", "-o", Settings.LoadFolder);

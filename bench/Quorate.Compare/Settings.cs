@@ -3,13 +3,13 @@ using Quorate.Eng;
 namespace Quorate.Compare;
 
 /// <summary>What is compared, and for how long.</summary>
-/// <param name="Contenders">The baseline first: ratios are to it.</param>
+/// <param name="Contenders">The systems to compare. The first is the baseline for ratios.</param>
 /// <param name="Subject">What is measured.</param>
 /// <param name="Rows">The selected workloads.</param>
-/// <param name="Seconds">Of one turn.</param>
+/// <param name="Seconds">The duration of one turn.</param>
 /// <param name="SustainedSeconds">The duration of the sustained row.</param>
-/// <param name="Rounds">Turns of each contender for a row.</param>
-/// <param name="Keys">In the store before anything is measured.</param>
+/// <param name="Rounds">The number of turns per contender and row.</param>
+/// <param name="Keys">The number of keys loaded before measuring.</param>
 /// <param name="PortBase">The first port.</param>
 /// <param name="LoadExecutable">A prebuilt load generator; null to publish one.</param>
 /// <param name="Keep">Whether the page is written to bench/results.</param>
@@ -52,13 +52,15 @@ internal sealed record Settings(
 
     private const string PairedRows = "get-64,range-16,put-64";
 
-    /// <summary>Whether there is no baseline. Ratios are then to the first form.</summary>
+    /// <summary>Whether there is no baseline. Ratios are then to the first contender.</summary>
     public bool IsAlone { get; private init; }
 
     /// <summary>The contenders other than the baseline.</summary>
     public IReadOnlyList<Contender> Forms => [.. Contenders.Skip(IsAlone ? 0 : 1)];
 
-    /// <exception cref="ArgumentException">An option is wrong, or names what is not there.</exception>
+    /// <exception cref="ArgumentException">
+    /// An option is invalid, or refers to something that does not exist.
+    /// </exception>
     public static Settings Read(Arguments arguments)
     {
         const string installed = "/usr/bin/etcd";
@@ -134,7 +136,7 @@ internal sealed record Settings(
     }
 }
 
-/// <summary>What is measured, by the class of that name.</summary>
+/// <summary>The measurement to run. Each is implemented by the class of the same name.</summary>
 internal enum Subject
 {
     Throughput,

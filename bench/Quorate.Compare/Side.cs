@@ -9,7 +9,7 @@ using Cluster = Quorate.Eng.Cluster;
 namespace Quorate.Compare;
 
 /// <summary>
-/// Fresh nodes of one contender. They are asked by etcd's API only, so that all contenders are asked the same.
+/// A fresh cluster of one contender. Only etcd's API is used, so all contenders get the same requests.
 /// </summary>
 internal sealed class Side : IAsyncDisposable
 {
@@ -51,7 +51,7 @@ internal sealed class Side : IAsyncDisposable
 
     public LoadTool Load { get; }
 
-    /// <summary>Of the node that has most.</summary>
+    /// <summary>The most resident memory that a node has, in MiB.</summary>
     public double ResidentMebibytes => Cluster.Nodes.Max(node => node.ResidentBytes) / (double)(1 << 20);
 
     /// <summary>The most anonymous memory that a node has, in MB.</summary>
@@ -121,7 +121,7 @@ internal sealed class Side : IAsyncDisposable
             var (before, written) = (Cluster.ProcessorTime, WrittenBytes);
             await Task.Delay(look);
 
-            // A snapshot takes little of the processor, and much of the disk.
+            // Writing a snapshot uses little CPU but much disk I/O.
             if (looks >= looksMin && Cluster.ProcessorTime - before <= look / 10 && WrittenBytes - written < 1 << 20)
             {
                 return;
@@ -156,7 +156,7 @@ internal sealed class Side : IAsyncDisposable
         return double.Parse(count, CultureInfo.InvariantCulture);
     }
 
-    /// <summary>One call of the JSON gateway; null when it is refused, or not answered within the limit.</summary>
+    /// <summary>Calls the JSON gateway. Returns null if the call is rejected or times out.</summary>
     public async Task<JsonNode?> AskAsync(ClusterNode node, string path, string request, int limitMs = 5000)
     {
         try

@@ -172,7 +172,7 @@ internal sealed class Throughput(Settings settings, Report report)
         /// <summary>Memory and disk use over a sustained turn.</summary>
         public string? Trend { get; init; }
 
-        /// <summary>Events where somebody watches, else operations.</summary>
+        /// <summary>The number of events for watch workloads, and of operations otherwise.</summary>
         public double Count => Load.Told > 0 ? Load.Told : Load.Operations;
 
         public double PerSecond => Count / Load.Seconds;

@@ -2,9 +2,9 @@ namespace Quorate.Compare;
 
 /// <summary>One row of the comparison.</summary>
 /// <param name="Stem">The first part of its id.</param>
-/// <param name="Name">What is done.</param>
+/// <param name="Name">Its description in the report.</param>
 /// <param name="Options">The load generator's options for it.</param>
-/// <param name="KeysPut">By one operation.</param>
+/// <param name="KeysPut">The number of keys that one operation writes.</param>
 internal sealed record Workload(string Stem, string Name, string Options, int KeysPut = 0)
 {
     private const string Put = "--mix put=100 --distinct", Overwrite = "--mix put=100", Get = "--mix get=100";
@@ -22,7 +22,7 @@ internal sealed record Workload(string Stem, string Name, string Options, int Ke
         KubernetesPuts with { Stem = "k8s-txn", Name = "Kubernetes transactions of 2 KiB", Options = "--mix txn=100" };
 
     /// <summary>
-    /// All rows. Each series has fresh nodes, and reads come before puts, after a burst of which etcd's are slower.
+    /// All rows. Each series gets fresh nodes. Reads run first, because a burst of puts slows down etcd's reads.
     /// </summary>
     public static IReadOnlyList<Workload[]> Series { get; } =
     [

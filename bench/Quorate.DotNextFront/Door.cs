@@ -3,7 +3,7 @@ using Microsoft.AspNetCore.Http;
 
 namespace Quorate.DotNextFront;
 
-/// <summary>As much of Quorate's simple API as the load tool and the scripts ask for. No put is forwarded.</summary>
+/// <summary>The subset of Quorate's HTTP API that the load generator and scripts use. Puts are not forwarded.</summary>
 internal sealed class Door(IRaftCluster cluster, Store store, string name)
 {
     private const string Keys = "/key/";
@@ -25,7 +25,7 @@ internal sealed class Door(IRaftCluster cluster, Store store, string name)
         }
         catch (Exception e) when (e is NotLeaderException or QuorumUnreachableException)
         {
-            // No refusal: a put may have reached the log before the node ceased to lead.
+            // The outcome is unknown: the put may have reached the log before the node lost leadership.
             await EndAsync(context, 502);
         }
     }
@@ -53,7 +53,7 @@ internal sealed class Door(IRaftCluster cluster, Store store, string name)
     {
         if (context.Request.Query["level"] != "stale")
         {
-            // The weak barrier asks no follower: a leader that was deposed unawares would answer with old values.
+            // The weak barrier contacts no follower, so a deposed leader could return stale values.
             await cluster.ApplyReadBarrierAsync(ReadBarrierType.Strong);
         }
 
@@ -62,7 +62,8 @@ internal sealed class Door(IRaftCluster cluster, Store store, string name)
         await context.Response.Body.WriteAsync(value);
     }
 
-    // The scripts find the leader by its role; the fields behind the commit are there because their reader wants them.
+    // The scripts find the leader by its role. The fields after the commit index exist only because their parser
+    // requires them.
     private Task StatusAsync(HttpContext context) => context.Response.WriteAsync(
         $$"""
         {"me":{"id":"{{name}}"},"role":"{{(cluster.Leader is { IsRemote: false } ? "leader" : "follower")}}",

@@ -34,7 +34,7 @@ await using var log = new WriteAheadLog(
         ChunkSize = 4 << 20,
         ConcurrencyLevel = 256,
 
-        // The fastest for writes, says its manual. It syncs at every commit by O_SYNC, so strace shows no fsync.
+        // DotNext documents this as the fastest for writes. Each commit is synced by O_SYNC, so strace shows no fsync.
         MemoryManagement = WriteAheadLog.MemoryManagementStrategy.PrivateMemory,
     },
     store);

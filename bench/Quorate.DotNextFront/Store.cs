@@ -15,7 +15,7 @@ internal sealed class Store(DirectoryInfo snapshots) : SimpleStateMachine(snapsh
 
     private readonly ConcurrentDictionary<string, byte[]> _puts = new();
 
-    /// <summary>A put whose last bytes are left for the value.</summary>
+    /// <summary>Allocates a put record. The caller writes the value into its last bytes.</summary>
     public static byte[] NewPut(string key, int valueBytes)
     {
         var put = new byte[HeadBytes + Encoding.UTF8.GetByteCount(key) + valueBytes];
@@ -43,7 +43,7 @@ internal sealed class Store(DirectoryInfo snapshots) : SimpleStateMachine(snapsh
 
     protected override async ValueTask PersistAsync(IAsyncBinaryWriter writer, CancellationToken token)
     {
-        // One write: nothing is applied until the snapshot is on the disk.
+        // Uses a single write, because apply is blocked until the snapshot is on disk.
         var all = new ArrayBufferWriter<byte>();
         foreach (var (_, put) in _puts)
         {

@@ -1,6 +1,6 @@
 namespace Quorate.Load;
 
-/// <summary>A small seeded source of chance (splitmix64), one for each connection.</summary>
+/// <summary>A small seeded random number generator (splitmix64). Each connection has its own.</summary>
 internal struct Chance(ulong seed)
 {
     private ulong _state = seed;

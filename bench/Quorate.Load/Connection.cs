@@ -3,9 +3,8 @@ using System.Diagnostics;
 namespace Quorate.Load;
 
 /// <summary>
-/// One connection to one node, with one request in flight, or several behind each other when more are outstanding
-/// than there are connections. One loop sends and receives, so that nothing here is shared with another thread but
-/// the work and, for reading, the tally.
+/// One connection to a node. It pipelines requests if more are outstanding than there are connections. One loop sends
+/// and receives, so other threads only share the work source and read the tally.
 /// </summary>
 internal sealed class Connection(int number, LoadOptions options, Dialer dialer, Work work, int depth)
 {
@@ -33,7 +32,7 @@ internal sealed class Connection(int number, LoadOptions options, Dialer dialer,
         }
     }
 
-    /// <summary>Works until there is nothing left to do, over as many sockets as it takes.</summary>
+    /// <summary>Runs until no work is left, and reconnects as needed.</summary>
     public async Task RunAsync(CancellationToken cancellationToken)
     {
         while (_opened is not null || (!work.IsOver && !cancellationToken.IsCancellationRequested))
@@ -112,7 +111,7 @@ internal sealed class Connection(int number, LoadOptions options, Dialer dialer,
         return wire.InFlight > 0;
     }
 
-    // Receives until there is an answer, or something to send; returns how many answers were errors.
+    // Receives until a response arrives or there is data to send. Returns the number of error responses.
     private async Task<int> ReceiveAsync(Stream stream, IWire wire, CancellationToken cancellationToken)
     {
         while (true)
@@ -157,7 +156,7 @@ internal sealed class Connection(int number, LoadOptions options, Dialer dialer,
         return (answers, errors);
     }
 
-    // Without a pause, a node that refuses would be asked again as fast as it can refuse.
+    // Backs off, so that a node which rejects requests is not retried in a tight loop.
     private static async Task PauseAsync(CancellationToken cancellationToken) =>
         await Task.Delay(TimeSpan.FromMilliseconds(20), cancellationToken)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

@@ -5,15 +5,15 @@ using System.Buffers.Text;
 namespace Quorate.Load;
 
 /// <summary>
-/// etcd's requests as bytes, written directly: a load tool shares the machine with what it measures, so it takes as
-/// little of it as it can. A message has five bytes of head, then fields, each with a tag.
+/// Encodes etcd's requests by hand, to save CPU on the machine that also runs the nodes. A message is a five-byte
+/// prefix followed by tagged fields.
 /// </summary>
 internal sealed class GrpcRequests(LoadOptions options, byte[] value)
 {
-    /// <summary>In front of every message: whether it is compressed, and its length.</summary>
+    /// <summary>The gRPC message prefix: the compression flag and the length.</summary>
     public const int HeadBytes = 5;
 
-    // Fields 1, 2 and 3 with bytes, and with a number.
+    // The protobuf tags of fields 1 to 3, as length-delimited and as varint fields.
     private const byte Bytes1 = 0x0A, Bytes2 = 0x12, Bytes3 = 0x1A;
     private const byte Number1 = 0x08, Number2 = 0x10, Number3 = 0x18, Number6 = 0x30, Number7 = 0x38;
     private const int LeaseSeconds = 3600;
@@ -23,7 +23,7 @@ internal sealed class GrpcRequests(LoadOptions options, byte[] value)
     private readonly byte[] _value = ValueField(value);
     private readonly byte[] _level = options.Level == "stale" ? [Number7, 1] : [];
 
-    /// <summary>A watcher of all keys: a request to create it, with a key and an end of one zero byte each.</summary>
+    /// <summary>A request to watch all keys: the key and the range end are each one zero byte.</summary>
     public static ReadOnlySpan<byte> WatchAll => [0, 0, 0, 0, 8, Bytes1, 6, Bytes1, 1, 0, Bytes2, 1, 0];
 
     /// <summary>The path of the method that does an operation.</summary>
@@ -50,7 +50,7 @@ internal sealed class GrpcRequests(LoadOptions options, byte[] value)
         _ => (AnswerKind.Done, 0),
     };
 
-    /// <summary>The message of an operation, until the next one is made.</summary>
+    /// <summary>Encodes an operation. The result is valid until the next call.</summary>
     public ReadOnlyMemory<byte> Make(Operation operation)
     {
         _output.Clear();
@@ -121,7 +121,7 @@ internal sealed class GrpcRequests(LoadOptions options, byte[] value)
         AppendKey(Bytes1, key);
     }
 
-    // With leading zeros, so that keys are in the order of their numbers.
+    // Pads with zeros, so that keys sort numerically.
     private void AppendKey(byte tag, long key)
     {
         _output.Append([tag, KeyBytes, (byte)'k']);

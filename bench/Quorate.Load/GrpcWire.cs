@@ -4,8 +4,8 @@ using System.Text;
 namespace Quorate.Load;
 
 /// <summary>
-/// etcd's gRPC API over HTTP/2, one stream a request, in raw frames: as much of RFC 9113 as a client needs that sends
-/// the same few headers and wants to know only how a request ended.
+/// A minimal gRPC client on raw HTTP/2 frames, with one stream per request. It implements only enough of RFC 9113 to
+/// send fixed headers and read each request's outcome.
 /// </summary>
 internal sealed class GrpcWire : IWire
 {
@@ -14,7 +14,7 @@ internal sealed class GrpcWire : IWire
     private const int WindowAtFirst = 65_535;
     private const int StreamsAtFirst = 100;
 
-    // What is received is always wanted, so windows are made so large that nobody waits for them.
+    // All responses are consumed, so the windows are made large enough that flow control never blocks the server.
     private const int WindowStep = 1 << 30;
 
     private const byte EndStream = 0x1, Acknowledged = 0x1, EndHeaders = 0x4, Padded = 0x8;
@@ -30,7 +30,7 @@ internal sealed class GrpcWire : IWire
     private int _streamsMax = StreamsAtFirst;
     private long _received;
 
-    // The request that the other side had no room for, and its room: for all streams, and for that one.
+    // The request data that flow control has blocked, and the send windows of the connection and its stream.
     private ReadOnlyMemory<byte> _unsent;
     private long _window = WindowAtFirst;
     private long _streamWindow;
@@ -91,8 +91,7 @@ internal sealed class GrpcWire : IWire
     }
 
     /// <summary>
-    /// Begins a stream of watchers, each of all keys, and counts what it is told. For a connection that does nothing
-    /// else.
+    /// Opens a stream of watchers on all keys and counts their events. The connection must not be used otherwise.
     /// </summary>
     public WatchMessages Watch(int watchers)
     {
@@ -170,7 +169,7 @@ internal sealed class GrpcWire : IWire
 
         _watch?.Take(data);
 
-        // A message may come in several frames; its first one tells what is wanted here.
+        // A message may span several frames, but the first has all the fields needed here.
         if (data.Length >= GrpcRequests.HeadBytes && _inFlight.TryGetValue(stream, out var request)
             && request.Answer == AnswerKind.None)
         {
@@ -179,7 +178,7 @@ internal sealed class GrpcWire : IWire
         }
     }
 
-    // A refused call has trailers and no message.
+    // A rejected call has trailers and no message.
     private Answer End(int stream, ReadOnlySpan<byte> trailers) =>
         _inFlight.TryGetValue(stream, out var request) && request.Answer == AnswerKind.None
             ? End(stream, $"grpc {StatusIn(trailers)}")
@@ -192,7 +191,7 @@ internal sealed class GrpcWire : IWire
             return default;
         }
 
-        // etcd says UNAVAILABLE both for what was not done and for what timed out.
+        // etcd returns UNAVAILABLE both for rejected requests and for timeouts.
         var kind = code switch
         {
             "" => request.Answer,
@@ -267,8 +266,7 @@ internal sealed class GrpcWire : IWire
         BinaryPrimitives.WriteInt32BigEndian(_output.Take(4), more);
     }
 
-    // Names and schemes by their number in HPACK's table (RFC 7541, appendix A), all else spelled out, so that neither
-    // side remembers anything.
+    // Uses only HPACK's static table (RFC 7541, appendix A) and literals, so neither side needs a dynamic table.
     private static byte[] HeadersOf(ReadOnlySpan<byte> method, string endpoint, string? token)
     {
         const byte post = 0x83, http = 0x86, https = 0x87, path = 0x04, host = 0x01;
@@ -304,7 +302,7 @@ internal sealed class GrpcWire : IWire
         }
     }
 
-    // The name stands there as text or in Huffman's code; one or two digits are not worth coding.
+    // The header name may be plain or Huffman-coded. Its value, one or two digits, is too short to be coded.
     private static string StatusIn(ReadOnlySpan<byte> trailers)
     {
         foreach (var name in (ReadOnlySpan<byte[]>)[

@@ -6,15 +6,15 @@ using System.Text;
 namespace Quorate.Load;
 
 /// <summary>
-/// Reads one HTTP/1.1 response from the front of what was received: its status and its body, by length or in chunks.
-/// It says whether a whole one is there and allocates nothing.
+/// Parses the status and body of the first HTTP/1.1 response in a buffer, without allocating. The body may be chunked
+/// or have a Content-Length.
 /// </summary>
 internal static class HttpResponse
 {
     private static ReadOnlySpan<byte> LineEnd => "\r\n"u8;
 
     /// <summary>
-    /// False if more bytes are needed. A chunked body is given as it stands, with the sizes of its chunks between.
+    /// Returns false if more bytes are needed. A chunked body is returned raw, including its chunk sizes.
     /// </summary>
     public static bool TryRead(
         ReadOnlySpan<byte> source, out int status, out ReadOnlySpan<byte> body, out int consumed)
@@ -42,7 +42,7 @@ internal static class HttpResponse
         return true;
     }
 
-    // "HTTP/1.1 200 OK": the three digits behind the first space.
+    // "HTTP/1.1 200 OK": the three digits after the first space.
     private static int ReadStatus(ReadOnlySpan<byte> head)
     {
         if (head.Length < 12 || !head.StartsWith("HTTP/1."u8)
@@ -54,7 +54,7 @@ internal static class HttpResponse
         return status;
     }
 
-    // -1: not known yet.
+    // Returns -1 if the length is not known yet.
     private static int BodyLength(ReadOnlySpan<byte> head, ReadOnlySpan<byte> rest, int status)
     {
         if (status is 204 or 304 or < 200)

@@ -2,7 +2,7 @@ using System.Text;
 
 namespace Quorate.Load;
 
-/// <summary>The simple HTTP API: requests one behind the other, answers in the same order.</summary>
+/// <summary>The simple HTTP API, with pipelined requests whose responses arrive in order.</summary>
 internal sealed class HttpWire : IWire
 {
     private readonly OutputBytes _output = new();
@@ -69,7 +69,7 @@ internal sealed class HttpWire : IWire
             $"{status} {CodeOf(body)}".TrimEnd()),
     };
 
-    // {"code":"no_leader",...}: only the word is wanted.
+    // Extracts the code from {"code":"no_leader",...}.
     private static string CodeOf(ReadOnlySpan<byte> body)
     {
         var mark = "\"code\":\""u8;

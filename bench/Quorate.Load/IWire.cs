@@ -1,29 +1,28 @@
 namespace Quorate.Load;
 
 /// <summary>
-/// A protocol on one connection: requests become bytes, and bytes become answers. It knows which requests are on their
-/// way, and does no I/O of its own.
+/// Encodes requests and decodes responses for one connection. It tracks the requests in flight and does no I/O.
 /// </summary>
 internal interface IWire
 {
-    /// <summary>How many requests wait for an answer.</summary>
+    /// <summary>The number of requests that await a response.</summary>
     int InFlight { get; }
 
-    /// <summary>Whether the other side takes another request now.</summary>
+    /// <summary>Whether the server can accept another request now.</summary>
     bool HasRoom { get; }
 
-    /// <summary>What is to be sent.</summary>
+    /// <summary>The bytes to send.</summary>
     ReadOnlyMemory<byte> Written { get; }
 
-    /// <summary>What was written has been sent.</summary>
+    /// <summary>Empties the output buffer after it was sent.</summary>
     void Clear();
 
-    /// <summary>Writes a request that is sent at a time of the stopwatch.</summary>
+    /// <summary>Encodes a request and records its stopwatch timestamp.</summary>
     void Write(Operation operation, long now);
 
     /// <summary>
-    /// Reads one unit from the front of what was received; false if that is not whole yet. Not every unit brings an
-    /// answer: then its kind is <see cref="AnswerKind.None"/>.
+    /// Parses the first frame or response in the buffer, or returns false if it is incomplete. If it completes no
+    /// request, the kind is <see cref="AnswerKind.None"/>.
     /// </summary>
     bool TryRead(ReadOnlySpan<byte> received, out int consumed, out Answer answer);
 }
@@ -36,24 +35,24 @@ internal enum AnswerKind : byte
 
     Done,
 
-    /// <summary>Done, and what was asked for is not there.</summary>
+    /// <summary>The request succeeded, but its target does not exist.</summary>
     Missing,
 
     /// <summary>Done, but the transaction's comparison failed.</summary>
     Conflict,
 
-    /// <summary>Certainly nothing was done.</summary>
+    /// <summary>The request definitely had no effect.</summary>
     Refused,
 
-    /// <summary>It may have been done or not.</summary>
+    /// <summary>The request may or may not have taken effect.</summary>
     Unknown,
 }
 
-/// <summary>What became of one request.</summary>
+/// <summary>The result of one request.</summary>
 /// <param name="Kind">How it ended.</param>
-/// <param name="Of">What had been asked.</param>
-/// <param name="SentAt">When, as the stopwatch has it.</param>
-/// <param name="Code">The error, if it is one.</param>
+/// <param name="Of">The kind of operation.</param>
+/// <param name="SentAt">The stopwatch timestamp at which it was sent.</param>
+/// <param name="Code">The error code, if it failed.</param>
 internal readonly record struct Answer(AnswerKind Kind, OperationKind Of, long SentAt, string Code = "")
 {
     /// <summary>The key of the request.</summary>

@@ -1,16 +1,16 @@
 namespace Quorate.Load;
 
-/// <summary>One connection with a stream of watchers, each of all keys, that only counts what it is told.</summary>
+/// <summary>A connection with one stream of watchers on all keys. It only counts their events.</summary>
 internal sealed class Listener(int number, LoadOptions options, Dialer dialer)
 {
     private readonly TaskCompletionSource _listens = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     public Tally Tally { get; } = new();
 
-    /// <summary>All its watchers are there, or the connection is lost.</summary>
+    /// <summary>Completes when all watchers are created, or the connection is lost.</summary>
     public Task Listens => _listens.Task;
 
-    /// <summary>Listens until it is told to stop, or the connection is lost.</summary>
+    /// <summary>Receives until it is canceled or the connection is lost.</summary>
     public async Task RunAsync(CancellationToken cancellationToken)
     {
         var endpoint = options.Endpoints[number % options.Endpoints.Count];

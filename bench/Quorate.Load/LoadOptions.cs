@@ -1,6 +1,6 @@
 namespace Quorate.Load;
 
-/// <summary>What to do to a cluster, and for how long.</summary>
+/// <summary>The workload and its duration.</summary>
 internal sealed record LoadOptions
 {
     /// <summary>Host and port of each node; the connections are spread over them in turn.</summary>
@@ -20,20 +20,20 @@ internal sealed record LoadOptions
     /// <summary>How many connections; 0: as many as requests outstanding.</summary>
     public int Connections { get; init; }
 
-    /// <summary>How many requests wait for an answer at any time, over all connections.</summary>
+    /// <summary>The number of requests in flight, over all connections.</summary>
     public int Outstanding { get; init; } = 64;
 
     public int Keys { get; init; } = 100_000;
 
     public int ValueBytes { get; init; } = 256;
 
-    /// <summary>Every put is of a key that is new, also to runs with other seeds.</summary>
+    /// <summary>Whether every put creates a new key, which runs with other seeds do not use either.</summary>
     public bool IsDistinct { get; init; }
 
-    /// <summary>A put is a transaction that puts so many neighbouring keys; 0: it is a plain put.</summary>
+    /// <summary>The number of adjacent keys that each put writes in one transaction; 0 for a plain put.</summary>
     public int PutsEach { get; init; }
 
-    /// <summary>A get reads so many neighbouring keys.</summary>
+    /// <summary>The number of adjacent keys that each get reads.</summary>
     public int KeysEach { get; init; } = 1;
 
     /// <summary>The leases that are renewed, where the mix has renewals.</summary>
@@ -41,27 +41,27 @@ internal sealed record LoadOptions
 
     public required Mix Mix { get; init; }
 
-    /// <summary>By etcd's API over gRPC instead of the simple one over HTTP/1.1.</summary>
+    /// <summary>Whether to use etcd's gRPC API instead of the simple HTTP/1.1 API.</summary>
     public bool IsGrpc { get; init; }
 
     /// <summary>Streams that watch while the load is measured, each on a connection of its own.</summary>
     public int WatchStreams { get; init; }
 
-    /// <summary>Watchers on each of them, of all keys each.</summary>
+    /// <summary>The number of watchers per stream. Each watches all keys.</summary>
     public int WatchersEach { get; init; } = 1;
 
     public int Seconds { get; init; } = 10;
 
-    /// <summary>Stop after so many operations instead of after a time; 0: by time.</summary>
+    /// <summary>The number of operations to run; 0 to run for a fixed time.</summary>
     public long Count { get; init; }
 
     /// <summary>Put every key once before the measured part.</summary>
     public bool Prefill { get; init; }
 
-    /// <summary>The level of the gets, as the API names it.</summary>
+    /// <summary>The consistency level of the gets, as the API names it.</summary>
     public string Level { get; init; } = "default";
 
-    /// <summary>How long answers are waited for when the time is over.</summary>
+    /// <summary>How long to wait for outstanding responses at the end of the run.</summary>
     public int DrainSeconds { get; init; } = 10;
 
     /// <summary>Whether a connection pauses after an error response.</summary>
@@ -73,7 +73,7 @@ internal sealed record LoadOptions
 
     public int ConnectionCount => Connections == 0 ? Outstanding : Math.Min(Connections, Outstanding);
 
-    /// <summary>All faults of these options, each a sentence.</summary>
+    /// <summary>Returns an error message for each invalid option.</summary>
     public IEnumerable<string> Validate()
     {
         if (Endpoints.Count == 0 || Endpoints.Any(endpoint => !Endpoint.TryParse(endpoint, out _, out _)))

@@ -3,17 +3,17 @@ using System.Text.Json;
 
 namespace Quorate.Load;
 
-/// <summary>What a part of a run gave, as a table for people and as JSON for scripts.</summary>
+/// <summary>The result of one phase of a run, printable as a table or as JSON.</summary>
 internal sealed class LoadResult(TimeSpan elapsed, TimeSpan cpuTime, Tally tally)
 {
     private static readonly (string Name, double Share)[] Shares = [("p50", 0.5), ("p99", 0.99), ("p999", 0.999)];
 
     private long Done => tally.Done;
 
-    /// <summary>Whether nothing was refused and nothing is unknown.</summary>
+    /// <summary>Whether no request was rejected or had an unknown outcome.</summary>
     public bool IsClean => tally.RefusedCount == 0 && tally.UnknownCount == 0;
 
-    /// <summary>The same with what others have counted meanwhile.</summary>
+    /// <summary>Returns this result combined with other tallies from the same period.</summary>
     public LoadResult With(IEnumerable<Tally> others)
     {
         foreach (var other in others)

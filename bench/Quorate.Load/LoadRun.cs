@@ -2,7 +2,7 @@ using System.Diagnostics;
 
 namespace Quorate.Load;
 
-/// <summary>One part of a run: starts the connections, tells the progress, and adds up what they saw.</summary>
+/// <summary>One phase of a run: starts the connections, reports progress and sums their results.</summary>
 internal sealed class LoadRun(LoadOptions options, TextWriter progress)
 {
     private readonly Dialer _dialer = new(options);
@@ -32,7 +32,7 @@ internal sealed class LoadRun(LoadOptions options, TextWriter progress)
     public Task<LoadResult> ReadRevisionsAsync(CancellationToken cancellationToken) => RunAsync(
         "revisions", new Work(options, options.Keys, _revisions, OperationKind.Get), limit: null, cancellationToken);
 
-    /// <summary>The measured part, with those who watch.</summary>
+    /// <summary>Runs the measured phase, including any watchers.</summary>
     public async Task<LoadResult> MeasureAsync(CancellationToken cancellationToken)
     {
         List<Listener> listeners =
@@ -61,7 +61,7 @@ internal sealed class LoadRun(LoadOptions options, TextWriter progress)
 
         await TellProgressAsync(name, connections, work, limit, clock, all);
 
-        // What is in flight now is waited for, within a limit; then it is unknown.
+        // Requests in flight get a limited time to complete, and then count as unknown.
         var elapsed = clock.Elapsed;
         work.End();
         abandon.CancelAfter(TimeSpan.FromSeconds(options.DrainSeconds));

@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace Quorate.Load;
 
-/// <summary>How many of a hundred operations are of each kind.</summary>
+/// <summary>The percentage of each kind of operation.</summary>
 internal sealed class Mix
 {
     /// <summary>The kinds that a load can have, by name.</summary>
@@ -16,7 +16,7 @@ internal sealed class Mix
 
     private Mix(List<(OperationKind Kind, int Percent)> shares) => _shares = shares;
 
-    /// <summary>Reads <c>put=50,get=50</c>. What is not named is nothing; the sum must be 100.</summary>
+    /// <summary>Parses <c>put=50,get=50</c>. Omitted kinds get 0, and the sum must be 100.</summary>
     public static bool TryParse(string text, out Mix mix)
     {
         mix = new Mix([]);

@@ -2,7 +2,7 @@ using System.Buffers.Text;
 
 namespace Quorate.Load;
 
-/// <summary>Bytes that are gathered and sent as a whole; the memory is used again.</summary>
+/// <summary>A reusable buffer for outgoing bytes.</summary>
 internal sealed class OutputBytes
 {
     private byte[] _buffer = new byte[16 * 1024];
@@ -36,7 +36,7 @@ internal sealed class OutputBytes
         Append((byte)number);
     }
 
-    /// <summary>Makes room at the end, to be filled by the caller.</summary>
+    /// <summary>Reserves bytes at the end for the caller to fill.</summary>
     public Span<byte> Take(int count)
     {
         if (Length + count > _buffer.Length)

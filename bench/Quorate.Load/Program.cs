@@ -2,7 +2,7 @@ using System.CommandLine;
 using System.Security.Cryptography;
 using Quorate.Load;
 
-// An answer is read, and the next request sent, by the thread that learnt of it; half of the processors are enough.
+// Responses are handled inline on the socket threads, for which half of the processors are enough.
 Environment.SetEnvironmentVariable("DOTNET_SYSTEM_NET_SOCKETS_INLINE_COMPLETIONS", "1");
 Environment.SetEnvironmentVariable("DOTNET_SYSTEM_NET_SOCKETS_THREAD_COUNT", $"{(Environment.ProcessorCount + 1) / 2}");
 

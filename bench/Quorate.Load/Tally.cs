@@ -3,23 +3,23 @@ using System.Diagnostics;
 namespace Quorate.Load;
 
 /// <summary>
-/// What came back on one connection: the times of what was done, and how often each error came. After a refusal
-/// certainly nothing was done; an unknown outcome may have been done or not.
+/// The latencies and error counts of one connection. Rejected requests, which had no effect, are counted separately
+/// from unknown outcomes.
 /// </summary>
 internal sealed class Tally
 {
     private readonly Latencies[] _times = [.. Enum.GetValues<OperationKind>().Select(_ => new Latencies())];
 
-    /// <summary>How many were done, of all kinds.</summary>
+    /// <summary>The number of completed operations of all kinds.</summary>
     public long Done => _times.Sum(times => times.Count);
 
-    /// <summary>What was asked for and was not there; those are answers like any other, and are among them.</summary>
+    /// <summary>Requests whose target did not exist. They also count as done.</summary>
     public long Missing { get; private set; }
 
     /// <summary>Transactions whose comparison failed. They also count as done.</summary>
     public long Conflicts { get; private set; }
 
-    /// <summary>Events that watchers were told.</summary>
+    /// <summary>The number of events that watchers received.</summary>
     public long Told { get; set; }
 
     public SortedDictionary<string, long> Refused { get; } = [];
@@ -30,10 +30,10 @@ internal sealed class Tally
 
     public long UnknownCount { get; private set; }
 
-    /// <summary>How long those of a kind took.</summary>
+    /// <summary>The latencies of one kind of operation.</summary>
     public Latencies TimesOf(OperationKind kind) => _times[(int)kind];
 
-    /// <summary>Takes one answer at a time of the stopwatch; false if it was an error.</summary>
+    /// <summary>Records a response at a stopwatch timestamp. Returns false if it was an error.</summary>
     public bool Take(in Answer answer, long now)
     {
         switch (answer.Kind)
@@ -80,7 +80,7 @@ internal sealed class Tally
         Merge(Unknown, other.Unknown);
     }
 
-    /// <summary>The times of all kinds, without those of an earlier picture.</summary>
+    /// <summary>The latencies of all operations since an earlier snapshot.</summary>
     public Latencies Since(Tally earlier)
     {
         var window = new Latencies();

@@ -8,10 +8,9 @@ internal sealed class WatchMessages
     private const byte EventsTag = 0x5A;
     private readonly OutputBytes _unread = new();
 
-    /// <summary>Messages so far; each watcher brings one when it is added.</summary>
+    /// <summary>The number of messages so far, including one for the creation of each watcher.</summary>
     public long Messages { get; private set; }
 
-    /// <summary>Events so far.</summary>
     public long Events { get; private set; }
 
     public void Take(ReadOnlySpan<byte> data)

@@ -1,10 +1,10 @@
 namespace Quorate.Load;
 
-/// <summary>What is still to be done, shared by all connections.</summary>
+/// <summary>The source of operations, shared by all connections.</summary>
 /// <param name="options">The kinds and the keys.</param>
 /// <param name="count">How many operations; 0 for as many as there is time for.</param>
 /// <param name="revisions">The last known mod revision of each key, for transactions.</param>
-/// <param name="once">Does this to every key, one after the other, instead of what chance says.</param>
+/// <param name="once">If set, this operation runs once on each key in order, instead of the random mix.</param>
 internal sealed class Work(LoadOptions options, long count, int[] revisions, OperationKind? once = null)
 {
     // Keys have 15 digits: five for the seed, and ten for a run.
@@ -15,10 +15,10 @@ internal sealed class Work(LoadOptions options, long count, int[] revisions, Ope
 
     public bool IsOver => _over;
 
-    /// <summary>Nothing more is handed out; what is in flight is waited for.</summary>
+    /// <summary>Stops issuing operations. Those in flight still complete.</summary>
     public void End() => _over = true;
 
-    /// <summary>Hands out the next operation, drawn by the connection's own source of chance.</summary>
+    /// <summary>Picks the next operation, using the connection's own random number generator.</summary>
     public bool TryTake(ref Chance chance, out Operation operation)
     {
         operation = default;
