@@ -3,8 +3,8 @@ using Quorate.Client;
 namespace Samples;
 
 /// <summary>
-/// Numbers invoices without a gap, in however many processes: whoever holds the lock takes the next number. A holder
-/// that was asleep, and has lost the lock without knowing it, writes nothing: each write depends on the lock.
+/// Numbers invoices without gaps across any number of processes: the lock holder takes the next number. Each write is
+/// conditional on the lock, so a paused process that has lost it cannot write.
 /// </summary>
 public sealed class InvoiceBook(IQuorateClient client)
 {
