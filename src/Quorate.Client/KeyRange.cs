@@ -37,7 +37,7 @@ public readonly record struct KeyRange(Bytes Key, Bytes End)
     /// </summary>
     public static KeyRange Between(Bytes first, Bytes end) => new(first, end);
 
-    // The last byte that can be raised is, and what follows it goes. Behind a prefix of 0xff alone there is no key.
+    // Increments the last byte below 0xff and drops the rest. A prefix of only 0xff bytes has no upper bound.
     private static Bytes EndOfPrefix(Bytes prefix)
     {
         var kept = prefix.Span.TrimEnd((byte)0xff).Length;

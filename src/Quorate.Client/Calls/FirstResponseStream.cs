@@ -5,7 +5,7 @@ namespace Quorate.Client.Calls;
 /// <summary>A connection that reports its first response. A complaint about missing TLS does not count.</summary>
 /// <param name="inner">The connection, after any TLS handshake.</param>
 /// <param name="isHttp2">Whether the client speaks HTTP/2 on it.</param>
-/// <param name="address">Where it leads.</param>
+/// <param name="address">The address of the remote endpoint.</param>
 /// <param name="traffic">Counts its reads, and can close it.</param>
 /// <param name="onResponse">Called at the first response.</param>
 /// <param name="onClosed">Called when it is closed, if there was a response.</param>

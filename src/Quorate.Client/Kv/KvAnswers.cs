@@ -6,7 +6,7 @@ namespace Quorate.Client;
 /// <summary>Converts responses of the KV service to public types, without copying keys or values.</summary>
 internal static class KvAnswers
 {
-    /// <summary>One version of a key.</summary>
+    /// <summary>Converts a key-value pair.</summary>
     public static KeyValue Of(Protocol.KeyValue kv) => new(
         new Bytes(kv.Key), new Bytes(kv.Value), kv.CreateRevision, kv.ModRevision, kv.Version, new LeaseId(kv.Lease));
 
@@ -20,7 +20,7 @@ internal static class KvAnswers
     /// <summary>A write.</summary>
     public static PutAnswer Of(PutResponse response, AnswerHeader header) => new(header, OfPrevious(response.PrevKv));
 
-    /// <summary>A delete.</summary>
+    /// <summary>Converts a delete response.</summary>
     public static DeleteAnswer Of(DeleteRangeResponse response, AnswerHeader header) =>
         new(header, response.Deleted, Of(response.PrevKvs));
 

@@ -14,7 +14,7 @@ internal sealed class Hold : IHeldLock, ILeadership
     private readonly Release _release;
     private volatile Task _notified = Task.CompletedTask;
 
-    // The tickets that this place must delete: its own, and those of failed calls that have left the key to it.
+    // The tickets that this hold must delete: its own, and those of failed calls that have left the key to it.
     private volatile Ticket[] _owned;
 
     /// <summary>Creates a place that is not in the table yet.</summary>

@@ -36,7 +36,7 @@ internal sealed class HoldTable
         }
     }
 
-    /// <summary>Rejects new places from now on, and returns the existing ones.</summary>
+    /// <summary>Rejects new holds from now on, and returns the existing ones.</summary>
     public Hold[] Close()
     {
         lock (Gate)

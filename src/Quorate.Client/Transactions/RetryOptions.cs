@@ -27,7 +27,7 @@ public sealed record RetryOptions
     /// <summary>Gets the same setting as <see cref="MaxDelay"/>.</summary>
     public TimeSpan PauseMax { get; init; } = TimeSpan.FromMilliseconds(2500);
 
-    /// <summary>The pause after so many tries, before jitter.</summary>
+    /// <summary>The backoff after a given number of attempts, before jitter.</summary>
     internal TimeSpan PauseAfter(int tries) =>
         TimeSpan.FromTicks((long)Math.Min(Math.ScaleB(FirstPause.Ticks, tries - 1), PauseMax.Ticks));
 }
