@@ -33,7 +33,8 @@ internal static class BackupSchema
     /// <param name="isOutline">Whether the keys' entries only need the right lengths. That reads no file.</param>
     /// <param name="cancellationToken">Ends the enumerations.</param>
     public static BoltBucket[] BucketsOf(ReadView view, bool isOutline, CancellationToken cancellationToken) =>
-        BucketsOf(view, view.Revision, set => view.ReadVersions((_, _) => !isOutline, set), isOutline, cancellationToken);
+        BucketsOf(
+            view, view.Revision, set => view.ReadVersions((_, _) => !isOutline, set), isOutline, cancellationToken);
 
     /// <summary>The buckets of a view, with the given revision and key history in place of its own.</summary>
     public static BoltBucket[] BucketsOf(

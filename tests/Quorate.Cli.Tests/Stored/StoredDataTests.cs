@@ -11,6 +11,7 @@ public sealed class StoredDataTests
     private const string Format1 = "4a9c240-cluster";
     private const string WithBackup = "b607744-cluster";
     private const string WithUsers = "2aa57f0-auth";
+    private const string WithHistory = "24e9a9e-history";
     private const int MigratedEvent = 1111;
 
     public static TheoryData<string> Clusters =>
@@ -97,6 +98,64 @@ public sealed class StoredDataTests
         Assert.Matches("do not permit|permission denied", denied.Error);
         Assert.Contains("user name is empty", $"{await RangeAsync(nodes, "n1", revision: 0)}");
         Assert.Contains("invalid user ID or password", $"{oldLogin}");
+    }
+
+    [Theory]
+    [InlineData("restart")]
+    [InlineData("recover")]
+    [InlineData("restore")]
+    public async Task Stamps_policies_and_kept_history_survive(string way)
+    {
+        await using var nodes = new StoredNodes(WithHistory);
+        using var expected = JsonDocument.Parse(await File.ReadAllTextAsync(nodes.PathOf("changes.json")));
+        if (way == "restore")
+        {
+            Directory.Delete(nodes.PathOf("n1"), recursive: true);
+        }
+
+        if (way != "restart")
+        {
+            string[] command = way == "recover"
+                ? ["recover", "--survey", nodes.PathOf("n2"), "--yes"]
+                : [
+                    "snapshot", "restore", nodes.PathOf("backup.db"), "--name", "n1", "--bump-revision", "1000",
+                    "--mark-compacted", "--initial-advertise-peer-urls", StoredNodes.PeerUrl("n1"),
+                ];
+            var run = await TestRun.OfAsync([.. command, "--data-dir", nodes.PathOf("n1")]);
+            Assert.True(run.ExitCode == 0, run.Error);
+        }
+
+        await nodes.StartAsync(way == "restart" ? ["n1", "n2", "n3"] : ["n1"]);
+
+        var changes = (await nodes.GetAsync("n1", "/history?prefix=kept/")).GetProperty("changes");
+        var policies = await nodes.GetAsync("n1", "/policies");
+        Assert.Equal(
+            "lease address address lease address address",
+            string.Join(' ', changes.EnumerateArray().Select(change => change.GetProperty("authorKind"))));
+        Assert.Equal(expected.RootElement.EnumerateArray().Select(Show), changes.EnumerateArray().Select(Show));
+        Assert.All(["prefixes", "users"], kind => Assert.Equal(2, policies.GetProperty(kind).GetArrayLength()));
+
+        static string Show(JsonElement change) =>
+            $"{change.GetProperty("revision")} {change.GetProperty("time")} {change.GetProperty("author")}";
+    }
+
+    [Theory]
+    [InlineData(WithHistory, "40", "at revision 40")]
+    [InlineData(WithHistory, "2026-12-27T23:05:29.064Z", "at revision 41")]
+    [InlineData(WithHistory, "2026-12-27T23:05:29.065Z", "at revision 42")]
+    [InlineData(WithHistory, "2100-01-01", "at revision 49")]
+    [InlineData(WithHistory, "3", "--at 3 is not in this snapshot")]
+    [InlineData(WithHistory, "36500d ago", "whose times begin at")]
+    [InlineData(WithBackup, "10m ago", "the snapshot has no times")]
+    public async Task Backup_is_restored_at_a_point_of_its_history(string name, string point, string expected)
+    {
+        await using var nodes = new StoredNodes(name);
+
+        var run = await TestRun.OfAsync(
+            ["snapshot", "restore", nodes.PathOf("backup.db"), "--at", point, "--data-dir", nodes.PathOf("new")]);
+
+        Assert.Contains(expected, run.ExitCode == 0 ? run.Out : run.Error);
+        Assert.Equal(run.ExitCode == 0, Directory.Exists(nodes.PathOf("new")));
     }
 
     [Fact]
