@@ -1,6 +1,6 @@
 namespace Quorate.Architecture.Tests;
 
-/// <summary>The analyzer judges by the lists; these tests see that the lists stay whole.</summary>
+/// <summary>The analyzer enforces the lists of banned symbols. These tests check that no entry is lost.</summary>
 public sealed class BannedSymbolsTests
 {
     [Theory]
@@ -24,7 +24,7 @@ public sealed class BannedSymbolsTests
     [InlineData("Quorate.Mvcc", "System.Threading.Tasks")]
     [InlineData("Quorate.Mvcc", "System.Threading.Thread")]
     [InlineData("Quorate.Mvcc", "System.Threading.Timer")]
-    public void Clocks_chance_files_and_threads_are_banned_where_decisions_are_made(string project, string symbol)
+    public void Clocks_randomness_files_and_threads_are_banned_in_deterministic_code(string project, string symbol)
     {
         var banned = Repository.Lines($"src/{project}/BannedSymbols.txt")
             .Where(line => line.Length > 2 && line[1] == ':')

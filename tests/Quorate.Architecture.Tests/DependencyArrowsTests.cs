@@ -2,10 +2,10 @@ using System.Xml.Linq;
 
 namespace Quorate.Architecture.Tests;
 
-/// <summary>The picture of ARCHITECTURE.md, held by the project files.</summary>
+/// <summary>Checks the project files against the dependency diagram in ARCHITECTURE.md.</summary>
 public sealed class DependencyArrowsTests
 {
-    // Who may reference whom. What is not here is forbidden.
+    // The allowed project references. All others are forbidden.
     private static readonly (string Project, string[] MayUse)[] Arrows =
     [
         ("Quorate.Raft", []),
@@ -24,7 +24,7 @@ public sealed class DependencyArrowsTests
     ];
 
     [Fact]
-    public void Projects_of_the_product_reference_only_what_the_picture_allows()
+    public void Product_projects_have_only_allowed_references()
     {
         Finding.AssertNone(
             from project in ProjectFile.Under("src")
@@ -34,7 +34,7 @@ public sealed class DependencyArrowsTests
     }
 
     [Fact]
-    public void Every_project_of_the_product_is_in_the_picture()
+    public void Every_product_project_has_a_dependency_rule()
     {
         var found = ProjectFile.Under("src").Select(project => project.Name);
 
@@ -96,7 +96,7 @@ public sealed class DependencyArrowsTests
     [Fact]
     public void Every_project_is_in_the_solution()
     {
-        // It measures another library, which no build of ours shall have to restore.
+        // It benchmarks another library, which the solution should not have to restore.
         const string byHand = "bench/Quorate.DotNextFront/Quorate.DotNextFront.csproj";
         var solution = XDocument.Parse(Repository.Read("Quorate.slnx"));
         var listed = solution.Descendants("Project").Select(project => project.Attribute("Path")!.Value);

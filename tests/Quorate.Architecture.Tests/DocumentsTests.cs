@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace Quorate.Architecture.Tests;
 
-/// <summary>What the documents point at is there.</summary>
+/// <summary>Links and paths in the documents resolve.</summary>
 public sealed partial class DocumentsTests
 {
     private static readonly IReadOnlyList<string> Documents =
@@ -24,7 +24,7 @@ public sealed partial class DocumentsTests
     }
 
     [Fact]
-    public void Links_to_headings_find_them()
+    public void Linked_headings_exist()
     {
         Finding.AssertNone(
             from place in OutsideCode()
@@ -87,7 +87,7 @@ public sealed partial class DocumentsTests
 
     // The thesis and the paper of Raft number their sections differently.
     [Fact]
-    public void Sections_say_of_which_text_they_are()
+    public void Section_references_name_the_thesis_or_the_paper()
     {
         Finding.AssertNone(Finding.InLines(
             [.. Documents, .. Repository.FilesUnder(".cs", "src", "tests", "bench", "eng")],

@@ -1,6 +1,6 @@
 namespace Quorate.Architecture.Tests;
 
-/// <summary>One place that breaks a rule, printed as an editor can jump to it.</summary>
+/// <summary>A rule violation, printed in a format that editors can jump to.</summary>
 internal sealed record Finding(string File, int Line, string What)
 {
     /// <summary>Fails with all findings, each on a line of its own.</summary>
@@ -10,7 +10,7 @@ internal sealed record Finding(string File, int Line, string What)
         Assert.True(all.Count == 0, string.Join('\n', all.Prepend<object>($"{all.Count} finding(s):")));
     }
 
-    /// <summary>The lines of the files for which a judge has something to say.</summary>
+    /// <summary>Returns a finding for each line on which the check reports a problem.</summary>
     public static IEnumerable<Finding> InLines(IEnumerable<string> files, Func<string, string?> judge) =>
         from file in files
         from line in Repository.Lines(file).Index()

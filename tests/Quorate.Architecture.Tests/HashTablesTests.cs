@@ -3,14 +3,14 @@ using System.Text.RegularExpressions;
 namespace Quorate.Architecture.Tests;
 
 /// <summary>
-/// Hash tables may be looked up and never walked where a state is decided: their order differs from process
-/// to process, and would reach messages, files and hashes. The check is textual: it knows the names that a
-/// file declares as hash tables, and finds the places that walk one of them.
+/// Deterministic code may look up hash tables but not enumerate them: their order differs between processes and would
+/// affect messages, files and hashes. The check is textual. It collects the names that a file declares as hash tables
+/// and finds where they are enumerated.
 /// </summary>
 public sealed partial class HashTablesTests
 {
     [Fact]
-    public void Hash_tables_are_not_walked_where_order_could_reach_the_state()
+    public void Deterministic_code_does_not_enumerate_hash_tables()
     {
         Finding.AssertNone(Repository
             .FilesUnder(".cs", "src/Quorate.Raft", "src/Quorate.Mvcc", "src/Quorate.Storage", "src/Quorate.Node")
@@ -18,7 +18,7 @@ public sealed partial class HashTablesTests
     }
 
     [Fact]
-    public void The_check_finds_what_it_looks_for()
+    public void The_check_detects_enumeration()
     {
         string[] lines =
         [

@@ -95,7 +95,7 @@ internal sealed class LauncherRoom : IDisposable
 
     public void Dispose() => Directory.Delete(Folder, recursive: true);
 
-    // The few programs that the launcher calls, so that a dotnet of the machine is out of sight.
+    // Provide only the programs that the launcher calls, so that it cannot find the installed dotnet.
     private string ToolsWithoutDotnet()
     {
         var folder = Directory.CreateDirectory(Path.Combine(Folder, "system")).FullName;

@@ -1,6 +1,6 @@
 namespace Quorate.Architecture.Tests;
 
-/// <summary>What <c>./quorate</c> does before it becomes the executable, with a dotnet that keeps count.</summary>
+/// <summary>The <c>./quorate</c> launcher, run with a fake dotnet that counts builds.</summary>
 [Trait("Tier", "System")]
 public sealed class LauncherTests : IDisposable
 {
@@ -28,12 +28,12 @@ public sealed class LauncherTests : IDisposable
         File.Delete(Path.Combine(_room.Folder, "src/Quorate.Raft/New.cs"));
         await _room.StartAsync();
 
-        // The last one is the second again, which is still there.
+        // The sources now match the second build again, which is still cached.
         Assert.Equal(3, _room.Builds);
     }
 
     [FactNeeding(Needs.Unix)]
-    public async Task What_is_built_is_not_a_source()
+    public async Task Build_output_does_not_trigger_a_rebuild()
     {
         await _room.StartAsync();
         _room.Write("src/Quorate.Cli/obj/made.cs", "// made");
@@ -43,7 +43,7 @@ public sealed class LauncherTests : IDisposable
     }
 
     [FactNeeding(Needs.Unix)]
-    public async Task Starts_beside_each_other_share_one_build()
+    public async Task Concurrent_launches_share_one_build()
     {
         var runs = await Task.WhenAll(Enumerable.Range(0, 5).Select(_ => _room.StartAsync("x")));
 
@@ -90,7 +90,7 @@ public sealed class LauncherTests : IDisposable
     [InlineData(null)]
     [InlineData("")]
     [InlineData("/nowhere")]
-    public async Task Without_a_home_it_keeps_to_the_checkout(string? home)
+    public async Task Without_a_home_directory_it_uses_the_checkout(string? home)
     {
         _room.Home = home;
         var run = await _room.StartAsync();

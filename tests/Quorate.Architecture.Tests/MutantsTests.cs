@@ -1,10 +1,10 @@
 namespace Quorate.Architecture.Tests;
 
-/// <summary>A mutant that no longer applies proves nothing: its text stands once in the file that it names.</summary>
+/// <summary>A mutant that no longer applies proves nothing, so its text must occur exactly once in its file.</summary>
 public sealed class MutantsTests
 {
     [Fact]
-    public void The_text_of_each_mutant_stands_once_in_its_file()
+    public void The_text_of_each_mutant_occurs_once_in_its_file()
     {
         Finding.AssertNone(
             from mutant in Repository.FilesUnder(".mutant", "tests/Quorate.Simulator/mutants")

@@ -8,7 +8,7 @@ public sealed partial class NamedTestsTests
     private static readonly Lazy<HashSet<string>> Tests = new(FindTests);
 
     [Fact]
-    public void Tests_that_are_named_exist()
+    public void Tests_cited_in_documents_exist()
     {
         Finding.AssertNone(
             from page in Repository.FilesUnder(".md", "docs")

@@ -2,7 +2,7 @@ using System.Xml.Linq;
 
 namespace Quorate.Architecture.Tests;
 
-/// <summary>What one project file says it needs.</summary>
+/// <summary>The references that a project file declares.</summary>
 internal sealed class ProjectFile(string file)
 {
     private readonly XDocument _xml = XDocument.Parse(Repository.Read(file));

@@ -1,6 +1,6 @@
 namespace Quorate.Architecture.Tests;
 
-/// <summary>The files of the repository as these tests see them: what was written, not what was built.</summary>
+/// <summary>The repository's files, excluding build output.</summary>
 internal static class Repository
 {
     private static readonly string[] NotOurs =
@@ -15,7 +15,7 @@ internal static class Repository
     /// <summary>All files by their path from the root, with forward slashes, in a fixed order.</summary>
     public static readonly IReadOnlyList<string> Files = [.. Walk(Root).Order(StringComparer.Ordinal)];
 
-    /// <summary>The files under one of the folders that end in the given way.</summary>
+    /// <summary>The files with the given suffix under any of the folders.</summary>
     public static IEnumerable<string> FilesUnder(string ending, params string[] folders) =>
         Files.Where(file => file.EndsWith(ending, StringComparison.Ordinal)
             && folders.Any(folder => file.StartsWith(folder + "/", StringComparison.Ordinal)));

@@ -3,7 +3,7 @@ using System.Text.RegularExpressions;
 
 namespace Quorate.Architecture.Tests;
 
-/// <summary>The rules of STYLE.md that a text can be asked about.</summary>
+/// <summary>The rules of STYLE.md that a text search can check.</summary>
 public sealed class SourceRulesTests
 {
     private const int LinesMax = 600;
@@ -44,7 +44,7 @@ public sealed class SourceRulesTests
         Repository.FilesUnder(".cs", "src").Where(file => Repository.Read(file).Contains("BCrypt.Net")));
 
     [Fact]
-    public void Files_have_one_duty_and_fit_in_a_head()
+    public void Files_are_within_the_size_limit()
     {
         Finding.AssertNone(
             from file in Sources
@@ -54,7 +54,7 @@ public sealed class SourceRulesTests
     }
 
     [Fact]
-    public void Lines_fit_beside_each_other()
+    public void Lines_are_within_the_length_limit()
     {
         Finding.AssertNone(Finding.InLines(
             Sources,
@@ -62,7 +62,7 @@ public sealed class SourceRulesTests
     }
 
     [Fact]
-    public void Text_is_plain()
+    public void Text_files_have_no_tabs_or_trailing_spaces_and_end_with_a_newline()
     {
         string[] endings = [".cs", ".md", ".csproj", ".props", ".targets", ".golden", ".txt"];
         var texts = Repository.Files.Where(file => endings.Contains(Path.GetExtension(file))).ToList();
@@ -78,7 +78,7 @@ public sealed class SourceRulesTests
     }
 
     [Fact]
-    public void Files_are_named_after_a_duty()
+    public void Files_have_no_generic_names()
     {
         var cupboard = new Regex("(Helper|Helpers|Util|Utils|Manager|Base)$");
 
@@ -91,7 +91,7 @@ public sealed class SourceRulesTests
     [Fact]
     public void Namespaces_start_with_the_project()
     {
-        // The compiler knows a lock by its name.
+        // The compiler recognizes the Lock type by its full name.
         const string lockOfTests = "tests/Quorate.Threads.Tests/Lock.cs";
 
         Finding.AssertNone(

@@ -65,7 +65,7 @@ internal sealed partial class WalkPage
             && !(row.Thread is ['`', .. var name, '`'] && allSources.Contains($"\"{name}\"", StringComparison.Ordinal))
         select new Finding(_file, row.Line, $"unknown thread {row.Thread}");
 
-    /// <summary>A source without what stands behind <c>//</c>: a name that is left in a comment only is gone.</summary>
+    /// <summary>Strips <c>//</c> comments, so that a name that occurs only in a comment counts as missing.</summary>
     public static string WithoutComments(string source) => Comment().Replace(source, "");
 
     private static IEnumerable<string> NamesIn(string text) =>

@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace Quorate.Architecture.Tests;
 
-/// <summary>The walks go through the code as it is: see <see cref="WalkPage"/> for how they are written.</summary>
+/// <summary>The code walkthroughs match the source. <see cref="WalkPage"/> describes their format.</summary>
 public sealed partial class WalksTests
 {
     private static readonly IReadOnlyList<WalkPage> Walks =
@@ -45,7 +45,7 @@ public sealed partial class WalksTests
     [Fact]
     public void Names_in_the_glossary_are_in_the_sources()
     {
-        // A name that ends with three dots stands for all that begin so.
+        // A name that ends with three dots is a prefix.
         Finding.AssertNone(
             from line in Repository.Lines("docs/glossary.md").Index()
             let cells = line.Item.Split('|')
