@@ -2,7 +2,7 @@ using Quorate.Cli.Tests.Fakes;
 
 namespace Quorate.Cli.Tests;
 
-/// <summary>How commands are called, rightly and wrongly.</summary>
+/// <summary>Help, version output and usage errors.</summary>
 public sealed class CallTests
 {
     [Theory]

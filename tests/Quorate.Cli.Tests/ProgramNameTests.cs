@@ -3,7 +3,7 @@ using Quorate.Cli.Tests.Fakes;
 
 namespace Quorate.Cli.Tests;
 
-/// <summary>What people are told to type: what they typed, and never where a build left the program.</summary>
+/// <summary>Suggested commands use the program name that the user typed, never the build output path.</summary>
 public sealed class ProgramNameTests : IDisposable
 {
     private readonly string _clone = Directory.CreateTempSubdirectory("quorate-clone-").FullName;

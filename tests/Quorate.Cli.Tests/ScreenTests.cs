@@ -4,7 +4,7 @@ using Quorate.Cli.Tests.Fakes;
 
 namespace Quorate.Cli.Tests;
 
-/// <summary>What people see, as pictures in <c>screens/</c>: on terminals, without colour, and in a pipe.</summary>
+/// <summary>Compares output with the golden files in <c>screens/</c>: on terminals, without color, and piped.</summary>
 public sealed class ScreenTests
 {
     private const string DashboardUrl = "http://127.0.0.1:2388/ui/#/raft";
@@ -96,7 +96,7 @@ public sealed class ScreenTests
             ("a pipe, -o wide", await LookAsync(wide, withFixedPorts, columns: null)));
     }
 
-    // What a terminal shows after the command, or what a pipe gets: null columns.
+    // The terminal's content after the command, or the piped output if columns is null.
     private static async Task<string> LookAsync(
         string[] line, Func<string, string> withFixedPorts, int? columns = 80, string variable = "")
     {

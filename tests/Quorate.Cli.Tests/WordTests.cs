@@ -2,7 +2,7 @@ using Quorate.Cli.Common;
 
 namespace Quorate.Cli.Tests;
 
-/// <summary>The small parsers of words.</summary>
+/// <summary>Parsing and formatting of durations, endpoints and other short texts.</summary>
 public sealed class WordTests
 {
     [Theory]

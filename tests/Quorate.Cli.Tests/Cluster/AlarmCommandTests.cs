@@ -3,7 +3,7 @@ using Quorate.Cli.Tests.Fakes;
 
 namespace Quorate.Cli.Tests.Cluster;
 
-/// <summary>Alarms at the shell, in etcdctl's words.</summary>
+/// <summary>The alarm commands, whose output matches etcdctl.</summary>
 public sealed class AlarmCommandTests
 {
     private const string Alarms =

@@ -4,7 +4,7 @@ using Quorate.Cli.Tests.Fakes;
 
 namespace Quorate.Cli.Tests.Cluster;
 
-/// <summary>A new member on its way to its vote.</summary>
+/// <summary>Waiting for a new member to catch up and become a voter.</summary>
 public sealed class CatchUpTests
 {
     private const string Url = "http://127.0.0.1:32380";
@@ -153,7 +153,7 @@ public sealed class CatchUpTests
         TestRun.OfAsync(
             ["member", "add", "n3", "--peer-urls", Url, "--endpoints", node.Endpoint, .. more], terminal: terminal);
 
-    // Lists in turn, the last one for ever; an empty one is a node without a leader.
+    // Returns the member lists in order and repeats the last. An empty one simulates a node without a leader.
     private static Task<FakeNode> NodeAsync(params string[] lists)
     {
         var asked = 0;

@@ -4,7 +4,7 @@ using Quorate.Cli.Tests.Fakes;
 
 namespace Quorate.Cli.Tests.Cluster;
 
-/// <summary>Who leads, at the shell.</summary>
+/// <summary>The commands that show and transfer leadership.</summary>
 public sealed class LeaderCommandTests
 {
     private const string NoLeader = """{"leader":null,"term":3}""";
@@ -174,7 +174,7 @@ public sealed class LeaderCommandTests
     private static Task<FakeNode> RedirectingAsync(string leader) => FakeNode.StartAsync((request, response) =>
         AnswerOrRedirect(request, response, () => leader));
 
-    // Reads are answered, the rest is the leader's.
+    // Serves reads and redirects other requests to the leader.
     private static Task AnswerOrRedirect(SeenRequest request, HttpResponse response, Func<string> leader)
     {
         if (request.Method == "GET")

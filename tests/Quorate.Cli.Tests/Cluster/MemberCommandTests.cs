@@ -4,7 +4,7 @@ using Quorate.Cli.Tests.Fakes;
 
 namespace Quorate.Cli.Tests.Cluster;
 
-/// <summary>Who belongs to the cluster, at the shell.</summary>
+/// <summary>The <c>member</c> commands.</summary>
 public sealed class MemberCommandTests
 {
     private const string Url = "http://127.0.0.1:32380";
@@ -26,7 +26,7 @@ public sealed class MemberCommandTests
     }
 
     [Fact]
-    public async Task List_of_a_follower_has_no_columns_that_only_the_leader_could_fill()
+    public async Task List_from_a_follower_omits_leader_only_columns()
     {
         var (first, second) = (WithoutProgress(FakeCluster.N1), WithoutProgress(FakeCluster.N2));
         await using var node = await FakeCluster.StartAsync(("GET /members", 200, FakeCluster.List(first, second)));
@@ -53,7 +53,7 @@ public sealed class MemberCommandTests
     }
 
     [Fact]
-    public async Task List_of_a_node_without_a_cluster_is_asked_at_the_next_endpoint()
+    public async Task List_skips_an_unconfigured_node()
     {
         await using var waiting = await FakeCluster.StartAsync(("GET /members", 200, FakeCluster.List()));
         await using var member = await FakeCluster.StartAsync();
@@ -104,7 +104,7 @@ public sealed class MemberCommandTests
         "POST /members/00000000000000b2/replace?timeout=5000ms "
         + "{\"name\":\"n3\",\"peerUrls\":[\"http://127.0.0.1:32380\"]}",
         "replace", "n2", "--no-wait", "--name", "n3", "--peer-urls", Url)]
-    public async Task Change_asks_the_node_for_it(string request, params string[] words)
+    public async Task Change_sends_its_request(string request, params string[] words)
     {
         await using var node = await AnsweringAsync(FakeCluster.Learner);
 
@@ -122,7 +122,7 @@ public sealed class MemberCommandTests
     [InlineData("promoted in", "promote", "n3")]
     [InlineData("takes the place of 00000000000000b2 in",
         "replace", "n2", "--no-wait", "--peer-urls", Url)]
-    public async Task Change_says_what_was_done_as_etcdctl(string deed, params string[] words)
+    public async Task Change_output_matches_etcdctl(string deed, params string[] words)
     {
         await using var node = await AnsweringAsync(FakeCluster.Learner);
 
@@ -136,7 +136,7 @@ public sealed class MemberCommandTests
     [InlineData("add", "n3", "--no-wait", "--peer-urls", Url)]
     [InlineData("remove", "n3")]
     [InlineData("replace", "n2", "--no-wait", "--peer-urls", Url)]
-    public async Task Change_with_json_tells_the_member_and_all_members(params string[] words)
+    public async Task Change_with_json_prints_the_member_and_the_member_list(params string[] words)
     {
         await using var node = await AnsweringAsync(FakeCluster.Learner);
 
@@ -150,7 +150,7 @@ public sealed class MemberCommandTests
     }
 
     [Fact]
-    public async Task Announced_member_is_told_what_to_start_with()
+    public async Task Announcing_a_member_prints_its_startup_settings()
     {
         await using var node = await AnsweringAsync(FakeCluster.Announced);
 
@@ -171,7 +171,7 @@ public sealed class MemberCommandTests
     }
 
     [Fact]
-    public async Task Node_that_does_not_name_the_new_member_is_asked_for_it()
+    public async Task New_member_is_looked_up_if_the_response_omits_it()
     {
         await using var node = await FakeCluster.StartAsync(
             ("POST /members", 200, ""),
@@ -184,7 +184,7 @@ public sealed class MemberCommandTests
     }
 
     [Fact]
-    public async Task Unknown_member_is_told_with_those_there_are()
+    public async Task Error_for_an_unknown_member_lists_the_members()
     {
         var words = """member \"n7\" not found; the members are \"n1\", \"n2\" """.TrimEnd();
         await using var node = await FakeCluster.StartAsync(
@@ -219,7 +219,7 @@ public sealed class MemberCommandTests
     [InlineData(412, "precondition_failed", "not_a_learner", 1, "there is nothing to do")]
     [InlineData(412, "precondition_failed", "too_many", 1, "remove a member first")]
     [InlineData(400, "invalid_argument", "invalid", 1, "because\n")]
-    public async Task Refusal_is_told_with_what_to_do(
+    public async Task Rejection_includes_advice(
         int status, string code, string refusal, int exitCode, string advice)
     {
         await using var node = await FakeCluster.StartAsync(
@@ -233,7 +233,7 @@ public sealed class MemberCommandTests
     }
 
     [Fact]
-    public async Task Stranger_s_address_is_refused_with_words()
+    public async Task Forbidden_change_advises_running_on_a_member_host()
     {
         await using var node = await FakeCluster.StartAsync(
             ("POST /members", 403, """{"code":"forbidden","message":"only members may","outcome":"not_done"}"""));
@@ -259,7 +259,7 @@ public sealed class MemberCommandTests
     }
 
     [Fact]
-    public async Task Fault_of_the_server_leaves_the_outcome_unknown()
+    public async Task Server_error_leaves_the_outcome_unknown()
     {
         await using var node = await FakeCluster.StartAsync(
             ("DELETE /members/n2", 500, """{"code":"internal","message":"a fault","outcome":"unknown"}"""));
@@ -307,7 +307,7 @@ public sealed class MemberCommandTests
     [InlineData("quorate member remove: NAME|ID is missing", "remove")]
     [InlineData("--catch-up 'soon' is not a duration", "add", "n3", "--peer-urls", Url, "--catch-up", "soon")]
     [InlineData("unknown option '--lerner', did you mean '--learner'?", "add", "n3", "--peer-urls", Url, "--lerner")]
-    public async Task Wrong_call_exits_with_2_and_one_line(string expected, params string[] words)
+    public async Task Usage_error_exits_with_2_and_one_line(string expected, params string[] words)
     {
         var run = await TestRun.OfAsync(["member", .. words]);
 
@@ -317,7 +317,7 @@ public sealed class MemberCommandTests
     }
 
     [Fact]
-    public async Task Answer_of_a_stranger_is_an_error()
+    public async Task Response_from_a_foreign_server_is_an_error()
     {
         await using var node = await FakeNode.StartAsync(200, "{}");
 

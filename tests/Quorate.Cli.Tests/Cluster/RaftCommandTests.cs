@@ -6,7 +6,7 @@ using Quorate.Cli.Tests.Fakes;
 
 namespace Quorate.Cli.Tests.Cluster;
 
-/// <summary>Permazen's words.</summary>
+/// <summary>The Permazen-compatible Raft commands.</summary>
 public sealed class RaftCommandTests
 {
     [Theory]
@@ -226,7 +226,7 @@ public sealed class RaftCommandTests
     public void Durations_are_printed_in_Permazen_format(long milliseconds, string text) =>
         Assert.Equal(text, SpanText.OfMilliseconds(milliseconds));
 
-    // The date is that of the test.
+    // The date depends on when the test runs.
     private static string WithoutDate(string output) => string.Join('\n', output.Split('\n').Select(line =>
         line.StartsWith("Term started", StringComparison.Ordinal)
             ? $"Term started DATE {line[line.IndexOf('(')..]}"

@@ -3,7 +3,7 @@ using System.Net.Sockets;
 
 namespace Quorate.Cli.Tests.Fakes;
 
-/// <summary>Takes a request and hangs up without an answer, as a node that dies in the middle.</summary>
+/// <summary>Accepts a request and disconnects without responding, like a node that crashes.</summary>
 internal sealed class BreakingNode : IDisposable
 {
     private readonly TcpListener _listener = new(IPAddress.Loopback, 0);

@@ -2,7 +2,7 @@ using Microsoft.AspNetCore.Http;
 
 namespace Quorate.Cli.Tests.Fakes;
 
-/// <summary>What a node of a cluster of n1 and n2 answers, and how a test changes a part of it.</summary>
+/// <summary>Canned responses for a cluster of n1 and n2, which tests can override.</summary>
 internal static class FakeCluster
 {
     public const string ClusterId = "0000000000000001000000000000000a";
@@ -62,8 +62,8 @@ internal static class FakeCluster
         """;
 
     /// <summary>
-    /// A node that answers each of <paramref name="answers"/> (<c>"GET /members"</c>, without what is behind "?"); else
-    /// the list of n1 and n2, and its status.
+    /// Starts a node that serves <paramref name="answers"/>, matched without the query (<c>"GET /members"</c>). By
+    /// default it serves its status and a member list of n1 and n2.
     /// </summary>
     public static Task<FakeNode> StartAsync(params (string Request, int Status, string Body)[] answers) =>
         FakeNode.StartAsync((request, response) =>

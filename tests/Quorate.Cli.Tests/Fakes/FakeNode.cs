@@ -10,7 +10,7 @@ namespace Quorate.Cli.Tests.Fakes;
 /// <summary>A request as it came over the wire.</summary>
 internal sealed record SeenRequest(string Method, string Target, string? ContentType, byte[] Body);
 
-/// <summary>A node that answers what a test tells it to, and remembers what it was asked.</summary>
+/// <summary>A node that returns scripted responses and records requests.</summary>
 internal sealed class FakeNode : IAsyncDisposable
 {
     private readonly WebApplication _app;

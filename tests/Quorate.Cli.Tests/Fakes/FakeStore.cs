@@ -12,9 +12,7 @@ using Quorate.Protocol;
 
 namespace Quorate.Cli.Tests.Fakes;
 
-/// <summary>
-/// A node that has the same keys for whoever asks, whatever the range is, and remembers what it was asked.
-/// </summary>
+/// <summary>A node that returns the same keys for every range and records requests.</summary>
 internal sealed class FakeStore : KV.KVBase, IAsyncDisposable
 {
     private static readonly ResponseHeader Header =
@@ -27,15 +25,15 @@ internal sealed class FakeStore : KV.KVBase, IAsyncDisposable
 
     private FakeStore(KeyValue[] keys) => _keys = keys;
 
-    /// <summary>Ends when the first request has come.</summary>
+    /// <summary>Completes when the first request arrives.</summary>
     public Task IsAsked => _isAsked.Task;
 
-    /// <summary>What came, in its order.</summary>
+    /// <summary>The requests, in arrival order.</summary>
     public ConcurrentQueue<IMessage> Seen { get; } = new();
 
     public string Endpoint => new Uri(_app.Urls.First()).Authority;
 
-    /// <summary>One whose values are its keys.</summary>
+    /// <summary>Starts a store in which each value equals its key.</summary>
     public static Task<FakeStore> StartAsync(params string[] keys) =>
         StartAsync([.. keys.Select(key => KeyOf(key, key, modRevision: 5))]);
 
@@ -81,17 +79,17 @@ internal sealed class FakeStore : KV.KVBase, IAsyncDisposable
         return string.Join(' ', words.Where(word => word.Length > 0));
     }
 
-    /// <summary>Refuses the next requests, each in these words of etcd's.</summary>
+    /// <summary>Rejects the next requests with these etcd errors.</summary>
     public FakeStore ThatSays(params string[] refusals) => With(
         [.. refusals.Select(refusal => Refusing(StatusCode.Unavailable, refusal))]);
 
-    /// <summary>Refuses the next request as a node does that does not know it.</summary>
+    /// <summary>Rejects the next request as unimplemented.</summary>
     public FakeStore ThatDoesNotKnow() => With(Refusing(StatusCode.Unimplemented, "unknown service"));
 
-    /// <summary>Takes the next request, and never answers.</summary>
+    /// <summary>Accepts the next request and never responds.</summary>
     public FakeStore ThatHangs() => With(context => Task.Delay(Timeout.Infinite, context.CancellationToken));
 
-    /// <summary>Takes the next request and hangs up without an answer, as a node that dies in the middle.</summary>
+    /// <summary>Accepts the next request and disconnects without responding, like a node that crashes.</summary>
     public FakeStore ThatHangsUp() => With(context =>
     {
         context.GetHttpContext().Features.GetRequiredFeature<IConnectionLifetimeFeature>().Abort();

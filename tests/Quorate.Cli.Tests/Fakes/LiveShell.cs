@@ -6,8 +6,8 @@ using Quorate.Cli.Common;
 namespace Quorate.Cli.Tests.Fakes;
 
 /// <summary>
-/// A shell that a test talks to line by line, at a terminal of 80 columns or through pipes. It waits for what is shown
-/// and never for a time, and the shell's own time limits are out of reach.
+/// A shell that a test drives line by line, on an 80-column terminal or through pipes. It waits for output instead of
+/// sleeping, and the shell's timeouts are too long to expire.
 /// </summary>
 internal sealed class LiveShell : IAsyncDisposable
 {
@@ -40,7 +40,7 @@ internal sealed class LiveShell : IAsyncDisposable
 
     public bool IsTerminal { get; }
 
-    // Without ports and terms, which differ from run to run, and without a sequence that is half written.
+    // Masks ports and terms, which vary between runs, and omits an incomplete escape sequence.
     private string[] Rows
     {
         get
@@ -52,8 +52,8 @@ internal sealed class LiveShell : IAsyncDisposable
         }
     }
 
-    /// <summary>Starts one, and waits until it wants a line.</summary>
-    /// <param name="node">Whom it asks.</param>
+    /// <summary>Starts a shell and waits until it is ready for input.</summary>
+    /// <param name="node">The node to connect to.</param>
     /// <param name="variable">A variable that is set at its terminal, or empty; null for pipes.</param>
     public static async Task<LiveShell> StartAsync(RealNode node, string? variable)
     {
@@ -65,7 +65,7 @@ internal sealed class LiveShell : IAsyncDisposable
     /// <summary>Types without waiting.</summary>
     public void Type(string keys) => keys.ToList().ForEach(_typed.Add);
 
-    /// <summary>Enters lines, and after each waits until the next one is wanted.</summary>
+    /// <summary>Enters lines, waiting after each until the shell is ready for input.</summary>
     public async Task EnterAsync(params string[] lines)
     {
         foreach (var line in lines)
@@ -76,12 +76,12 @@ internal sealed class LiveShell : IAsyncDisposable
         }
     }
 
-    /// <summary>Waits until a text is shown; what only a terminal shows is not waited for in a pipe.</summary>
+    /// <summary>Waits for a text to appear. With pipes, it does not wait for terminal-only output.</summary>
     public Task SeeAsync(string text, bool onlyAtTerminal = false) => AwaitAsync(() =>
         (onlyAtTerminal && !IsTerminal)
         || Plain(string.Concat(Rows.Skip(_rowsTaken))).Contains(text, StringComparison.Ordinal));
 
-    /// <summary>What was shown since the last picture, with the line that is being typed.</summary>
+    /// <summary>The output since the last capture, including the current input line.</summary>
     public string TakePicture()
     {
         var rows = Rows;
@@ -125,7 +125,7 @@ internal sealed class LiveShell : IAsyncDisposable
         }
     }
 
-    // A line for each read, so that the next read shows that its commands are done.
+    // Returns one line per read, so the next read proves that the line's commands have finished.
     private sealed class Input(LiveShell shell) : MemoryStream
     {
         public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default) =>

@@ -3,7 +3,7 @@ using Quorate.Cli.Common;
 
 namespace Quorate.Cli.Tests.Fakes;
 
-/// <summary>A command line that goes on until Ctrl-C, and what it has printed meanwhile.</summary>
+/// <summary>A command that runs until Ctrl-C, and its output so far.</summary>
 internal sealed class LongRun : IDisposable
 {
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(1);
@@ -34,7 +34,7 @@ internal sealed class LongRun : IDisposable
 
     public static LongRun Start(RealNode node, params string[] words) => StartWith(node, "", words);
 
-    /// <summary>The same with a standard input.</summary>
+    /// <summary>Starts a command with the given standard input.</summary>
     public static LongRun StartWith(RealNode node, string input, params string[] words) =>
         new(["--endpoints", node.Endpoint, .. words], input);
 

@@ -35,7 +35,7 @@ public class RealNode : IAsyncLifetime
     internal Task<TestRun> RunScriptAsync(string script, params string[] options) =>
         RunWithAsync(script, ["shell", .. options]);
 
-    /// <summary>The same with a standard input.</summary>
+    /// <summary>Runs a command with the given standard input.</summary>
     internal Task<TestRun> RunWithAsync(string input, params string[] words) =>
         TestRun.OfAsync(["--endpoints", Endpoint, .. words], input: Encoding.UTF8.GetBytes(input));
 }

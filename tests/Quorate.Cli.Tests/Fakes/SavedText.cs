@@ -19,6 +19,6 @@ internal static class SavedText
         yield return ("UTF-16BE", Encoding.BigEndianUnicode.GetBytes($"\ufeff{text}"));
     }
 
-    /// <summary>As Windows-1252 has it, for the letters that it shares with Latin-1.</summary>
+    /// <summary>Encodes as Windows-1252. Supports only the characters that it shares with Latin-1.</summary>
     public static byte[] Legacy(string text) => Encoding.Latin1.GetBytes(text);
 }

@@ -3,9 +3,7 @@ using Microsoft.AspNetCore.Http;
 
 namespace Quorate.Cli.Tests.Fakes;
 
-/// <summary>
-/// Three nodes that answer as those of a real cluster would, n1 leading, for pictures of what commands print.
-/// </summary>
+/// <summary>Three fake nodes led by n1, for the golden screens of commands.</summary>
 internal sealed partial class ScreenCluster : IAsyncDisposable
 {
     private const string ClusterId = "3f2b1c0d9e8f7a6b5c4d3e2f1a0b9c8d";

@@ -4,14 +4,13 @@ using Shared;
 namespace Quorate.Cli.Tests.Fakes;
 
 /// <summary>
-/// What people see, kept as text in <c>screens/NAME.txt</c>, one picture below the other. <c>QUORATE_REWRITE=1</c>
-/// writes the files anew: look at the diff as you would look at the screen.
+/// Golden screens in <c>screens/NAME.txt</c>. <c>QUORATE_REWRITE=1</c> regenerates the files; review the diff.
 /// </summary>
 internal static class ScreenFile
 {
-    /// <summary>Demands that the pictures are those of the file.</summary>
+    /// <summary>Asserts that the screens match the golden file.</summary>
     /// <param name="name">The file without its ending; it may name a folder.</param>
-    /// <param name="pictures">Each with a line that says where it is seen.</param>
+    /// <param name="pictures">The screens, each with a caption.</param>
     public static void Demand(string name, params (string Where, string Picture)[] pictures) => GoldenText.Demand(
         Path.Combine(Folder(), $"{name}.txt"),
         string.Join('\n', pictures.Select(picture => $"==== {picture.Where}\n{picture.Picture.TrimEnd('\n')}\n")));

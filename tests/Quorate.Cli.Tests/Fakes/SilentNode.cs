@@ -3,7 +3,7 @@ using System.Net.Sockets;
 
 namespace Quorate.Cli.Tests.Fakes;
 
-/// <summary>Takes connections and says nothing, as a process that hangs.</summary>
+/// <summary>Accepts connections and never responds, like a hung process.</summary>
 internal sealed class SilentNode : IDisposable
 {
     private readonly TcpListener _listener = new(IPAddress.Loopback, 0);

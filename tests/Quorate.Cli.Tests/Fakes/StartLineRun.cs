@@ -4,19 +4,19 @@ using Quorate.Cli.Serve.Spellings;
 
 namespace Quorate.Cli.Tests.Fakes;
 
-/// <summary>What a start line means: the words behind <c>serve</c> and the environment, without a process.</summary>
+/// <summary>Parses the arguments and environment of <c>serve</c> without starting a process.</summary>
 internal sealed record StartLineRun(ServeSettings Settings, IReadOnlyList<string> Faults)
 {
     public const string HostName = "box";
 
-    /// <summary>The one fault there must be.</summary>
+    /// <summary>Asserts that there is exactly one error, and returns it.</summary>
     public string Fault => Assert.Single(Faults);
 
-    /// <summary>A line as it is typed; words are parted by blanks.</summary>
+    /// <summary>Parses a command line whose arguments are separated by spaces.</summary>
     public static StartLineRun Of(string line, params (string Variable, string Value)[] environment) =>
         Of(line, HostName, environment);
 
-    /// <summary>The same on a machine with this name, or with none that can be looked up.</summary>
+    /// <summary>Parses a command line with the given host name, or without a resolvable one.</summary>
     public static StartLineRun Of(
         string line, string? hostName, params (string Variable, string Value)[] environment)
     {

@@ -5,8 +5,8 @@ using Spectre.Console;
 namespace Quorate.Cli.Tests.Fakes;
 
 /// <summary>
-/// What a person sees of what a program writes to a terminal: wrapped at its width, drawn over, with the styles between
-/// marks as in <c>‹bold›name‹/›</c>. Of escape sequences it knows those that Quorate writes, and refuses others.
+/// A terminal emulator that wraps and overwrites text, and marks styles as in <c>‹bold›name‹/›</c>. It supports the
+/// escape sequences that Quorate writes and rejects all others.
 /// </summary>
 internal sealed class TerminalScreen(int width = 80, int height = 24)
 {
@@ -27,7 +27,7 @@ internal sealed class TerminalScreen(int width = 80, int height = 24)
     private string _style = "";
     private bool _wraps = true;
 
-    /// <summary>The picture that a whole output leaves behind, what scrolled away included.</summary>
+    /// <summary>Renders a complete output, including the scrollback.</summary>
     public static string Of(string output, int width = 80, int height = 24)
     {
         var screen = new TerminalScreen(width, height);
@@ -35,7 +35,7 @@ internal sealed class TerminalScreen(int width = 80, int height = 24)
         return screen.ToString();
     }
 
-    /// <summary>Takes what the program writes.</summary>
+    /// <summary>Processes output from the program.</summary>
     public void Write(string output)
     {
         for (var i = 0; i < output.Length;)
@@ -100,12 +100,12 @@ internal sealed class TerminalScreen(int width = 80, int height = 24)
         return _rows[row];
     }
 
-    // Returns where the text goes on.
+    // Returns the position after the escape sequence.
     private int Obey(string output, int at)
     {
         if (output[at] != '[')
         {
-            // The keypad is switched: nothing that is seen.
+            // Switching the keypad mode has no visible effect.
             Assert.Contains(output[at], "=>");
             return at + 1;
         }

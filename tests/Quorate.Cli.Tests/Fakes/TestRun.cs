@@ -3,17 +3,17 @@ using Quorate.Cli.Common;
 
 namespace Quorate.Cli.Tests.Fakes;
 
-/// <summary>What a whole command line did.</summary>
+/// <summary>The exit code and output of a command.</summary>
 internal sealed record TestRun(int ExitCode, string Out, string Error)
 {
     /// <summary>Runs a command line.</summary>
-    /// <param name="args">The words behind <c>quorate</c>.</param>
+    /// <param name="args">The arguments after <c>quorate</c>.</param>
     /// <param name="terminal">Whether the output is a terminal; it is one that draws and has colours.</param>
     /// <param name="input">Standard input.</param>
     /// <param name="interactive">Whether a person can answer.</param>
     /// <param name="columns">How wide the terminal is.</param>
     /// <param name="called">What a person typed to call the program.</param>
-    /// <param name="keys">Who types at a shell.</param>
+    /// <param name="keys">The keystrokes for a shell.</param>
     /// <param name="environment">Variables, each as <c>NAME=VALUE</c>.</param>
     public static async Task<TestRun> OfAsync(
         string[] args,

@@ -1,13 +1,13 @@
 namespace Quorate.Cli.Tests.Fakes;
 
-/// <summary>A person who types a text, and whose terminal is gone afterwards.</summary>
+/// <summary>Simulates typing a text and then closing the terminal.</summary>
 /// <param name="text">What is typed; control characters are their keys, <c>^</c> is the key upwards.</param>
 internal sealed class TypedKeys(string text)
 {
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(1);
     private int _next;
 
-    /// <summary>What the person waits for before Ctrl-C.</summary>
+    /// <summary>What to wait for before sending Ctrl-C.</summary>
     public Task BeforeInterrupt { get; init; } = Task.CompletedTask;
 
     public ConsoleKeyInfo Read()

@@ -2,7 +2,7 @@ using Quorate.Cli.Tests.Fakes;
 
 namespace Quorate.Cli.Tests.Holding;
 
-/// <summary><c>lease</c> where it goes on for a while, and where it is called wrongly; the rest is etcdctl's.</summary>
+/// <summary>Long-running <c>lease</c> commands and usage errors. The etcdctl transcripts cover the rest.</summary>
 public sealed class LeaseCommandTests(RealNode node) : IClassFixture<RealNode>
 {
     [Fact]

@@ -3,7 +3,7 @@ using Quorate.Protocol;
 
 namespace Quorate.Cli.Tests.Keys;
 
-/// <summary><c>get</c> and <c>del</c> of many keys, in etcdctl's words.</summary>
+/// <summary><c>get</c> and <c>del</c> of ranges, with etcdctl's arguments.</summary>
 public sealed class RangeCommandTests
 {
     [Theory]

@@ -3,7 +3,7 @@ using Quorate.Cli.Tests.Fakes;
 
 namespace Quorate.Cli.Tests.Maintenance;
 
-/// <summary>What a check does to a store, and how it judges; never how fast this machine is.</summary>
+/// <summary>The side effects and verdicts of <c>check</c>. No test depends on the machine's speed.</summary>
 public sealed class CheckCommandTests(RealNode node) : IClassFixture<RealNode>
 {
     [Fact]

@@ -6,7 +6,7 @@ using Quorate.Protocol;
 
 namespace Quorate.Cli.Tests.Maintenance;
 
-/// <summary>What etcdctl's commands for operators print here.</summary>
+/// <summary>The output of the etcdctl-compatible <c>endpoint</c> commands.</summary>
 public sealed class EndpointCommandTests(RealNode node) : IClassFixture<RealNode>
 {
     [Theory]
@@ -22,7 +22,7 @@ public sealed class EndpointCommandTests(RealNode node) : IClassFixture<RealNode
     [InlineData("defrag", @"^Finished defragmenting etcd member\[\S+\]. took ")]
     public async Task Output_matches_the_etcdctl_formats(string line, string pattern)
     {
-        // A read waits for a leader, so that no status is of the time before the first election.
+        // A read waits for a leader, so the status is taken after the first election.
         await node.RunAsync("get", "a");
 
         var run = await node.RunAsync(line.Split(' '));

@@ -7,8 +7,8 @@ using Quorate.Storage;
 namespace Quorate.Cli.Tests.Offline;
 
 /// <summary>
-/// Real data directories, as voters of the list n1, n2, n3 have left them: entry 1 names the three, the others are puts
-/// of keys k2, k3 and so on.
+/// Creates real data directories for the voters n1, n2 and n3. Entry 1 is their configuration, and later entries put
+/// the keys k2, k3 and so on.
 /// </summary>
 internal sealed class MadeDirectory : IDisposable
 {

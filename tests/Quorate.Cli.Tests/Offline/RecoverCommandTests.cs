@@ -9,7 +9,7 @@ public sealed class RecoverCommandTests : IDisposable
     private readonly MadeDirectory _made = new();
 
     [Fact]
-    public async Task Tells_what_it_knows_and_does_it_when_the_name_is_typed()
+    public async Task Prints_the_plan_and_recovers_when_the_name_is_typed()
     {
         var own = _made.Make(1, commit: 3, 2, 2, 3);
         var other = _made.Make(2, commit: 2, 2, 2);
@@ -77,7 +77,7 @@ public sealed class RecoverCommandTests : IDisposable
     }
 
     [Fact]
-    public async Task Further_directory_is_named_and_nothing_changes()
+    public async Task More_up_to_date_directory_is_reported_and_nothing_changes()
     {
         var own = _made.Make(1, commit: 1, 2);
         var other = _made.Make(2, commit: 1, 2, 2);
@@ -94,7 +94,7 @@ public sealed class RecoverCommandTests : IDisposable
     }
 
     [Fact]
-    public async Task Json_is_one_object_and_asks_nobody()
+    public async Task Json_is_one_object_without_a_prompt()
     {
         var own = _made.Make(3, commit: 2, 2, 2);
 

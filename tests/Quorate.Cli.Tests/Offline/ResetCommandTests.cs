@@ -9,7 +9,7 @@ public sealed class ResetCommandTests : IDisposable
     private readonly MadeDirectory _made = new();
 
     [Fact]
-    public async Task Tells_whose_it_is_and_empties_it_when_the_name_is_typed()
+    public async Task Shows_the_member_and_resets_it_when_the_name_is_typed()
     {
         var path = _made.Make(1, commit: 2, 2, 2, 3);
         var before = MadeDirectory.IdentityOf(path);
@@ -56,7 +56,7 @@ public sealed class ResetCommandTests : IDisposable
     }
 
     [Fact]
-    public async Task Asks_nobody_without_a_terminal_and_needs_yes_there()
+    public async Task Without_a_terminal_the_yes_flag_is_required()
     {
         var path = _made.Make(1, commit: 1, 2);
 
@@ -88,7 +88,7 @@ public sealed class ResetCommandTests : IDisposable
     }
 
     [Fact]
-    public async Task Damaged_log_is_told_and_no_hindrance()
+    public async Task Damaged_log_is_reported_and_does_not_prevent_a_reset()
     {
         var path = _made.Make(1, commit: 1, 2);
         File.WriteAllBytes(Path.Combine(path, "wal", "slots"), new byte[1024]);
@@ -101,7 +101,7 @@ public sealed class ResetCommandTests : IDisposable
     }
 
     [Fact]
-    public async Task What_is_no_usable_directory_is_refused_with_what_to_do()
+    public async Task Unusable_directory_is_rejected_with_advice()
     {
         var nothing = _made.PathOf("nothing");
         await Refused(nothing, $"{nothing} is not a data directory");
@@ -137,7 +137,7 @@ public sealed class ResetCommandTests : IDisposable
     }
 
     [Fact]
-    public async Task Reset_of_a_new_directory_draws_new_ids_again()
+    public async Task Reset_of_a_new_directory_generates_new_ids()
     {
         var path = _made.Make(1, commit: 1, 2);
         await TestRun.OfAsync(["reset", "--data-dir", path, "--yes"]);

@@ -8,8 +8,8 @@ using Quorate.Cli.Tests.Fakes;
 namespace Quorate.Cli.Tests.Printing;
 
 /// <summary>
-/// What etcdctl prints at an empty etcd, command after command, is what is printed here to the letter. The transcripts
-/// in <c>etcdctl/</c> are etcdctl's own: <c>$</c> stands before its arguments, <c>&lt;</c> before its standard input.
+/// Output must exactly match etcdctl's against an empty etcd. The transcripts in <c>etcdctl/</c> were recorded from
+/// etcdctl: <c>$</c> marks its arguments and <c>&lt;</c> its standard input.
 /// </summary>
 /// <remarks>
 /// With <c>QUORATE_ETCDCTL</c> (its path) and <c>ETCDCTL_ENDPOINTS</c> (an etcd that is empty at the start of each
@@ -68,7 +68,7 @@ public sealed partial class EtcdctlTests : IAsyncLifetime
         return Plain(answer);
     }
 
-    // What differs from cluster to cluster, and with the time. Files in this repository hold no tabs.
+    // Masks values that vary by cluster or time, and tabs, which this repository's files may not contain.
     private string Plain(string answer)
     {
         var plain = Changing().Replace(answer, "${1}0").Replace("\t", "\\t", StringComparison.Ordinal);

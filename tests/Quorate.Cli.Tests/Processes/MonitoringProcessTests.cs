@@ -9,7 +9,7 @@ using Quorate.Cli.Common;
 
 namespace Quorate.Cli.Tests.Processes;
 
-/// <summary>A real process with everything switched on that watches it.</summary>
+/// <summary>A real process with logging, metrics and tracing enabled.</summary>
 [UnsupportedOSPlatform("windows")]
 [Trait("Tier", "System")]
 public sealed class MonitoringProcessTests
@@ -73,7 +73,7 @@ public sealed class MonitoringProcessTests
 
     private static string UrlIn(string line) => line.Split(' ')[^1].TrimEnd('.');
 
-    // Names stand in OTLP as plain text.
+    // OTLP encodes names as plain text.
     private static async Task<WebApplication> StartCollectorAsync(
         ChannelWriter<string> exports, string grpcStatus = "0")
     {

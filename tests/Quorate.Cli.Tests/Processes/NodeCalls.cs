@@ -5,7 +5,7 @@ using System.Text.Json;
 
 namespace Quorate.Cli.Tests.Processes;
 
-/// <summary>What a test asks nodes, as curl -L would; a node that does not answer yet is asked again.</summary>
+/// <summary>HTTP requests that follow redirects and retry until the node responds.</summary>
 internal sealed class NodeCalls : IDisposable
 {
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(30);
@@ -14,7 +14,7 @@ internal sealed class NodeCalls : IDisposable
         Timeout = TimeSpan.FromSeconds(20),
     };
 
-    /// <summary>Asks until the answer is 200 and fulfils a condition; returns its body.</summary>
+    /// <summary>Polls until the response is 200 and meets a condition, and returns its body.</summary>
     public async Task<string> GetAsync(int port, string target, Func<string, bool>? holds = null)
     {
         return await RepeatAsync($"GET {target} at {port}", async () =>

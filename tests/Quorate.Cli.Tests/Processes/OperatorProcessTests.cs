@@ -3,7 +3,7 @@ using Quorate.Cli.Common;
 
 namespace Quorate.Cli.Tests.Processes;
 
-/// <summary>What an operator meets at a start, at a stop, and after a move, with real processes.</summary>
+/// <summary>Startup, shutdown and address changes, with real processes.</summary>
 [UnsupportedOSPlatform("windows")]
 [Trait("Tier", "System")]
 public sealed class OperatorProcessTests : IDisposable

@@ -3,7 +3,7 @@ using Quorate.Cli.Common;
 
 namespace Quorate.Cli.Tests.Processes;
 
-/// <summary>A node and its shell in one real process, by Permazen's own start line.</summary>
+/// <summary>A node and its shell in one real process, started with Permazen's command line.</summary>
 [UnsupportedOSPlatform("windows")]
 [Trait("Tier", "System")]
 public sealed class ShellProcessTests : IDisposable

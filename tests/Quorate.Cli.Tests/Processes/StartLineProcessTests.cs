@@ -4,7 +4,7 @@ using Quorate.Cli.Common;
 
 namespace Quorate.Cli.Tests.Processes;
 
-/// <summary>Every spelling of the start line, with real processes.</summary>
+/// <summary>Every flag style, with real processes.</summary>
 [UnsupportedOSPlatform("windows")]
 [Trait("Tier", "System")]
 public sealed class StartLineProcessTests : IDisposable

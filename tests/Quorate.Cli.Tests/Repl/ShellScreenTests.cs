@@ -3,7 +3,7 @@ using Quorate.Cli.Tests.Fakes;
 
 namespace Quorate.Cli.Tests.Repl;
 
-/// <summary>Sessions at real nodes, as pictures in <c>screens/shell/</c>: with colour, without, and piped.</summary>
+/// <summary>Sessions on real nodes, compared with <c>screens/shell/</c>: with color, without, and piped.</summary>
 public sealed class ShellScreenTests : IAsyncLifetime
 {
     private static readonly (string Where, string? Variable)[] Places =
@@ -46,7 +46,7 @@ public sealed class ShellScreenTests : IAsyncLifetime
         await Task.WhenAll(shells.Select(shell => shell.DisposeAsync().AsTask()));
     }
 
-    // From then on neither the prompt nor the words of a refusal change any more.
+    // After this, the prompt and the error message are stable.
     private static async Task AwaitQuorumLostAsync(RealNode node)
     {
         using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(2));

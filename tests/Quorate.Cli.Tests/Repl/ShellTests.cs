@@ -98,7 +98,7 @@ public sealed class ShellTests(RealNode node) : IClassFixture<RealNode>
     [InlineData("kvget \"12", "has no closing quote")]
     public async Task An_invalid_line_gets_a_one_line_error_with_the_correct_usage(string line, string expected)
     {
-        // Whoever asked a node would tell that there is none.
+        // A command that contacted a node would report a connection error.
         var run = await TestRun.OfAsync(
             ["shell", "--kv-mode", "--endpoints", FreePorts.TakeAddress()], input: Encoding.UTF8.GetBytes(line));
 

@@ -4,7 +4,7 @@ using Quorate.Node;
 
 namespace Quorate.Cli.Tests.Settings;
 
-/// <summary>Settings of etcd's that a node does not have, and variables that are no settings at all.</summary>
+/// <summary>Unsupported etcd settings, and variables that are not settings.</summary>
 public sealed class ForeignSettingsTests : IDisposable
 {
     private readonly string _directory = Directory.CreateTempSubdirectory("quorate-foreign-").FullName;
@@ -125,7 +125,7 @@ public sealed class ForeignSettingsTests : IDisposable
             ("QUORATE_ENDPOINTS", "127.0.0.1:2379"), ("QUORATE_CALLED_AS", "./quorate"), ("QUORATE_UNKNOWN", ""),
             ("ETCDCTL_API", "3"),
 
-            // What Kubernetes tells every container when there is a service of that name.
+            // Kubernetes sets these in every container if a service has that name.
             ("QUORATE_SERVICE_HOST", "10.0.0.1"), ("QUORATE_SERVICE_PORT", "2379"), ("QUORATE_SERVICE_PORT_X", "2379"),
             ("QUORATE_PORT", "tcp://10.0.0.1:2379"), ("QUORATE_PORT_2379_TCP", "tcp://10.0.0.1:2379"),
             ("QUORATE_PORT_2379_TCP_ADDR", "10.0.0.1"), ("ETCD_CLIENT_PORT_2379_TCP_PROTO", "tcp"));

@@ -3,7 +3,7 @@ using Quorate.Server;
 
 namespace Quorate.Cli.Tests.Settings;
 
-/// <summary>Permazen's start lines.</summary>
+/// <summary>Permazen's command lines.</summary>
 public sealed class PermazenLineTests
 {
     private const string Least = "--raft-dir /r --raft-identity nodeA ";

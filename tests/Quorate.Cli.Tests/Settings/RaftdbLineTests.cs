@@ -3,7 +3,7 @@ using Quorate.Server;
 
 namespace Quorate.Cli.Tests.Settings;
 
-/// <summary>The start lines of raftdb, hraftd and EASC.</summary>
+/// <summary>The command lines of raftdb, hraftd and EASC.</summary>
 public sealed class RaftdbLineTests
 {
     [Theory]

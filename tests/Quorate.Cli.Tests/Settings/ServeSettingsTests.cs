@@ -5,7 +5,7 @@ using Quorate.Server;
 
 namespace Quorate.Cli.Tests.Settings;
 
-/// <summary>etcd's spelling, and what is common to all.</summary>
+/// <summary>etcd's flag style, and the behavior common to all styles.</summary>
 public sealed class ServeSettingsTests
 {
     [Fact]
@@ -40,7 +40,7 @@ public sealed class ServeSettingsTests
     [InlineData("--auto-compaction-mode periodic --auto-compaction-retention 5m", 2L << 30, 300, 0)]
     [InlineData("--auto-compaction-mode revision --auto-compaction-retention 1000", 2L << 30, null, 1000)]
     [InlineData("--auto-compaction-mode=revision --auto-compaction-retention=0", 2L << 30, null, 0)]
-    public void Bounds_of_the_store_are_those_of_etcd(string line, long? quota, int? seconds, long revisions)
+    public void Store_limits_match_etcd(string line, long? quota, int? seconds, long revisions)
     {
         var (settings, faults) = StartLineRun.Of(line);
 
@@ -73,7 +73,7 @@ public sealed class ServeSettingsTests
     [Theory]
     [InlineData("--name n1", 1L << 30)]
     [InlineData("--disk-reserve-bytes 0", 0)]
-    public void Reserve_on_the_disk_can_be_given_up(string line, long bytes) =>
+    public void Disk_reserve_can_be_disabled(string line, long bytes) =>
         Assert.Equal(bytes, StartLineRun.Of(line).Settings.Node.DiskReserveBytes);
 
     [Theory]
@@ -84,11 +84,11 @@ public sealed class ServeSettingsTests
     [InlineData("--auto-compaction-mode revision", "needs --auto-compaction-retention: the number of revisions")]
     [InlineData(
         "--auto-compaction-mode revision --auto-compaction-retention 5m", "'5m' is not a number of revisions")]
-    public void Bounds_that_mean_nothing_are_refused(string line, string expected) =>
+    public void Invalid_store_limits_are_rejected(string line, string expected) =>
         Assert.Contains(expected, StartLineRun.Of(line).Fault, StringComparison.Ordinal);
 
     [Fact]
-    public void Limits_of_clients_are_those_of_etcd()
+    public void Client_limits_match_etcd()
     {
         var (settings, faults) = StartLineRun.Of(
             "--max-request-bytes 2097152 --max-txn-ops=1000 --max-concurrent-streams 4294967295 "
@@ -114,11 +114,11 @@ public sealed class ServeSettingsTests
     [InlineData("--max-request-bytes 67108865", "--max-request-bytes must be from 1024 to 67108864, not 67108865")]
     [InlineData("--memory-budget-bytes 1MiB", "--memory-budget-bytes must be at least 33554432")]
     [InlineData("--grpc-keepalive-interval 7", "--grpc-keepalive-interval '7' is not a duration with a unit")]
-    public void Limits_that_cannot_be_are_refused(string line, string expected) =>
+    public void Invalid_client_limits_are_rejected(string line, string expected) =>
         Assert.Contains(expected, StartLineRun.Of(line).Fault, StringComparison.Ordinal);
 
     [Fact]
-    public void Flags_go_before_our_variables_and_those_before_etcd_s()
+    public void Flags_override_quorate_variables_which_override_etcd_variables()
     {
         var (settings, faults) = StartLineRun.Of(
             "--name flag",
@@ -133,7 +133,7 @@ public sealed class ServeSettingsTests
     }
 
     [Fact]
-    public void A_start_list_gives_this_member_its_peer_address()
+    public void Initial_cluster_supplies_the_peer_address()
     {
         var (settings, faults) = StartLineRun.Of(
             "--name n2 --initial-cluster-state existing --initial-cluster "
@@ -188,7 +188,7 @@ public sealed class ServeSettingsTests
             StartLineRun.Of("--heartbeat-interval=x --listen-peer-urls=z", ("ETCD_LOG_LEVEL", "y")).Faults.Count);
 
     [Fact]
-    public void Start_list_and_advertised_address_must_agree() =>
+    public void Initial_cluster_and_advertised_address_must_agree() =>
         Assert.Contains(
             "--initial-cluster has http://127.0.0.1:1 for 'default'",
             StartLineRun.Of(
@@ -206,7 +206,7 @@ public sealed class ServeSettingsTests
     [InlineData("-id a -bootstrap never DIR", true)]
     [InlineData("--raft-dir d --raft-identity a", true)]
     [InlineData("--raft-dir d --raft-identity a --bootstrap auto", false)]
-    public void Whether_a_new_node_waits_is_the_spelling_s_unless_it_is_said(string line, bool waits)
+    public void Flag_style_decides_whether_a_new_node_waits_by_default(string line, bool waits)
     {
         var (settings, faults) = StartLineRun.Of(line);
 

@@ -5,7 +5,7 @@ using Quorate.Cli.Tests.Fakes;
 
 namespace Quorate.Cli.Tests.Settings;
 
-/// <summary>The list of the first start, out of DNS.</summary>
+/// <summary>Discovery of the initial cluster from DNS SRV records.</summary>
 public sealed class SrvStartTests
 {
     private const string Peers = "_etcd-server._tcp.example.test";
