@@ -35,7 +35,7 @@ public sealed class AdministrationTests
     }
 
     [Fact]
-    public async Task Any_member_changes_the_members_and_only_the_leader_hands_over()
+    public async Task Any_member_changes_membership_and_only_the_leader_transfers_leadership()
     {
         await using var nodes = new CalmNodes();
         var first = await nodes.StartFirstAsync();
@@ -72,7 +72,7 @@ public sealed class AdministrationTests
     }
 
     [Fact]
-    public async Task Voter_that_never_starts_holds_up_the_next_one_and_costs_no_quorum()
+    public async Task Voter_that_never_starts_blocks_the_next_addition_but_keeps_the_quorum()
     {
         await using var nodes = new CalmNodes();
         var (_, client) = await nodes.StartFirstAsync();

@@ -47,6 +47,6 @@ public sealed class BytesTests
     [InlineData("ftp://n1:2379")]
     [InlineData("http://n1:2379/v3")]
     [InlineData("n1:port")]
-    public void What_is_no_endpoint_is_named(string text) =>
+    public void Invalid_endpoint_is_reported(string text) =>
         Assert.Contains($"'{text}'", Assert.Throws<ArgumentException>(() => EndpointAddress.Parse(text)).Message);
 }

@@ -3,7 +3,7 @@ using Quorate.Client.Calls;
 
 namespace Quorate.Client.Tests;
 
-/// <summary>What an end without an answer allows. A write is sent again only where it was certainly not done.</summary>
+/// <summary>Which failed calls may be retried. A write is resent only if it was certainly not applied.</summary>
 public sealed class CallFaultTests
 {
     private static readonly Exception Refused =
@@ -44,7 +44,7 @@ public sealed class CallFaultTests
     [InlineData(StatusCode.PermissionDenied, "x", QuorateErrorReason.PermissionDenied, true, false)]
     [InlineData(StatusCode.DataLoss, "etcdserver: corrupt cluster", QuorateErrorReason.DataLoss, true, false)]
     [InlineData(StatusCode.FailedPrecondition, "etcdserver: not leader", QuorateErrorReason.Refused, true, true)]
-    public void Words_of_a_server_are_judged(
+    public void Server_errors_are_classified(
         StatusCode code, string detail, QuorateErrorReason reason, bool isNotDone, bool mayPass)
     {
         var fault = CallFault.Of(new RpcException(new Status(code, detail)));
@@ -52,9 +52,9 @@ public sealed class CallFaultTests
         Assert.Equal((reason, isNotDone, mayPass), (fault.Reason, fault.IsNotDone, fault.MayPass));
     }
 
-    // etcd may have proposed the write before it stopped. Quorate has not, and adds words of its own.
+    // etcd may have proposed the write before it stopped. Quorate has not, and its message has extra text.
     [Fact]
-    public void Quorate_that_stops_has_done_nothing()
+    public void Shutdown_error_from_Quorate_means_not_applied()
     {
         var trailers = new Metadata { { "quorate-message-bin", "this node is stopping"u8.ToArray() } };
 
@@ -75,7 +75,7 @@ public sealed class CallFaultTests
     }
 
     [Fact]
-    public void Only_a_connection_that_never_was_says_that_nothing_was_sent()
+    public void Only_a_failure_to_connect_proves_that_nothing_was_sent()
     {
         var refused = CallFault.Of(new RpcException(new Status(StatusCode.Unavailable, "x", Refused)));
         var broken = CallFault.Of(new RpcException(new Status(StatusCode.Unavailable, "x", Broken)));

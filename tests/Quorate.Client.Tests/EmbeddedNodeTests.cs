@@ -8,12 +8,12 @@ using Quorate.Server;
 
 namespace Quorate.Client.Tests;
 
-/// <summary>A program that has a node of its own, and talks with it without a socket.</summary>
+/// <summary>An application that embeds a node and calls it in process.</summary>
 [Collection("real nodes")]
 public sealed class EmbeddedNodeTests
 {
     [Fact]
-    public async Task Services_of_a_host_are_built_on_its_node_before_that_has_started()
+    public async Task Host_services_can_be_constructed_before_the_node_starts()
     {
         var builder = WebApplication.CreateSlimBuilder();
         builder.Logging.ClearProviders();
@@ -38,7 +38,7 @@ public sealed class EmbeddedNodeTests
 
         Assert.True((await early).Header.Revision > 1);
 
-        // Who is a part of the node may do what others may not.
+        // An in-process client has privileges that remote clients lack.
         await client.Kv.CompactAsync((await early).Header.Revision);
         await host.StopAsync();
         var late = await Assert.ThrowsAsync<QuorateException>(() => client.Kv.PutAsync("late", "1"));

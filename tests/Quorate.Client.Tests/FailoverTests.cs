@@ -2,7 +2,7 @@ using Quorate.Client.Tests.Nodes;
 
 namespace Quorate.Client.Tests;
 
-/// <summary>Three nodes, of which one stops under its clients.</summary>
+/// <summary>Three nodes, one of which stops while clients use it.</summary>
 [Collection("real nodes")]
 public sealed class FailoverTests : IAsyncLifetime
 {
@@ -13,7 +13,7 @@ public sealed class FailoverTests : IAsyncLifetime
     public async Task DisposeAsync() => await _cluster.DisposeAsync();
 
     [Fact]
-    public async Task Client_finds_the_leader_and_goes_on_when_that_stops()
+    public async Task Client_finds_the_leader_and_fails_over_when_it_stops()
     {
         await using var client = _cluster.CreateClient();
         var leader = await _cluster.WaitForLeaderAsync();
@@ -34,7 +34,7 @@ public sealed class FailoverTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Watch_goes_on_over_the_end_of_its_member_without_gap_or_duplicate()
+    public async Task Watch_fails_over_without_a_gap_or_duplicate()
     {
         const int count = 200;
         await using var writer = _cluster.CreateClient();
@@ -67,7 +67,7 @@ public sealed class FailoverTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Quiet_watch_needs_no_history_of_other_keys_when_its_member_ends()
+    public async Task Idle_watch_fails_over_without_needing_the_history_of_other_keys()
     {
         await using var writer = _cluster.CreateClient();
         await using var reader = _cluster.CreateClient();
@@ -79,7 +79,7 @@ public sealed class FailoverTests : IAsyncLifetime
         await PutOnceAsync(writer, "loud", "2");
         var now = (await writer.Kv.GetAsync("loud")).Header.Revision;
 
-        // From here on nothing below is needed any more.
+        // From here on, the watch needs no earlier revision.
         while (watch.Current.Header.Revision < now)
         {
             var told = watch.MoveNextAsync().AsTask();
@@ -120,14 +120,14 @@ public sealed class FailoverTests : IAsyncLifetime
             await client.DisposeAsync();
         }
 
-        // What was written under a lock stands alone: nobody with another fence has written between its two words.
+        // Critical sections never overlap: no write with another fencing token lies between a holder's two writes.
         var complete = all.GroupBy(static turn => turn.Fence).Count(static turn => turn.Count() == 2);
         Assert.True(complete >= clients.Length);
         Assert.Equal(all.Select(static turn => turn.Fence).Order(), all.Select(static turn => turn.Fence));
     }
 
     [Fact]
-    public async Task Lease_is_told_lost_when_nobody_is_left_to_renew_it()
+    public async Task Lease_is_reported_lost_when_no_member_can_renew_it()
     {
         await using var client = _cluster.CreateClient();
         var lease = await client.Lease.KeepNewAsync(TimeSpan.FromSeconds(3));
@@ -142,7 +142,7 @@ public sealed class FailoverTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Single_members_can_be_asked()
+    public async Task Individual_members_can_be_queried()
     {
         await using var client = _cluster.CreateClient();
         await client.Kv.PutAsync("same", "everywhere");
@@ -164,7 +164,7 @@ public sealed class FailoverTests : IAsyncLifetime
         Assert.Single(hashes.Select(static hash => hash.Hash).Distinct());
     }
 
-    // Enters, says so under the guard of the lock, and leaves; until both words were taken for certain.
+    // Records entry and exit with writes guarded by the lock. Repeats until both are known to be applied.
     private static async Task TakeTurnAsync(QuorateClient client)
     {
         while (true)

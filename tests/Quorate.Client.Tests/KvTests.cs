@@ -6,7 +6,7 @@ public sealed class KvOverSocketTests(OneNode node) : KvTests(node.OverSocket), 
 
 public sealed class KvInProcessTests(OneNode node) : KvTests(node.InProcess), IClassFixture<OneNode>;
 
-/// <summary>Keys, as a program uses them.</summary>
+/// <summary>The client's key/value API.</summary>
 [Collection("real nodes")]
 public abstract class KvTests(QuorateClient client)
 {
@@ -30,7 +30,7 @@ public abstract class KvTests(QuorateClient client)
     }
 
     [Fact]
-    public async Task Every_answer_says_who_gave_it()
+    public async Task Every_response_identifies_its_member()
     {
         var header = (await _kv.PutAsync("who", "")).Header;
 
@@ -41,7 +41,7 @@ public abstract class KvTests(QuorateClient client)
     }
 
     [Fact]
-    public async Task Ranges_are_cut_sorted_counted_and_filtered()
+    public async Task Ranges_are_limited_sorted_counted_and_filtered()
     {
         foreach (var name in (string[])["b", "c", "a", "d"])
         {
@@ -67,7 +67,7 @@ public abstract class KvTests(QuorateClient client)
     }
 
     [Fact]
-    public async Task Deletes_tell_what_was_there()
+    public async Task Deletes_return_previous_values()
     {
         await _kv.PutAsync("gone/1", "x");
         await _kv.PutAsync("gone/2", "y");
@@ -81,7 +81,7 @@ public abstract class KvTests(QuorateClient client)
     }
 
     [Fact]
-    public async Task Transactions_nest_and_answer_step_by_step()
+    public async Task Transactions_nest_and_return_a_response_per_operation()
     {
         var seat = new Txn
         {
@@ -176,7 +176,7 @@ public abstract class KvTests(QuorateClient client)
     }
 
     [Fact]
-    public async Task Compaction_ends_history_and_says_so()
+    public async Task Reading_compacted_history_is_an_error()
     {
         var first = await _kv.PutAsync("old", "1");
         var second = await _kv.PutAsync("old", "2");
@@ -195,7 +195,7 @@ public abstract class KvTests(QuorateClient client)
     }
 
     [Fact]
-    public async Task Wrong_requests_are_refused_for_a_reason()
+    public async Task Invalid_requests_are_rejected_with_a_reason()
     {
         var noKey = await Assert.ThrowsAsync<QuorateException>(() => _kv.PutAsync(Bytes.Empty, "x"));
         var noLease = await Assert.ThrowsAsync<QuorateException>(

@@ -13,7 +13,7 @@ public abstract class LeaseTests(QuorateClient client)
     private readonly ILeaseClient _leases = client.Lease;
 
     [Fact]
-    public async Task Lease_is_granted_looked_at_renewed_and_revoked_with_its_keys()
+    public async Task Lease_is_granted_read_renewed_and_revoked_with_its_keys()
     {
         var granted = await _leases.GrantAsync(TimeSpan.FromMinutes(5), new LeaseId(77));
         await client.Kv.PutAsync("leased", "v", new PutOptions { Lease = granted.Id });
@@ -50,13 +50,13 @@ public abstract class LeaseTests(QuorateClient client)
     }
 
     [Fact]
-    public async Task Kept_lease_outlives_its_time_and_goes_when_it_is_disposed_of()
+    public async Task Kept_alive_lease_outlives_its_ttl_and_is_revoked_on_disposal()
     {
         var lease = await _leases.KeepNewAsync(TimeSpan.FromSeconds(2));
         await client.Kv.PutAsync("alive", "", new PutOptions { Lease = lease.Id });
         var other = await _leases.GrantAsync(lease.TimeToLive);
 
-        // One that nobody renews measures the time.
+        // A lease that is not renewed serves as the timer.
         await Eventually.HoldsAsync(async () => !(await _leases.ListAsync()).Ids.Contains(other.Id));
 
         Assert.False(lease.Lost.IsCancellationRequested);
@@ -67,7 +67,7 @@ public abstract class LeaseTests(QuorateClient client)
     }
 
     [Fact]
-    public async Task Kept_lease_that_somebody_revokes_is_told_lost()
+    public async Task Kept_alive_lease_is_reported_lost_when_revoked()
     {
         await using var lease = await _leases.KeepNewAsync(TimeSpan.FromSeconds(2));
 

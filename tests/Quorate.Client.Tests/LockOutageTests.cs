@@ -4,7 +4,7 @@ using Quorate.Client.Tests.Nodes;
 
 namespace Quorate.Client.Tests;
 
-/// <summary>Locks while there is no leader for longer than a call is tried.</summary>
+/// <summary>Locks during a leader outage that outlasts the client's retries.</summary>
 [Collection("real nodes")]
 public sealed class LockOutageTests(OneNode node) : IClassFixture<OneNode>
 {
@@ -12,7 +12,7 @@ public sealed class LockOutageTests(OneNode node) : IClassFixture<OneNode>
     private readonly List<QuorateException> _failedReleases = [];
 
     [Fact]
-    public async Task Lock_that_could_not_be_given_back_goes_later_and_does_not_take_its_successor_along()
+    public async Task Failed_release_completes_later_without_releasing_the_next_holder()
     {
         await using var client = NewClient();
         await using var lease = await client.Lease.KeepNewAsync(TimeSpan.FromHours(1));
@@ -87,7 +87,7 @@ public sealed class LockOutageTests(OneNode node) : IClassFixture<OneNode>
     }
 
     [Fact]
-    public async Task Who_waits_keeps_its_place()
+    public async Task Waiter_keeps_its_queue_position()
     {
         await using var client = NewClient();
         var first = await node.InProcess.Lock.AcquireAsync("line");

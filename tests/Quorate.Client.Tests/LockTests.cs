@@ -25,7 +25,7 @@ public sealed class LockInProcessTests(OneNode node) : LockTests(node.InProcess)
 public abstract class LockTests(QuorateClient client)
 {
     [Fact]
-    public async Task Lock_is_held_by_one_at_a_time_in_the_order_in_which_they_came()
+    public async Task Lock_is_granted_to_one_client_at_a_time_in_arrival_order()
     {
         var first = await client.Lock.AcquireAsync("job");
         var second = client.Lock.AcquireAsync("job");
@@ -48,7 +48,7 @@ public abstract class LockTests(QuorateClient client)
     }
 
     [Fact]
-    public async Task Who_waits_no_more_leaves_the_line()
+    public async Task Cancelled_waiter_leaves_the_queue()
     {
         await using var held = await client.Lock.AcquireAsync("left");
         using var patience = new CancellationTokenSource();
@@ -91,7 +91,7 @@ public abstract class LockTests(QuorateClient client)
     }
 
     [Fact]
-    public async Task Every_word_of_every_leader_is_observed()
+    public async Task Every_proclamation_of_every_leader_is_observed()
     {
         var first = await client.Election.CampaignAsync("chair", "a");
         await using var observed = client.Election.ObserveAsync("chair").GetAsyncEnumerator();

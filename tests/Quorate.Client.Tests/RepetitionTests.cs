@@ -11,7 +11,7 @@ public sealed class RepetitionTests(OneNode node) : IClassFixture<OneNode>
     private readonly string _good = node.OverSocket.Endpoints[0];
 
     [Fact]
-    public async Task Nothing_is_lost_where_nobody_listens()
+    public async Task Call_fails_over_when_the_connection_is_refused()
     {
         await using var client = new QuorateClient(FreePorts.TakeAddress(), _good);
 
@@ -21,9 +21,9 @@ public sealed class RepetitionTests(OneNode node) : IClassFixture<OneNode>
     }
 
     [Fact]
-    public async Task Nothing_is_lost_where_no_connection_comes_about()
+    public async Task Call_fails_over_when_connecting_times_out()
     {
-        // A full queue of connections that nobody takes: the machine is there, and silent.
+        // A full accept queue simulates a host that is up but does not respond.
         using var silent = new TcpListener(IPAddress.Loopback, 0);
         silent.Start(backlog: 0);
         var queue = new List<TcpClient>();
@@ -62,7 +62,7 @@ public sealed class RepetitionTests(OneNode node) : IClassFixture<OneNode>
     }
 
     [Fact]
-    public async Task Where_nobody_answers_the_caller_is_told_whom_was_asked()
+    public async Task Error_lists_the_endpoints_when_none_responds()
     {
         var closed = FreePorts.TakeAddress();
         await using var client = new QuorateClient(new QuorateClientOptions
@@ -84,7 +84,7 @@ public sealed class RepetitionTests(OneNode node) : IClassFixture<OneNode>
     }
 
     [Fact]
-    public async Task Watch_of_a_client_that_is_disposed_of_ends_when_all_was_read()
+    public async Task Watch_of_a_disposed_client_ends_after_its_buffered_events()
     {
         var client = new QuorateClient(new QuorateClientOptions { Endpoints = [_good], WatchAnswersMax = 1 });
         var first = await client.Kv.PutAsync("unread", "1");

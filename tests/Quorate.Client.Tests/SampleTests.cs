@@ -3,7 +3,7 @@ using Samples;
 
 namespace Quorate.Client.Tests;
 
-/// <summary>What newcomers read first does what it says.</summary>
+/// <summary>The introductory sample works as documented.</summary>
 [Collection("real nodes")]
 public sealed class SampleTests(OneNode node) : IClassFixture<OneNode>
 {

@@ -6,14 +6,14 @@ public sealed class WatchOverSocketTests(OneNode node) : WatchTests(node.OverSoc
 
 public sealed class WatchInProcessTests(OneNode node) : WatchTests(node.InProcess), IClassFixture<OneNode>;
 
-/// <summary>Who is told of changes.</summary>
+/// <summary>The client's watch API.</summary>
 [Collection("real nodes")]
 public abstract class WatchTests(QuorateClient client)
 {
     private readonly IKvClient _kv = client.Kv;
 
     [Fact]
-    public async Task Changes_are_told_in_order_with_what_was_before()
+    public async Task Events_arrive_in_order_with_previous_values()
     {
         var first = await _kv.PutAsync("w/a", "1");
         await _kv.PutAsync("w/a", "2");
@@ -29,7 +29,7 @@ public abstract class WatchTests(QuorateClient client)
     }
 
     [Fact]
-    public async Task Watch_that_stands_misses_nothing_and_leaves_out_what_is_not_wanted()
+    public async Task Established_watch_misses_nothing_and_applies_its_filters()
     {
         var options = new WatchOptions { TellCreated = true, IgnoreDeletes = true };
         await using var watch = client.Watch.WatchAsync("live", options).GetAsyncEnumerator();
@@ -47,7 +47,7 @@ public abstract class WatchTests(QuorateClient client)
     }
 
     [Fact]
-    public async Task Progress_is_told_to_those_who_want_it()
+    public async Task Progress_is_reported_on_request()
     {
         var options = new WatchOptions { TellCreated = true, TellProgress = true };
         await using var watch = client.Watch.WatchAsync("quiet", options).GetAsyncEnumerator();
@@ -68,7 +68,7 @@ public abstract class WatchTests(QuorateClient client)
     }
 
     [Fact]
-    public async Task Slow_reader_gets_everything_and_holds_up_nobody()
+    public async Task Slow_reader_gets_every_event_and_blocks_no_other()
     {
         const int count = 300;
         var options = new WatchOptions { TellCreated = true };
@@ -110,7 +110,7 @@ public abstract class WatchTests(QuorateClient client)
     }
 
     [Fact]
-    public async Task Refused_watch_ends_alone()
+    public async Task Rejected_watch_does_not_affect_others()
     {
         await using var good = client.Watch.WatchAsync("good", new WatchOptions { TellCreated = true })
             .GetAsyncEnumerator();

@@ -4,7 +4,7 @@ using System.Net.Sockets;
 
 namespace Quorate.Client.Tests.Nodes;
 
-/// <summary>Takes a call over HTTP/2 and hangs up, so that nobody knows whether it was done.</summary>
+/// <summary>Accepts an HTTP/2 call and disconnects, which leaves its outcome unknown.</summary>
 internal sealed class BreakingListener : IAsyncDisposable
 {
     private const int PrefaceBytes = 24;
@@ -23,7 +23,7 @@ internal sealed class BreakingListener : IAsyncDisposable
 
     public string Endpoint => $"{_listener.LocalEndpoint}";
 
-    /// <summary>How many calls it has taken.</summary>
+    /// <summary>The number of calls received.</summary>
     public int Broken => Volatile.Read(ref _broken);
 
     public async ValueTask DisposeAsync()

@@ -9,7 +9,7 @@ internal sealed class CalmNodes : IAsyncDisposable
     private readonly TestCluster _cluster = new();
     private readonly List<QuorateClient> _clients = [];
 
-    /// <summary>What the nodes allow.</summary>
+    /// <summary>The limits of the nodes.</summary>
     public ClientLimits Limits { get; init; } = new();
 
     public static string NewPeerUrl() => $"http://127.0.0.1:{FreePorts.Take(1)[0]}";
@@ -69,10 +69,10 @@ internal sealed class CalmNodes : IAsyncDisposable
     }
 }
 
-/// <summary>One of them, and a client that knows no other.</summary>
+/// <summary>A node and a client that connects only to it.</summary>
 internal sealed record CalmNode(QuorateServer Server, QuorateClient Client)
 {
-    /// <summary>Safe to read also while the node is being taken in.</summary>
+    /// <summary>Safe to read even while the node is joining.</summary>
     public RaftStatus Raft => Server.Member.Raft;
 
     public ulong Id => Raft.Self.Value;

@@ -45,8 +45,8 @@ public sealed class ContentionTests(ContentionTests.ThreeNodes nodes) : IClassFi
     {
         var writers = new List<Task>();
 
-        // Each try sets the writers off after its read, and lets a later write overtake them.
-        // A stall that outlasts the reservation costs a try, and so does a change of leader.
+        // Each attempt starts the writers after its read, and lets a later write overtake them. A stall that outlasts
+        // the reservation costs an attempt, as does a leader change.
         var commit = await nodes[0].Transactions.RunAsync(
             async tx =>
             {
@@ -62,7 +62,7 @@ public sealed class ContentionTests(ContentionTests.ThreeNodes nodes) : IClassFi
     }
 
     [Fact]
-    public async Task Key_watch_outlives_its_transaction_and_its_change_is_seen_at_every_level()
+    public async Task Key_watch_outlives_its_transaction_and_its_change_is_visible_at_every_level()
     {
         var (watch, _) = await nodes[1].Transactions.RunAsync(
             tx => Task.FromResult(tx.WatchKeyAsync("watched")), Stubborn);

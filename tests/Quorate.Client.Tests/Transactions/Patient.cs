@@ -2,7 +2,7 @@ using Quorate.Client.Tests.Nodes;
 
 namespace Quorate.Client.Tests.Transactions;
 
-/// <summary>Options whose time limits no stalled machine reaches.</summary>
+/// <summary>Options with timeouts long enough for a stalled machine.</summary>
 internal static class Patient
 {
     public static TransactionOptions Options { get; } = new()
@@ -17,7 +17,7 @@ internal static class Patient
         ConnectTimeout = Eventually.Limit,
     };
 
-    /// <summary>Demands that a call fails for this reason.</summary>
+    /// <summary>Asserts that a call fails for this reason.</summary>
     public static async Task<QuorateException> FailsAsync(QuorateErrorReason reason, Func<Task> call)
     {
         var fault = await Assert.ThrowsAsync<QuorateException>(call);

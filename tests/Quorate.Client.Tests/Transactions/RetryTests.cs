@@ -6,7 +6,7 @@ using static Quorate.Client.Tests.Transactions.Patient;
 
 namespace Quorate.Client.Tests.Transactions;
 
-/// <summary>What is run anew, what is only sent again, and what is never sent.</summary>
+/// <summary>When a transaction is rerun, when only its commit is resent, and when it is never sent.</summary>
 [Collection("real nodes")]
 public sealed class RetryTests : IClassFixture<OneNode>, IAsyncLifetime
 {
@@ -26,12 +26,12 @@ public sealed class RetryTests : IClassFixture<OneNode>, IAsyncLifetime
     public async Task DisposeAsync() => await _client.DisposeAsync();
 
     [Fact]
-    public void Pauses_double_from_100_ms_to_2500() => Assert.Equal(
+    public void Backoff_doubles_from_100_to_2500_ms() => Assert.Equal(
         [100, 200, 400, 800, 1600, 2500, 2500],
         ((int[])[1, 2, 3, 4, 5, 6, 5000]).Select(tries => new RetryOptions().PauseAfter(tries).TotalMilliseconds));
 
     [Fact]
-    public async Task Commit_whose_answer_is_lost_is_applied_once_also_if_a_refusal_follows()
+    public async Task Commit_with_a_lost_response_is_applied_once_even_if_a_retry_is_rejected()
     {
         _line.Faults = new([AnswerLost, NoLeader, AnswerLost]);
 
@@ -43,7 +43,7 @@ public sealed class RetryTests : IClassFixture<OneNode>, IAsyncLifetime
     }
 
     [Fact]
-    public async Task Outcome_stays_unknown_when_only_refusals_follow()
+    public async Task Outcome_stays_unknown_if_every_retry_is_rejected()
     {
         _line.Faults = new([AnswerLost, .. Enumerable.Repeat(NoLeader, 5)]);
 
@@ -53,7 +53,7 @@ public sealed class RetryTests : IClassFixture<OneNode>, IAsyncLifetime
     }
 
     [Fact]
-    public async Task Commit_that_was_certainly_not_done_is_run_anew()
+    public async Task Transaction_is_rerun_if_its_commit_was_certainly_not_applied()
     {
         _line.Faults = new([NoLeader]);
 
@@ -78,7 +78,7 @@ public sealed class RetryTests : IClassFixture<OneNode>, IAsyncLifetime
     }
 
     [Fact]
-    public async Task Fault_that_no_try_would_mend_is_not_repeated()
+    public async Task Permanent_error_is_not_retried()
     {
         await _client.Kv.PutAsync(_key, "text");
 
@@ -88,7 +88,7 @@ public sealed class RetryTests : IClassFixture<OneNode>, IAsyncLifetime
     }
 
     [Fact]
-    public async Task Size_limit_is_named_before_anything_is_sent_and_is_that_of_the_member_to_the_byte()
+    public async Task Size_limit_is_checked_before_sending_and_matches_the_server_exactly()
     {
         await using var tx = _client.BeginTransaction(Options);
         tx.Put("large", new byte[2 << 20]);
@@ -114,7 +114,7 @@ public sealed class RetryTests : IClassFixture<OneNode>, IAsyncLifetime
 
     private async Task<long> CountAsync() => Counter.Decode((await _client.Kv.GetAsync(_key)).First);
 
-    // Fails the next commits: with a refusal before the member has them, with a broken connection after.
+    // Fails the next commits, by a rejection before delivery or a broken connection after it.
     private sealed class FaultyLine : Interceptor
     {
         public Queue<Status> Faults { get; set; } = [];

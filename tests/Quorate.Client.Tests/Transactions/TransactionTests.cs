@@ -87,7 +87,7 @@ public sealed class TransactionTests(OneNode node) : IClassFixture<OneNode>, IAs
     [InlineData("abandoned range", "b", "ab")]
     [InlineData("weak", "b", "")]
     [InlineData("own write", "own", "")]
-    public async Task Exactly_what_was_read_conflicts(string read, string? found, string conflicting)
+    public async Task Only_changes_to_the_read_set_conflict(string read, string? found, string conflicting)
     {
         var lost = "";
         foreach (var key in "a b c d e f g own".Split(' '))
@@ -175,7 +175,7 @@ public sealed class TransactionTests(OneNode node) : IClassFixture<OneNode>, IAs
     }
 
     [Fact]
-    public async Task Compacted_base_is_an_error_of_its_own()
+    public async Task Compacted_base_revision_has_a_specific_error()
     {
         await using var tx = _client.BeginTransaction(Options);
         tx.Put("c", (await tx.GetAsync("b"))!.Value);
@@ -224,7 +224,7 @@ public sealed class TransactionTests(OneNode node) : IClassFixture<OneNode>, IAs
     }
 
     [Fact]
-    public async Task Priority_does_not_move_on_past_a_change_of_what_was_read()
+    public async Task Priority_transaction_does_not_advance_past_a_change_to_its_read_set()
     {
         var lease = await _client.Lease.GrantAsync(TimeSpan.FromHours(1));
         await _client.Kv.PutAsync("b", "leased", new PutOptions { Lease = lease.Id });
@@ -239,7 +239,7 @@ public sealed class TransactionTests(OneNode node) : IClassFixture<OneNode>, IAs
     }
 
     [Fact]
-    public async Task Adjust_of_another_value_is_refused_and_can_be_mended()
+    public async Task Adjusting_a_non_counter_is_rejected_and_can_be_corrected()
     {
         await using var tx = _client.BeginTransaction(Options);
         tx.Adjust("b", 1);
