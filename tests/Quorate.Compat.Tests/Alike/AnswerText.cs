@@ -4,7 +4,7 @@ using Quorate.Protocol;
 
 namespace Quorate.Compat.Tests.Alike;
 
-/// <summary>Answers as text, without ids of servers, terms and times, and in order where nobody promises one.</summary>
+/// <summary>Formats responses for comparison: omits server ids, terms and times, and sorts unordered results.</summary>
 internal static class AnswerText
 {
     public static string Of(IMessage response)
@@ -24,7 +24,7 @@ internal static class AnswerText
                 Sort(list.Leases, static lease => $"{lease.ID:D19}");
                 break;
             case HashKVResponse hash:
-                // Told since 3.6.
+                // etcd returns this since 3.6.
                 hash.HashRevision = 0;
                 break;
             case HashResponse whole:
@@ -45,10 +45,7 @@ internal static class AnswerText
         return response.ToString()!;
     }
 
-    /// <summary>
-    /// Puts keys that are equal in what they are sorted by in the order of their names. Among more than 12, etcd leaves
-    /// them as its sorting happens to.
-    /// </summary>
+    /// <summary>Breaks sort ties by key. With more than 12 keys, etcd's sort is not stable.</summary>
     public static void SettleTies(RangeResponse range, RangeRequest.Types.SortTarget sortedBy)
     {
         var (run, before) = (0, "");
@@ -71,7 +68,7 @@ internal static class AnswerText
         Sort(range.Kvs, kv => $"{runs[kv.Key]:D9}{kv.Key.ToStringUtf8()}");
     }
 
-    /// <summary>What the header names; 0 where there is none.</summary>
+    /// <summary>The revision in the header, or 0 without a header.</summary>
     public static long RevisionOf(IMessage response) => HeaderOf(response)?.Revision ?? 0;
 
     // Each cluster has ids of its own, and ports of its own for the members that run.

@@ -4,14 +4,14 @@ using Order = Quorate.Protocol.RangeRequest.Types.SortOrder;
 
 namespace Quorate.Compat.Tests.Alike;
 
-/// <summary>Asks both sides the same, one thing after the other.</summary>
+/// <summary>Sends the same requests to etcd and Quorate, one at a time.</summary>
 internal sealed class Comparison(Side etcd, Side quorate, Findings findings)
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
 
     private readonly Seen _seen = new();
 
-    /// <summary>What is asked first, from a store without keys, leases and history.</summary>
+    /// <summary>Resets both stores to no keys, leases or history, and runs the calls of one seed.</summary>
     public async Task RunAsync(int seed, int calls)
     {
         await Task.WhenAll(etcd.ClearAsync(), quorate.ClearAsync());
@@ -52,7 +52,7 @@ internal sealed class Comparison(Side etcd, Side quorate, Findings findings)
                 await CompareHashesAsync(hash);
                 return;
             case CompactionRequest:
-                // etcd ends watchers that it has not brought up to now, also those that have nothing to hear.
+                // etcd cancels watchers that have not caught up, even if they have no pending events.
                 await watchers.SettleAsync();
                 await Eng.Cluster.WaitAsync("watcher that is up to date", Patience, etcd.HasNoSlowWatcherAsync);
                 break;
@@ -91,7 +91,7 @@ internal sealed class Comparison(Side etcd, Side quorate, Findings findings)
         findings.Judge(request, theirs, ours);
     }
 
-    // etcd has RangeStream since 3.7. What it gives in pieces must be what Range gives at once.
+    // etcd has RangeStream only since 3.7. The combined pieces must equal the Range response.
     private static bool CanStream(RangeRequest range) =>
         range is { SortOrder: not Order.Descend, SortTarget: RangeRequest.Types.SortTarget.Key }
         && (range.MinModRevision | range.MaxModRevision | range.MinCreateRevision | range.MaxCreateRevision) == 0;

@@ -4,7 +4,7 @@ using Quorate.Protocol;
 
 namespace Quorate.Compat.Tests.Alike;
 
-/// <summary>What two sides have answered: how often each thing, and where they differ.</summary>
+/// <summary>Counts the responses of both servers and records their differences.</summary>
 internal sealed class Findings
 {
     private const int DifferencesMax = 10;
@@ -13,12 +13,12 @@ internal sealed class Findings
     private readonly List<string> _differences = [];
     private readonly HashSet<KnownDifference> _used = [];
 
-    /// <summary>Whether there is so much wrong that more would help nobody.</summary>
+    /// <summary>Whether there are enough differences to stop the run.</summary>
     public bool IsEnough => _differences.Count >= DifferencesMax;
 
     public IReadOnlyList<string> Differences => _differences;
 
-    /// <summary>How often each kind of request was answered, and each error told.</summary>
+    /// <summary>The count of each request kind and each error.</summary>
     public IReadOnlyDictionary<string, int> Outcomes => _outcomes;
 
     /// <summary>Differences that are known and did not occur.</summary>
@@ -26,7 +26,7 @@ internal sealed class Findings
         .Where(known => (known.EndsWith is null || EtcdPrograms.Version < known.EndsWith) && !_used.Contains(known))
         .Select(static known => known.Reason);
 
-    /// <summary>Counts an answer, and holds it against the other one.</summary>
+    /// <summary>Counts a response and compares it with the other server's.</summary>
     public void Judge(IMessage request, string etcd, string quorate)
     {
         Count(NameOf(request));
@@ -38,7 +38,7 @@ internal sealed class Findings
         Compare(request, etcd, quorate);
     }
 
-    /// <summary>Holds two answers against each other.</summary>
+    /// <summary>Compares two responses.</summary>
     public void Compare(IMessage request, string etcd, string quorate)
     {
         if (etcd == quorate)
@@ -56,7 +56,7 @@ internal sealed class Findings
         _differences.Add($"{NameOf(request)} {request}\n  etcd    {etcd}\n  quorate {quorate}");
     }
 
-    /// <summary>An error that is told inside of an answer.</summary>
+    /// <summary>Counts an error that is reported inside a response.</summary>
     public void Count(string outcome) => _outcomes[outcome] = _outcomes.GetValueOrDefault(outcome) + 1;
 
     private static string NameOf(IMessage request) => request switch

@@ -6,8 +6,8 @@ using Cluster = Quorate.Eng.Cluster;
 namespace Quorate.Compat.Tests.Alike;
 
 /// <summary>
-/// Calls that return when something is held: a lock, or the leadership of an election. Whose turn it is can be read
-/// from the keys, so it is known when both sides must have answered.
+/// Calls that block until they acquire a lock or win an election. The keys show which waiter is next, and therefore
+/// when both servers must respond.
 /// </summary>
 internal sealed class Holders(Side etcd, Side quorate, Seen seen, Findings findings)
 {
@@ -17,7 +17,7 @@ internal sealed class Holders(Side etcd, Side quorate, Seen seen, Findings findi
     public static ByteString KeyOf(ByteString name, long lease) => ByteString.CopyFromUtf8(
         string.Create(CultureInfo.InvariantCulture, $"{name.ToStringUtf8()}/{lease:x}"));
 
-    /// <summary>Asks for a lock or for leadership; whoever waits for it already under the same key gives up.</summary>
+    /// <summary>Requests a lock or leadership, and cancels any call that already waits with the same key.</summary>
     public async Task EnterAsync(IMessage request, ByteString name, long lease)
     {
         var key = KeyOf(name, lease);
@@ -36,7 +36,7 @@ internal sealed class Holders(Side etcd, Side quorate, Seen seen, Findings findi
         await SettleAsync();
     }
 
-    /// <summary>Waits for the answers of those whose turn it is.</summary>
+    /// <summary>Waits for the calls that are first in their queues.</summary>
     public async Task SettleAsync()
     {
         foreach (var wait in _waits.ToArray())
@@ -58,7 +58,7 @@ internal sealed class Holders(Side etcd, Side quorate, Seen seen, Findings findi
         seen.SomebodyWaits = _waits.Count > 0;
     }
 
-    /// <summary>Nobody waits any more.</summary>
+    /// <summary>Cancels all waiting calls.</summary>
     public async Task GiveUpAsync()
     {
         while (_waits.Count > 0)

@@ -8,8 +8,8 @@ using Grpc.Core.Interceptors;
 namespace Quorate.Compat.Tests.Alike;
 
 /// <summary>
-/// Takes the calls of generated clients through the JSON gateway: by POST, and those with a stream of requests over a
-/// WebSocket. Every answer must be the canonical JSON of its message, so that equal messages mean equal JSON.
+/// Routes the calls of generated clients through the JSON gateway: by POST, or over a WebSocket for request streams.
+/// Every response must be canonical JSON, so that equal messages imply equal JSON.
 /// </summary>
 internal sealed class JsonCalls(HttpClient http) : Interceptor
 {

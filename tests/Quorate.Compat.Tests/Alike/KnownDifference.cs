@@ -4,12 +4,11 @@ using Quorate.Protocol;
 namespace Quorate.Compat.Tests.Alike;
 
 /// <summary>
-/// Where Quorate answers otherwise than the etcd that is asked, and is meant to. A line that explains nothing any more
-/// fails the tests.
+/// An intended difference from the etcd under test. An entry that no longer matches anything fails the tests.
 /// </summary>
-/// <param name="Reason">Why it is so.</param>
+/// <param name="Reason">Why Quorate differs.</param>
 /// <param name="EndsWith">The first version of etcd that answers as Quorate does; null when none does.</param>
-/// <param name="Explains">Whether this is it: the request, etcd's answer, and Quorate's.</param>
+/// <param name="Explains">Matches the request, etcd's response and Quorate's response.</param>
 internal sealed record KnownDifference(
     string Reason, Version? EndsWith, Func<IMessage, string, string, bool> Explains)
 {

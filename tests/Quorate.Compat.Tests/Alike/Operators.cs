@@ -18,7 +18,7 @@ internal sealed class Operators(Side etcd, Side quorate, Findings findings, int 
     private readonly Random _random = new(seed);
     private int _urls;
 
-    /// <summary>Asks something, now and then. No alarm is left raised.</summary>
+    /// <summary>Occasionally sends a request. Leaves no alarm raised.</summary>
     public Task SometimesAsync() => _random.Next(200) switch
     {
         0 => AlarmAsync(),
@@ -36,7 +36,7 @@ internal sealed class Operators(Side etcd, Side quorate, Findings findings, int 
         await AskAsync(new AlarmRequest());
         var (call, whom, wrong) = (_random.Next(9), _random.Next(4), WrongUrls[_random.Next(WrongUrls.Length)]);
 
-        // Never one twice: etcd derives the id of a member from its URLs and the second in which it is added.
+        // URLs are never reused: etcd derives a member's id from its URLs and the second in which it is added.
         var fresh = $"http://127.{1 + (seed / 250 % 250)}.{seed % 250}.{++_urls}:1";
         await AskAsync(await RequestForAsync(etcd), await RequestForAsync(quorate));
 
@@ -52,7 +52,7 @@ internal sealed class Operators(Side etcd, Side quorate, Findings findings, int 
                 0 => new MemberAddRequest { PeerURLs = { wrong } },
                 1 or 2 => new MemberAddRequest { PeerURLs = { url }, IsLearner = true },
 
-                // Never one that moves the learner: etcd 3.4 would forget that it is one.
+                // Never update the learner's URL: etcd 3.4 would clear its learner flag.
                 3 => new MemberUpdateRequest { ID = id, PeerURLs = { self.PeerURLs } },
                 4 => new MemberPromoteRequest { ID = id },
                 5 or 6 => new MemberRemoveRequest { ID = id },

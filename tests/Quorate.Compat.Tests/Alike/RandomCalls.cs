@@ -3,7 +3,7 @@ using Quorate.Protocol;
 
 namespace Quorate.Compat.Tests.Alike;
 
-/// <summary>Draws what a client can ask, sensible and wrong, on so few keys, leases and names that they meet.</summary>
+/// <summary>Generates valid and invalid requests on so few keys, leases and names that they collide.</summary>
 internal sealed class RandomCalls(int seed, Seen seen)
 {
     private const long TooLong = 9_000_000_001;
@@ -42,7 +42,7 @@ internal sealed class RandomCalls(int seed, Seen seen)
 
     private long HolderLease() => _random.Next(1, 4);
 
-    // Not in transactions: etcd 3.4 does not refuse it, and would do the rest.
+    // Not in transactions: etcd 3.4 does not reject it there, and would run the other operations.
     private RangeRequest Range()
     {
         var range = _txns.Range();
@@ -58,7 +58,7 @@ internal sealed class RandomCalls(int seed, Seen seen)
         ? new ResignRequest { Leader = Leader() }
         : new UnlockRequest { Key = Holders.KeyOf(Name(), HolderLease()) };
 
-    // Most take a little history away, so that there is some left to read; some are too late, or all too early.
+    // Most compactions leave some history to read. Some name a revision that is compacted or in the future.
     private CompactionRequest Compact() => new()
     {
         Revision = Chance(6) ? seen.Revision + _random.Next(-1, 3) : seen.Compacted + _random.Next(-1, 12),
@@ -85,7 +85,7 @@ internal sealed class RandomCalls(int seed, Seen seen)
         return request;
     }
 
-    // One that is there, or one that never was: etcd keeps the id of a watcher whose history was given up.
+    // Use an active or a never-used id: etcd keeps the id of a watcher that a compaction has cancelled.
     private long WatchId() => Chance(3) || seen.Watchers.Count == 0
         ? ++_lastWatchId
         : seen.Watchers[_random.Next(seen.Watchers.Count)];

@@ -3,10 +3,10 @@ using Xunit.Abstractions;
 
 namespace Quorate.Compat.Tests.Alike;
 
-/// <summary>Real etcd and Quorate are asked the same at random, and answer alike.</summary>
+/// <summary>Real etcd and Quorate get the same random requests and must return the same responses.</summary>
 public sealed class RandomCallsTests(LoneMembers pair, ITestOutputHelper output) : IClassFixture<LoneMembers>
 {
-    // What a client can bring about at one healthy member; the texts are the contract.
+    // The errors that a client can cause on a healthy member. Their texts are part of the contract.
     private static readonly string[] Texts =
     [
         "InvalidArgument: etcdserver: key is not provided",
@@ -42,7 +42,7 @@ public sealed class RandomCallsTests(LoneMembers pair, ITestOutputHelper output)
     ];
 
     [FactNeeding(Needs.Etcd)]
-    public async Task Answers_are_alike()
+    public async Task Responses_match_etcd()
     {
         var seeds = Seeds.Wanted();
         var findings = new Findings();

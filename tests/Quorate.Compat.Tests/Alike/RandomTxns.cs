@@ -7,7 +7,7 @@ using Target = Quorate.Protocol.Compare.Types.CompareTarget;
 
 namespace Quorate.Compat.Tests.Alike;
 
-/// <summary>Draws requests for the store, alone and in transactions.</summary>
+/// <summary>Generates key/value requests, alone and in transactions.</summary>
 internal sealed class RandomTxns(Random random, Seen seen)
 {
     private const int DepthMax = 3;
@@ -16,10 +16,10 @@ internal sealed class RandomTxns(Random random, Seen seen)
 
     private bool _mayKeep = true;
 
-    /// <summary>A revision that old reads aim at.</summary>
+    /// <summary>A revision for historical reads.</summary>
     public long Near() => seen.Revision + random.Next(-6, 3);
 
-    // Twelve keys: with more, etcd's order of equals is nobody's to know.
+    // Only twelve keys: with more, etcd orders sort ties unpredictably.
     public ByteString Key() => Chance(60)
         ? ByteString.Empty
         : ByteString.CopyFromUtf8($"{(char)('a' + random.Next(3))}{(Chance(2) ? "" : $"{random.Next(3)}")}");
@@ -75,11 +75,10 @@ internal sealed class RandomTxns(Random random, Seen seen)
         return range;
     }
 
-    /// <summary>Half of them hold others. One of many has too much in it.</summary>
+    /// <summary>Half of the transactions are nested. A few exceed the operation limit.</summary>
     public TxnRequest Txn()
     {
-        // etcd 3.4 ends with a panic where one transaction deletes a key and then puts it, keeping the lease that is
-        // gone: so no transaction does both.
+        // etcd 3.4 panics if a transaction deletes a key and then puts it with ignore_lease, so none does both.
         _mayKeep = Chance(2);
         var txn = Txn(depth: Chance(2) ? 0 : DepthMax);
         if (Chance(100))

@@ -2,13 +2,13 @@ using System.Globalization;
 
 namespace Quorate.Compat.Tests.Alike;
 
-/// <summary>Which random calls are asked: COMPAT_SEEDS is one seed, such as 17, or a row, such as 1-100.</summary>
+/// <summary>COMPAT_SEEDS selects one seed, such as 17, or a range, such as 1-100.</summary>
 internal sealed record Seeds(int First, int Last)
 {
     /// <summary>How many calls one seed makes.</summary>
     public const int Calls = 1000;
 
-    // Not QUORATE_SEEDS: nodes refuse to start with a variable of theirs that they do not know.
+    // Not QUORATE_SEEDS: an unknown QUORATE_ variable fails node startup.
     private const string Variable = "COMPAT_SEEDS";
 
     public static readonly Seeds Usual = new(1, 8);
@@ -27,7 +27,7 @@ internal sealed record Seeds(int First, int Last)
     /// <summary>Whether the calls of a seed go through the JSON gateway.</summary>
     public static bool SpeaksJson(int seed) => seed % 3 == 0;
 
-    /// <summary>What to type to see one seed again.</summary>
+    /// <summary>The command that reruns one seed.</summary>
     public static string Replay(int seed) =>
         $"{Variable}={seed} dotnet test tests/Quorate.Compat.Tests --filter {nameof(RandomCallsTests)}";
 }

@@ -2,7 +2,7 @@ using Quorate.Protocol;
 
 namespace Quorate.Compat.Tests.Alike;
 
-/// <summary>What a caller can know of the store, and aims at.</summary>
+/// <summary>The observed state of the store, which generated requests refer to.</summary>
 internal sealed class Seen
 {
     /// <summary>The newest revision.</summary>
@@ -14,9 +14,9 @@ internal sealed class Seen
     /// <summary>Whether a call waits for a lock or for leadership.</summary>
     public bool SomebodyWaits { get; set; }
 
-    /// <summary>The ids of watchers, but for the one that hears of everything.</summary>
+    /// <summary>The watcher ids, except that of the watcher of all keys.</summary>
     public List<long> Watchers { get; } = [];
 
-    /// <summary>Who was elected, newest last.</summary>
+    /// <summary>The election winners, newest last.</summary>
     public List<LeaderKey> Leaders { get; } = [];
 }

@@ -6,7 +6,7 @@ using Quorate.Protocol;
 
 namespace Quorate.Compat.Tests.Alike;
 
-/// <summary>One of the two that are asked the same: what it answers, in a form to compare.</summary>
+/// <summary>One of the two compared servers. It normalizes responses for comparison.</summary>
 internal sealed class Side : IDisposable
 {
     private readonly GrpcChannel _channel;
@@ -37,22 +37,20 @@ internal sealed class Side : IDisposable
 
     public string Name { get; }
 
-    /// <summary>What goes with each request that is asked.</summary>
+    /// <summary>The headers sent with each request.</summary>
     public Metadata? Headers { get; init; }
 
-    /// <summary>The newest revision that an answer has named.</summary>
+    /// <summary>The highest revision seen in a response.</summary>
     public long Revision { get; private set; } = 1;
 
     /// <summary>Opens a stream of watchers.</summary>
     public WatchLog OpenWatches() => new(new Watch.WatchClient(_calls));
 
-    /// <summary>
-    /// The answer without what belongs to the server and not to the state, or the code and words of a refusal.
-    /// </summary>
+    /// <summary>Returns the response without server-specific fields, or the error code and message.</summary>
     public Task<string> AskAsync(IMessage request, CancellationToken cancellationToken = default) =>
         AskAsync(request, Headers, cancellationToken);
 
-    /// <summary>The same with other headers.</summary>
+    /// <summary>Sends a request with the given headers.</summary>
     public async Task<string> AskAsync(
         IMessage request, Metadata? headers, CancellationToken cancellationToken = default)
     {
@@ -73,7 +71,7 @@ internal sealed class Side : IDisposable
         }
     }
 
-    /// <summary>The keys of a range, as they stand now.</summary>
+    /// <summary>The current keys of a range.</summary>
     public async Task<IReadOnlyList<KeyValue>> ReadAsync(RangeRequest request)
     {
         var response = await _kv.RangeAsync(request);
@@ -81,14 +79,14 @@ internal sealed class Side : IDisposable
         return response.Kvs;
     }
 
-    /// <summary>All leases there are.</summary>
+    /// <summary>Lists all leases.</summary>
     public async Task<IReadOnlyList<long>> ReadLeasesAsync() =>
         [.. (await _lease.LeaseLeasesAsync(new LeaseLeasesRequest())).Leases.Select(static lease => lease.ID)];
 
-    /// <summary>Who the members are.</summary>
+    /// <summary>Lists the members.</summary>
     public async Task<MemberListResponse> ReadMembersAsync() => await _cluster.MemberListAsync(new MemberListRequest());
 
-    /// <summary>Takes all keys, leases and history away.</summary>
+    /// <summary>Deletes all keys, leases and history.</summary>
     public async Task ClearAsync()
     {
         var all = ByteString.CopyFrom(0);
@@ -103,7 +101,7 @@ internal sealed class Side : IDisposable
         await AskAsync(new CompactionRequest { Revision = Revision, Physical = true });
     }
 
-    /// <summary>Whether real etcd, by its own count, has told every watcher the past that it asked for.</summary>
+    /// <summary>Whether etcd's metrics show that every watcher has caught up.</summary>
     public async Task<bool> HasNoSlowWatcherAsync() => (await _http.GetStringAsync("/metrics"))
         .Contains("\netcd_debugging_mvcc_slow_watcher_total 0\n", StringComparison.Ordinal);
 

@@ -7,8 +7,8 @@ using Cluster = Quorate.Eng.Cluster;
 namespace Quorate.Compat.Tests.Alike;
 
 /// <summary>
-/// What only a follower, a learner or a cluster that is falling apart says. Each request is repeated until the member
-/// has noticed its state.
+/// Errors that only a follower, a learner or a failing cluster returns. Each request is repeated until the member has
+/// noticed its state.
 /// </summary>
 public sealed class TroubleTests(ThreeMembers pair) : IClassFixture<ThreeMembers>
 {
@@ -16,7 +16,7 @@ public sealed class TroubleTests(ThreeMembers pair) : IClassFixture<ThreeMembers
     private static readonly RangeRequest Read = new() { Key = ByteString.CopyFromUtf8("a") };
 
     [FactNeeding(Needs.Etcd)]
-    public Task Refusals_are_alike() =>
+    public Task Rejections_match_etcd() =>
         Task.WhenAll(TakeApartAsync("etcd", pair.Etcd), TakeApartAsync("quorate", pair.Ours));
 
     private static async Task TakeApartAsync(string who, Cluster cluster)
@@ -32,7 +32,7 @@ public sealed class TroubleTests(ThreeMembers pair) : IClassFixture<ThreeMembers
         // Its code differs between the versions of etcd.
         await ExpectAsync(": etcdserver: rpc not supported for learner", Read, learner);
 
-        // With a URL that is taken, so that nobody is added before the loss is noticed.
+        // The URL is already in use, so no member is added before the loss is detected.
         cluster.Nodes[1].Kill();
         add.IsLearner = false;
         await ExpectAsync("Unavailable: etcdserver: unhealthy cluster", add, first);

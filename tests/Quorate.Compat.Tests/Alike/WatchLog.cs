@@ -6,8 +6,8 @@ using Quorate.Protocol;
 namespace Quorate.Compat.Tests.Alike;
 
 /// <summary>
-/// One stream of watchers, and what it has told: changes by watcher, everything else in order. How changes are parted
-/// into answers is the server's to choose, but for the rules that are kept here.
+/// Records a watch stream: events by watcher, and other responses in order. A server may split events across responses
+/// in any way that meets the rules checked here.
 /// </summary>
 internal sealed class WatchLog : IDisposable
 {
@@ -27,7 +27,7 @@ internal sealed class WatchLog : IDisposable
 
     public Task SendAsync(WatchRequest request) => _call.RequestStream.WriteAsync(request);
 
-    /// <summary>The next answer that tells no changes; null when none comes.</summary>
+    /// <summary>The next response without events, or null if none arrives.</summary>
     public async Task<WatchResponse?> NextWordAsync()
     {
         using var limit = new CancellationTokenSource(Patience);
@@ -41,7 +41,7 @@ internal sealed class WatchLog : IDisposable
         }
     }
 
-    /// <summary>Waits until a watcher was told so much, and takes it.</summary>
+    /// <summary>Waits until a watcher's events meet a condition, and dequeues them.</summary>
     public async Task<IReadOnlyList<Event>> TakeAsync(long id, Func<IReadOnlyList<Event>, bool> isEnough)
     {
         using var limit = new CancellationTokenSource(Patience);
@@ -132,7 +132,7 @@ internal sealed class WatchLog : IDisposable
 
         public List<Event> Changes { get; set; } = [];
 
-        // A revision comes whole, unless the answer says that it is parted, and never behind a later one.
+        // Revisions arrive in order, each in one response unless it is marked as a fragment.
         public void Add(WatchResponse response)
         {
             var first = response.Events[0].Kv.ModRevision;

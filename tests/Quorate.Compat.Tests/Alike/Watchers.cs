@@ -5,8 +5,8 @@ using Filter = Quorate.Protocol.WatchCreateRequest.Types.FilterType;
 namespace Quorate.Compat.Tests.Alike;
 
 /// <summary>
-/// Watchers on one stream of each side. The first one hears of everything, and by it is known how much every other one
-/// must be told.
+/// Watchers on one stream per server. The first watches all keys, which shows how many events each of the others must
+/// receive.
 /// </summary>
 internal sealed class Watchers(WatchLog etcd, WatchLog quorate, Seen seen, Findings findings) : IDisposable
 {
@@ -23,7 +23,7 @@ internal sealed class Watchers(WatchLog etcd, WatchLog quorate, Seen seen, Findi
         await CreateAsync(new WatchCreateRequest { Key = all, RangeEnd = all, PrevKv = true });
     }
 
-    /// <summary>Asks both for the same, once both have told everything until now.</summary>
+    /// <summary>Sends a request to both servers once they have delivered all pending events.</summary>
     public async Task AskAsync(WatchRequest request)
     {
         await SettleAsync();
@@ -38,11 +38,11 @@ internal sealed class Watchers(WatchLog etcd, WatchLog quorate, Seen seen, Findi
                 await HearAsync(request);
                 break;
             case WatchRequest.RequestUnionOneofCase.CancelRequest:
-                // There is no answer; if there were, it would stand where the next one is expected.
+                // No response is expected. A stray one would be caught in place of the next response.
                 await SendAsync(request);
                 break;
 
-            // etcd 3.4 tells how far it is also while a watcher waits for a revision that is not there yet.
+            // etcd 3.4 reports progress even while a watcher waits for a future revision.
             case WatchRequest.RequestUnionOneofCase.ProgressRequest
                 when _open.Values.All(watch => watch.StartRevision <= seen.Revision):
                 await SendAsync(request);
@@ -51,7 +51,7 @@ internal sealed class Watchers(WatchLog etcd, WatchLog quorate, Seen seen, Findi
         }
     }
 
-    /// <summary>Waits until every watcher was told what it must be, and holds both sides against each other.</summary>
+    /// <summary>Waits until every watcher has its expected events, and compares the two servers.</summary>
     public async Task SettleAsync()
     {
         var known = _history.Count;
@@ -75,7 +75,7 @@ internal sealed class Watchers(WatchLog etcd, WatchLog quorate, Seen seen, Findi
         quorate.Dispose();
     }
 
-    // Without a key a watcher begins at the first one that can be.
+    // An empty key means the smallest possible key.
     private static bool Wants(WatchCreateRequest watch, Event change)
     {
         ReadOnlySpan<byte> key = watch.Key.IsEmpty ? [0] : watch.Key.Span;
@@ -115,7 +115,7 @@ internal sealed class Watchers(WatchLog etcd, WatchLog quorate, Seen seen, Findi
 
     private Task SendAsync(WatchRequest request) => Task.WhenAll(etcd.SendAsync(request), quorate.SendAsync(request));
 
-    // The next word of both, and etcd's as it is.
+    // Compares the next response of both servers, and returns etcd's unchanged.
     private async Task<WatchResponse?> HearAsync(WatchRequest request)
     {
         var (theirs, ours) = (etcd.NextWordAsync(), quorate.NextWordAsync());

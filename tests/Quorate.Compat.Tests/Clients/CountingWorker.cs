@@ -9,8 +9,8 @@ using Result = Etcdserverpb.Compare.Types.CompareResult;
 namespace Quorate.Compat.Tests.Clients;
 
 /// <summary>
-/// Adds one to a sum that all workers share, again and again, under a lock: reads it and then puts it, so that two who
-/// hold the lock at once would lose a round. Hears by a watcher what the others do.
+/// Repeatedly increments a shared counter under a lock. It reads and then puts, so two simultaneous holders would lose
+/// an update. It also watches the other workers' writes.
 /// </summary>
 internal sealed class CountingWorker(EtcdClient client, string name) : IDisposable
 {
@@ -18,7 +18,7 @@ internal sealed class CountingWorker(EtcdClient client, string name) : IDisposab
     public const int Rounds = 5;
     private const long LeaseSeconds = 10;
 
-    /// <summary>The sum as it was told last.</summary>
+    /// <summary>The latest sum that the watch has delivered.</summary>
     public volatile string? Heard;
 
     public async Task RunAsync()
@@ -32,8 +32,8 @@ internal sealed class CountingWorker(EtcdClient client, string name) : IDisposab
 
     public void Dispose() => client.Dispose();
 
-    // Returns the round to go on with. This client may notice only after seconds that the member is gone to which it
-    // sends its renewals: then the lease may be over, and the next one serves as well.
+    // Returns the round to resume at. This client can take seconds to notice that the member receiving its renewals is
+    // down. The lease may expire meanwhile, and the worker then uses a new one.
     private async Task<int> WorkWithLeaseAsync(int round)
     {
         var grant = new LeaseGrantRequest { TTL = LeaseSeconds };
@@ -50,7 +50,7 @@ internal sealed class CountingWorker(EtcdClient client, string name) : IDisposab
         }
         catch (RpcException e) when (e.StatusCode == StatusCode.NotFound)
         {
-            // The lease is over.
+            // The lease has expired.
         }
 
         await ends.CancelAsync();

@@ -2,7 +2,7 @@ using Grpc.Core;
 
 namespace Quorate.Compat.Tests.Clients;
 
-/// <summary>Asks again while a member is gone: for what can be done twice, and not for what is not there.</summary>
+/// <summary>Retries idempotent calls while a member is down. Not-found errors are not retried.</summary>
 internal static class Patiently
 {
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(1);

@@ -6,7 +6,7 @@ namespace Quorate.Compat.Tests.Etcdctl;
 /// of this sequence, {revision} the newest one, {self} the first member, {own} its peer URL, {learner} the one that
 /// was added, {url} a URL that no member had before, {folder} a folder for files.
 /// </param>
-/// <param name="Input">What it reads.</param>
+/// <param name="Input">Its standard input.</param>
 /// <param name="Until">What it prints last before it is interrupted, where it does not end by itself.</param>
 internal sealed record EtcdctlCall(string Words, string Input = "", string? Until = null)
 {
@@ -120,6 +120,6 @@ internal sealed record EtcdctlCall(string Words, string Input = "", string? Unti
     /// <summary>Whether the alarm NOSPACE is raised before it.</summary>
     public bool IsAlarmed { get; init; }
 
-    /// <summary>The first word.</summary>
+    /// <summary>The command name.</summary>
     public string Command => Words.Split(' ')[0];
 }

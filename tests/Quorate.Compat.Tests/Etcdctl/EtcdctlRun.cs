@@ -53,7 +53,7 @@ internal sealed record EtcdctlRun(int ExitCode, string Output, string Errors)
             {
                 until = null;
 
-                // Not SIGINT: who is started in the background may ignore it, and hands that on.
+                // Not SIGINT: background processes may ignore it, and their children inherit that.
                 await Checkout.RunAsync("kill", "-TERM", process.Id.ToString(CultureInfo.InvariantCulture));
             }
         }

@@ -8,7 +8,7 @@ namespace Quorate.Compat.Tests.Etcdctl;
 /// <summary>One of the two clusters as etcdctl sees it.</summary>
 internal sealed class EtcdctlSide(Side side, IReadOnlyList<string> urls, string form) : IDisposable
 {
-    // What passes by itself: etcd changes no members in the first seconds of a connection, and leaders change.
+    // Transient errors: etcd rejects membership changes just after peers connect, and leaders change.
     private static readonly string[] Passing = ["unhealthy cluster", "not leader", "no leader endpoint", "too long"];
 
     private readonly string _folder = Directory.CreateTempSubdirectory("quorate-compat-").FullName;
@@ -17,7 +17,7 @@ internal sealed class EtcdctlSide(Side side, IReadOnlyList<string> urls, string 
     private long _begin;
     private int _urls;
 
-    /// <summary>Looks who the members are, and begins with an empty store.</summary>
+    /// <summary>Reads the member list and empties the store.</summary>
     public async Task BeginAsync()
     {
         await side.ClearAsync();
@@ -75,7 +75,7 @@ internal sealed class EtcdctlSide(Side side, IReadOnlyList<string> urls, string 
             .Replace("{begin}", (_begin + 1).ToString(CultureInfo.InvariantCulture), StringComparison.Ordinal)
             .Replace("{revision}", side.Revision.ToString(CultureInfo.InvariantCulture), StringComparison.Ordinal);
 
-        // A snapshot is of one member; and etcd 3.4 lists the members as the one that is asked knows them.
+        // A snapshot comes from one member, and etcd 3.4 lists members from the queried member's local state.
         var asked = call.Command is "snapshot" or "member" ? urls.Take(1) : urls;
         var endpoints = string.Join(',', asked.Select(static url => new Uri(url).Authority));
 
@@ -89,7 +89,7 @@ internal sealed class EtcdctlSide(Side side, IReadOnlyList<string> urls, string 
             await LookAtMembersAsync();
         }
 
-        // A lease that was granted just now is to be found in what was printed.
+        // Parse the id of a newly granted lease from the output.
         lease = lease == 0 ? (await side.ReadLeasesAsync()).FirstOrDefault() : lease;
         await side.ReadAsync(new RangeRequest { Key = ByteString.CopyFromUtf8("a") });
         var output = run.Output.Replace(_folder, "FOLDER", StringComparison.Ordinal);

@@ -3,13 +3,13 @@ using Quorate.Compat.Tests.Servers;
 
 namespace Quorate.Compat.Tests.Etcdctl;
 
-/// <summary>etcd's own command line prints the same at a lone member of Quorate as at one of real etcd.</summary>
+/// <summary>etcdctl prints the same output for a single Quorate member as for a single etcd member.</summary>
 public sealed class EtcdctlLoneTests(LoneMembers pair) : EtcdctlTests(pair), IClassFixture<LoneMembers>;
 
-/// <summary>The same at three members.</summary>
+/// <summary>Compares etcdctl's output for clusters of three members.</summary>
 public sealed class EtcdctlThreeTests(ThreeMembers pair) : EtcdctlTests(pair), IClassFixture<ThreeMembers>;
 
-/// <summary>Every command in every form, at both, in the same order.</summary>
+/// <summary>Runs every command in every output format against both clusters, in the same order.</summary>
 public abstract class EtcdctlTests(Pair pair)
 {
     [TheoryNeeding(Needs.Etcd)]
@@ -17,7 +17,7 @@ public abstract class EtcdctlTests(Pair pair)
     [InlineData("json")]
     [InlineData("fields")]
     [InlineData("table")]
-    public async Task Output_is_alike(string form)
+    public async Task Output_matches_etcd(string form)
     {
         using var etcd = new EtcdctlSide(new Side("etcd", pair.EtcdUrls[0]), pair.EtcdUrls, form);
         using var quorate = new EtcdctlSide(new Side("quorate", pair.QuorateUrls[0]), pair.QuorateUrls, form);

@@ -24,7 +24,7 @@ internal sealed partial class Masks
         }
     }
 
-    /// <summary>The output with keys and values as they are, where JSON has them in base64.</summary>
+    /// <summary>Decodes the base64 keys and values in JSON output.</summary>
     public static string Decode(string output) => Base64().Replace(output, static found =>
     {
         var text = Convert.FromBase64String(found.Groups["text"].Value);
@@ -64,7 +64,7 @@ internal sealed partial class Masks
         };
     }
 
-    // Who leads stands in one line of several.
+    // Sorts the lines, because any of them may be the leader's.
     private static string InOrder(string lines) =>
         string.Join('\n', lines.Split('\n').Order(StringComparer.Ordinal));
 
@@ -77,7 +77,7 @@ internal sealed partial class Masks
     [GeneratedRegex("(?<name>\"(key|value)\":\")(?<text>[A-Za-z0-9+/]+=*)\"")]
     private static partial Regex Base64();
 
-    // Of a snapshot file. Its revision is left to compare.
+    // Fields of a snapshot file. Its revision is still compared.
     [GeneratedRegex("""(?<=^|\n\| |[hH]ash" ?: ?)[0-9a-f]+|(?<=(Key|Keys|Size)" ?: ?)\d+|\d+[ ,|]+[\d.]+ [kM]B""")]
     private static partial Regex HashAndSize();
 
@@ -87,14 +87,14 @@ internal sealed partial class Masks
     [GeneratedRegex(@"\bn[123]\b")]
     private static partial Regex Name();
 
-    // The key of somebody whose lease etcdctl has chosen.
+    // A key that contains the id of a lease that etcdctl created.
     [GeneratedRegex(@"\b(job|seat)/[0-9a-f]{6,}")]
     private static partial Regex Session();
 
     [GeneratedRegex("""("?(?:raft_?term|lease|ttl)"? ?: ?|remaining\()\d+""", RegexOptions.IgnoreCase)]
     private static partial Regex Changing();
 
-    // Tables are as wide as what stands in them.
+    // Column widths depend on the content.
     [GeneratedRegex("[ -]{2,}")]
     private static partial Regex Blanks();
 

@@ -16,7 +16,7 @@ public sealed class MigrationTests(LoneMembers pair) : IClassFixture<LoneMembers
         """;
 
     [FactNeeding(Needs.Etcd)]
-    public async Task Page_moves_keys_history_and_leases_there_and_back()
+    public async Task Guide_migrates_keys_history_and_leases_from_etcd_and_back()
     {
         await using var etcd = Script.ClientOf(pair.EtcdUrls[0]);
         var lease = await FillWithHistoryAsync(etcd);
@@ -32,7 +32,7 @@ public sealed class MigrationTests(LoneMembers pair) : IClassFixture<LoneMembers
         Assert.Equal(await HashAsync(quorate), await HashAsync(back));
         Assert.Equal(original.Compacted, (await HashAsync(back)).Compacted);
 
-        // Both go on alike, and bbolt can take apart the tree that was written here.
+        // Both behave the same under further writes, and bbolt can delete from the tree that Quorate wrote.
         foreach (var client in new[] { quorate, back })
         {
             await client.Lease.RevokeAsync(lease);
@@ -56,7 +56,7 @@ public sealed class MigrationTests(LoneMembers pair) : IClassFixture<LoneMembers
         await using var destination = Script.ClientOf(to);
         var prefix = $"{tool}-{toEtcd}/";
 
-        // Ours must get past its pages and the bound of a transaction; etcdctl 3.4 fails at the second.
+        // Our mirror must handle several pages and the transaction limit. etcdctl 3.4 fails at that limit.
         await FillAsync(source, prefix, hundreds: tool == "quorate" ? 6 : 1, valueBytesMax: 100);
         await using var script = new Script($"{tool} make-mirror {to} --endpoints {from} --prefix {prefix} &");
         await script.AwaitAsync(IsMirroredAsync);
@@ -86,7 +86,7 @@ public sealed class MigrationTests(LoneMembers pair) : IClassFixture<LoneMembers
         return (answer.Hash, answer.Header.Revision, answer.CompactRevision);
     }
 
-    // Enough for a tree of three levels, with deletes before, at and behind the compacted revision.
+    // Enough for a tree of three levels, with deletes before, at and after the compacted revision.
     private static async Task<LeaseId> FillWithHistoryAsync(QuorateClient client)
     {
         await FillAsync(client, "page/", hundreds: 10, valueBytesMax: 3000);

@@ -48,7 +48,7 @@ internal sealed class Script : IAsyncDisposable
     /// <summary>All that was printed so far.</summary>
     public string Output => string.Join('\n', _lines);
 
-    /// <summary>A client, of either kind of server, for which a busy machine is no reason to fail.</summary>
+    /// <summary>A client for either server, with timeouts long enough for a busy machine.</summary>
     public static QuorateClient ClientOf(string endpoint) => new(new QuorateClientOptions
     {
         Endpoints = [endpoint], CallTimeout = Patience, LeaderTimeout = Patience, ConnectTimeout = Patience,
@@ -70,7 +70,7 @@ internal sealed class Script : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        // One that has not come to its end does not read.
+        // A script that has not finished does not read its input.
         if (!Output.Contains(Done, StringComparison.Ordinal))
         {
             _bash.Kill(entireProcessTree: true);

@@ -25,12 +25,12 @@ public abstract class Pair(int members, params string[] flags) : IAsyncLifetime
     /// <summary>The processes of real etcd.</summary>
     public Cluster Etcd => _etcd!;
 
-    /// <summary>Those of Quorate.</summary>
+    /// <summary>The Quorate processes.</summary>
     public Cluster Ours => _quorate!;
 
     public async Task InitializeAsync()
     {
-        // With room for one member more.
+        // Includes ports for one more member.
         var portsEach = PortsOfNode * (members + 1);
         var ports = FreePorts.TakeRow(2 * portsEach);
         _etcd = NewCluster("etcd", ports, Build.OfEtcd(EtcdPrograms.Etcd));
@@ -56,7 +56,7 @@ public abstract class Pair(int members, params string[] flags) : IAsyncLifetime
             await (cluster?.DisposeAsync() ?? ValueTask.CompletedTask);
         }
 
-        // Logs say why a cluster has not begun.
+        // The logs show why a cluster failed to start.
         if (_hasBegun)
         {
             Directory.Delete(_folder, recursive: true);
@@ -77,8 +77,8 @@ public abstract class Pair(int members, params string[] flags) : IAsyncLifetime
         new(Directory.CreateDirectory(Path.Combine(_folder, name)).FullName, ports, members, build);
 }
 
-/// <summary>A lone member each.</summary>
+/// <summary>Single-member clusters of etcd and Quorate.</summary>
 public sealed class LoneMembers() : Pair(members: 1);
 
-/// <summary>Three members each.</summary>
+/// <summary>Three-member clusters of etcd and Quorate.</summary>
 public sealed class ThreeMembers() : Pair(members: 3);
