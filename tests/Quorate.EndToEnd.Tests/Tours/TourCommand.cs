@@ -6,12 +6,14 @@ namespace Quorate.EndToEnd.Tests.Tours;
 /// <param name="Answer">What it must print, without line ends at its end; null where nothing is promised.</param>
 internal sealed record TourCommand(int Line, string Text, string? Answer)
 {
-    /// <summary>In the answer of a window: any text within a line; alone, any lines, also none.</summary>
+    /// <summary>
+    /// A wildcard in a window's expected output: any text within a line or, alone, zero or more lines.
+    /// </summary>
     public const string Left = "...";
 
-    /// <summary>The window where it is typed behind a prompt; null for a command of the page's own shell.</summary>
+    /// <summary>The window at whose prompt the command is typed, or null for the page's own shell.</summary>
     public string? Window { get; init; }
 
-    /// <summary>Whether it is what begins the window: a program that gives the prompt.</summary>
+    /// <summary>Whether this command starts the window's interactive program.</summary>
     public bool OpensWindow { get; init; }
 }

@@ -1,10 +1,9 @@
 namespace Quorate.EndToEnd.Tests.Tours;
 
 /// <summary>
-/// A page of docs/tours as a test sees it: every block marked <c>sh</c> is a list of commands, a block marked
-/// <c>hosts</c> is what /etc/hosts holds meanwhile. Behind two spaces and <c># </c> stands what a command must print.
-/// A block marked <c>prompt A</c> is what window A shows: behind <c>$ </c> the program that begins it, behind its
-/// prompt what is typed, and below that all that is printed.
+/// A parsed page of docs/tours. An <c>sh</c> block lists commands, with expected output after two spaces and <c># </c>.
+/// A <c>hosts</c> block is the content of /etc/hosts. A <c>prompt A</c> block is the transcript of window A: the
+/// program after <c>$ </c>, input after its prompt, and the complete output below that.
 /// </summary>
 internal sealed record TourPage(IReadOnlyList<TourCommand> Commands, IReadOnlyList<string> Hosts)
 {
@@ -13,10 +12,10 @@ internal sealed record TourPage(IReadOnlyList<TourCommand> Commands, IReadOnlyLi
     private const string WindowMark = "prompt ";
     private const string Opening = "$ ";
 
-    /// <summary>What a shell shows when it can be typed at.</summary>
+    /// <summary>The shell's prompt.</summary>
     public const string Prompt = "KeyValue> ";
 
-    // What is only looked at: a page must not hide commands in a block that nobody runs.
+    // Block types that are not run. Unknown types are rejected so that no command goes untested.
     private static readonly string[] OnlyShown = ["json", "text", "yaml"];
 
     /// <summary>Reads a page.</summary>
@@ -121,7 +120,7 @@ internal sealed record TourPage(IReadOnlyList<TourCommand> Commands, IReadOnlyLi
         }
     }
 
-    // The word that ends a document given to a command: <<'EOF'.
+    // The delimiter of a here-document, as in <<'EOF'.
     private static string? DocumentEnd(string line)
     {
         var mark = line.IndexOf("<<'", StringComparison.Ordinal);

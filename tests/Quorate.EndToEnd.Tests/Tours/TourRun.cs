@@ -14,13 +14,13 @@ internal sealed class TourRun : IDisposable
 
     private readonly string _folder = Directory.CreateTempSubdirectory("quorate-tour-").FullName;
 
-    /// <summary>The lines that were begun, and <see cref="TourScript.Done"/> at the end.</summary>
+    /// <summary>The lines that have started, followed by <see cref="TourScript.Done"/> at the end.</summary>
     public IReadOnlyList<string> Reached { get; private set; } = [];
 
     /// <summary>Everything that was printed.</summary>
     public string Output { get; private set; } = "";
 
-    /// <summary>Runs the page to its end, or to the first thing that is not as it says.</summary>
+    /// <summary>Runs the page to its end or to the first mismatch.</summary>
     /// <param name="page">The page.</param>
     /// <param name="hasTerminals">Whether its windows are terminals; else lines come through standard input.</param>
     public async Task<int> RunAsync(TourPage page, bool hasTerminals = true)

@@ -7,7 +7,7 @@ namespace Quorate.EndToEnd.Tests.Tours;
 public sealed class TourRunTests
 {
     [FactNeeding(Needs.Namespaces, "ip")]
-    public async Task Wrong_answer_is_named_with_its_line()
+    public async Task Wrong_output_is_reported_with_its_line()
     {
         var (code, run) = await RunAsync("# Title", "", "```sh", "true", "echo no  # yes", "echo never", "```");
 
@@ -27,7 +27,7 @@ public sealed class TourRunTests
     }
 
     [FactNeeding(Needs.Namespaces, "ip")]
-    public async Task State_of_the_shell_goes_from_block_to_block_and_hosts_are_the_pages()
+    public async Task Shell_state_persists_across_blocks_and_the_hosts_block_applies()
     {
         var (code, run) = await RunAsync(
             "```hosts", "127.0.0.3 third", "```", "text", "```sh", "a=1", "cat >file <<'END'", "x  # y", "END", "```",
@@ -45,7 +45,7 @@ public sealed class TourRunTests
     [InlineData("line 1: the block does not end", "```sh", "echo")]
     [InlineData("line 2: the command does not end", "```sh", "echo \\", "```")]
     [InlineData("line 2: the command does not end", "```sh", "cat <<'END'", "x", "```")]
-    public void Page_that_would_hide_something_is_refused(string words, params string[] lines)
+    public void Page_with_uncheckable_blocks_is_rejected(string words, params string[] lines)
     {
         var fault = Assert.Throws<FormatException>(() => TourPage.Parse(lines));
 

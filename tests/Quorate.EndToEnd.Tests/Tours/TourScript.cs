@@ -2,10 +2,10 @@ using System.Text;
 
 namespace Quorate.EndToEnd.Tests.Tours;
 
-/// <summary>Makes one bash script of a page, which tells on descriptor 3 where it is.</summary>
+/// <summary>Converts a page to a bash script that reports its current line on descriptor 3.</summary>
 internal static class TourScript
 {
-    /// <summary>Behind the last command.</summary>
+    /// <summary>The marker reported after the last command.</summary>
     public const string Done = "done";
 
     // Whatever was put into the background ends with the script.
@@ -47,6 +47,6 @@ internal static class TourScript
         return script.Append($"\nat {Done}\n").ToString();
     }
 
-    /// <summary>A word that bash takes as it is.</summary>
+    /// <summary>Quotes a word for bash.</summary>
     public static string Quoted(string text) => $"'{text.Replace("'", "'\\''", StringComparison.Ordinal)}'";
 }

@@ -17,10 +17,10 @@ public sealed class TourTests
 
     [TheoryNeeding(Needs.Namespaces, "ip", "curl", "script")]
     [MemberData(nameof(Pages))]
-    public Task Page_does_what_it_says(string name) => RunAsync(name, hasTerminals: true);
+    public Task Tour_gives_its_documented_output(string name) => RunAsync(name, hasTerminals: true);
 
     [FactNeeding(Needs.Namespaces, "ip", "curl", "script")]
-    public Task What_is_typed_does_the_same_through_standard_input() => RunAsync("permazen.md", hasTerminals: false);
+    public Task Interactive_tour_also_works_through_standard_input() => RunAsync("permazen.md", hasTerminals: false);
 
     [FactNeeding(Needs.Namespaces, "ip", "curl", "script")]
     public Task The_guide_to_securing_a_cluster_works() => RunAsync("../operations/secure.md", hasTerminals: false);
@@ -37,7 +37,7 @@ public sealed class TourTests
     }
 
     [Fact]
-    public void There_is_a_page_for_each_way_in()
+    public void Each_replaced_system_has_a_tour()
     {
         string[] expected = ["balsa.md", "easc.md", "permazen.md", "raftdb.md"];
 

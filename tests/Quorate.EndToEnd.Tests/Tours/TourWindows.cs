@@ -3,9 +3,9 @@ using System.Text;
 namespace Quorate.EndToEnd.Tests.Tours;
 
 /// <summary>
-/// The part of a page's script that types at windows. A window is a pseudo-terminal, made by <c>script</c>, with its
-/// own prompt; or a pipe to standard input, where nothing shows that an answer is complete: there each line is followed
-/// by a question whose answer is known.
+/// The script functions that drive interactive windows. A window is a pseudo-terminal created by <c>script</c>, or a
+/// pipe to standard input. A pipe has no prompt to mark the end of the output, so each line is followed by a command
+/// with known output.
 /// </summary>
 internal static class TourWindows
 {
@@ -94,7 +94,7 @@ internal static class TourWindows
 
         """;
 
-    /// <summary>Types one command and demands its answer.</summary>
+    /// <summary>Types one command and checks its output.</summary>
     public static string Of(TourCommand command)
     {
         var (does, line) = (command.OpensWindow ? "open_window" : "type_at", command.Line);
@@ -115,7 +115,7 @@ internal static class TourWindows
                 : string.Join("[^$nl]*", line.Split(TourCommand.Left).Select(TourScript.Quoted)) + "$nl");
         }
 
-        // What begins a window greets as it likes.
+        // The program's startup banner is not checked.
         return command is { OpensWindow: true, Answer: "" } ? "^" : $"{pattern}$";
     }
 }
