@@ -43,7 +43,7 @@ internal sealed class FaultyProxy(CallInvoker[] members, int seed) : Interceptor
 
         async Task<TResponse> ForwardAsync()
         {
-            // Most numbers are no fault.
+            // Most values inject no fault.
             switch ((Fault)Next(14))
             {
                 case Fault.Delay:
