@@ -4,7 +4,7 @@ using System.Text;
 
 namespace Quorate.Load.Tests;
 
-/// <summary>Answers every request as its judge says, keeps what it was asked, and can drop a connection.</summary>
+/// <summary>A node that responds through a callback, records requests, and can drop a connection.</summary>
 internal sealed class FakeNode : IAsyncDisposable
 {
     private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
@@ -12,7 +12,7 @@ internal sealed class FakeNode : IAsyncDisposable
     private readonly List<string> _asked = [];
     private readonly Task _serving;
 
-    /// <summary>The judge gets the request line and gives an answer, or null to close the connection.</summary>
+    /// <summary>The callback maps a request line to a response, or to null to close the connection.</summary>
     public FakeNode(Func<string, string?> judge)
     {
         _judge = judge;

@@ -20,7 +20,7 @@ public sealed class GrpcWireTests : IAsyncLifetime
     [InlineData(1, 1, 100)]
     [InlineData(2, 300, 100)]
 
-    // More than a frame holds, and more than the windows do at first.
+    // Larger than a frame and than the initial flow-control windows.
     [InlineData(1, 3, 1_000_000)]
     public async Task Every_kind_of_operation_is_done(int connections, int outstanding, int valueBytes)
     {
@@ -42,7 +42,7 @@ public sealed class GrpcWireTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task What_is_not_there_and_what_is_refused_are_told()
+    public async Task Missing_keys_and_rejections_are_reported()
     {
         var options = Options("get=50,renew=50") with { Keys = 1_000_000, Leases = 1_000_000, Count = 100 };
 

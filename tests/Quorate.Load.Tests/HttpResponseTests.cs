@@ -9,7 +9,7 @@ public sealed class HttpResponseTests
     [InlineData("HTTP/1.1 404 Not Found\r\nDate: x\r\nContent-Length:  2 \r\n\r\n{}", 404, "{}")]
     [InlineData("HTTP/1.1 204 No Content\r\n\r\n", 204, "")]
     [InlineData("HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n1\r\na\r\n0\r\n\r\n", 200, "1\r\na\r\n0\r\n\r\n")]
-    public void A_whole_answer_is_read_and_no_part_of_it_is(string text, int wantedStatus, string wantedBody)
+    public void Response_is_parsed_only_when_complete(string text, int wantedStatus, string wantedBody)
     {
         var whole = Encoding.ASCII.GetBytes(text);
 
@@ -23,7 +23,7 @@ public sealed class HttpResponseTests
     }
 
     [Fact]
-    public void The_next_answer_behind_it_is_left_alone()
+    public void Following_response_is_not_consumed()
     {
         var two = Encoding.ASCII.GetBytes("HTTP/1.1 200 OK\r\nContent-Length: 1\r\n\r\naHTTP/1.1 503 No");
 
@@ -38,7 +38,7 @@ public sealed class HttpResponseTests
     [InlineData("HTTP/1.1 abc OK\r\n\r\n")]
     [InlineData("HTTP/1.1 200 OK\r\nContent-Length: -4\r\n\r\n")]
     [InlineData("HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\nxyz\r\n")]
-    public void What_is_no_answer_is_said_to_be_none(string text)
+    public void Malformed_response_is_reported(string text)
     {
         var bytes = Encoding.ASCII.GetBytes(text);
 

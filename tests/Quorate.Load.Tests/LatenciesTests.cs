@@ -8,7 +8,7 @@ public sealed class LatenciesTests
     private const long CountedMax = 240_000_000_000;
 
     [Fact]
-    public void Every_time_is_known_to_one_percent_and_the_largest_exactly()
+    public void Latencies_are_accurate_to_one_percent_and_the_maximum_is_exact()
     {
         Prop.ForAll(Values(), value =>
         {
@@ -21,7 +21,7 @@ public sealed class LatenciesTests
     }
 
     [Fact]
-    public void What_takes_longer_than_four_minutes_counts_as_four_minutes()
+    public void Latencies_are_capped_at_four_minutes()
     {
         var latencies = new Latencies();
         latencies.Record(long.MaxValue);
@@ -54,13 +54,13 @@ public sealed class LatenciesTests
     }
 
     [Fact]
-    public void An_empty_one_has_no_percentiles()
+    public void Empty_histogram_has_no_percentiles()
     {
         Assert.Equal(0, new Latencies().Percentile(0.99));
     }
 
     [Fact]
-    public void What_was_added_can_be_taken_out_again()
+    public void Added_samples_can_be_subtracted()
     {
         var (all, early) = (new Latencies(), new Latencies());
         early.Record(1_000);
@@ -73,7 +73,7 @@ public sealed class LatenciesTests
         Assert.Equal(5, all.Percentile(1.0));
     }
 
-    // All magnitudes that are counted alike, zero among them.
+    // Sample all recorded orders of magnitude evenly, including zero.
     private static Arbitrary<long> Values() =>
         Gen.Choose(0, 37)
             .SelectMany(bits => Gen.Choose(int.MinValue, int.MaxValue).Select(noise => Spread(bits, noise)))

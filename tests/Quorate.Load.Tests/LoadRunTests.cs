@@ -42,7 +42,7 @@ public sealed class LoadRunTests
     }
 
     [Fact]
-    public async Task A_get_of_a_missing_key_is_an_answer()
+    public async Task A_get_of_a_missing_key_is_not_an_error()
     {
         await using var node = new FakeNode(_ => FakeNode.Answer("404 Not Found", "{\"code\":\"not_found\"}"));
 
@@ -65,7 +65,7 @@ public sealed class LoadRunTests
     }
 
     [Fact]
-    public async Task A_run_by_time_ends_by_time_and_tells_its_progress()
+    public async Task Timed_run_stops_on_time_and_reports_progress()
     {
         await using var node = new FakeNode(_ => FakeNode.Answer("200 OK", "value"));
         var progress = new StringWriter();

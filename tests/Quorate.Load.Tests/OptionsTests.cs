@@ -7,7 +7,7 @@ public sealed class OptionsTests
     [InlineData("put=100", 100)]
     [InlineData("get=100, put=0", 0)]
     [InlineData("txn=30,put=10,renew=60", 10)]
-    public void Shares_that_make_a_hundred_are_taken(string text, int puts)
+    public void Percentages_that_sum_to_100_are_accepted(string text, int puts)
     {
         Assert.True(Mix.TryParse(text, out var mix));
 
@@ -22,7 +22,7 @@ public sealed class OptionsTests
     [InlineData("put=-1,get=101")]
     [InlineData("scan=100")]
     [InlineData("put=fifty,get=50")]
-    public void Other_shares_are_not(string text)
+    public void Invalid_percentages_are_rejected(string text)
     {
         Assert.False(Mix.TryParse(text, out _));
     }
@@ -40,7 +40,7 @@ public sealed class OptionsTests
     }
 
     [Fact]
-    public void All_faults_are_named_at_once()
+    public void All_invalid_options_are_reported_together()
     {
         var options = new LoadOptions
         {

@@ -11,7 +11,7 @@ public sealed class WatchMessagesTests
     [InlineData(4)]
     [InlineData(15)]
     [InlineData(100)]
-    public void Events_are_counted_however_they_are_cut(int piece)
+    public void Events_are_counted_wherever_the_input_is_split(int piece)
     {
         var messages = new WatchMessages();
 
