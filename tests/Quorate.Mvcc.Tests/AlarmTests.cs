@@ -2,7 +2,7 @@ using static Quorate.Mvcc.Tests.StoreDriver;
 
 namespace Quorate.Mvcc.Tests;
 
-/// <summary>An alarm of no space stops what makes the state larger; one of corruption stops all writes.</summary>
+/// <summary>A NOSPACE alarm blocks writes that grow the state. A CORRUPT alarm blocks all writes.</summary>
 public sealed class AlarmTests : IDisposable
 {
     private static readonly Alarm Ours = new(7, AlarmKind.NoSpace);

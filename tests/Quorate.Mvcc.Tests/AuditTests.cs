@@ -3,7 +3,7 @@ using static Quorate.Mvcc.Tests.StoreDriver;
 
 namespace Quorate.Mvcc.Tests;
 
-/// <summary>The hashes that replicas compare: equal wherever the states are, whatever each has done locally.</summary>
+/// <summary>Replicas with equal states have equal hashes, regardless of local maintenance.</summary>
 public sealed class AuditTests : IDisposable
 {
     private readonly StoreDriver _store = new();

@@ -85,7 +85,7 @@ public sealed unsafe class BulkLoadTests
         Assert.Equal(KeysOf(store), KeysOf(loaded));
     }
 
-    // Short and long ones, some a part of others, many alike in more than eight bytes, and with zeros at their ends.
+    // Short and long keys, including prefixes of others, common prefixes over eight bytes, and trailing zeros.
     private static string KeyOf(Random random)
     {
         var prefix = new string((char)('a' + random.Next(3)), random.Next(4) * random.Next(12));

@@ -1,6 +1,6 @@
 namespace Quorate.Mvcc.Tests;
 
-/// <summary>Changes are read from any revision on, without a look at all that stands before it.</summary>
+/// <summary>Changes can be read from any revision without scanning earlier history.</summary>
 public sealed class ChangeReadingTests
 {
     [Fact]

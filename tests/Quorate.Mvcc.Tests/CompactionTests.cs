@@ -1,6 +1,6 @@
 namespace Quorate.Mvcc.Tests;
 
-/// <summary>Compaction gives memory back, and nobody but the memory notices.</summary>
+/// <summary>Compaction reclaims memory without affecting readers.</summary>
 public sealed class CompactionTests
 {
     private static readonly StateMachineOptions Small = new() { ChunkBytes = 1 << 16 };
@@ -22,7 +22,7 @@ public sealed class CompactionTests
         Assert.InRange(most, 0, 4 << 20);
         Assert.Equal(2_000, store.State.Stats.Keys);
 
-        // Sizes are told with the root; what that root's publishing freed shows in the next one.
+        // Sizes are published with the root, so memory freed by publishing it shows only in the next root.
         Assert.InRange(store.State.Stats.RetiredChunks, 0, 1);
     }
 
@@ -39,7 +39,7 @@ public sealed class CompactionTests
         store.Flush();
         Assert.Equal((0, 5_000), (store.State.Stats.Keys, store.State.Stats.IndexedKeys));
 
-        // The tombstones stand exactly at the first compact revision: somebody may ask for them until the next one.
+        // Tombstones exactly at the compact revision stay readable until the next compaction.
         store.Apply(new CompactCommand());
         store.CompactFully();
         Assert.Equal(5_000, store.State.Stats.IndexedKeys);
@@ -82,7 +82,7 @@ public sealed class CompactionTests
             Overwrite(store, keys, 50_000, seed: round, valueBytes: 8);
         }
 
-        // The tree of the snapshot beside the newest one, and what one sweep leaves; not a copy per batch.
+        // Allow for the snapshot's tree, the newest tree and one sweep's leftovers, but not a copy per batch.
         var after = store.State.Stats;
         Assert.InRange(after.IndexBytes, before.IndexBytes, (before.IndexBytes * 4) + (2 << 20));
         Assert.Equal(new Revision(keys * 2 + 1), snapshot.Revision);
@@ -105,7 +105,7 @@ public sealed class CompactionTests
             store.CompactFully();
         }
 
-        // What was written since, ten times as much, is as small as if nobody looked.
+        // Ten times as much was written since, and the open view retains none of that history.
         Assert.InRange(store.State.Stats.RecordBytesAllocated, seen, seen + (16 * Small.ChunkBytes));
         Assert.Equal(before, Texts(view.Range(history)));
         view.Dispose();
@@ -129,7 +129,7 @@ public sealed class CompactionTests
         store.CompactFully();
         Assert.False(store.State.IsReclaiming);
 
-        // Who looks on at what was there is not waited for.
+        // Completion does not wait for open views of the old state.
         using var view = store.State.OpenView();
         store.Put("key", "value");
         store.Apply(new CompactCommand());
@@ -147,7 +147,7 @@ public sealed class CompactionTests
         var steps = 0;
         for (var before = Written(); store.State.CompactStep(step); steps++)
         {
-            // A key that moves is written in the index: a record's place, and its share of a node.
+            // Moving a key also updates the index, so it costs a record location and a share of a node.
             var after = Written();
             Assert.InRange(before - after, 0, step + 400);
             before = after;

@@ -8,7 +8,7 @@ public sealed class DowngradeTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void Last_command_counts_and_is_in_the_snapshot(bool isEnabled)
+    public void Latest_downgrade_command_wins_and_is_in_the_snapshot(bool isEnabled)
     {
         using var store = new StoreDriver();
         store.Apply(new FeatureLevelCommand(3));

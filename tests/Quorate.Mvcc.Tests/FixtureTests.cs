@@ -4,7 +4,7 @@ using static Quorate.Mvcc.Tests.StoreDriver;
 
 namespace Quorate.Mvcc.Tests;
 
-/// <summary>Bytes of every command and of snapshots, as they were written once: later builds read them still.</summary>
+/// <summary>Recorded encodings of every command and of snapshots, which later builds must still read.</summary>
 public sealed class FixtureTests
 {
     public static TheoryData<string> Commands => [.. Examples.Keys.Order(StringComparer.Ordinal)];

@@ -73,7 +73,7 @@ public sealed unsafe class KeyIndexTests
             twin.NextBatch();
         }
 
-        // Blocks that wait take about as much as one tree, the pinned one.
+        // The blocks waiting to be freed amount to about one tree, the pinned one.
         Assert.InRange(twin.Memory.RetiredCount, 1, 400);
         var cursor = KeyCursor.Seek(twin.Index, root, default);
         for (var i = 0; i < 2_000; i++)
@@ -89,7 +89,7 @@ public sealed unsafe class KeyIndexTests
         Assert.True(held > 0);
     }
 
-    // Blocks that nobody frees would be missing at the next fill, and be allocated anew.
+    // Leaked blocks would force new allocations at the next fill.
     [Theory]
     [MemberData(nameof(Shapes))]
     public void A_tree_that_is_emptied_gives_all_its_blocks_back(string shape, int count)

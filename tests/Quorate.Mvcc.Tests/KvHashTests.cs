@@ -4,13 +4,13 @@ using static Quorate.Mvcc.Tests.StoreDriver;
 
 namespace Quorate.Mvcc.Tests;
 
-/// <summary>The hash is etcd's own number, whatever a compaction has rewritten so far.</summary>
+/// <summary>The hash equals etcd's, however far compaction has progressed.</summary>
 public sealed class KvHashTests
 {
     private const int Cycle = 71;
 
-    // The numbers that etcd demands of itself, in its test of HashKV: puts, the hash at a revision among them, a
-    // compaction there, and so on.
+    // The expected values of etcd's own HashKV test, which repeatedly puts keys, hashes at a revision and compacts to
+    // it.
     private static readonly (uint Hash, long Compact, long Revision)[] OfEtcd =
     [
         (4082599214, -1, 35), (2279933401, 35, 106), (3284231217, 106, 177), (126286495, 177, 248),
@@ -61,7 +61,7 @@ public sealed class KvHashTests
         Assert.Equal(Crc([.. a, .. b]), HashOf(store, 3).Hash);
         Assert.Equal(Crc([.. b, .. gone]), HashOf(store, 0).Hash);
 
-        // With no key left etcd leaves nothing out but the delete at the compact revision.
+        // When no key remains, etcd omits only the delete at the compact revision.
         store.Delete("b");
         byte[] last = [.. Key(5, 0), (byte)'t', 0x0A, 1, (byte)'b'];
         Assert.Equal(Crc([.. a, .. b, .. gone, .. last]), HashOf(store, 5).Hash);

@@ -2,7 +2,7 @@ using static Quorate.Mvcc.Tests.StoreDriver;
 
 namespace Quorate.Mvcc.Tests;
 
-/// <summary>A put is judged, and does the same, whichever way it comes.</summary>
+/// <summary>A put has the same validation and effect on every code path.</summary>
 public sealed class PutRuleTests
 {
     public static TheoryData<bool, long, bool, bool, bool> Puts
@@ -44,7 +44,7 @@ public sealed class PutRuleTests
             first.Error);
         Assert.Equal(first.Error, withHead.Results[^1].Error);
 
-        // Of two errors etcd tells another one in a transaction, and the hash of the state has heard which.
+        // If both errors apply, etcd reports the other one in a transaction, and the error affects the state hash.
         var hasBoth = lease != 0 && !exists && (ignoreValue || ignoreLease);
         Assert.Equal(hasBoth ? ApplyError.KeyNotFound : first.Error, second.Error);
         Assert.Equal(!hasBoth, SnapshotOf(alone.State).SequenceEqual(SnapshotOf(inTxn.State)));

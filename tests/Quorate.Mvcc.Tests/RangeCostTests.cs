@@ -1,7 +1,7 @@
 namespace Quorate.Mvcc.Tests;
 
 /// <summary>
-/// A read costs what it returns. All of the index but the page is spoilt, so that whoever looks there is found out.
+/// A read's cost depends only on its result. The index is corrupted outside the page, so any access there is detected.
 /// </summary>
 public sealed unsafe class RangeCostTests : IDisposable
 {

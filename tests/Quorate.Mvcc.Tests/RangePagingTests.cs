@@ -3,7 +3,9 @@ using FsCheck.Fluent;
 
 namespace Quorate.Mvcc.Tests;
 
-/// <summary>A range that is read page by page, each in a view of its own, is the range at its first revision.</summary>
+/// <summary>
+/// Reading page by page, with a new view for each, returns the range as of the first page's revision.
+/// </summary>
 public sealed class RangePagingTests
 {
     [Fact]

@@ -47,7 +47,7 @@ public sealed class ReadViewTests
         Assert.Equal("fourth", At(younger, 5));
     }
 
-    // As etcd has it: c is behind the limit by key, and the first by value.
+    // As in etcd: c sorts first by value, but is beyond the limit in key order.
     [Theory]
     [InlineData(SortOrder.None, 2, "cb")]
     [InlineData(SortOrder.Ascend, 2, "dc")]
@@ -102,8 +102,8 @@ public sealed class ReadViewTests
         Assert.Throws<ObjectDisposedException>(() => store.State.CompactStep(1));
     }
 
-    // The writer may publish, and look at the pins, between a reader's look at the root and its pin: what it frees
-    // then was retired by the newer root, so the reader must not use the older one.
+    // The writer may publish a root and scan the pins after a reader loads the old root but before it pins it. Blocks
+    // of the old root may then be freed, so the reader must not use it.
     [Fact]
     public void A_pin_that_the_writer_may_have_missed_is_not_used()
     {

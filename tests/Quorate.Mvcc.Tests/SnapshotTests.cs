@@ -3,7 +3,7 @@ using System.Text;
 
 namespace Quorate.Mvcc.Tests;
 
-/// <summary>docs/format/state.md, written beside the writes and read back in pieces.</summary>
+/// <summary>The format of docs/format/state.md, saved during concurrent writes and loaded in pieces.</summary>
 public sealed class SnapshotTests
 {
     [Fact]

@@ -3,7 +3,7 @@ using FsCheck.Fluent;
 
 namespace Quorate.Mvcc.Tests;
 
-/// <summary>The store against its dumb twin: any commands, any batches, any local rewriting in between.</summary>
+/// <summary>Compares the store with a reference model under random commands, batches and local rewriting.</summary>
 public sealed class StoreTwinTests
 {
     [Fact]
@@ -60,14 +60,14 @@ public sealed class StoreTwinTests
         SnapshotsAgree(twin, store, other);
     }
 
-    // Outside of the log, with the answer that it will have there.
+    // Runs the transaction outside the log. The result must equal that of applying it.
     private static ApplyResult ReadNow(StoreDriver store, TxnCommand txn)
     {
         using var view = store.State.OpenView();
         return view.Run(txn);
     }
 
-    // The other one has rewritten nothing and was fed in other batches.
+    // The second store has rewritten nothing and used different batches.
     private static void SnapshotsAgree(TwinStore twin, StoreDriver store, StoreDriver other)
     {
         store.CompactFully();

@@ -10,7 +10,7 @@ internal static class AuthStore
     public static StoreDriver NewSecuredStore(params KeyPermission[] permissions) =>
         NewSecuredStore(FeatureLevels.Latest, permissions);
 
-    /// <summary>The same at a given feature level.</summary>
+    /// <summary>Creates that store at a given feature level.</summary>
     public static StoreDriver NewSecuredStore(uint level, params KeyPermission[] permissions)
     {
         var store = new StoreDriver();

@@ -1,8 +1,8 @@
 namespace Quorate.Mvcc.Tests;
 
 /// <summary>
-/// Turns bytes into commands, so that whatever FsCheck makes, and shrinks, is a program for the store. Reads zeros
-/// behind the end.
+/// Decodes any bytes as commands, so that every input that FsCheck generates or shrinks is valid. Reads past the end
+/// return zeros.
 /// </summary>
 internal sealed class CommandMaker(byte[] program)
 {

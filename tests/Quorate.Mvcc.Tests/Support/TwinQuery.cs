@@ -1,9 +1,9 @@
 namespace Quorate.Mvcc.Tests;
 
-/// <summary>What a range query answers, worked out the simple way from all the keys of the range.</summary>
+/// <summary>A reference implementation of range queries that works on all keys of the range.</summary>
 internal static class TwinQuery
 {
-    /// <summary>The keys in order, and whether something was cut off.</summary>
+    /// <summary>The keys in order, and whether the limit truncated them.</summary>
     public static (IReadOnlyList<string> Kvs, bool More) Answer(RangeQuery query, List<TwinVersion> range)
     {
         var kept = range.Where(version => Passes(query, version)).ToList();
@@ -11,7 +11,7 @@ internal static class TwinQuery
         var hasFilters = query.MinModRevision + query.MaxModRevision
             + query.MinCreateRevision + query.MaxCreateRevision > 0;
 
-        // As etcd: without an order the limit and one more come first, then the sort, then the cut.
+        // As in etcd: without a sort order, take limit + 1 keys, sort them, and then truncate.
         var gathered = !hasFilters && query.Order == SortOrder.None ? kept.Take(limit + 1) : kept;
         var shown = Sorted(query, gathered)
             .Take(limit)
@@ -27,7 +27,7 @@ internal static class TwinQuery
         return [$"range count={range.Count} more={more} at {revision}", .. kvs];
     }
 
-    /// <summary>What the store answered, in the words of the twin.</summary>
+    /// <summary>Formats the store's response as the model does.</summary>
     public static IEnumerable<string> Lines(in ApplyResult result, Command command)
     {
         var before = result.PrevKvs.Select(Print);

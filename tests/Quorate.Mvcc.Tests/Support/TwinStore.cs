@@ -2,18 +2,16 @@ using System.Text;
 
 namespace Quorate.Mvcc.Tests;
 
-/// <summary>
-/// One version in the twin. Keys are Latin-1 strings, so that their ordinal order is the order of bytes.
-/// </summary>
+/// <summary>One version in the model. Keys are Latin-1 strings, so their ordinal order is byte order.</summary>
 internal sealed record TwinVersion(
     long Mod, int Sub, string Key, string? Value, long Create, long Version);
 
-/// <summary>What etcd answers: an error, or else a line for each thing that was done.</summary>
+/// <summary>The expected response: an error, or one line per operation.</summary>
 internal sealed record TwinAnswer(ApplyError Error, IReadOnlyList<string> Lines);
 
 /// <summary>
-/// The dumb twin of the store: a list of all versions that ever were, searched from front to end. Slow, and simple
-/// enough to be believed. Its rules are those of etcd's documentation of its API, quoted where they are followed.
+/// A slow but simple reference model of the store: a list of all versions, searched linearly. It follows etcd's API
+/// documentation, which is quoted at each rule.
 /// </summary>
 internal sealed class TwinStore
 {
@@ -128,7 +126,7 @@ internal sealed class TwinStore
 
     private TwinVersion? Find(ReadOnlyMemory<byte> key) => Range(key, default, long.MaxValue).SingleOrDefault();
 
-    // "Compact with revision 0" is taken by a store that was never compacted, and by no other: it counts from -1.
+    // Only a store that was never compacted accepts revision 0, because the compact revision starts at -1.
     private ApplyError ApplyCompact(CompactCommand compact)
     {
         var revision = compact.Revision ?? Revision;

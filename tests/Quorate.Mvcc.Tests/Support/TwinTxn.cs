@@ -1,13 +1,13 @@
 namespace Quorate.Mvcc.Tests;
 
-/// <summary>One transaction in the twin, by the rules of etcd's documentation.</summary>
+/// <summary>One transaction in the reference model, following etcd's documentation.</summary>
 internal sealed class TwinTxn(TwinStore store)
 {
     private readonly Dictionary<TxnCommand, bool> _succeeded = new(ReferenceEqualityComparer.Instance);
 
     /// <summary>
-    /// The first error on the path taken, before anything is written: "a txn request is atomic". Puts are judged before
-    /// reads, as etcd was seen to do.
+    /// The first error on the path taken, before anything is written: "a txn request is atomic". Puts are validated
+    /// before reads, as observed in etcd.
     /// </summary>
     public ApplyError Judge(TxnCommand txn)
     {
@@ -24,7 +24,7 @@ internal sealed class TwinTxn(TwinStore store)
         }).FirstOrDefault(error => error != ApplyError.None);
     }
 
-    /// <summary>Does it; "responses is a list of responses" in the order of the branch taken.</summary>
+    /// <summary>Runs the branch taken and returns its responses in order.</summary>
     public IEnumerable<string> Run(TxnCommand txn)
     {
         Choose(txn);

@@ -44,7 +44,7 @@ public sealed class CommitTests : IDisposable
         _store.Put("l", "its end");
         Assert.Equal(ApplyError.None, _store.Commit(read, Span("k", "l")).Error);
 
-        // In the batch of the commit.
+        // These puts are applied in the same batch as the commit.
         Array.ForEach(["kz", "ky", "ky", "kzz"], key => _store.Gather(Put(key)));
         var conflict = _store.Commit(read, Span("k", "l")).Conflict!;
 

@@ -2,7 +2,7 @@ using static Quorate.Mvcc.Tests.TransactionStore;
 
 namespace Quorate.Mvcc.Tests;
 
-/// <summary>The throw-away copy, against the store that applies the same entries.</summary>
+/// <summary>Compares a temporary view of uncommitted entries with a store that applies them.</summary>
 public sealed class TailViewTests
 {
     [Fact]

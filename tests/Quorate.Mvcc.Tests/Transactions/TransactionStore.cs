@@ -3,7 +3,7 @@ using static Quorate.Mvcc.Tests.StoreDriver;
 
 namespace Quorate.Mvcc.Tests;
 
-/// <summary>Short words for the tests of transactions.</summary>
+/// <summary>Shorthand for transaction tests.</summary>
 internal static class TransactionStore
 {
     public static StoreDriver NewStore()
