@@ -6,7 +6,7 @@ using Shared;
 
 namespace Quorate.Node.Tests.Checks;
 
-/// <summary>A state that differs is found within a minute, taken out of service, named, and repaired.</summary>
+/// <summary>A diverged member is detected within a minute, taken out of service, reported and repaired.</summary>
 public sealed class CorruptionTests
 {
     private const int Minute = 6000;
@@ -139,7 +139,7 @@ public sealed class CorruptionTests
         var snapshots = Rot.FilesOf(node, "snapshots", ".snap");
         TransferRefusal? told = null;
 
-        // A damaged file is a reason to write the state anew.
+        // A damaged file would normally trigger a new snapshot.
         Assert.True(Rot.FlipFirst(node.Files, snapshots[^1], "QRMSTATE"u8));
         node.Member.ForceElection(answer => told = answer);
         cluster.Tick(Minute);
@@ -204,7 +204,7 @@ public sealed class CorruptionTests
         }
     }
 
-    // Before any run over the records has seen it whole: only the others can tell.
+    // No audit has seen the intact record yet, so only a comparison with peers can detect the change.
     private static void Spoil(TestCluster cluster, TestNode victim, string key)
     {
         cluster.Write(victim, key);

@@ -4,7 +4,7 @@ using Quorate.Storage;
 
 namespace Quorate.Node.Tests.Checks;
 
-/// <summary>The alarm of no space that the cluster raises by itself: for disks, and for quotas.</summary>
+/// <summary>The NOSPACE alarm that the cluster raises automatically for full disks and quotas.</summary>
 public sealed class SpaceAlarmTests
 {
     private const long MiB = 1 << 20;

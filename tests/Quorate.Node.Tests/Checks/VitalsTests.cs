@@ -3,7 +3,7 @@ using Quorate.Raft;
 
 namespace Quorate.Node.Tests.Checks;
 
-/// <summary>Vitals on the wire, and what a census makes of them.</summary>
+/// <summary>The encoding of vitals, and how the voters' hashes are compared.</summary>
 public sealed class VitalsTests
 {
     internal static Vitals Sample { get; } = Of(1, 'a') with
@@ -41,7 +41,7 @@ public sealed class VitalsTests
         Assert.True(read.IsShortOfMemory);
     }
 
-    // A letter is the hash of a voter, the first one ours; '?' has no mark there, and '-' is not heard.
+    // Each letter is a voter's hash, ours first. '?' has no hash at that index, and '-' has not reported.
     [Theory]
     [InlineData("aaa", false, false)]
     [InlineData("abb", true, false)]

@@ -2,7 +2,7 @@ using Quorate.Storage;
 
 namespace Quorate.Node.Tests.Hosting;
 
-/// <summary>A disk that fails at the call it is told to, and at every one behind it, until it is healed.</summary>
+/// <summary>A disk that fails from a chosen call onward, until it is healed.</summary>
 internal sealed class FailingDisk
 {
     private int _callsLeft = int.MaxValue;
@@ -10,10 +10,10 @@ internal sealed class FailingDisk
     /// <summary>The disk as a process sees it.</summary>
     public IFileSystem Over(IFileSystem files) => new View(this, files);
 
-    /// <summary>So many calls that change something go well from here on.</summary>
+    /// <summary>Lets this many further mutating calls succeed.</summary>
     public void FailAfter(int calls) => _callsLeft = calls;
 
-    /// <summary>What happens in the middle of the next call.</summary>
+    /// <summary>A callback that runs during the next call.</summary>
     public Action? AtNextCall { get; set; }
 
     public void Heal() => _callsLeft = int.MaxValue;

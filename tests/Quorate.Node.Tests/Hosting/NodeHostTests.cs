@@ -5,7 +5,7 @@ using Quorate.Storage;
 
 namespace Quorate.Node.Tests.Hosting;
 
-/// <summary>Each step from one identity of a node to the next, and who is told what of it.</summary>
+/// <summary>Identity changes of a node, and the results that callers get.</summary>
 public sealed class NodeHostTests
 {
     [Fact]
@@ -230,7 +230,7 @@ public sealed class NodeHostTests
         Assert.False(await host.WaitForLeaderAsync(TimeSpan.FromMilliseconds(1), CancellationToken.None));
     }
 
-    // Each step is one durable change: wherever the disk fails in it, the next start finds the old node or the new one.
+    // An identity change is atomic: wherever the disk fails, a restart finds the old or the new identity.
     [Theory]
     [InlineData("alone")]
     [InlineData("none")]

@@ -3,7 +3,7 @@ using Quorate.Node.Tests.Members;
 
 namespace Quorate.Node.Tests.Loop;
 
-/// <summary>Compaction gives memory back also where entries come without a pause.</summary>
+/// <summary>Compaction reclaims memory even under continuous writes.</summary>
 public sealed class CompactionUnderLoadTests
 {
     private const int ValueBytes = 64 * 1024;

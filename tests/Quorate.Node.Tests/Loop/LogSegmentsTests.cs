@@ -63,7 +63,7 @@ public sealed class LogSegmentsTests : IDisposable
         }
     }
 
-    // As a thread does: until there is nothing left, then only when it is signalled.
+    // Like a real thread, run until idle and then only when signalled.
     private bool Pump(int thread, Func<int, int> pump)
     {
         if (!_signalled[thread])

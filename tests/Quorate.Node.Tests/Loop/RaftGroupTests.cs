@@ -71,7 +71,7 @@ public sealed class RaftGroupTests : IDisposable
         using var directory = DataDirectory.Open(_seams.Files, "data");
         using var wal = directory.OpenLog(_options.Log);
 
-        // The configuration, the no-op of the first term, what was put, what the member says of itself, and the level.
+        // The entries are the configuration, the first no-op, the puts, the member's attributes and the feature level.
         var entries = wal.OpenGroup(Second).Recovered.Entries;
         Assert.Contains(entries, entry => entry.Proposal != ProposalId.None);
         Assert.Equal(told.Outcome.At, entries.Single(entry => entry.Id == told.Outcome.At).Id);
@@ -104,7 +104,7 @@ public sealed class RaftGroupTests : IDisposable
         }
     }
 
-    // The first start writes the first entry of the first group; the same is done for the second.
+    // Bootstrap writes the first entry of the first group only, so write the second group's here.
     private void BeginBoth()
     {
         var start = NodeStarter.Open(_options, _seams);

@@ -1,6 +1,5 @@
 namespace Quorate.Node.Tests.Loop;
 
-/// <summary>Whoever always has more to do holds up nobody.</summary>
 public sealed class RoundRobinTests
 {
     [Fact]

@@ -107,7 +107,7 @@ public sealed class AllMovedTests
         var listed = OldUrls.ToArray();
         listed[gone.Number - 1] = stranger.Url;
 
-        // The list of one that goes on says that the member which is gone is where the stranger is.
+        // A surviving member's initial cluster lists the missing member at the foreign node's address.
         leader.Stop();
         leader.Options = OptionsOf(leader, leader.Url, listed);
         leader.Start();

@@ -1,6 +1,6 @@
 namespace Quorate.Node.Tests.Members;
 
-/// <summary>Who answers for an announced member answers at the address that it has now.</summary>
+/// <summary>Only a response from an announced member's current address counts.</summary>
 public sealed class AnnouncedAddressTests
 {
     [Fact]
@@ -21,7 +21,7 @@ public sealed class AnnouncedAddressTests
             leader.Member.PumpNode(16);
         }
 
-        // The question is on its way to the address of before.
+        // The inquiry to the old address is in flight.
         var late = cluster.Add(3);
         var moved = leader.Change(new MemberChange.Update(announced.Outcome.Member, [late.Url]));
         for (var round = 0; !moved.IsTold; round++)

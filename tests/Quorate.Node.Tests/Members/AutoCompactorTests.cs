@@ -2,7 +2,7 @@ using Quorate.Mvcc;
 
 namespace Quorate.Node.Tests.Members;
 
-/// <summary>When a leader gives up history by itself; a tick is a second, and a revision is written in each.</summary>
+/// <summary>Automatic compaction on the leader. Each tick is one second and writes one revision.</summary>
 public sealed class AutoCompactorTests
 {
     private const int Hour = 3600;

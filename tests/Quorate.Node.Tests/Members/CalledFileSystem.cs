@@ -2,7 +2,7 @@ using Quorate.Storage;
 
 namespace Quorate.Node.Tests.Members;
 
-/// <summary>A disk on which something else happens while a file gets its name.</summary>
+/// <summary>A file system that runs a callback when a file is renamed.</summary>
 internal sealed class CalledFileSystem(IFileSystem files, Action<string> renaming) : IFileSystem
 {
     public void CreateDirectory(string path) => files.CreateDirectory(path);

@@ -3,7 +3,7 @@ using Quorate.Storage;
 
 namespace Quorate.Node.Tests.Members;
 
-/// <summary>Damaged files cost a member nothing but the files, if it runs or others can bring all of it back.</summary>
+/// <summary>A member loses no data to damaged files if it is still running or its peers can restore it.</summary>
 public sealed class DamageTests
 {
     [Fact]
@@ -97,7 +97,7 @@ public sealed class DamageTests
         using var cluster = TestCluster.OfList(3, snapshotCount: 5);
         cluster.UntilLed();
 
-        // So many that the log does not reach back to the first entry.
+        // Write enough to trim the start of the log.
         WriteSome(cluster, 600);
         var hurt = cluster.Follower;
         hurt.Stop();
@@ -113,7 +113,7 @@ public sealed class DamageTests
         Assert.Equal(1, hurt.Member.Status().Damage!.Files);
         Assert.All(files, path => Assert.True(hurt.Files.FileExists(path)));
 
-        // It counts again: the other follower is not needed.
+        // It counts toward the quorum again, so the other follower is not needed.
         cluster.Others(hurt).First(node => !node.Leads).Stop();
         cluster.Write(cluster.UntilLed(), "after");
         hurt.Stop();
@@ -168,7 +168,7 @@ public sealed class DamageTests
         Assert.Equal(1, laggard.Member.Status().Damage!.Files);
     }
 
-    // A shelf of disks that is away for a moment must not cost all members their logs.
+    // A brief outage of shared storage must not make all members discard their logs.
     [Theory]
     [InlineData(".wal")]
     [InlineData(".snap")]

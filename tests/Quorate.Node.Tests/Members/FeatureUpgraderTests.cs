@@ -3,7 +3,7 @@ using Quorate.Raft;
 
 namespace Quorate.Node.Tests.Members;
 
-/// <summary>When a leader raises the feature level in force, and to which.</summary>
+/// <summary>When a leader raises the active feature level, and to what value.</summary>
 public sealed class FeatureUpgraderTests
 {
     private const int RetryTicks = 10;

@@ -1,6 +1,6 @@
 namespace Quorate.Node.Tests.Members;
 
-/// <summary>etcd's way to move a member: the new address is recorded while nobody answers there.</summary>
+/// <summary>Moving a member as in etcd: the new address is recorded before the member listens there.</summary>
 public sealed class ForcedUpdateTests
 {
     [Theory]

@@ -3,8 +3,8 @@ using Quorate.Storage;
 namespace Quorate.Node.Tests.Members;
 
 /// <summary>
-/// A disk that has no room while it is told so: no new file, and none that grows. What exists can be replaced in place
-/// and removed. Or one of which some files cannot be read, or that does not keep what it is given.
+/// A disk with injectable faults. While it is full, files can be overwritten and deleted, but cannot be created or
+/// grow. It can also fail reads or lose writes.
 /// </summary>
 internal sealed class FullDisk
 {
@@ -13,13 +13,13 @@ internal sealed class FullDisk
     /// <summary>Whether an overwrite needs free space too, as on btrfs.</summary>
     public bool IsCopyOnWrite { get; set; }
 
-    /// <summary>The end of the names of files that cannot be read; null for none.</summary>
+    /// <summary>The name suffix of unreadable files, or null.</summary>
     public string? Unreadable { get; set; }
 
     /// <summary>The only 4 KiB block of those files that cannot be read; null for all blocks.</summary>
     public long? BadBlock { get; set; }
 
-    /// <summary>A part of the name of a file whose next write is lost, and nobody says so; null for none.</summary>
+    /// <summary>Part of the name of a file whose next write is silently lost, or null.</summary>
     public string? Forgets { get; set; }
 
     /// <summary>The disk as a process sees it.</summary>

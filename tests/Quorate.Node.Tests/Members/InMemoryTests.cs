@@ -1,6 +1,6 @@
 namespace Quorate.Node.Tests.Members;
 
-/// <summary>A node that keeps its files in memory takes no more of it than it needs.</summary>
+/// <summary>An in-memory node frees the files that it no longer needs.</summary>
 public sealed class InMemoryTests
 {
     private const int SegmentBytes = 64 * 1024;

@@ -3,7 +3,7 @@ using Quorate.Raft;
 
 namespace Quorate.Node.Tests.Members;
 
-/// <summary>Who may be taken into a cluster, and who stays what it is; and members that move.</summary>
+/// <summary>Which nodes may join a cluster, and address changes of members.</summary>
 public sealed class JoiningTests
 {
     [Fact]
@@ -121,7 +121,7 @@ public sealed class JoiningTests
         var (ours, lone) = (Lone(cluster, 1), Lone(cluster, 2));
         cluster.Write(ours, "ours");
 
-        // The change is committed, and the write is there before the invitation comes.
+        // The change is committed, and the write arrives before the invitation.
         var told = ours.Change(new MemberChange.Add("n2", [lone.Url], StaysLearner: true));
         var put = default(ToldPut);
         cluster.Pumped = () => put = put is null && ours.Member.Core.IsChanging ? lone.Put("theirs") : put;
@@ -132,7 +132,7 @@ public sealed class JoiningTests
         Assert.Equal(0, lone.Steps);
         AssertApart(ours, lone);
 
-        // The member never came. It can be removed again.
+        // The member never joined, and can be removed.
         cluster.MustChange(ours, new MemberChange.Remove(told.Outcome.Member));
         Assert.Single(ours.Member.Status().Members);
     }
@@ -277,7 +277,7 @@ public sealed class JoiningTests
         cluster.Until(() => told.IsTold);
         if (told.Outcome.Refused == ChangeRefusal.Unreachable)
         {
-            // It was gone before it could answer: nothing was changed.
+            // It stopped before it could respond, so nothing changed.
             Assert.Equal(3, cluster.Leader.Member.Status().Members.Count);
             told = cluster.Leader.Change(add);
         }

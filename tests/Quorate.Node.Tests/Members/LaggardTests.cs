@@ -2,11 +2,11 @@ using Quorate.Raft;
 
 namespace Quorate.Node.Tests.Members;
 
-/// <summary>A member that lags behind what the others keep costs nobody the process.</summary>
+/// <summary>No node crashes when a member falls behind the log that the others retain.</summary>
 public sealed class LaggardTests
 {
-    // The leader's background loop syncs a snapshot while its node loop asks for old entries, and reads these before
-    // the node loop has heard of either.
+    // The leader's background loop syncs a snapshot while the node loop requests old entries. It then reads them before
+    // the node loop is notified of either result.
     [Fact]
     public void Entries_read_for_a_laggard_are_skipped_when_a_snapshot_took_them_from_the_log_meanwhile()
     {
@@ -61,8 +61,8 @@ public sealed class LaggardTests
         }
     }
 
-    // The disk of the laggard is slow: its leader has given up the transfer, and the next one is in before the marker
-    // of the first is durable.
+    // The lagging member's disk is slow. The leader abandons the transfer, and a second snapshot arrives before the
+    // first one's marker is durable.
     [Fact]
     public void Second_snapshot_takes_the_place_of_one_whose_marker_is_not_durable_yet()
     {
@@ -93,8 +93,8 @@ public sealed class LaggardTests
         Assert.True(laggard.Holds("second9"));
     }
 
-    // Started again, it is told at once that all of its log is committed, and applies it from the disk, while its
-    // leader has nothing left that follows and sends a snapshot.
+    // After a restart the member learns that its whole log is committed and applies it from disk. Meanwhile the leader,
+    // which has trimmed the following entries, sends a snapshot.
     [Fact]
     public void Queued_entries_are_skipped_when_a_snapshot_has_replaced_their_log()
     {
@@ -114,7 +114,7 @@ public sealed class LaggardTests
         RunNode(cluster, laggard, until: () => core.Commit == held);
         UntilSnapshotIsInstalled(cluster, laggard);
 
-        // All that it held, and was told to be committed, waits for its apply loop.
+        // All its committed entries are queued for the apply loop.
         Assert.True(core.Status().Applied < held);
         laggard.IsPaused = false;
         cluster.UntilSettled();
@@ -123,7 +123,7 @@ public sealed class LaggardTests
         Assert.True(laggard.Holds("third9"));
     }
 
-    // It keeps one snapshot only, and its apply loop has not come to the first when the second is in.
+    // The member retains one snapshot, and the second arrives before the apply loop has loaded the first.
     [Fact]
     public void Snapshot_that_waits_to_be_loaded_stays_when_a_newer_one_is_received()
     {
@@ -139,7 +139,7 @@ public sealed class LaggardTests
         laggard.Member.PumpBackground(100);
         RunNode(cluster, laggard, until: () => laggard.Member.BackgroundHasWork);
 
-        // Its leader's log begins behind the snapshot that has just arrived.
+        // The leader's log starts after the snapshot that has just arrived.
         WriteSome(cluster, "third");
         WriteSome(cluster, "fourth");
         UntilSnapshotIsInstalled(cluster, laggard);
@@ -151,7 +151,7 @@ public sealed class LaggardTests
         Assert.True(laggard.Holds("fourth9"));
     }
 
-    // For whoever was not heard for so long no log is kept.
+    // The leader retains no log for a member that has been silent this long.
     private static void WriteSome(TestCluster cluster, string prefix)
     {
         cluster.Tick(110);
@@ -161,7 +161,7 @@ public sealed class LaggardTests
         }
     }
 
-    // Its node loop and its log go on, its background does not.
+    // Runs its node loop and log writer, but not its background loop.
     private static void RunNode(
         TestCluster cluster, TestNode node, Func<bool>? until = null, int ticks = int.MaxValue)
     {
@@ -175,7 +175,7 @@ public sealed class LaggardTests
         }
     }
 
-    // All of it goes on but its apply loop.
+    // Runs everything except its apply loop.
     private static void UntilSnapshotIsInstalled(TestCluster cluster, TestNode node)
     {
         var core = node.Member.Core;

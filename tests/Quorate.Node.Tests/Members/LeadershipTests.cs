@@ -2,7 +2,7 @@ using Quorate.Raft;
 
 namespace Quorate.Node.Tests.Members;
 
-/// <summary>Leadership that is handed over, given up and asked for, with clients writing.</summary>
+/// <summary>Leadership transfers, step-downs and forced elections under client writes.</summary>
 public sealed class LeadershipTests
 {
     private const int ElectionTicks = 100;
@@ -53,7 +53,7 @@ public sealed class LeadershipTests
         Assert.Equal(NodeId.None, leader.Member.Raft.TransferTarget);
         cluster.Write(leader, "after");
 
-        // The order to run was never sent while the target hung, so it does not arrive late.
+        // TimeoutNow was never sent while the target hung, so it cannot arrive late.
         target.IsPaused = false;
         cluster.Tick(400);
         Assert.True(leader.Leads);
@@ -214,7 +214,7 @@ public sealed class LeadershipTests
         Assert.Equal(1, told.Times);
     }
 
-    // The last line that says so.
+    // The last log line about starting an election.
     private static string Asked(TestNode node) => ((LineLogger)node.Loggers).All.Last(
         line => line.Contains("starting an election", StringComparison.Ordinal));
 
@@ -239,7 +239,7 @@ public sealed class LeadershipTests
         return told.Refused;
     }
 
-    /// <summary>What was said of a transfer.</summary>
+    /// <summary>The result of a transfer.</summary>
     private sealed class ToldTransfer
     {
         public int Times { get; private set; }

@@ -2,7 +2,7 @@ using Quorate.Mvcc;
 
 namespace Quorate.Node.Tests.Members;
 
-/// <summary>A few large values must not fill the disk before there are many.</summary>
+/// <summary>Large values must not fill the disk before the entry count triggers a snapshot.</summary>
 public sealed class LogSizeTests
 {
     [Fact]

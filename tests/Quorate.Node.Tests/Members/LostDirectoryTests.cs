@@ -2,7 +2,7 @@ using Quorate.Raft;
 
 namespace Quorate.Node.Tests.Members;
 
-/// <summary>A member whose data directory is gone is started by its old line, and put back in its own place.</summary>
+/// <summary>A member that lost its data directory restarts with its old flags and replaces itself.</summary>
 public sealed class LostDirectoryTests
 {
     [Fact]

@@ -2,7 +2,7 @@ using Quorate.Raft;
 
 namespace Quorate.Node.Tests.Members;
 
-/// <summary>Changes of the members, asked of whole members.</summary>
+/// <summary>Membership changes on complete members.</summary>
 public sealed class MemberChangeTests
 {
     [Fact]
@@ -42,7 +42,8 @@ public sealed class MemberChangeTests
             leader.Pump(16);
         }
 
-        // The leader has heard who is at the address. In one turn it proposes the change, and its answer is lost.
+        // The leader has identified the node at the address. It proposes the change in one turn, and its response is
+        // lost.
         cluster.Network.Run();
         cluster.Network.IsCut = true;
         leader.Member.PumpNode(1);
@@ -63,7 +64,7 @@ public sealed class MemberChangeTests
         var asked = cluster.Follower;
         var leaving = cluster.Others(asked).First(node => !node.Leads);
 
-        // All on their way together: at the leader the change comes by another lane than the puts.
+        // All are in flight together. The leader queues the change separately from the puts.
         var put = asked.Put("a");
         asked.Member.PumpNode(1);
         var told = asked.Change(new MemberChange.Remove(leaving.Member.Self));

@@ -2,7 +2,7 @@ using Quorate.Raft;
 
 namespace Quorate.Node.Tests.Members;
 
-/// <summary>From a change that is asked for to a configuration, or to a refusal with words.</summary>
+/// <summary>How a requested change becomes a configuration or a rejection.</summary>
 public sealed class MemberChangerTests
 {
     private const string Url4 = "http://127.0.0.1:4";

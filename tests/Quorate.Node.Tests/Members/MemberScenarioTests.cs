@@ -322,7 +322,7 @@ public sealed class MemberScenarioTests
         var gaveUp = leader.Member.Now;
         cluster.Until(() => cluster.Running.Any(node => node.Leads));
 
-        // The next leader was told to run, so nobody waited for an election timeout.
+        // Leadership was transferred, so no election timeout passed.
         Assert.True(told.Outcome.IsDone);
         Assert.True(leader.Member.Now - gaveUp < Usual.ElectionTicks, $"{leader.Member.Now - gaveUp} ticks");
         Assert.Equal(term.Value + 1, cluster.Leader.Member.Raft.HardState.Term.Value);

@@ -3,8 +3,8 @@ using Quorate.Raft;
 namespace Quorate.Node.Tests.Members;
 
 /// <summary>
-/// The leader is stopped at every step of a change: afterwards the change is done or not done, never half, and what
-/// the waiter was told is true. The runs are deterministic, so a first one, undisturbed, names the steps.
+/// Stops the leader at every step of a membership change. The change must be atomic and its reported outcome correct.
+/// Runs are deterministic, so a first run without faults identifies the steps.
 /// </summary>
 public sealed class MemberStopTests
 {
@@ -21,7 +21,8 @@ public sealed class MemberStopTests
         var steps = Run.Undisturbed(kind);
         var phases = new SortedSet<string>(StringComparer.Ordinal);
 
-        // The change is asked of the leader, whose waiter dies with it, and of a follower, whose waiter is told.
+        // Request the change at the leader, whose waiter is lost with it, and at a follower, whose waiter gets a
+        // result.
         foreach (var asksLeader in new[] { true, false })
         {
             foreach (var step in Picked(steps))
@@ -44,7 +45,7 @@ public sealed class MemberStopTests
         return steps.Where((_, i) => i % stride == 0);
     }
 
-    /// <summary>Voters of whom one may stop at any time, a learner, and one machine more.</summary>
+    /// <summary>Enough voters to tolerate one failure, a learner, and a spare node.</summary>
     private sealed class Run : IDisposable
     {
         private readonly int _voters;
@@ -63,7 +64,7 @@ public sealed class MemberStopTests
         {
             _kind = kind;
 
-            // With three, those that a removal leaves could not go on without the leader.
+            // With three voters, the two left after a removal would have no quorum without the leader.
             _voters = kind == "remove" ? 4 : 3;
             _cluster = TestCluster.OfList(_voters);
             _leader = _cluster.UntilLed();
@@ -85,7 +86,9 @@ public sealed class MemberStopTests
             _change = ChangeOf(kind);
         }
 
-        /// <summary>The steps at which the leader's log, commit or apply moved, with those beside them.</summary>
+        /// <summary>
+        /// The steps at which the leader's last, commit or applied index advanced, and the adjacent steps.
+        /// </summary>
         public static List<int> Undisturbed(string kind)
         {
             using var run = new Run(kind, asksLeader: true);
@@ -112,7 +115,9 @@ public sealed class MemberStopTests
             return [.. steps.Distinct()];
         }
 
-        /// <summary>Asks, stops the leader at a step, and says how far the change had come in its log.</summary>
+        /// <summary>
+        /// Requests the change, stops the leader at a step, and returns the change's progress in its log.
+        /// </summary>
         public string StopAt(int step)
         {
             var (count, phase) = (0, "");
@@ -137,7 +142,7 @@ public sealed class MemberStopTests
             return phase;
         }
 
-        /// <summary>The others go on, the stopped one comes back, and all agree.</summary>
+        /// <summary>The others continue, the stopped member restarts, and all converge.</summary>
         public void Check(string what)
         {
             var leader = _cluster.UntilSettled();
@@ -159,7 +164,7 @@ public sealed class MemberStopTests
                 Assert.All([.. _written, "after"], key => Assert.True(node.Holds(key), $"{what}: {key} at {node}"));
             }
 
-            // What was not done can be done now.
+            // A change that was not applied can be retried.
             if (!isDone && leader.Member.Self != _leader.Member.Self)
             {
                 _cluster.MustChange(leader, _change);

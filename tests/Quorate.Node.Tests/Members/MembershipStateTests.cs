@@ -2,7 +2,7 @@ using Quorate.Mvcc;
 
 namespace Quorate.Node.Tests.Members;
 
-/// <summary>What a node says of itself to those who would take it in.</summary>
+/// <summary>The state that a node reports to a cluster that wants to add it.</summary>
 public sealed class MembershipStateTests
 {
     [Fact]

@@ -3,7 +3,7 @@ using Quorate.Raft;
 
 namespace Quorate.Node.Tests.Members;
 
-/// <summary>Members of this build beside members of the next, from one feature level to the other.</summary>
+/// <summary>Feature level upgrades in a cluster that mixes this build and the next.</summary>
 public sealed class MixedLevelTests
 {
     private static readonly StateMachineOptions Next = new() { FeatureLevel = FeatureLevels.Latest + 1 };
@@ -77,7 +77,7 @@ public sealed class MixedLevelTests
         old.Build = new StateMachineOptions();
         old.Start();
 
-        // Its own log knows that the rise is committed.
+        // Its own log records that the upgrade is committed.
         var refused = Assert.Throws<UnknownCommandException>(() => cluster.Tick(50));
 
         Assert.Contains(

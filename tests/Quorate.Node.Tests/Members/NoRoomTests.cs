@@ -2,7 +2,7 @@ using Quorate.Raft;
 
 namespace Quorate.Node.Tests.Members;
 
-/// <summary>A full disk costs the cluster nothing, and its own member no more than the time that it is full.</summary>
+/// <summary>A full disk does not affect the cluster, and its member recovers once there is free space.</summary>
 public sealed class NoRoomTests
 {
     [Theory]
@@ -89,7 +89,7 @@ public sealed class NoRoomTests
         cluster.Until(() => Rot.FilesOf(node, "snapshots", ".snap").Length == 1);
     }
 
-    // It would else end at each start, for as long as there is no room.
+    // Otherwise it would exit at every startup while the disk is full.
     [Fact]
     public void Member_starts_on_a_full_disk_and_records_its_peers_once_there_is_space()
     {

@@ -2,17 +2,17 @@ using Quorate.Raft;
 
 namespace Quorate.Node.Tests.Members;
 
-/// <summary>A node knows that it was removed, and takes nothing else for that.</summary>
+/// <summary>A node detects its removal, without false positives.</summary>
 public sealed class RemovalTests
 {
     [Fact]
-    public void Newcomer_that_has_read_only_configurations_without_it_is_not_removed()
+    public void New_member_does_not_mistake_earlier_configurations_for_its_removal()
     {
         using var cluster = TestCluster.OfList(1, takesSteps: false);
         var leader = cluster.UntilLed();
         foreach (var key in Enumerable.Range(1, 5))
         {
-            // More than one append carries, so that the entry that names the newcomer comes later.
+            // Write more than fits in one append, so the entry that adds the new member arrives later.
             leader.Put(new string('k', 30_000) + key);
         }
 
@@ -76,7 +76,7 @@ public sealed class RemovalTests
         cluster.Until(() => told.IsTold && leaving.Member.Status().NodeState == NodeState.Removed);
         cluster.Tick(20);
 
-        // All that was there of its membership may be gone from its log.
+        // Its log may no longer hold any configuration that includes it.
         Assert.Equal(snapshotCount > 100, IsNamedByItsLog(leaving.Member));
         AssertKnowsThatItIsRemoved(cluster, leaving);
         leaving.Stop();
@@ -85,7 +85,7 @@ public sealed class RemovalTests
         AssertKnowsThatItIsRemoved(cluster, leaving);
     }
 
-    // Its own log names it a voter, and will for ever.
+    // Its own log still lists it as a voter, and will never be updated.
     [Fact]
     public void Member_that_was_removed_while_offline_learns_of_it_and_does_not_campaign()
     {
@@ -109,7 +109,7 @@ public sealed class RemovalTests
         Assert.Contains($"`quorate member add {away.Name} --peer-urls {away.Url}`", told, StringComparison.Ordinal);
     }
 
-    // Nobody will ever tell it what has become of them.
+    // It will never learn the outcome of these writes.
     [Fact]
     public void Removed_leader_immediately_completes_the_writes_after_its_removal()
     {

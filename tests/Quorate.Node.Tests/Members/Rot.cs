@@ -2,23 +2,23 @@ using Quorate.Storage;
 
 namespace Quorate.Node.Tests.Members;
 
-/// <summary>What happens to files that nobody has written to.</summary>
+/// <summary>Simulates bit rot in files.</summary>
 internal static class Rot
 {
-    /// <summary>The files of a folder of the data directory whose names end so, by name.</summary>
+    /// <summary>The files with this suffix in a folder of the data directory, sorted by name.</summary>
     public static string[] FilesOf(TestNode node, string folder, string extension) =>
         [.. node.Files.List($"{TestNode.Path}/{folder}")
             .Where(name => name.EndsWith(extension, StringComparison.Ordinal))
             .Select(name => Path.Join(TestNode.Path, folder, name))];
 
-    /// <summary>Turns over a byte in the middle of a file.</summary>
+    /// <summary>Flips a byte in the middle of a file.</summary>
     public static void FlipMiddle(IFileSystem files, string path)
     {
         using var file = files.Open(path, writable: true);
         Flip(file, file.Length / 2);
     }
 
-    /// <summary>Turns over the first byte of a text where it first stands in a file; false when it does not.</summary>
+    /// <summary>Flips the first byte of the first occurrence of a text. Returns false if there is none.</summary>
     public static bool FlipFirst(IFileSystem files, string path, ReadOnlySpan<byte> text)
     {
         using var file = files.Open(path, writable: true);
@@ -33,7 +33,7 @@ internal static class Rot
         return at >= 0;
     }
 
-    /// <summary>Turns over the first byte of a text wherever it stands in a file; false when it does not.</summary>
+    /// <summary>Flips the first byte of every occurrence of a text. Returns false if there is none.</summary>
     public static bool FlipText(IFileSystem files, string path, ReadOnlySpan<byte> text)
     {
         using var file = files.Open(path, writable: true);

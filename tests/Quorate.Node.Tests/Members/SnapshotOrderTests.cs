@@ -1,6 +1,6 @@
 namespace Quorate.Node.Tests.Members;
 
-/// <summary>What the loops tell each other of a snapshot, in the worst order that threads allow.</summary>
+/// <summary>Snapshot notifications between the loops, in the worst possible thread order.</summary>
 public sealed class SnapshotOrderTests
 {
     [Fact]

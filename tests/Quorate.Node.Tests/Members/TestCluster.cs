@@ -3,8 +3,8 @@ using Quorate.Node.Tests.Peer;
 namespace Quorate.Node.Tests.Members;
 
 /// <summary>
-/// Whole members on one thread: network and disks in memory, ticks by count. After each tick everything runs until
-/// nothing is left to do, but for nodes that are paused.
+/// Complete members on one thread, with an in-memory network and disks and manual ticks. After each tick, every node
+/// that is not paused runs until it is idle.
 /// </summary>
 internal sealed class TestCluster : IDisposable
 {
@@ -14,10 +14,10 @@ internal sealed class TestCluster : IDisposable
 
     public MemoryNetwork Network { get; } = new();
 
-    /// <summary>Applied entries between snapshots of its nodes, and those that stay behind one.</summary>
+    /// <summary>The applied entries between snapshots, and the entries retained after a snapshot.</summary>
     public int SnapshotCount { get; init; } = 100_000;
 
-    /// <summary>Whether a host takes a step by itself as soon as one waits.</summary>
+    /// <summary>Whether hosts perform pending identity changes automatically.</summary>
     public bool TakesSteps { get; init; } = true;
 
     /// <summary>The clock of all nodes, which each tick advances. Without one each node counts its ticks.</summary>
@@ -29,7 +29,7 @@ internal sealed class TestCluster : IDisposable
     /// <summary>Called when a node had its turn: it may stop nodes.</summary>
     public Action Pumped { get; set; } = static () => { };
 
-    /// <summary>Nodes n1, n2, ... of one start list, running.</summary>
+    /// <summary>Starts the nodes n1, n2, ... with the same initial cluster.</summary>
     public static TestCluster OfList(int count, int snapshotCount = 100_000, bool takesSteps = true)
     {
         var cluster = new TestCluster { SnapshotCount = snapshotCount, TakesSteps = takesSteps };
@@ -46,19 +46,19 @@ internal sealed class TestCluster : IDisposable
 
     public TestNode this[int id] => _nodes.Find(node => node.Number == id)!;
 
-    /// <summary>The node that leads, and says so to all that run.</summary>
+    /// <summary>The leader of the running nodes.</summary>
     public TestNode Leader => _nodes.Single(node => node is { IsRunning: true, Leads: true });
 
-    /// <summary>One that runs and follows.</summary>
+    /// <summary>A running follower.</summary>
     public TestNode Follower => _nodes.First(node => node is { IsRunning: true, Leads: false });
 
-    /// <summary>All that run.</summary>
+    /// <summary>The running nodes.</summary>
     public IEnumerable<TestNode> Running => _nodes.Where(node => node.IsRunning);
 
     /// <summary>All but one.</summary>
     public IEnumerable<TestNode> Others(TestNode but) => _nodes.Where(node => node != but);
 
-    /// <summary>A node without a process.</summary>
+    /// <summary>Adds a node without starting it.</summary>
     public TestNode Add(int id, params StartMember[] list)
     {
         var node = new TestNode(this, id, list);
@@ -84,7 +84,7 @@ internal sealed class TestCluster : IDisposable
         }
     }
 
-    /// <summary>Ticks until it is so.</summary>
+    /// <summary>Ticks until the condition holds.</summary>
     public void Until(Func<bool> isSo, int ticksMax = 3000)
     {
         for (var tick = 0; !isSo(); tick++)
@@ -94,7 +94,7 @@ internal sealed class TestCluster : IDisposable
         }
     }
 
-    /// <summary>Until one leads, has committed an entry of its own, and all that run follow it.</summary>
+    /// <summary>Runs until a leader has committed an entry of its term and all running nodes follow it.</summary>
     public TestNode UntilLed()
     {
         Until(() => _nodes.Find(node => node is { IsRunning: true, Leads: true }) is { } leader
@@ -104,7 +104,7 @@ internal sealed class TestCluster : IDisposable
         return Leader;
     }
 
-    /// <summary>Asks a node for a change, and waits until it has been told what became of it.</summary>
+    /// <summary>Requests a membership change and waits for its outcome.</summary>
     public ChangeOutcome Change(TestNode asked, MemberChange change, bool force = false)
     {
         var told = asked.Change(change, force: force);
@@ -113,7 +113,7 @@ internal sealed class TestCluster : IDisposable
         return told.Outcome;
     }
 
-    /// <summary>The same, and it is done.</summary>
+    /// <summary>Requests a membership change and asserts that it succeeds.</summary>
     public void MustChange(TestNode asked, MemberChange change)
     {
         var outcome = Change(asked, change);
@@ -128,9 +128,7 @@ internal sealed class TestCluster : IDisposable
         Assert.True(told.Outcome.IsDone, $"{key}: {told.Outcome}; {this}");
     }
 
-    /// <summary>
-    /// Until one leads, nothing is changing, and who runs and belongs to the cluster has applied what it has.
-    /// </summary>
+    /// <summary>Runs until there is a leader, no change is pending, and all running members have caught up.</summary>
     public TestNode UntilSettled()
     {
         Until(() => Running.FirstOrDefault(node => node.Leads) is { } leader
@@ -141,7 +139,7 @@ internal sealed class TestCluster : IDisposable
         return Leader;
     }
 
-    /// <summary>Until one has won an election, and before anything that it sends has arrived.</summary>
+    /// <summary>Runs until a node wins an election, and stops before its messages are delivered.</summary>
     public TestNode UntilElected()
     {
         for (var tick = 0; tick < 1000; tick++)

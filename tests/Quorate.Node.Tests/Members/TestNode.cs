@@ -18,12 +18,11 @@ internal sealed class TestNode(TestCluster cluster, int number, StartMember[] li
 
     public int Number { get; } = number;
 
-    /// <summary>Its disk.</summary>
     public MemoryFileSystem Files { get; private set; } = new();
 
     public string Name { get; } = $"n{number}";
 
-    /// <summary>What its next process sees of the disk.</summary>
+    /// <summary>Wraps the file system for its next process.</summary>
     public Func<IFileSystem, IFileSystem> Seen { get; set; } = static files => files;
 
     /// <summary>How full its disk says it is.</summary>
@@ -41,21 +40,21 @@ internal sealed class TestNode(TestCluster cluster, int number, StartMember[] li
     /// <summary>How often a process was started on its disk.</summary>
     public int Starts { get; private set; }
 
-    /// <summary>Who owns the member that runs now.</summary>
+    /// <summary>The host of the running member.</summary>
     public NodeHost Host => _host ?? throw new InvalidOperationException($"{Name} does not run");
 
     public Member Member => Host.Member;
 
-    /// <summary>Settings of its next start, where the usual ones do not do.</summary>
+    /// <summary>Overrides the default settings at the next startup.</summary>
     public MemberOptions? Options { get; set; }
 
     /// <summary>Where its next process logs to.</summary>
     public ILoggerFactory Loggers { get; set; } = NullLoggerFactory.Instance;
 
-    /// <summary>What its next process is built to know; the usual build is of the first feature level.</summary>
+    /// <summary>The features that its next process supports. The default is the first feature level.</summary>
     public StateMachineOptions Build { get; set; } = new();
 
-    /// <summary>Hangs: neither ticked nor pumped, and its connections stay.</summary>
+    /// <summary>Whether the node hangs: it is neither ticked nor pumped, but its connections stay open.</summary>
     public bool IsPaused { get; set; }
 
     /// <summary>Whether its background loop does not run, as on a disk that hangs.</summary>
@@ -67,13 +66,13 @@ internal sealed class TestNode(TestCluster cluster, int number, StartMember[] li
 
     public bool Leads => _host?.Raft.Role == RaftRole.Leader;
 
-    /// <summary>How often it has got a step to take: an invitation, or what somebody asked its host for.</summary>
+    /// <summary>The number of identity changes requested, by an invitation or through the host.</summary>
     public int Steps { get; private set; }
 
-    /// <summary>How many of them it has taken.</summary>
+    /// <summary>The number of identity changes performed.</summary>
     public int StepsTaken { get; private set; }
 
-    /// <summary>Whether a step waits to be taken.</summary>
+    /// <summary>Whether an identity change is pending.</summary>
     public bool HasStep => IsRunning && Host.HostHasWork;
 
     /// <summary>Starts a process on what the disk holds.</summary>
@@ -106,7 +105,7 @@ internal sealed class TestNode(TestCluster cluster, int number, StartMember[] li
         Start();
     }
 
-    /// <summary>Its machine gets a new disk; only while nothing runs on it.</summary>
+    /// <summary>Replaces the disk with an empty one. The node must be stopped.</summary>
     public void LoseDisk() => Files = new MemoryFileSystem();
 
     /// <summary>Its disk as it is now, byte for byte.</summary>
@@ -117,7 +116,7 @@ internal sealed class TestNode(TestCluster cluster, int number, StartMember[] li
         return copy;
     }
 
-    /// <summary>Its machine gets a disk that was copied; only while nothing runs on it.</summary>
+    /// <summary>Replaces the disk with a copy. The node must be stopped.</summary>
     public void PutDisk(MemoryFileSystem copy) => Files = copy;
 
     /// <summary>Its directory becomes that of a node that belongs to no cluster, as by quorate reset.</summary>
@@ -128,14 +127,14 @@ internal sealed class TestNode(TestCluster cluster, int number, StartMember[] li
             directory, new TestRandom((ulong)(Number + (1000 * Starts) + 500)), Usual().Log);
     }
 
-    /// <summary>Takes the step that waits: the member behind it is another one, in the same directory.</summary>
+    /// <summary>Performs the pending identity change, which starts a new member in the same directory.</summary>
     public void TakeStep()
     {
         Assert.Equal(1, Host.PumpHost(1));
         StepsTaken++;
     }
 
-    /// <summary>The process ends in order; the disk stays.</summary>
+    /// <summary>Stops the process gracefully and keeps the disk.</summary>
     public void Stop()
     {
         IsPaused = false;
@@ -145,7 +144,7 @@ internal sealed class TestNode(TestCluster cluster, int number, StartMember[] li
         _host = null;
     }
 
-    /// <summary>Asks it for a change; what it is told is in the result.</summary>
+    /// <summary>Requests a membership change. The result receives its outcome.</summary>
     public Told Change(MemberChange change, int deadlineTicks = 1000, bool force = false)
     {
         var told = new Told();
@@ -157,7 +156,7 @@ internal sealed class TestNode(TestCluster cluster, int number, StartMember[] li
     public ToldPut Put(string key, int deadlineTicks = 1000) => Propose(
         CommandCodec.ToBytes(new PutCommand(Encoding.UTF8.GetBytes(key), "value"u8.ToArray())), deadlineTicks);
 
-    /// <summary>Asks it for a command.</summary>
+    /// <summary>Proposes a command.</summary>
     public ToldPut Propose(byte[] command, int deadlineTicks = 1000)
     {
         var told = new ToldPut();
@@ -165,7 +164,7 @@ internal sealed class TestNode(TestCluster cluster, int number, StartMember[] li
         return told;
     }
 
-    /// <summary>Whether a key stands in its store.</summary>
+    /// <summary>Whether its store contains a key.</summary>
     public bool Holds(string key)
     {
         using var view = Member.OpenView();
@@ -178,10 +177,10 @@ internal sealed class TestNode(TestCluster cluster, int number, StartMember[] li
         return RunDisk() || done > 0;
     }
 
-    /// <summary>Does the write that its log waits for; false when there is none.</summary>
+    /// <summary>Performs the pending log write. Returns false if there is none.</summary>
     public bool RunDisk() => _disk!.Run();
 
-    /// <summary>Its log's disk says that a sync has failed.</summary>
+    /// <summary>Simulates a failed fsync of the log.</summary>
     public void SyncFails() => _disk!.Fail(new StorageException("wal", "the sync failed", inner: null));
 
     /// <summary>Options by which a snapshot leaves no entry in the log.</summary>
@@ -261,7 +260,7 @@ internal sealed class TestNode(TestCluster cluster, int number, StartMember[] li
     }
 }
 
-/// <summary>What the waiter of a change was told.</summary>
+/// <summary>The outcome of a membership change.</summary>
 internal sealed class Told : IChangeWaiter
 {
     private ChangeOutcome? _outcome;
@@ -279,7 +278,7 @@ internal sealed class Told : IChangeWaiter
     }
 }
 
-/// <summary>What the waiter of a put was told.</summary>
+/// <summary>The outcome of a put.</summary>
 internal sealed class ToldPut : IProposalWaiter
 {
     private ProposeOutcome? _outcome;
@@ -297,7 +296,7 @@ internal sealed class ToldPut : IProposalWaiter
     }
 }
 
-/// <summary>What the waiter of a read was told.</summary>
+/// <summary>The outcome of a read.</summary>
 internal sealed class ToldRead : IReadWaiter
 {
     public int Times { get; private set; }

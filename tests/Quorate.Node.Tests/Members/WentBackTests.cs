@@ -2,7 +2,7 @@ using Quorate.Raft;
 
 namespace Quorate.Node.Tests.Members;
 
-/// <summary>Data directories that are put back to an earlier state, or copied and run twice.</summary>
+/// <summary>Data directories that are rolled back, or copied and run twice.</summary>
 public sealed class WentBackTests
 {
     private readonly LineLogger[] _logs = [new(), new(), new(), new()];
@@ -33,14 +33,14 @@ public sealed class WentBackTests
         Assert.Equal(LogIndex.Zero, leader.Member.Raft.Followers.Single(peer => peer.Id == old).Match);
         AssertToldOnce();
 
-        // Nor does a restart make it forget that.
+        // The exclusion survives a restart.
         back.Stop();
         back.Start();
         cluster.Write(leader, "after");
         cluster.Tick(500);
         Assert.Equal(NodeState.WentBack, back.Member.Status().NodeState);
 
-        // What its log says to do.
+        // Follow the advice in its log.
         back.Stop();
         back.Reset();
         back.Start();
@@ -62,7 +62,7 @@ public sealed class WentBackTests
         back.Start();
         cluster.UntilSettled();
 
-        // Two of three hold it, and one of them goes back. The third lacks it.
+        // Two of three members hold the entry, and one of those is rolled back.
         behind.IsPaused = true;
         cluster.Write(leader, "acknowledged");
         back.Stop();
@@ -120,13 +120,13 @@ public sealed class WentBackTests
         Array.ForEach(_logs, log => log.Usual.Clear());
         cluster.Tick(1000);
 
-        // Nobody has lost a link for it, and each has one line.
+        // No member has lost a link, and each has logged it once.
         Assert.All(_logs, log => Assert.Single(log.Usual));
         Assert.Contains("another process, at ", _logs[original.Number - 1].Usual[0]);
         Assert.Contains("two processes are running as", _logs[3].Usual[0]);
         Assert.Equal(NodeState.Member, original.Member.Status().NodeState);
 
-        // It has acknowledged nothing that the copy lacks. So the copy may go on in its place, once it is gone.
+        // The original has acknowledged nothing that the copy lacks, so the copy may replace it once it stops.
         original.Stop();
         cluster.Tick(300);
         cluster.Write(leader, "after");

@@ -2,7 +2,7 @@ using Quorate.Raft;
 
 namespace Quorate.Node.Tests.Peer;
 
-/// <summary>What links say of the levels of others, and what becomes of them when a level comes in force.</summary>
+/// <summary>How links report peers' feature levels, and what happens to them when the active level rises.</summary>
 public sealed class FeatureLevelLinkTests
 {
     private readonly MemoryNetwork _network = new();
@@ -31,7 +31,7 @@ public sealed class FeatureLevelLinkTests
         one.Link.SetPeers([before.Info]);
         _network.Tick(5, one, before);
 
-        // The process before has ended, and nobody has said so to the other side of its connection.
+        // The previous process has exited without closing its connection.
         var after = new HubMember(_network, 2, options => Knowing(options, 3));
         after.Link.SetPeers([one.Info]);
         _network.Tick(5, after);

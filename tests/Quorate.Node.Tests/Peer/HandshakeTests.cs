@@ -182,7 +182,7 @@ public sealed class HandshakeTests
         Assert.Equal(because, refusal?.Because);
     }
 
-    // Who lost its directory says that it is who it was; its cluster wants it as a new member.
+    // A node that lost its directory claims its old id, but its cluster invites it as a new member.
     [Fact]
     public void Bootstrapping_node_rejoins_its_own_cluster_only_under_a_new_id()
     {
@@ -339,7 +339,7 @@ public sealed class HandshakeTests
         State = state, ClusterId = state == NodeState.Unconfigured ? UInt128.Zero : 0xC2,
     };
 
-    // As a member of cluster C1 says it to whom its committed configuration names.
+    // The hello that a member of cluster C1 sends to a node in its committed configuration.
     private static PeerHello Invitation() => Good with
     {
         IsInvitation = true, Expected = Own.Member, ExpectedDirectory = Own.DirectoryId, ExpectedName = "newcomer",

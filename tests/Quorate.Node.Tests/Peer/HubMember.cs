@@ -4,7 +4,7 @@ using Quorate.Storage;
 
 namespace Quorate.Node.Tests.Peer;
 
-/// <summary>A hub and what it told: link news, frames and log lines, each as a line of text.</summary>
+/// <summary>A hub whose link events, frames and log messages are recorded as lines of text.</summary>
 internal sealed class HubMember : IPeerSink, IGroupSink, ILogger
 {
     public HubMember(
@@ -26,7 +26,7 @@ internal sealed class HubMember : IPeerSink, IGroupSink, ILogger
 
     public PeerHub Hub { get; }
 
-    /// <summary>How it sends for its group.</summary>
+    /// <summary>The sender for its group.</summary>
     public GroupLink Link { get; }
 
     public PeerMetrics Metrics { get; } = new(meterFactory: null);

@@ -1,6 +1,6 @@
 namespace Quorate.Node.Tests.Peer;
 
-/// <summary>A network of one thread: what happens is a queue of steps, taken by <see cref="Run"/>.</summary>
+/// <summary>A single-threaded network. Events are queued until <see cref="Run"/> processes them.</summary>
 internal sealed class MemoryNetwork
 {
     private readonly SortedDictionary<string, Func<IPeerConnection, IPeerConnectionHandler?>> _listeners = new(
@@ -9,7 +9,7 @@ internal sealed class MemoryNetwork
     private readonly Queue<Action> _steps = new();
     private readonly List<string> _silent = [];
 
-    /// <summary>Bytes vanish, and dials stay without an answer, while this is set.</summary>
+    /// <summary>While set, data is dropped and dials hang.</summary>
     public bool IsCut { get; set; }
 
     /// <summary>Dials since the start.</summary>
@@ -22,12 +22,12 @@ internal sealed class MemoryNetwork
 
     public void StopListening(string url) => _listeners.Remove(url);
 
-    /// <summary>Dials to an address stay without an answer from here on.</summary>
+    /// <summary>Makes further dials to an address hang.</summary>
     public void Silence(string url) => _silent.Add(url);
 
     public void Post(Action step) => _steps.Enqueue(step);
 
-    /// <summary>Takes steps until there are none.</summary>
+    /// <summary>Processes events until the queue is empty.</summary>
     public void Run()
     {
         while (_steps.TryDequeue(out var step))
@@ -36,7 +36,7 @@ internal sealed class MemoryNetwork
         }
     }
 
-    /// <summary>Ticks the hubs of these members, and takes the steps that come of it before the next tick.</summary>
+    /// <summary>Ticks the hubs of these members, and processes the resulting events after each tick.</summary>
     public void Tick(int count, params HubMember[] members)
     {
         for (var tick = 0; tick < count; tick++)
@@ -104,10 +104,10 @@ internal sealed class MemoryNetwork
 
         public IPeerConnectionHandler? Handler { get; set; }
 
-        /// <summary>Sends, so far.</summary>
+        /// <summary>The number of sends so far.</summary>
         public int Sends { get; private set; }
 
-        /// <summary>Takes nothing more, as if its output were full.</summary>
+        /// <summary>Rejects sends, as if its output buffer were full.</summary>
         public bool IsFull { get; set; }
 
         public bool TrySend(ReadOnlySpan<byte> bytes)
@@ -160,7 +160,7 @@ internal sealed class MemoryNetwork
                 return;
             }
 
-            // In pieces: a frame may be cut anywhere.
+            // Deliver in pieces, because a frame may be split anywhere.
             foreach (var piece in bytes.Chunk(7))
             {
                 _arrived.AddRange(piece);

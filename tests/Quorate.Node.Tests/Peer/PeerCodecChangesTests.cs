@@ -3,7 +3,7 @@ using Quorate.Raft;
 
 namespace Quorate.Node.Tests.Peer;
 
-/// <summary>Changes of the members as bytes: what is written is read again, everything else is refused.</summary>
+/// <summary>Encoded membership changes round-trip, and invalid encodings are rejected.</summary>
 public sealed class PeerCodecChangesTests
 {
     private const int ProposalAt = 32;
@@ -159,7 +159,7 @@ public sealed class PeerCodecChangesTests
                 value = (byte)random.Next();
             }
 
-            // Half of them get as far as their urls.
+            // Half of the inputs are valid up to their URLs.
             if (round % 2 == 0 && body.Length > KindAt)
             {
                 body.AsSpan(8, 8).CopyTo(body.AsSpan(ProposalAt));
@@ -208,7 +208,7 @@ public sealed class PeerCodecChangesTests
         Assert.False(PeerCodec.TryReadChangeAnswer(body, out _));
     }
 
-    // A later version may refuse for reasons that this one does not know: it is a refusal with words all the same.
+    // A later version may send an unknown reason. It is still decoded as a rejection with its message.
     [Fact]
     public void Reason_of_a_later_version_is_read_as_its_number()
     {

@@ -163,7 +163,7 @@ public sealed class PeerCodecTests
 
                 var fault = PeerFrame.Read(frame, PeerFrame.BodyBytesMax, out _, out var used);
 
-                // A length that grew makes the reader wait for bytes; the checksum then tells.
+                // A larger length makes the reader wait for more bytes. The checksum then detects the damage.
                 Assert.True(fault is not null || used == 0, $"bit {bit}");
                 frame[bit / 8] ^= (byte)(1 << (bit % 8));
             }

@@ -5,7 +5,7 @@ using Shared;
 
 namespace Quorate.Node.Tests.Peer;
 
-/// <summary>Bytes of every kind of frame, as they were written once: later builds read and write them still.</summary>
+/// <summary>Recorded encodings of every frame kind, which later builds must still read and write.</summary>
 public sealed class PeerFixtureTests
 {
     public static TheoryData<string> Names => [.. Examples().Keys.Order(StringComparer.Ordinal)];
@@ -97,7 +97,7 @@ public sealed class PeerFixtureTests
         return frames;
     }
 
-    // As in vote-request.
+    // The type name in kebab case, such as vote-request.
     private static string NameOf(object record) => string.Concat(record.GetType().Name.Select(
         (letter, at) => at > 0 && char.IsUpper(letter) ? $"-{letter}" : $"{letter}")).ToLowerInvariant();
 

@@ -2,7 +2,7 @@ using Quorate.Raft;
 
 namespace Quorate.Node.Tests.Peer;
 
-/// <summary>Where a peer is looked for, and what is told while it is not found.</summary>
+/// <summary>Which addresses a peer is dialed at, and what is logged while it is unreachable.</summary>
 public sealed class PeerHubAddressTests
 {
     private const string Elsewhere = "http://elsewhere:2380";

@@ -2,7 +2,7 @@ using Quorate.Raft;
 
 namespace Quorate.Node.Tests.Peer;
 
-/// <summary>Hubs that ask who is there, invite, and tell who was removed.</summary>
+/// <summary>Inquiries, invitations and removal notices between hubs.</summary>
 public sealed class PeerHubInquiryTests
 {
     private readonly MemoryNetwork _network = new();
@@ -268,7 +268,7 @@ public sealed class PeerHubInquiryTests
         State = () => state,
     };
 
-    /// <summary>Hears everything and does nothing.</summary>
+    /// <summary>Ignores all events.</summary>
     private sealed class Mute : IPeerConnectionHandler
     {
         public void Connected(IPeerConnection connection)

@@ -268,7 +268,7 @@ public sealed class PeerHubRefusalTests
     }
 }
 
-/// <summary>Somebody who connects and says anything.</summary>
+/// <summary>A client that connects and sends arbitrary bytes.</summary>
 internal sealed class Stranger : IPeerConnectionHandler
 {
     private IPeerConnection? _connection;
@@ -279,7 +279,7 @@ internal sealed class Stranger : IPeerConnectionHandler
 
     public void Connected(IPeerConnection connection) => _connection = connection;
 
-    /// <summary>What it was sent.</summary>
+    /// <summary>The bytes that it has received.</summary>
     public string Text { get; private set; } = "";
 
     public int Received(ReadOnlySpan<byte> bytes)

@@ -14,7 +14,7 @@ public sealed class PeerHubSuccessionTests
         var before = Process(boot: 10, one);
         _network.Tick(300, one, before);
 
-        // Its power went: nobody has closed its connections.
+        // After a power failure, its connections are not closed.
         var after = Process(boot: 11, one);
         _network.Tick(5, one, after);
         Assert.DoesNotContain("n1 up", after.News);
@@ -62,11 +62,11 @@ public sealed class PeerHubSuccessionTests
         Assert.Equal(["n1 up", "n1 down"], younger.News);
     }
 
-    // It may lead by then, and the election waits for that word.
+    // It may be the leader by then, and the election waits for that notification.
     [Theory]
     [InlineData(5)]
     [InlineData(95)]
-    public void Process_that_dies_soon_after_a_long_absence_is_found_gone_at_once(int ticksAlive)
+    public void Exit_soon_after_a_long_outage_is_detected_immediately(int ticksAlive)
     {
         var one = new HubMember(_network, 1);
         one.Link.SetPeers([new MemberInfo(new NodeId(2), "n2", [HubMember.UrlOf(2)])]);

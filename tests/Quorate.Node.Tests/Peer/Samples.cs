@@ -47,7 +47,7 @@ internal static class Samples
         return record;
     }
 
-    /// <summary>Three entries behind 40@4, the last one a configuration.</summary>
+    /// <summary>Three entries after 40@4. The last is a configuration.</summary>
     public static IReadOnlyList<ReadOnlyMemory<byte>> Records { get; } =
     [
         Record(8, 41, EntryKind.Noop, []),
@@ -75,7 +75,7 @@ internal static class Samples
         State = NodeState.Member,
     };
 
-    /// <summary>One that says all it can.</summary>
+    /// <summary>A sample with every field set.</summary>
     public static PeerHello LongHello() => Hello() with
     {
         State = NodeState.Alone, IsInvitation = true, IsInquiry = true, ExpectedDirectory = 0xD7, ExpectedName = "n7",
@@ -95,7 +95,7 @@ internal static class Samples
     public static ChangeAnswer Answer { get; } = new(
         Proposal(9), ChangeVerdict.Refused, ChangeRefusal.Unreachable, new NodeId(4), "nobody answers");
 
-    /// <summary>Every kind of frame that there is, each whole.</summary>
+    /// <summary>One complete frame of every kind.</summary>
     public static List<byte[]> Frames()
     {
         var frames = new List<byte[]>();

@@ -3,7 +3,7 @@ using Quorate.Storage;
 
 namespace Quorate.Node.Tests.Peer;
 
-/// <summary>What a newer member says and an older one does not know costs nothing but an answer.</summary>
+/// <summary>An older member responds to an unknown frame from a newer one and keeps the link.</summary>
 public sealed class UnknownFrameTests
 {
     private readonly MemoryNetwork _network = new();

@@ -6,7 +6,8 @@ using Quorate.Storage;
 namespace Quorate.Node.Tests.Recovery;
 
 /// <summary>
-/// A data directory as a voter of the list n1, n2, n3 has left it. Entry 1 of term 1 names the three; the rest is told.
+/// Builds the data directory of one of the voters n1, n2 and n3. Entry 1, in term 1, is their configuration, and the
+/// test supplies the rest.
 /// </summary>
 internal sealed class LeftDirectory(int number)
 {
@@ -19,16 +20,16 @@ internal sealed class LeftDirectory(int number)
     public DirectoryIdentity Identity { get; init; } =
         new(Cluster, new NodeId((ulong)number), DirectoryOf(number), $"n{number}");
 
-    /// <summary>Up to here it knows its entries to be committed.</summary>
+    /// <summary>The highest index that it knows to be committed.</summary>
     public ulong Commit { get; init; }
 
     /// <summary>The newest term that it has seen; at least that of its last entry.</summary>
     public ulong Term { get; init; }
 
-    /// <summary>Entries up to this one are in a snapshot, and the log begins behind.</summary>
+    /// <summary>The snapshot's last index. The log starts after it.</summary>
     public int SnapshotAt { get; init; }
 
-    /// <summary>Members whose directories it has met.</summary>
+    /// <summary>The members whose directory ids it has recorded.</summary>
     public IReadOnlyList<PeerNote> Met { get; init; } = [];
 
     /// <summary>If set, it lost a log that may have reached this entry, and has been sent its entries since.</summary>
@@ -76,7 +77,7 @@ internal sealed class LeftDirectory(int number)
         return this;
     }
 
-    /// <summary>Writes it.</summary>
+    /// <summary>Writes the directory to a file system.</summary>
     public LeftDirectory On(IFileSystem files)
     {
         files.CreateDirectory("/data");
@@ -109,7 +110,6 @@ internal sealed class LeftDirectory(int number)
         return this;
     }
 
-    /// <summary>Surveys it.</summary>
     public DirectorySurvey Survey(IFileSystem files)
     {
         using var directory = DataDirectory.Open(files, Path);

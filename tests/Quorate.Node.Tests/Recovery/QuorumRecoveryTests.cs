@@ -8,7 +8,7 @@ using Quorate.Storage.Tests;
 
 namespace Quorate.Node.Tests.Recovery;
 
-/// <summary>What a recovery from a lost quorum makes of a directory.</summary>
+/// <summary>How quorum recovery changes a data directory.</summary>
 public sealed class QuorumRecoveryTests
 {
     private static readonly DateTimeOffset At = new(2026, 1, 31, 12, 30, 15, TimeSpan.Zero);

@@ -3,7 +3,7 @@ using Quorate.Storage;
 
 namespace Quorate.Node.Tests.Recovery;
 
-/// <summary>Which directory a lost quorum is recovered from, and what is said of the rest.</summary>
+/// <summary>Which directory quorum recovery chooses, and what it reports about the others.</summary>
 public sealed class RecoveryPlanTests
 {
     private const StringComparison Ordinal = StringComparison.Ordinal;
@@ -78,7 +78,7 @@ public sealed class RecoveryPlanTests
         var old = new LeftDirectory(2).Puts(2).On(_files);
         var from = _files.List("/data/n1/snapshots").Single();
 
-        // The snapshot was received and named; the marker in the log was not written any more.
+        // The snapshot was received and renamed, but its marker was never written to the log.
         using (var directory = DataDirectory.Open(_files, old.Path))
         {
             using var reader = OpenSnapshot(left.Path).OpenNewest()!;

@@ -2,12 +2,12 @@ using Microsoft.Extensions.Logging;
 
 namespace Quorate.Node.Tests;
 
-/// <summary>Keeps what is logged, a line each.</summary>
+/// <summary>Records log messages, one per line.</summary>
 internal sealed class LineLogger : ILoggerFactory, ILogger
 {
     public List<string> All { get; } = [];
 
-    /// <summary>What is seen at the level that is usual.</summary>
+    /// <summary>The messages visible at the default log level.</summary>
     public List<string> Usual { get; } = [];
 
     public List<string> Warnings { get; } = [];

@@ -4,7 +4,7 @@ using Quorate.Storage;
 
 namespace Quorate.Node.Tests;
 
-/// <summary>A start line and the directory that it meets.</summary>
+/// <summary>How startup flags interact with the existing data directory.</summary>
 public sealed class NodeStarterTests
 {
     private const string Path = "/data";

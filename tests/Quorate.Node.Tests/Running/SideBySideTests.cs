@@ -1,6 +1,6 @@
 namespace Quorate.Node.Tests.Running;
 
-/// <summary>Two pieces of a start run at once, and fail as if they had run one after the other.</summary>
+/// <summary>Two startup tasks run in parallel, but fail as if they had run in sequence.</summary>
 public sealed class SideBySideTests
 {
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(30);

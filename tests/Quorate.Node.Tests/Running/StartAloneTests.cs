@@ -16,7 +16,7 @@ public sealed class StartAloneTests
             cluster.Write(leader, $"key{i}");
         }
 
-        // An idle log notes within a second what is committed.
+        // An idle log persists the commit index within a second.
         cluster.Tick(200);
         var node = cluster.Follower;
         foreach (var running in cluster.Running.ToList())

@@ -6,7 +6,7 @@ using Quorate.Storage;
 
 namespace Quorate.Node.Tests.Running;
 
-/// <summary>What somebody reads who has changed no setting: each line is worth its place.</summary>
+/// <summary>The log output with default settings, which should contain no noise.</summary>
 public sealed partial class UsualLogTests
 {
     private readonly LineLogger[] _logs = [new(), new(), new()];

@@ -2,7 +2,7 @@ namespace Quorate.Node.Tests.Snapshots;
 
 public sealed class ChunkSizeTests
 {
-    // An array for each chunk of a large state would else wait for a collection of everything.
+    // Chunk arrays on the large object heap would accumulate until a full garbage collection.
     [Fact]
     public void No_array_for_a_chunk_is_a_large_object()
     {

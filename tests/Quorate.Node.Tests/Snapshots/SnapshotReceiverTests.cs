@@ -7,7 +7,7 @@ using Shared;
 
 namespace Quorate.Node.Tests.Snapshots;
 
-/// <summary>What is received is looked through while it comes, before anybody else hears of it.</summary>
+/// <summary>A snapshot is validated as it arrives, before other components are notified.</summary>
 public sealed class SnapshotReceiverTests
 {
     private static readonly EntryId Last = new(new Term(2), new LogIndex(2));

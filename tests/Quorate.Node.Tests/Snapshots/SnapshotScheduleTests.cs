@@ -2,7 +2,7 @@ using Quorate.Raft;
 
 namespace Quorate.Node.Tests.Snapshots;
 
-/// <summary>Neither the log nor what snapshots write grows without bound.</summary>
+/// <summary>The schedule bounds both the log size and the bytes written for snapshots.</summary>
 public sealed class SnapshotScheduleTests
 {
     private readonly SnapshotSchedule _schedule = new(

@@ -4,7 +4,7 @@ using Quorate.Node.Tests.Members;
 
 namespace Quorate.Node.Tests.Transactions;
 
-/// <summary>Request ids and claims on whole members, in counted time.</summary>
+/// <summary>Request ids and claims on complete members, in virtual time.</summary>
 public sealed class TransactionTests
 {
     private static readonly byte[] Key = "n"u8.ToArray();

@@ -209,7 +209,7 @@ public sealed class WatchHubTests : IDisposable
             _owner.Changes.SelectMany(static piece => piece).Select(static change => change.Kv.ModRevision.Value));
     }
 
-    // Whatever is written and refused meanwhile: nobody misses anything, or hears it twice.
+    // No event is lost or duplicated, whatever is written or rejected meanwhile.
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
