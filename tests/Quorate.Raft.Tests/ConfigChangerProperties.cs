@@ -3,7 +3,7 @@ using FsCheck.Fluent;
 
 namespace Quorate.Raft.Tests;
 
-/// <summary>Steps between random configurations: what may follow what, and that quorums always meet.</summary>
+/// <summary>Which transitions between random configurations are valid, and that their quorums intersect.</summary>
 public class ConfigChangerProperties
 {
     [Fact]
@@ -74,7 +74,7 @@ public class ConfigChangerProperties
         return tally.Judge(config) == VoteResult.Won;
     }
 
-    // The target is drawn from the members of the current one with a few others, so that many may follow.
+    // Pick the target from the current members and a few others, so that many transitions are valid.
     private static (ClusterConfig Current, ClusterConfig Target) Make(ushort now, ushort next)
     {
         var (voters, learners) = ((byte)now, (byte)(now >> 8));

@@ -3,7 +3,7 @@ using static Quorate.Raft.Tests.Cluster.Solo;
 
 namespace Quorate.Raft.Tests;
 
-/// <summary>What no scenario needs and no section of the thesis says: start, limits, hints.</summary>
+/// <summary>Startup, limits and hints, which the scenarios and the thesis tests do not cover.</summary>
 public class CoreTests
 {
     private static readonly ClusterConfig Three = new([N1, N2, N3]);

@@ -3,7 +3,7 @@ using Quorate.Raft.Tests.Cluster;
 namespace Quorate.Raft.Tests;
 
 /// <summary>
-/// Random inputs against the safety laws of Raft, then a calm end in which the cluster must be live.
+/// Checks Raft's safety invariants under random inputs, and then liveness without faults.
 /// <c>QUORATE_FUZZ_SEEDS=1000</c> runs more seeds.
 /// </summary>
 public class FuzzTests
@@ -29,7 +29,7 @@ public class FuzzTests
         {
             if (Run(seed, members, spares, isTraced: false) is not null)
             {
-                // The same seed again, this time writing down what happens.
+                // Rerun the seed with tracing.
                 Assert.Fail(Run(seed, members, spares, isTraced: true) ?? $"seed {seed} failed once and not again");
             }
         }

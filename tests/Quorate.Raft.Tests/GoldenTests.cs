@@ -26,7 +26,7 @@ public class GoldenTests
     [Fact]
     public void Every_event_type_occurs_in_a_scenario()
     {
-        // These three have unit tests: nothing in a scenario of correct members brings them about.
+        // These three have unit tests, because correct members never cause them in a scenario.
         SortedSet<string> told = new(StringComparer.Ordinal)
         {
             nameof(RaftFact.MessageRejected), nameof(RaftFact.ConfigInForce), nameof(RaftFact.SnapshotIgnored),

@@ -3,7 +3,7 @@ using FsCheck.Fluent;
 
 namespace Quorate.Raft.Tests;
 
-/// <summary>Quorum arithmetic against twins that sort and count.</summary>
+/// <summary>Compares quorum arithmetic with simple models that sort and count.</summary>
 public class QuorumProperties
 {
     [Fact]

@@ -3,7 +3,7 @@ using static Quorate.Raft.Tests.Cluster.Solo;
 
 namespace Quorate.Raft.Tests;
 
-/// <summary>The table of the term gate, row by row, and what no correct member sends.</summary>
+/// <summary>How messages from lower, equal and higher terms are handled, and invalid messages.</summary>
 public class TermGateTests
 {
     public static TheoryData<Message> LeaderMessagesOfALowerTerm => new(

@@ -1,11 +1,11 @@
 namespace Quorate.Raft.Tests.Cluster;
 
-/// <content>Members that come and go.</content>
+/// <content>Membership changes.</content>
 internal sealed partial class FuzzRun
 {
     private readonly bool _hasSpares;
 
-    // Whatever may be asked, sensible or not: the core judges.
+    // Propose any change, valid or not. The core validates it.
     private void ChangeSome(TestMember asked)
     {
         if (_random.Chance(20))

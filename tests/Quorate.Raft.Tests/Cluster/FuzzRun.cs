@@ -1,7 +1,9 @@
 namespace Quorate.Raft.Tests.Cluster;
 
-/// <summary>One random run: a network that drops, doubles and reorders, disks that are slow and lose what was not
-/// durable, snapshots, forwarded proposals and reads; with spares, members that come and go.</summary>
+/// <summary>
+/// One random run with snapshots, forwarded proposals and reads. The network drops, duplicates and reorders, and disks
+/// are slow and lose unsynced writes. With spare nodes, the membership changes too.
+/// </summary>
 internal sealed partial class FuzzRun
 {
     private readonly TestRandom _random;
@@ -204,7 +206,7 @@ internal sealed partial class FuzzRun
 
     private void PersistOne(TestMember member)
     {
-        // The log thread sends what was held before the core hears of the sync, and the two may lie apart.
+        // The log thread sends held messages before it notifies the core of the sync, possibly much earlier.
         if (member.Disk.PendingCount > 0 && _random.Chance(60))
         {
             Trace($"sync {member.Id}");
@@ -218,7 +220,7 @@ internal sealed partial class FuzzRun
         }
     }
 
-    // A crash keeps some writes whose completion nobody has heard of.
+    // Some writes survive a crash although their completion was never reported.
     private void KeepSomeWrites(TestMember member)
     {
         while (member.Disk.PendingCount > 0 && _random.Chance(40))
@@ -377,7 +379,7 @@ internal sealed partial class FuzzRun
         }
     }
 
-    // Each member that did something, at once: a law broken for a moment only is broken too.
+    // Check each member right after it acts, to catch transient invariant violations.
     private void CheckState(TestMember member)
     {
         var at = (int)member.Id.Value - 1;

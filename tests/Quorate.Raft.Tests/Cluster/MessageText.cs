@@ -1,6 +1,6 @@
 namespace Quorate.Raft.Tests.Cluster;
 
-/// <summary>Messages as goldens print them: short, and without what a scenario never needs.</summary>
+/// <summary>Formats messages for golden files, omitting fields that no scenario needs.</summary>
 internal static class MessageText
 {
     public static string Of(Message message) =>

@@ -1,6 +1,6 @@
 namespace Quorate.Raft.Tests.Cluster;
 
-/// <summary>The safety laws over all members (thesis, figure 3.2), and those of proposals and reads.</summary>
+/// <summary>Raft's safety invariants (thesis, figure 3.2), and those of proposals and reads.</summary>
 internal sealed class SafetyLaws
 {
     private readonly SortedDictionary<ulong, NodeId> _leaders = [];
@@ -8,10 +8,10 @@ internal sealed class SafetyLaws
     private readonly Dictionary<ReadId, int> _readFloors = [];
     private readonly HashSet<ProposalId> _proposals = [];
 
-    // Log matching: an entry has one content and one predecessor, wherever it stands.
+    // Log matching: an entry has the same content and predecessor in every log.
     private readonly Dictionary<EntryId, (EntryHeader Header, EntryId Before)> _entries = [];
 
-    // What a configuration entry says, wherever it stands.
+    // The content of each configuration entry, in any log.
     private readonly Dictionary<EntryId, ClusterConfig> _configs = [];
 
     public void OnApply(TestMember member, EntryHeader header)
@@ -27,7 +27,7 @@ internal sealed class SafetyLaws
         Assert.Equal(metadata.Last, _committed[(int)metadata.Last.Index.Value].Id);
 
     /// <summary>
-    /// A change was taken: one at a time, on a committed configuration, after an entry of the leader's own term.
+    /// Checks an accepted change: one at a time, on a committed configuration, after an entry of the leader's term.
     /// </summary>
     public void OnChange(RaftCore core, ConfigOutcome outcome)
     {

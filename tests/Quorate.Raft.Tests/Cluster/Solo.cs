@@ -1,7 +1,8 @@
 namespace Quorate.Raft.Tests.Cluster;
 
 /// <summary>
-/// n1 of a cluster, alone with the test, which plays all others. No jitter: timeouts are 10, beats 3 ticks.
+/// The member n1, with the test acting as its peers. Without jitter, the election timeout is 10 ticks and the heartbeat
+/// interval 3.
 /// </summary>
 internal sealed class Solo
 {
@@ -40,7 +41,7 @@ internal sealed class Solo
 
     public List<ReadAnswer> Reads => _member.Reads;
 
-    /// <summary>Messages that may leave, and left; the list is the test's to clear.</summary>
+    /// <summary>The messages sent. The test may clear the list.</summary>
     public List<Message> Sent => _member.Outbox;
 
     /// <summary>Messages that wait for the disk.</summary>
@@ -61,7 +62,7 @@ internal sealed class Solo
     public static Message.VoteRequest AskVote(NodeId from, ulong term, EntryId last, bool transfer = false) =>
         new(from, N1, new Term(term), last, transfer);
 
-    /// <summary>n2 echoes a read round in t2, with nothing to say of its log.</summary>
+    /// <summary>n2 echoes a read round in term 2 without acknowledging any entries.</summary>
     public static Message Echo(ulong round) => new Message.HeartbeatResponse(
         new NodeId(2), new NodeId(1), new Term(2), round, LogIndex.Zero, LogIndex.Zero, LogIndex.Zero);
 

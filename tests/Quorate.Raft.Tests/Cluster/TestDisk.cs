@@ -32,7 +32,7 @@ internal sealed class TestDisk
     /// <summary>Messages that wait for a write.</summary>
     public IEnumerable<Message> Held => _pending.SelectMany(write => write.Held);
 
-    /// <summary>Entries of these terms, for the start of a scenario; the last one's is known.</summary>
+    /// <summary>Appends entries with these terms to set up a scenario, and raises the current term to match.</summary>
     public void Extend(ulong[] terms)
     {
         foreach (var term in terms)
@@ -49,7 +49,7 @@ internal sealed class TestDisk
         LogWrite write, EntryHeader[] entries, ConfigEntry[] configs, Message[] held, SnapshotMetadata? tables) =>
         _pending.Enqueue(new PendingWrite(write, entries, configs, held, tables));
 
-    /// <summary>These too wait for the newest write in flight.</summary>
+    /// <summary>These messages also wait for the newest write in flight.</summary>
     public void HoldAlso(IReadOnlyList<Message> held)
     {
         var writes = _pending.ToArray();
@@ -61,7 +61,7 @@ internal sealed class TestDisk
         }
     }
 
-    /// <summary>Makes the oldest pending write durable and says what may happen now.</summary>
+    /// <summary>Makes the oldest pending write durable and returns it.</summary>
     public PendingWrite CompleteOldest()
     {
         var done = _pending.Dequeue();
@@ -71,7 +71,7 @@ internal sealed class TestDisk
 
     public void LosePending() => _pending.Clear();
 
-    /// <summary>Log and snapshot are lost; its member begins again, in the next term.</summary>
+    /// <summary>Discards the log and snapshot. The member restarts in the next term.</summary>
     public void LoseLog()
     {
         LastHeld = Last;
@@ -92,7 +92,7 @@ internal sealed class TestDisk
         LastHeld = LastHeld,
     };
 
-    /// <summary>A snapshot was taken here; entries up to <paramref name="upTo"/> go.</summary>
+    /// <summary>Records a local snapshot and trims entries up to <paramref name="upTo"/>.</summary>
     public void Trim(LogIndex upTo, SnapshotMetadata snapshot)
     {
         Snapshot = snapshot;

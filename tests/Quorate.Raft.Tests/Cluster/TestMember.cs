@@ -1,8 +1,8 @@
 namespace Quorate.Raft.Tests.Cluster;
 
 /// <summary>
-/// The smallest shell a core can have: it does what <see cref="Ready"/> says, in the order it says, with a disk and
-/// an apply queue that move only when told.
+/// A minimal driver for the Raft core. It carries out each <see cref="Ready"/> in order, and its disk and apply queue
+/// advance only on request.
 /// </summary>
 internal sealed class TestMember(RaftOptions options, IRandomSource random, TestDisk disk)
 {
@@ -26,7 +26,7 @@ internal sealed class TestMember(RaftOptions options, IRandomSource random, Test
 
     public List<SnapshotToSend> SnapshotsToSend { get; } = [];
 
-    /// <summary>Messages that may leave, gathered until the cluster fetches them.</summary>
+    /// <summary>Outgoing messages, queued until the cluster collects them.</summary>
     public List<Message> Outbox { get; } = [];
 
     public Action<RaftFact> OnFact { get; set; } = static _ => { };
@@ -68,7 +68,7 @@ internal sealed class TestMember(RaftOptions options, IRandomSource random, Test
     public ProposalHeader NextProposal(int length = 100) =>
         new(new ProposalId(Id, _nonce, ++_sequence), EntryKind.Command, length);
 
-    /// <summary>Proposes here; a follower's shell sends the forward itself.</summary>
+    /// <summary>Proposes on this member. On a follower, the driver forwards the proposal.</summary>
     public StepOutcome Propose(params ProposalHeader[] proposals)
     {
         var outcome = Core!.Propose(proposals);

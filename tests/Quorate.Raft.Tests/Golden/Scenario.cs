@@ -2,9 +2,7 @@ using Quorate.Raft.Tests.Cluster;
 
 namespace Quorate.Raft.Tests.Golden;
 
-/// <summary>
-/// A cluster that a golden file moves by hand. Nothing happens by itself: disks, apply and network wait for their verb.
-/// </summary>
+/// <summary>A cluster driven by a golden file. Disks, apply and the network advance only on its commands.</summary>
 /// <remarks>
 /// <c>cluster voters=3 learners=0 election=10 heartbeat=3</c> makes members n1, n2 ... whose log holds the
 /// configuration as 1@1 (with <c>haste=1</c> their first election is soon, with <c>stagger=1</c> they time out in
@@ -24,7 +22,7 @@ internal sealed class Scenario
     private TestMember[] _members = [];
     private ulong _reads;
 
-    /// <summary>The kinds of facts told so far, muted ones too.</summary>
+    /// <summary>The event types reported so far, including muted ones.</summary>
     public SortedSet<string> Marks { get; } = new(StringComparer.Ordinal);
 
     public IEnumerable<string> Execute(string line)
@@ -234,7 +232,7 @@ internal sealed class Scenario
         }
     }
 
-    // How a leader comes about is told by the scenarios of elections; the others begin with one.
+    // Only the election scenarios print an election. The others start with a leader.
     private void Elect(TestMember member, string settling)
     {
         while (member.Core!.Status().Role == RaftRole.Follower)
@@ -257,7 +255,7 @@ internal sealed class Scenario
         }
     }
 
-    // The next forward for it arrives, and its shell has no room.
+    // Delivers the next forward as if the member's queue were full.
     private void RefuseForward(TestMember member)
     {
         var forward = _pool.OfType<Message.ForwardedProposals>().First(one => one.To == member.Id);
@@ -352,7 +350,7 @@ internal sealed class Scenario
 
     private void Move(string verb, string[] words)
     {
-        // Without a filter: until the network is quiet. With one: what is there now.
+        // Delivers until the network is idle or, with a filter, only the messages that are queued now.
         var isWhole = words.Length == 0 && verb == "deliver";
         do
         {
@@ -408,7 +406,7 @@ internal sealed class Scenario
         return true;
     }
 
-    // Until the network is quiet, and the disks and apply of these members.
+    // Runs until the network and these members' disks and apply queues are idle.
     private void Settle(string who)
     {
         var isBusy = true;
