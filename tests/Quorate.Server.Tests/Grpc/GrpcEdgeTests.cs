@@ -13,7 +13,7 @@ using Lease = Quorate.Protocol.Lease;
 
 namespace Quorate.Server.Tests.Grpc;
 
-/// <summary>Whom a member answers at all, and what it refuses under pressure; over a member that tests lead.</summary>
+/// <summary>Which calls a member accepts, and which it rejects under load, using a fake member.</summary>
 public sealed class GrpcEdgeTests : IAsyncLifetime
 {
     private static readonly Metadata WantsLeader = new() { { "hasleader", "true" } };
@@ -80,7 +80,7 @@ public sealed class GrpcEdgeTests : IAsyncLifetime
         var config = new ClusterConfig([new NodeId(FakeMember.Other)], learners: [new NodeId(FakeMember.Self)]);
         _api.Member.Status = status with { Raft = status.Raft with { Config = config } };
 
-        // One that was added as a voter, and is only catching up, is no learner to etcd's clients.
+        // A member that was added as a voter and is still catching up is not reported as a learner to etcd clients.
         await Kv.RangeAsync(new RangeRequest { Key = Bytes("a") });
         _api.Member.Status = _api.Member.Status with
         {

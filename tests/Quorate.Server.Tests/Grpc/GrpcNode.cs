@@ -6,7 +6,7 @@ using Quorate.Server.Tests.Nodes;
 
 namespace Quorate.Server.Tests.Grpc;
 
-/// <summary>One real node, and a client of the packages' own that speaks gRPC with it.</summary>
+/// <summary>One real node and a standard gRPC client.</summary>
 public sealed class GrpcNode : IAsyncLifetime
 {
     private readonly TempDirectory _directory = new();
@@ -51,7 +51,7 @@ public sealed class GrpcNode : IAsyncLifetime
     public async Task<long> PutAsync(string key, string value) =>
         (await Kv.PutAsync(new PutRequest { Key = Bytes(key), Value = Bytes(value) })).Header.Revision;
 
-    /// <summary>What a call is refused with, as the client sees it.</summary>
+    /// <summary>The error of a rejected call, as the client sees it.</summary>
     public static async Task<(StatusCode Code, string Text)> RefusalOfAsync<T>(AsyncUnaryCall<T> call)
     {
         var refused = await Assert.ThrowsAsync<RpcException>(async () => await call);

@@ -5,7 +5,7 @@ using static Quorate.Server.Tests.Grpc.GrpcNode;
 
 namespace Quorate.Server.Tests.Grpc;
 
-/// <summary>The services Lock and Election, with the keys and words of etcd.</summary>
+/// <summary>The Lock and Election services, with etcd's keys and error messages.</summary>
 [Collection("real nodes")]
 public sealed class HolderServiceTests(GrpcNode node) : IClassFixture<GrpcNode>
 {

@@ -11,7 +11,7 @@ using static Quorate.Server.Tests.Grpc.Http2Wire;
 namespace Quorate.Server.Tests.Grpc;
 
 /// <summary>
-/// What arrives at an open port. Each caller is told by a status or a closed connection, and nobody else notices.
+/// Malformed and abusive input gets an error status or a closed connection, and affects no other client.
 /// </summary>
 [Collection("real nodes")]
 public sealed class HostileInputTests(GrpcNode node) : IClassFixture<GrpcNode>
@@ -48,7 +48,7 @@ public sealed class HostileInputTests(GrpcNode node) : IClassFixture<GrpcNode>
 
         Assert.Equal((what, (int)expected), (what, await wire.StatusOfAsync(1)));
 
-        // The connection is as good as before.
+        // The connection is still usable.
         await wire.SendAsync(
             Frame(Headers, EndHeaders, 3, HeadersOf(Put)), Frame(Data, EndStream, 3, Message(Small)));
         Assert.Equal(0, await wire.StatusOfAsync(3));
@@ -72,7 +72,7 @@ public sealed class HostileInputTests(GrpcNode node) : IClassFixture<GrpcNode>
         }
         catch (IOException)
         {
-            // It was closed under our hands.
+            // The server has already closed the connection.
         }
 
         Assert.InRange(sent, 0, 9_999);
@@ -170,7 +170,7 @@ public sealed class HostileInputTests(GrpcNode node) : IClassFixture<GrpcNode>
         await AssertAllComeOnceReadAsync(wire);
     }
 
-    // Made all at once, the last ones would be dropped.
+    // If all responses were built at once, the last ones would be dropped.
     [Theory]
     [InlineData("Txn")]
     [InlineData("RangeStream")]
@@ -196,7 +196,7 @@ public sealed class HostileInputTests(GrpcNode node) : IClassFixture<GrpcNode>
 
         await wire.RepeatAsync(headers, body, UnreadCalls);
 
-        // Time for a node that would not wait to show it.
+        // Give a node without backpressure time to show that.
         await Task.Delay(TimeSpan.FromSeconds(1));
         await AssertOthersAreServedAsync();
         await AssertAllComeOnceReadAsync(wire);
@@ -276,7 +276,7 @@ public sealed class HostileInputTests(GrpcNode node) : IClassFixture<GrpcNode>
         Assert.Empty(missing);
     }
 
-    // The headers of an answer need no window, so they tell how many were made.
+    // Response headers are not flow-controlled, so they show how many responses were built.
     private static async Task AssertSmallRangePassesAsync(Http2Wire wire)
     {
         const int Stream = 10_001, Crowd = (int)(SendBacklog.CrowdedBytes >> 20);
@@ -316,11 +316,11 @@ public sealed class HostileInputTests(GrpcNode node) : IClassFixture<GrpcNode>
         }
         catch (IOException)
         {
-            // Closed in the hard way.
+            // The connection was reset.
         }
     }
 
-    // Little that becomes much.
+    // A decompression bomb.
     private static byte[] Bomb()
     {
         using var packed = new MemoryStream();

@@ -21,8 +21,8 @@ public sealed partial class Http2Wire : IDisposable
     {
     }
 
-    /// <summary>Connects, and says that it speaks HTTP/2.</summary>
-    /// <param name="url">Where.</param>
+    /// <summary>Connects and sends the HTTP/2 preface.</summary>
+    /// <param name="url">The server's URL.</param>
     /// <param name="window">How much may be sent on a stream before its client has taken some.</param>
     /// <param name="takesAll">Whether any number of answers may be sent on all of them together.</param>
     public static async Task<Http2Wire> ConnectAsync(string url, int window = 65_535, bool takesAll = true)
@@ -33,7 +33,7 @@ public sealed partial class Http2Wire : IDisposable
         wire._stream = wire._socket.GetStream();
         await wire.SendAsync(Encoding.ASCII.GetBytes("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"));
 
-        // Without a table every header is written out, so that it can be found in the bytes.
+        // Without an HPACK table every header is a literal, so a byte search can find it.
         byte[] settings = [0, 1, 0, 0, 0, 0, 0, 4, 0, 0, 0, 0];
         BinaryPrimitives.WriteInt32BigEndian(settings.AsSpan(8), window);
         await wire.SendAsync(Frame(Settings, 0, 0, settings));
@@ -45,7 +45,7 @@ public sealed partial class Http2Wire : IDisposable
         return wire;
     }
 
-    /// <summary>The headers of a call, as they stand in a frame.</summary>
+    /// <summary>The encoded header block of a gRPC call.</summary>
     public static byte[] HeadersOf(string method, params (string Name, string Value)[] others)
     {
         (string, string)[] usual =
@@ -56,11 +56,11 @@ public sealed partial class Http2Wire : IDisposable
         return [.. usual.Concat(others).SelectMany(static header => Header(header.Item1, header.Item2))];
     }
 
-    /// <summary>The headers of a request that is no call of gRPC.</summary>
+    /// <summary>The encoded header block of a plain HTTP request.</summary>
     public static byte[] PlainHeadersOf(string verb, string path) =>
         [.. Header(":method", verb), .. Header(":scheme", "http"), .. Header(":path", path)];
 
-    /// <summary>One header, written out.</summary>
+    /// <summary>Encodes one header as a literal.</summary>
     public static byte[] Header(string name, string value) => [0, .. Text(name), .. Text(value)];
 
     /// <summary>A frame as it goes over the wire.</summary>
@@ -93,7 +93,7 @@ public sealed partial class Http2Wire : IDisposable
     public Task CallAsync(string method, byte[] request, int times) =>
         RepeatAsync(HeadersOf(method), Message(request), times);
 
-    /// <summary>The same for any request.</summary>
+    /// <summary>Sends the same request on each of the first streams.</summary>
     public async Task RepeatAsync(byte[] headers, byte[] body, int times)
     {
         for (var stream = 1; stream < 2 * times; stream += 2)
@@ -102,7 +102,7 @@ public sealed partial class Http2Wire : IDisposable
         }
     }
 
-    /// <summary>Says that it will send nothing more, and stays to listen.</summary>
+    /// <summary>Half-closes the connection, so that it can still read.</summary>
     public void Finish() => _socket.Client.Shutdown(SocketShutdown.Send);
 
     /// <summary>The next frame; null when the server has closed the connection.</summary>
@@ -135,7 +135,9 @@ public sealed partial class Http2Wire : IDisposable
         throw new IOException($"The connection has ended before a frame of type {type}.");
     }
 
-    /// <summary>Waits until the server has taken all that was sent, and gives the types of what it has said.</summary>
+    /// <summary>
+    /// Waits until the server has processed all input, and returns the types of the frames that it sent.
+    /// </summary>
     public async Task<List<byte>> SettleAsync()
     {
         await SendAsync(Frame(Ping, 0, 0, new byte[8]));
@@ -173,7 +175,7 @@ public sealed partial class Http2Wire : IDisposable
         return -1;
     }
 
-    /// <summary>Reads until the server closes, and tells why it did: the code of its last word, or null.</summary>
+    /// <summary>Reads until the server closes the connection, and returns its GOAWAY code or null.</summary>
     public async Task<int?> ReadToEndAsync()
     {
         int? why = null;
@@ -193,7 +195,7 @@ public sealed partial class Http2Wire : IDisposable
 
     private static byte[] Text(string text) => [(byte)text.Length, .. Encoding.Latin1.GetBytes(text)];
 
-    // The length of the value stands between the two.
+    // The value's length is encoded between the name and the value.
     [GeneratedRegex("grpc-status.([0-9]+)", RegexOptions.Singleline)]
     private static partial Regex StatusHeader();
 }

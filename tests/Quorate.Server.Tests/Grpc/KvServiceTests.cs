@@ -9,7 +9,7 @@ using static Quorate.Server.Tests.Grpc.GrpcNode;
 
 namespace Quorate.Server.Tests.Grpc;
 
-/// <summary>The service KV as etcd's clients meet it, on a real node. Texts and codes are the contract.</summary>
+/// <summary>etcd's KV service on a real node. Error texts and codes are part of the contract.</summary>
 [Collection("real nodes")]
 public sealed class KvServiceTests(GrpcNode node) : IClassFixture<GrpcNode>
 {
@@ -183,7 +183,7 @@ public sealed class KvServiceTests(GrpcNode node) : IClassFixture<GrpcNode>
     [Fact]
     public async Task Compacted_history_is_gone_and_the_compacted_revision_is_not()
     {
-        // A node of its own: the others read old revisions.
+        // Use a separate node, because other tests read old revisions.
         var own = new GrpcNode();
         await own.InitializeAsync();
         await own.PutAsync("a", "1");
@@ -252,7 +252,7 @@ public sealed class KvServiceTests(GrpcNode node) : IClassFixture<GrpcNode>
         }
     }
 
-    // A first line may arrive a byte at a time, and P begins both languages.
+    // The first line may arrive byte by byte, and both HTTP/1 and HTTP/2 can start with "P".
     [Theory]
     [InlineData("PUT /key/slow HTTP/1.1\r\nHost: a\r\nContent-Length: 1\r\nConnection: close\r\n\r\nx", "HTTP/1.1 200")]
     [InlineData("PRI * HTTP/1", "invalid HTTP/2 connection preface")]
@@ -266,7 +266,7 @@ public sealed class KvServiceTests(GrpcNode node) : IClassFixture<GrpcNode>
             await stream.WriteAsync(new[] { letter });
         }
 
-        // Whatever the answer is, the connection ends behind it.
+        // The connection closes after any response.
         using var reader = new StreamReader(stream, Encoding.Latin1);
         Assert.Contains(answer, await reader.ReadToEndAsync(), StringComparison.Ordinal);
     }

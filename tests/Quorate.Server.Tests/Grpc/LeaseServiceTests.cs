@@ -5,7 +5,7 @@ using static Quorate.Server.Tests.Grpc.GrpcNode;
 
 namespace Quorate.Server.Tests.Grpc;
 
-/// <summary>The service Lease as etcd's clients meet it, on a real node.</summary>
+/// <summary>etcd's Lease service on a real node.</summary>
 [Collection("real nodes")]
 public sealed class LeaseServiceTests(GrpcNode node) : IClassFixture<GrpcNode>
 {

@@ -5,7 +5,7 @@ using static Quorate.Server.Tests.Grpc.GrpcNode;
 
 namespace Quorate.Server.Tests.Grpc;
 
-/// <summary>What of the Maintenance service cannot be compared with etcd 3.4.</summary>
+/// <summary>The parts of the Maintenance service that cannot be compared with etcd 3.4.</summary>
 public sealed class MaintenanceServiceTests(GrpcNode node) : IClassFixture<GrpcNode>
 {
     private readonly Maintenance.MaintenanceClient _maintenance = new(node.Channel);

@@ -7,7 +7,7 @@ using static Quorate.Server.Tests.Grpc.GrpcNode;
 
 namespace Quorate.Server.Tests.Grpc;
 
-/// <summary>Transactions that only read, over a member that keeps what it is asked.</summary>
+/// <summary>Read-only transactions, on a fake member that records requests.</summary>
 public sealed class ReadTxnTests : IAsyncLifetime
 {
     private ApiUnderTest _api = null!;

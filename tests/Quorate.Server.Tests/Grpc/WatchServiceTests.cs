@@ -6,7 +6,7 @@ using static Quorate.Server.Tests.Grpc.GrpcNode;
 
 namespace Quorate.Server.Tests.Grpc;
 
-/// <summary>The service Watch as etcd's clients meet it, on a real node.</summary>
+/// <summary>etcd's Watch service on a real node.</summary>
 [Collection("real nodes")]
 public sealed class WatchServiceTests(GrpcNode node) : IClassFixture<GrpcNode>
 {
@@ -238,7 +238,7 @@ public sealed class WatchServiceTests(GrpcNode node) : IClassFixture<GrpcNode>
             own.Lock.LockAsync(new LockRequest { Name = name, Lease = lease.ID }).ResponseAsync,
         ];
 
-        // Who waits for the lock has a key there.
+        // Each waiter has a key under the lock's prefix.
         var inLine = new RangeRequest { Key = Bytes("chair/"), RangeEnd = Bytes("chair0"), CountOnly = true };
         await Eventually.HoldsAsync(async () => (await own.Kv.RangeAsync(inLine)).Count == 2);
         await own.Node.StopAsync();

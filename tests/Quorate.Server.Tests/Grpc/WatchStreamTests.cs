@@ -6,7 +6,7 @@ using static Quorate.Server.Tests.Grpc.GrpcNode;
 
 namespace Quorate.Server.Tests.Grpc;
 
-/// <summary>What waits for a client that reads slowly, step by step.</summary>
+/// <summary>Backpressure from a slow watch client, step by step.</summary>
 public sealed class WatchStreamTests
 {
     [Fact]
@@ -87,7 +87,7 @@ public sealed class WatchStreamTests
     private static WatchRequest Create(string key) =>
         new() { CreateRequest = new WatchCreateRequest { Key = Bytes(key) } };
 
-    /// <summary>Takes an answer when a test says so.</summary>
+    /// <summary>Accepts a response only when the test allows it.</summary>
     private sealed class Client : IServerStreamWriter<WatchResponse>
     {
         private readonly SemaphoreSlim _mayTake = new(0);

@@ -52,7 +52,7 @@ internal sealed class ApiUnderTest : INodeControl, IAsyncDisposable
 
     public List<Exception> Faults { get; } = [];
 
-    /// <summary>Where it is served.</summary>
+    /// <summary>The server's address.</summary>
     public string Url => _listener.Urls[0];
 
     public HttpClient Client { get; }
@@ -60,7 +60,7 @@ internal sealed class ApiUnderTest : INodeControl, IAsyncDisposable
     /// <summary>Who asked the node to stop.</summary>
     public List<string> StopsAskedBy { get; } = [];
 
-    /// <summary>What it was answered when it asked to be taken in.</summary>
+    /// <summary>The response to the node's join request.</summary>
     public string JoinAnswer { get; set; } = "";
 
     public void BeginStop(string askedBy)
@@ -127,7 +127,7 @@ internal sealed class ApiUnderTest : INodeControl, IAsyncDisposable
     }
 }
 
-/// <summary>An answer, read whole.</summary>
+/// <summary>A fully read response.</summary>
 internal sealed record Answer(HttpStatusCode Status, IReadOnlyDictionary<string, string> Headers, byte[] Bytes)
 {
     public string Text => Encoding.UTF8.GetString(Bytes);

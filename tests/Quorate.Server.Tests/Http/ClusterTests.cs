@@ -4,7 +4,7 @@ using Quorate.Raft;
 
 namespace Quorate.Server.Tests.Http;
 
-/// <summary>Who belongs to the cluster and who leads it, over HTTP.</summary>
+/// <summary>Membership and leadership over HTTP.</summary>
 public sealed class ClusterTests
 {
     private const string N2 = "http://127.0.0.1:22380";

@@ -52,7 +52,7 @@ public sealed class EdgeTests
         api.Member.Store("a"u8.ToArray(), "1"u8.ToArray());
         var targets = api.Api.Routes.All.Where(route => route.Find("GET") is not null).Select(SampleOf).ToArray();
 
-        // The answer to a watch has no end to wait for.
+        // A watch response never ends.
         string[] streams = ["/watch", "/ui/api/events"];
         foreach (var stream in streams)
         {
@@ -278,7 +278,7 @@ public sealed class EdgeTests
         Assert.Equal((HttpStatusCode.ServiceUnavailable, "not_done"), (answer.Status, answer.Outcome));
     }
 
-    // A target that the route answers with something to say.
+    // A request target for which the route returns content.
     private static string SampleOf(Route route) => route.Path switch
     {
         "/key" => "/key?key=YQ",

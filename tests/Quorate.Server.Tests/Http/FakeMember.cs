@@ -5,7 +5,7 @@ using Quorate.Server.Api.Http;
 
 namespace Quorate.Server.Tests.Http;
 
-/// <summary>Answers in a member's place, as a test tells it; what it is asked to propose it keeps.</summary>
+/// <summary>A member that returns scripted results and records proposals.</summary>
 internal sealed class FakeMember : IHostedMember, IDisposable
 {
     public const ulong Self = 0xa1;
@@ -52,10 +52,10 @@ internal sealed class FakeMember : IHostedMember, IDisposable
         return ValueTask.FromResult(ReadIndex());
     }
 
-    /// <summary>The node becomes another member: there is no state and no picture for a moment.</summary>
+    /// <summary>Simulates an identity change, during which state and views are briefly unavailable.</summary>
     public bool IsRestarting { get; set; }
 
-    /// <summary>Told before each view.</summary>
+    /// <summary>Called before each view is opened.</summary>
     public Action ViewOpened { get; set; } = static () => { };
 
     public ReadView OpenView()
@@ -182,7 +182,7 @@ internal sealed class FakeMember : IHostedMember, IDisposable
     /// <summary>Puts a value into the store, as if it had been committed.</summary>
     public void Store(byte[] key, byte[] value) => Apply(new PutCommand(key, value));
 
-    /// <summary>Does something to the store, as if it had been committed.</summary>
+    /// <summary>Applies a command as if it had been committed.</summary>
     public void Apply(Command command) => Execute(command);
 
     /// <summary>Adds an entry that is not committed.</summary>

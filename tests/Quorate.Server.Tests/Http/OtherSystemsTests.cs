@@ -6,7 +6,7 @@ using Quorate.Raft;
 
 namespace Quorate.Server.Tests.Http;
 
-/// <summary>What balsa, raftdb and EASC answer over HTTP, done right.</summary>
+/// <summary>The HTTP routes that are compatible with balsa, raftdb and EASC.</summary>
 public sealed class OtherSystemsTests
 {
     [Theory]
@@ -138,7 +138,7 @@ public sealed class OtherSystemsTests
         { "another member", "is \"n3\" and was left running" },
     };
 
-    // An address that a member once had, or that somebody mistyped, is somebody else's now.
+    // An outdated or mistyped address may belong to an unrelated node.
     [Theory]
     [MemberData(nameof(Strangers))]
     public async Task Shutdown_skips_and_reports_foreign_nodes(string who, string words)

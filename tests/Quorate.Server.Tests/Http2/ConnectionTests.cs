@@ -12,7 +12,7 @@ using static Quorate.Server.Tests.Grpc.Http2Wire;
 
 namespace Quorate.Server.Tests.Http2;
 
-/// <summary>One connection on a socket, with handlers and seconds of the test's own.</summary>
+/// <summary>One connection on a socket, with test handlers and a manual clock.</summary>
 public sealed class ConnectionTests : IDisposable
 {
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
@@ -112,7 +112,7 @@ public sealed class ConnectionTests : IDisposable
         await wire.SendAsync(Get(1, "/bytes?100"));
         Assert.Equal(10, (await wire.NextAsync(Data)).Payload.Length);
 
-        // The setting takes 6 away, which are owed first.
+        // The setting shrinks the window by 6 bytes, which the next update must cover first.
         await wire.SendAsync(Frame(Settings, 0, 0, [0, 4, 0, 0, 0, 4]), Frame(WindowUpdate, 0, 1, [0, 0, 0, 9]));
 
         Assert.Equal(3, (await wire.NextAsync(Data)).Payload.Length);
@@ -182,7 +182,7 @@ public sealed class ConnectionTests : IDisposable
         Assert.Equal((201, Http2Error.RefusedStream), await NextResetAsync(wire));
     }
 
-    // A client repeats what lies behind the stream that is named, so none of that may have been begun.
+    // A client retries streams above the id in GOAWAY, so none of them may have started.
     [Fact]
     public async Task Drain_names_the_last_accepted_stream_and_serves_it()
     {
@@ -363,7 +363,7 @@ public sealed class ConnectionTests : IDisposable
         }
     }
 
-    // A client that has said something, and does not listen.
+    // A client that sends data and never reads.
     private sealed class Recording(byte[] said) : MemoryStream(said)
     {
         public override ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken) =>

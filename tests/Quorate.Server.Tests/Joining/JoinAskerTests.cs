@@ -7,7 +7,7 @@ using Quorate.Server.Tests.Nodes;
 
 namespace Quorate.Server.Tests.Joining;
 
-/// <summary>How a node asks to be taken in: what it says, how it takes the answers, and what it tells.</summary>
+/// <summary>A node's join requests, its handling of the responses, and its log messages.</summary>
 public sealed class JoinAskerTests : IDisposable
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);

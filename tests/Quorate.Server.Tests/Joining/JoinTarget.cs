@@ -3,7 +3,7 @@ using System.Text;
 
 namespace Quorate.Server.Tests.Joining;
 
-/// <summary>Answers <c>POST /join</c> with a refusal some times, and then with 200.</summary>
+/// <summary>Rejects <c>POST /join</c> a number of times, and then returns 200.</summary>
 internal sealed class JoinTarget : IDisposable
 {
     private readonly HttpListener _listener = new();
@@ -25,10 +25,10 @@ internal sealed class JoinTarget : IDisposable
         _ = ServeAsync();
     }
 
-    /// <summary>Where it is.</summary>
+    /// <summary>The server's address.</summary>
     public string Address { get; }
 
-    /// <summary>What it was asked.</summary>
+    /// <summary>The requests received.</summary>
     public IReadOnlyList<string> Bodies
     {
         get

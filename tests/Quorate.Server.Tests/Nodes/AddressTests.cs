@@ -6,7 +6,7 @@ using Quorate.Server.Tests.Peer;
 
 namespace Quorate.Server.Tests.Nodes;
 
-/// <summary>What a node can be told to listen on.</summary>
+/// <summary>The listen addresses that a node accepts.</summary>
 [Collection("real nodes")]
 public sealed class AddressTests
 {

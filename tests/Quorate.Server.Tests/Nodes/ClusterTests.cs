@@ -89,7 +89,7 @@ public sealed class ClusterTests(ThreeNodes cluster) : IClassFixture<ThreeNodes>
         await cluster.Nodes[0].PostAsync("/key?wait=1m", "{\"status\":\"1\"}");
         await cluster.RolesAsync();
 
-        // Applied entries can move between two questions, so equal indices are waited for.
+        // The applied index can advance between two requests, so wait until the indexes are equal.
         await Eventually.HoldsAsync(async () =>
         {
             var all = await Task.WhenAll(cluster.Nodes.Select(node => node.GetAsync("/status")));

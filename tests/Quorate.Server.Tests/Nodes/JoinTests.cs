@@ -5,7 +5,7 @@ using Quorate.Server.Tests.Http;
 
 namespace Quorate.Server.Tests.Nodes;
 
-/// <summary>Nodes that ask to be taken into a cluster.</summary>
+/// <summary>Nodes that request to join a cluster.</summary>
 [Collection("real nodes")]
 public sealed class JoinTests : IAsyncLifetime
 {
@@ -26,7 +26,7 @@ public sealed class JoinTests : IAsyncLifetime
         await StartAsync(_nodes[1], [Authority(_nodes[2]), Authority(_nodes[0])]);
         await BecomesMemberAsync(_nodes[1]);
 
-        // By way of a member that need not lead.
+        // Join through a member that may be a follower.
         await StartAsync(_nodes[2], [Authority(_nodes[1])]);
         await BecomesMemberAsync(_nodes[2]);
         Assert.Equal(HttpStatusCode.OK, (await _nodes[2].PostAsync("/key?wait=1m", "{\"a\":\"1\"}")).Status);
@@ -71,7 +71,7 @@ public sealed class JoinTests : IAsyncLifetime
         _directory.Dispose();
     }
 
-    // Asked over HTTP: while a node goes on as another member it has none that could be asked.
+    // Use HTTP, because the node has no member object during an identity change.
     private static Task BecomesMemberAsync(RunningNode node) =>
         Eventually.HoldsAsync(async () =>
         {

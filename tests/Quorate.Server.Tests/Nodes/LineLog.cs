@@ -2,7 +2,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Quorate.Server.Tests.Nodes;
 
-/// <summary>Keeps what nodes log, a line each.</summary>
+/// <summary>Records the nodes' log messages, one per line.</summary>
 internal sealed class LineLog : ILoggerFactory, ILogger
 {
     private readonly List<string> _lines = [];

@@ -2,7 +2,7 @@ using System.Net;
 
 namespace Quorate.Server.Tests.Nodes;
 
-/// <summary>What one node of three says while the others are away.</summary>
+/// <summary>How one node of three responds while the others are down.</summary>
 [Collection("real nodes")]
 public sealed class MinorityTests
 {
@@ -76,7 +76,7 @@ public sealed class MinorityTests
             Assert.Contains(said, new[] { "503 no_leader not_done", "504 timeout unknown" });
         }
 
-        // It steps down when it has heard no majority for an election timeout, and then says so at once.
+        // It steps down after an election timeout without a quorum, and then fails requests immediately.
         await Eventually.HoldsAsync(async () =>
             (await survivor.PostAsync("/key?timeout=2s", "{\"lost\":\"1\"}")).Code == "no_leader");
         await Eventually.HoldsAsync(async () =>

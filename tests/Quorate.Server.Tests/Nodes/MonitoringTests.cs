@@ -147,7 +147,7 @@ public sealed class MonitoringTests(GrpcNode node) : IClassFixture<GrpcNode>
             Deadline.After(TimeProvider.System, TimeSpan.FromHours(1)), Caller.Node);
         var command = new Mvcc.CompactCommand();
 
-        // The least of several rounds: the first ones load and compile.
+        // Use the minimum of several rounds, because the first ones include loading and JIT compilation.
         var bytes = Enumerable.Range(0, 10).Min(_ =>
         {
             var before = GC.GetAllocatedBytesForCurrentThread();

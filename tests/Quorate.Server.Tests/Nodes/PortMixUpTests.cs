@@ -6,7 +6,7 @@ using Quorate.Server.Tests.Http;
 
 namespace Quorate.Server.Tests.Nodes;
 
-/// <summary>The port of clients and that of members, taken for each other: both say so, and what to give.</summary>
+/// <summary>When the client and peer ports are confused, each reports the mistake and the correct address.</summary>
 [Collection("real nodes")]
 public sealed class PortMixUpTests : IAsyncLifetime
 {

@@ -12,7 +12,7 @@ internal sealed class RunningNode(
 {
     private QuorateServer? _server;
 
-    /// <summary>Whose habits the HTTP API keeps.</summary>
+    /// <summary>The compatibility mode of the HTTP API.</summary>
     public Compat Compat { get; init; }
 
     /// <summary>Its limits. The budget is fixed, so that no test depends on the machine's memory.</summary>

@@ -4,9 +4,7 @@ using Quorate.Server.Tests.Http;
 
 namespace Quorate.Server.Tests.Nodes;
 
-/// <summary>
-/// Requests that broke the systems whose ways in we keep: each is sent to real nodes here, and must cost nothing.
-/// </summary>
+/// <summary>Requests that broke the systems whose APIs Quorate supports must not harm real nodes.</summary>
 [Collection("real nodes")]
 public sealed class StrayRequestTests : IAsyncLifetime
 {
@@ -215,7 +213,7 @@ public sealed class StrayRequestTests : IAsyncLifetime
             """;
     }
 
-    // A write at whichever leads: the other one sends on.
+    // Writes to the first node, or to the other if the first redirects.
     private static async Task<Answer> FollowAsync(RunningNode one, RunningNode other)
     {
         var answer = await one.PostAsync("/key?wait=1m", """{"after":"1"}""");

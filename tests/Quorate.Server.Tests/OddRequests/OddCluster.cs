@@ -49,7 +49,7 @@ internal sealed class OddCluster : IAsyncDisposable
         }
     });
 
-    /// <summary>Sends each target as many requests as it weighs, in random order and to random nodes.</summary>
+    /// <summary>Sends each target as many requests as its weight, in random order and to random nodes.</summary>
     public async Task SendRoundAsync(IEnumerable<OddTarget> targets)
     {
         var status = Status;

@@ -6,7 +6,7 @@ using Quorate.Storage;
 
 namespace Quorate.Server.Tests.Peer;
 
-/// <summary>A hub over TCP with a real timer: what it told, in the order in which it came.</summary>
+/// <summary>A hub over TCP with a real timer. Records its events in order.</summary>
 internal sealed class TcpHub : IPeerSink, IGroupSink, ILogger, IRandomSource, IAsyncDisposable
 {
     private readonly TcpPeerTransport _transport = TcpParts.Bind();
@@ -47,7 +47,7 @@ internal sealed class TcpHub : IPeerSink, IGroupSink, ILogger, IRandomSource, IA
 
     public ConcurrentQueue<PeerMessage> Messages { get; } = new();
 
-    /// <summary>Waits until something is so.</summary>
+    /// <summary>Waits until a condition holds.</summary>
     public static async Task Until(Func<bool> isSo)
     {
         using var patience = new CancellationTokenSource(TcpParts.Patience);

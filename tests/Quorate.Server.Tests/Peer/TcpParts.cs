@@ -17,7 +17,7 @@ internal sealed class Recorder : IPeerConnectionHandler
 
     private readonly Channel<byte[]> _received = Channel.CreateUnbounded<byte[]>();
 
-    /// <summary>How many bytes of an offer are used; all of them when null.</summary>
+    /// <summary>How many of the offered bytes to consume, or null for all.</summary>
     public Func<int, int>? Uses { get; init; }
 
     public Task<IPeerConnection> WhenConnected => _connected.Task.WaitAsync(TcpParts.Patience);

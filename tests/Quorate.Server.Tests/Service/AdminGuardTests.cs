@@ -5,7 +5,7 @@ using Quorate.Server.Tests.Http;
 
 namespace Quorate.Server.Tests.Service;
 
-/// <summary>Who may do what cannot be undone, while there are no users.</summary>
+/// <summary>Authorization of irreversible operations while authentication is disabled.</summary>
 public sealed class AdminGuardTests
 {
     [Theory]

@@ -61,7 +61,7 @@ public sealed class KvReadTests
 
     private static byte[] Bytes(string text) => Encoding.UTF8.GetBytes(text);
 
-    // Room for one key: the reading goes on with the next page.
+    // Only one key fits, so the read continues on the next page.
     private sealed class Page : IRangeSink
     {
         private bool _isFull;

@@ -5,8 +5,8 @@ using Quorate.Server.Services;
 namespace Quorate.Server.Tests.Service;
 
 /// <summary>
-/// A second door, to see that the service layer serves one that is no HTTP: a line in, a line out, and nothing of
-/// limits, leaders, retries or refusals decided here.
+/// A line-based frontend that shows that the service layer is independent of HTTP. It has no logic for limits, leaders,
+/// retries or rejections.
 /// </summary>
 internal sealed class LineDoor(KvCalls kv, ClusterCalls cluster, TimeProvider time)
 {

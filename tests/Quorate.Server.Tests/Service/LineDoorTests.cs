@@ -4,7 +4,7 @@ using Quorate.Server.Tests.Nodes;
 
 namespace Quorate.Server.Tests.Service;
 
-/// <summary>The service layer serves a door that it does not know.</summary>
+/// <summary>The service layer works with a new frontend.</summary>
 public sealed class LineDoorTests
 {
     [Fact]

@@ -5,7 +5,7 @@ using Quorate.Server.Tests.Http;
 
 namespace Quorate.Server.Tests.Service;
 
-/// <summary>Why a node serves nobody is said in the same words wherever it is asked, and with what to type.</summary>
+/// <summary>Every API gives the same reason for a node being unavailable, and the command to run.</summary>
 public sealed class PlightTests
 {
     private static readonly NodeId Other = new(FakeMember.Other);
@@ -47,7 +47,7 @@ public sealed class PlightTests
 
     [Theory]
     [MemberData(nameof(Outages))]
-    public async Task Every_door_says_what_is_the_matter_and_what_to_type(string outage, string word, string[] words)
+    public async Task Every_api_reports_the_cause_and_the_command_to_run(string outage, string word, string[] words)
     {
         await using var api = await ApiUnderTest.StartAsync();
         api.Member.Status = StatusOf(outage);
@@ -78,7 +78,7 @@ public sealed class PlightTests
     {
         await using var api = await ApiUnderTest.StartAsync();
 
-        // It still takes itself for the leader.
+        // It still believes that it is the leader.
         api.Member.Status = FakeMember.StatusOf(FakeMember.Self) with { Away = [new PeerAway(Other, null, false)] };
         api.Member.Propose = static () => ProposeOutcome.Unknown();
 
@@ -90,7 +90,7 @@ public sealed class PlightTests
     }
 
     [Fact]
-    public async Task Election_is_no_lost_quorum()
+    public async Task Election_is_not_reported_as_a_lost_quorum()
     {
         await using var api = await ApiUnderTest.StartAsync();
         var status = FakeMember.StatusOf(leader: 0);
@@ -109,7 +109,7 @@ public sealed class PlightTests
     }
 
     [Fact]
-    public async Task Node_of_no_cluster_says_so_once_with_all_ways_in()
+    public async Task Unconfigured_node_reports_its_state_once_with_all_ways_to_join()
     {
         await using var api = await ApiUnderTest.StartAsync();
         api.Member.Status = FakeMember.StatusOf(leader: 0) with { NodeState = NodeState.Unconfigured, Members = [] };
@@ -132,7 +132,7 @@ public sealed class PlightTests
     [Theory]
     [InlineData(true, "promote it with `quorate member promote n2`")]
     [InlineData(false, "wait for it to be promoted automatically once it has caught up")]
-    public async Task Leadership_for_a_learner_is_refused_with_the_way_to_it(bool staysLearner, string words)
+    public async Task Transfer_to_a_learner_is_rejected_with_advice(bool staysLearner, string words)
     {
         await using var api = await ApiUnderTest.StartAsync();
         var status = FakeMember.StatusOf(FakeMember.Self);

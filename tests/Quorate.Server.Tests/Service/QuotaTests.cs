@@ -5,7 +5,7 @@ using Quorate.Server.Tests.Http;
 
 namespace Quorate.Server.Tests.Service;
 
-/// <summary>What happens when the state is as large as it may be.</summary>
+/// <summary>Behavior when the store reaches its quota.</summary>
 public sealed class QuotaTests
 {
     private const string Exceeded = "etcdserver: mvcc: database space exceeded";

@@ -4,7 +4,7 @@ using Quorate.Server.Tests.Http;
 
 namespace Quorate.Server.Tests.Service;
 
-/// <summary>The node becomes another member while it is asked: callers get refusals, and no exception.</summary>
+/// <summary>Requests during an identity change are rejected without an exception.</summary>
 public sealed class RestartingMemberTests
 {
     [Fact]

@@ -6,7 +6,7 @@ using static Quorate.Server.Tests.Grpc.GrpcNode;
 
 namespace Quorate.Server.Tests.Users;
 
-/// <summary>What of the Auth service cannot be compared with etcd 3.4.</summary>
+/// <summary>The parts of the Auth service that cannot be compared with etcd 3.4.</summary>
 public sealed class AuthServiceTests(GrpcNode node) : IClassFixture<GrpcNode>, IAsyncLifetime
 {
     private const string RootPassword = "the password of root";
