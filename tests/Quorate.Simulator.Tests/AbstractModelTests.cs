@@ -14,7 +14,7 @@ public sealed class AbstractModelTests
 
     [Fact]
     [Trait("Tier", "Simulator")]
-    public void What_is_seen_of_the_whole_model_in_ten_seconds_is_safe()
+    public void Full_model_is_safe_in_a_ten_second_search()
     {
         var explored = AbstractExplorer.Explore(AbstractBounds.Full, TimeSpan.FromSeconds(10));
 
@@ -23,7 +23,7 @@ public sealed class AbstractModelTests
 
     [Fact]
     [Trait("Tier", "Simulator")]
-    public void What_is_seen_of_a_joint_change_in_ten_seconds_is_safe()
+    public void Joint_change_is_safe_in_a_ten_second_search()
     {
         var explored = AbstractExplorer.Explore(AbstractBounds.Changing, TimeSpan.FromSeconds(10));
 
@@ -32,7 +32,7 @@ public sealed class AbstractModelTests
 
     [Fact]
     [Trait("Tier", "Simulator")]
-    public void A_change_at_once_between_majorities_that_need_not_meet_is_found_out()
+    public void Single_step_change_between_disjoint_majorities_is_detected()
     {
         var bounds = AbstractBounds.Changing with { EntriesMax = 2, Change = AbstractChange.AtOnce };
 
@@ -43,7 +43,7 @@ public sealed class AbstractModelTests
     }
 
     [Fact]
-    public void An_entry_is_followed_only_where_the_leader_has_it()
+    public void Follower_appends_only_entries_that_the_leader_has()
     {
         var before = Log(1, 1);
         var leader = Log(1, 1, 2);
@@ -53,7 +53,7 @@ public sealed class AbstractModelTests
     }
 
     [Fact]
-    public void Nothing_is_cut_that_does_not_conflict()
+    public void Only_conflicting_entries_are_truncated()
     {
         var leader = Log(1, 1, 1);
 

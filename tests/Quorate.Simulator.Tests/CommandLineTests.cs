@@ -9,7 +9,7 @@ public sealed class CommandLineTests
     [InlineData("--seeds", "0")]
     [InlineData("--hash")]
     [InlineData("--workload", "no-such-workload")]
-    public void Wrong_use_ends_with_2_and_says_how_to_use_it(params string[] arguments)
+    public void Usage_error_exits_with_2_and_prints_the_usage(params string[] arguments)
     {
         using var output = new StringWriter();
         using var errors = new StringWriter();
@@ -19,7 +19,7 @@ public sealed class CommandLineTests
     }
 
     [Fact]
-    public void The_faults_are_listed_one_a_line()
+    public void Faults_are_listed_one_per_line()
     {
         using var output = new StringWriter();
 

@@ -1,6 +1,6 @@
 namespace Quorate.Simulator.Tests;
 
-/// <summary>Disks that do worse than fail: they lose or change what they had kept.</summary>
+/// <summary>Disks that lose or corrupt durable data.</summary>
 [Trait("Tier", "Simulator")]
 public sealed class DiskSeedTests
 {
@@ -10,7 +10,7 @@ public sealed class DiskSeedTests
     [InlineData("lost-log", 12, "log-lost", "slot-lost")]
     [InlineData("spoiled-snapshots", 12, "snapshot-spoiled")]
     [InlineData("corruption", 3, "record-spoiled", "entry-misapplied", "state-repaired")]
-    public void Seeds_in_which_disks_forget_are_clean(string workload, uint seeds, params string[] wanted)
+    public void Seeds_with_disk_data_loss_pass(string workload, uint seeds, params string[] wanted)
     {
         Assert.True(Workload.TryLoad(workload, out var scenario, out var error), error);
         var faults = new FaultTable();

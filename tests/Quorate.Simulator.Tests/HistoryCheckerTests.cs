@@ -2,14 +2,14 @@ using Quorate.Mvcc;
 
 namespace Quorate.Simulator.Tests;
 
-/// <summary>The checker that judges whole runs, on histories made by hand.</summary>
+/// <summary>The history checker, on fixed example histories.</summary>
 public sealed class HistoryCheckerTests
 {
     private readonly HistoryChecker _checker = new();
     private int _lastId;
 
     [Fact]
-    public void A_right_history_passes()
+    public void A_valid_history_passes()
     {
         Commit(Put("a", "1"), index: 1, revision: 2);
         Answer(Read("a"), revision: 2, new Pair("a", "1", 2, 2, 1));
@@ -62,7 +62,7 @@ public sealed class HistoryCheckerTests
     }
 
     [Fact]
-    public void A_write_that_stands_twice_in_the_log_is_rejected()
+    public void A_write_that_is_in_the_log_twice_is_rejected()
     {
         var doubled = Put("a", "1");
         _checker.Committed(1, doubled);
@@ -85,7 +85,7 @@ public sealed class HistoryCheckerTests
     }
 
     [Fact]
-    public void A_write_behind_one_that_was_called_later_is_rejected()
+    public void Writes_logged_out_of_real_time_order_are_rejected()
     {
         Commit(Put("a", "1"), index: 1, revision: 2);
         var early = Put("a", "0");
@@ -98,7 +98,7 @@ public sealed class HistoryCheckerTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void A_write_before_what_was_read_before_it_was_called_is_rejected(bool isStale)
+    public void A_write_ordered_before_an_already_completed_read_is_rejected(bool isStale)
     {
         Commit(Put("a", "1"), index: 1, revision: 2);
         var read = Read("a", isStale ? OperationKind.StaleRead : OperationKind.Read);
@@ -112,7 +112,7 @@ public sealed class HistoryCheckerTests
     [Theory]
     [InlineData(1, true)]
     [InlineData(2, false)]
-    public void Which_branch_of_a_transaction_ran_is_judged(long version, bool told)
+    public void The_branch_taken_by_a_transaction_is_checked(long version, bool told)
     {
         Commit(Put("a", "1"), index: 1, revision: 2);
         var txn = new Operation
@@ -143,7 +143,7 @@ public sealed class HistoryCheckerTests
     }
 
     [Fact]
-    public void Renewals_are_alike_and_each_has_its_place()
+    public void Identical_renewals_each_match_a_log_entry()
     {
         var (mine, open) = (Renew(), Renew());
         _checker.Committed(1, Renew(isAsked: false));
@@ -164,7 +164,7 @@ public sealed class HistoryCheckerTests
     }
 
     [Fact]
-    public void Two_renewals_are_not_one_entry()
+    public void Two_renewals_cannot_match_one_entry()
     {
         var (one, other) = (Renew(), Renew());
         _checker.Committed(1, Renew(isAsked: false));

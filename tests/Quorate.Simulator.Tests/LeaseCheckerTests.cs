@@ -18,7 +18,7 @@ public sealed class LeaseCheckerTests
     }
 
     [Fact]
-    public void A_lease_that_has_lived_may_end()
+    public void A_lease_may_expire_after_its_ttl()
     {
         var granted = Commit(OperationKind.LeaseGrant);
         Pass(seconds: 11);
@@ -41,7 +41,7 @@ public sealed class LeaseCheckerTests
     }
 
     [Fact]
-    public void An_end_that_names_an_older_renewal_does_nothing()
+    public void An_expiry_that_predates_the_last_renewal_does_nothing()
     {
         var granted = Commit(OperationKind.LeaseGrant);
         Pass(seconds: 11);

@@ -4,7 +4,7 @@ namespace Quorate.Simulator.Tests;
 public sealed class LinearizabilityTests
 {
     [Fact]
-    public void One_after_the_other_is_linearizable() => Accepts(
+    public void A_sequential_history_is_linearizable() => Accepts(
         Write(0, 1, "a"), Read(2, 3, "a"), Write(4, 5, "b"), Read(6, 7, "b"));
 
     [Fact]
@@ -20,7 +20,7 @@ public sealed class LinearizabilityTests
         Write(0, 1, "a"), Write(2, 9, "b"), Read(3, 4, "a"), Read(5, 6, "b"));
 
     [Fact]
-    public void What_was_seen_is_not_unseen() => Rejects(
+    public void A_read_cannot_return_an_older_value_than_an_earlier_read() => Rejects(
         Write(0, 1, "a"), Write(2, 9, "b"), Read(3, 4, "b"), Read(5, 6, "a"));
 
     [Fact]

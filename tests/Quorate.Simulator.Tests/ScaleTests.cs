@@ -9,7 +9,7 @@ public sealed class ScaleTests
     [InlineData(1, 1000, "egress")]
     [InlineData(2, 1, "latency")]
     [InlineData(3, 64, "latency")]
-    public void Puts_come_near_the_lowest_bound(int site, int outstanding, string by)
+    public void Put_throughput_is_close_to_the_predicted_bottleneck(int site, int outstanding, string by)
     {
         var bound = Site.All[site].FindBound(members: 3, outstanding, ScaleRun.EntryBytes);
 

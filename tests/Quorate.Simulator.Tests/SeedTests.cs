@@ -22,7 +22,7 @@ public sealed class SeedTests
         static bool IsWanted(FaultKind kind) =>
             kind is >= FaultKind.MachineUpgraded and <= FaultKind.EarlyCommandRefused;
 
-        // Which seed brings a rare way about changes with every change of the node.
+        // Which seeds reach the rare cases changes whenever the node's code does.
         for (var seed = 1UL; seed <= 12 || (seed <= 100 && faults.NeverFired.Any(IsWanted)); seed++)
         {
             var result = SeedResult.Of(seed, new RunOptions { Workload = scenario });

@@ -10,7 +10,7 @@ public sealed class SerializabilityTests
         Assert.Contains("at its turn", Judge(FoundEmpty("b", puts: "a", first), FoundEmpty("a", puts: "b", second)));
 
     [Fact]
-    public void The_same_is_accepted_when_one_of_the_two_has_lost() =>
+    public void Write_skew_is_accepted_if_one_transaction_fails() =>
         Assert.Null(Judge(FoundEmpty("b", puts: "a", 2), FoundEmpty("a", puts: "b", 2, TxnEnd.Conflict)));
 
     [Fact]
@@ -22,11 +22,11 @@ public sealed class SerializabilityTests
         "changed nothing", Judge(FoundEmpty("a", puts: "a", 2), FoundEmpty("b", puts: "b", 2, TxnEnd.Conflict)));
 
     [Fact]
-    public void Revision_that_nobody_was_told_of_is_rejected() =>
+    public void Revision_that_no_client_committed_is_rejected() =>
         Assert.Contains("lead to revision 1", Judge(FoundEmpty("a", puts: "a", 3)));
 
     [Fact]
-    public void Read_of_the_past_is_rejected_only_where_it_was_to_be_fresh()
+    public void Stale_read_is_rejected_only_if_it_had_to_be_current()
     {
         var write = FoundEmpty("a", puts: "a", 2);
         var read = new TxnRecord { Invoked = 20, Returned = 30, Base = 1, Reads = { (TxnSpan.Key("a"), []) } };
@@ -38,7 +38,7 @@ public sealed class SerializabilityTests
     }
 
     [Fact]
-    public void Money_from_nowhere_is_rejected()
+    public void Wrong_total_balance_is_rejected()
     {
         var audit = new TxnRecord { Base = 2, Reads = { (TxnSpan.Prefix("t/"), [new TxnRow("t/bank/0", 1, 2)]) } };
 

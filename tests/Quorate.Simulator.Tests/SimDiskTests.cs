@@ -40,7 +40,7 @@ public sealed class SimDiskTests
     }
 
     [Fact]
-    public void A_name_that_was_not_synced_is_lost_where_the_disk_is_strict()
+    public void Strict_disk_loses_an_unsynced_directory_entry()
     {
         var disk = NewDisk(seed: 1, strict: true);
         var files = Mount(disk);
@@ -122,7 +122,7 @@ public sealed class SimDiskTests
     }
 
     [Fact]
-    public void A_doomed_process_ends_at_the_drawn_call_and_does_nothing_more()
+    public void Scheduled_crash_stops_the_process_at_the_chosen_call()
     {
         var disk = NewDisk(seed: 1, strict: true);
         var process = new SimProcess();

@@ -3,7 +3,7 @@ namespace Quorate.Simulator.Tests;
 public sealed class SimRandomTests
 {
     [Fact]
-    public void A_fork_does_not_depend_on_what_was_drawn()
+    public void A_fork_does_not_depend_on_earlier_random_numbers()
     {
         var fresh = new SimRandom(7);
         var used = new SimRandom(7);
@@ -21,7 +21,7 @@ public sealed class SimRandomTests
     }
 
     [Fact]
-    public void Numbers_stay_between_their_ends_and_reach_both()
+    public void Numbers_stay_within_their_bounds_and_reach_both()
     {
         var random = new SimRandom(1);
 

@@ -1,8 +1,8 @@
 namespace Quorate.Simulator.Tests;
 
 /// <summary>
-/// A history of one key, right or with one wrong read, told to both checkers: the search, which knows no log, and
-/// the linear one, which has it.
+/// A single-key history, valid or with one wrong read, for both checkers: the search, which does not see the log, and
+/// the linear checker, which does.
 /// </summary>
 internal static class SmallHistory
 {

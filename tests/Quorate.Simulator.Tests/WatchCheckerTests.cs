@@ -4,7 +4,7 @@ using Quorate.Node;
 
 namespace Quorate.Simulator.Tests;
 
-/// <summary>The real hub tells of real changes, and is then misquoted.</summary>
+/// <summary>Events from the real watch hub are altered before the checker sees them.</summary>
 public sealed class WatchCheckerTests : IWatchOwner, IDisposable
 {
     private readonly StateMachine _machine = new(new StateMachineOptions());
@@ -38,7 +38,7 @@ public sealed class WatchCheckerTests : IWatchOwner, IDisposable
     public void A_gap_is_rejected() => Objects("not of", () => _checker.Changed(_told[1].Changes, _told[1].UpTo));
 
     [Fact]
-    public void What_is_told_again_is_rejected()
+    public void A_duplicate_event_is_rejected()
     {
         _checker.Changed(_told[0].Changes, _told[0].UpTo);
 
@@ -54,7 +54,7 @@ public sealed class WatchCheckerTests : IWatchOwner, IDisposable
     }
 
     [Fact]
-    public void A_mark_before_a_change_is_rejected()
+    public void Progress_that_overtakes_an_event_is_rejected()
     {
         _checker.Changed(_told[0].Changes, _told[0].UpTo);
 
