@@ -6,8 +6,8 @@ namespace Quorate.Storage.Tests;
 public sealed class CrashException : Exception;
 
 /// <summary>
-/// A disk in memory that knows what was synced: a crash keeps that, and of every unsynced write what the test says.
-/// <see cref="MemoryFileSystem"/> of the product has no use for any of this: it loses all with its process.
+/// An in-memory disk that tracks syncs. A crash keeps synced data and the parts of unsynced writes that the test
+/// chooses. The product's <see cref="MemoryFileSystem"/> needs none of this, because it loses everything on exit.
 /// </summary>
 public sealed class CrashingFileSystem : IFileSystem
 {
@@ -20,16 +20,16 @@ public sealed class CrashingFileSystem : IFileSystem
     private SortedDictionary<string, MemoryFile> _names = new(Order);
     private readonly SortedDictionary<string, MemoryFile> _durableNames = new(Order);
 
-    /// <summary>Bytes that files may take together.</summary>
+    /// <summary>The capacity in bytes.</summary>
     public long Room { get; set; } = long.MaxValue;
 
-    /// <summary>How many more changing calls are done before one crashes.</summary>
+    /// <summary>The number of mutating calls left before a crash.</summary>
     public int CallsUntilCrash { get; set; } = int.MaxValue;
 
-    /// <summary>How many more changing calls are done before all find the disk full.</summary>
+    /// <summary>The number of mutating calls left before the disk is full.</summary>
     public int CallsUntilFull { get; set; } = int.MaxValue;
 
-    /// <summary>How many changing calls were done.</summary>
+    /// <summary>The number of mutating calls so far.</summary>
     public int Calls { get; private set; }
 
     /// <summary>Reads of this file fail.</summary>
@@ -88,7 +88,7 @@ public sealed class CrashingFileSystem : IFileSystem
         _names.Remove(path);
     }
 
-    /// <summary>Directories are there while something is in them, so an empty one has gone by itself.</summary>
+    /// <summary>Directories exist only through their files, so an empty one is already gone.</summary>
     public void DeleteDirectory(string path)
     {
         CountCall();
@@ -116,13 +116,13 @@ public sealed class CrashingFileSystem : IFileSystem
 
     public IDisposable? TryLock(string path) => _locks.Add(path) ? new LockHandle(this, path) : null;
 
-    /// <summary>Loses power: names and bytes that were not synced are gone, but for what the choice keeps.</summary>
+    /// <summary>Simulates power loss: unsynced names and data are lost, except for what the callback keeps.</summary>
     /// <param name="keep">For each unsynced write, the bytes of it that reached the disk.</param>
     public void Crash(Func<UnsyncedWrite, byte[]?> keep) => Crash(file => file.Crash(keep));
 
     /// <summary>
-    /// Loses power on a device that had begun to write whole pages: each page that an unsynced write touches is
-    /// garbage, whatever else stands in it.
+    /// Simulates power loss with torn pages: every page that an unsynced write touches becomes garbage, including its
+    /// other data.
     /// </summary>
     public void CrashTearingPages() => Crash(static file => file.TearPages());
 
@@ -163,7 +163,7 @@ public sealed class CrashingFileSystem : IFileSystem
 
     public byte[] Content(string path) => _names[path].Bytes.ToArray();
 
-    /// <summary>Changes bytes behind everyone's back.</summary>
+    /// <summary>Silently corrupts a file.</summary>
     public void Damage(string path, long offset, params byte[] bytes) => _names[path].Damage(offset, bytes);
 
     public void Flip(string path, long offset) =>

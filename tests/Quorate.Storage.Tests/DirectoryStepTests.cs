@@ -3,7 +3,7 @@ using static Quorate.Storage.Tests.CrashingFileSystem;
 
 namespace Quorate.Storage.Tests;
 
-/// <summary>Another identity for a directory: one step, whatever happens in the middle of it.</summary>
+/// <summary>Changing a directory's identity is atomic, wherever it is interrupted.</summary>
 public sealed class DirectoryStepTests
 {
     private static readonly DirectoryIdentity Old = new(0, new NodeId(7), new UInt128(1, 2), "n1");
@@ -44,7 +44,7 @@ public sealed class DirectoryStepTests
             var isNew = ExpectWhole(disk, step);
             if (!crashed)
             {
-                // A recovery removes nothing, so that it may end with the step itself.
+                // A recovery deletes nothing, so the identity switch may be its last operation.
                 var hasRest = done > 0 || step == Step.Recover;
                 Assert.True(isNew && old > 5 && hasRest, $"{old} before, {done} behind the step");
                 return;
@@ -52,7 +52,7 @@ public sealed class DirectoryStepTests
 
             (old, done) = isNew ? (old, done + 1) : (old + 1, done);
 
-            // What the crash has left is in nobody's way.
+            // Leftovers from the crash do not block later operations.
             if (!isNew)
             {
                 Take(disk, step);
@@ -255,7 +255,7 @@ public sealed class DirectoryStepTests
         Assert.Equal(Old, directory.Identity);
     }
 
-    // The old one: three entries in its log, one member met.
+    // The old directory has three log entries and one recorded peer.
     private static CrashingFileSystem MakeOld()
     {
         var disk = new CrashingFileSystem();
@@ -337,7 +337,7 @@ public sealed class DirectoryStepTests
         Program = "0.1.0",
     };
 
-    // Opens it twice: what the first one cleans changes nothing. True for the new one.
+    // Opens it twice, to check that cleanup does not change the result. Returns true for the new identity.
     private static bool ExpectWhole(CrashingFileSystem disk, Step step)
     {
         var isNew = Expect(disk, step);

@@ -48,7 +48,7 @@ public sealed class LogArenaTests
         _arena.HandedToApply(2, Range(2, 2));
         _arena.Persisted(new WriteId(1));
 
-        // The first chunk is named by apply batch 2 again.
+        // Apply batch 2 references the first chunk again.
         Assert.Equal(1ul, _arena.First.Value);
         _arena.AppliedBatch(2);
 
@@ -279,7 +279,7 @@ public sealed class LogArenaTests
                 Assert.True(memory.Span.SequenceEqual(bytes), $"seed {seed}: memory in use was given away");
             }
 
-            // What was not handed to the disk can be nowhere else.
+            // A record that was not submitted to the disk must still be in the arena.
             foreach (var (index, term) in _terms)
             {
                 var here = _arena.TryGet(WalHarness.Id(index, term), out _);

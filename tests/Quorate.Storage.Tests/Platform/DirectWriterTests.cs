@@ -2,7 +2,7 @@ using Microsoft.Win32.SafeHandles;
 
 namespace Quorate.Storage.Tests;
 
-/// <summary>Writes past the page cache, on the disk of the machine that runs the tests.</summary>
+/// <summary>Direct I/O on the real disk.</summary>
 public sealed class DirectWriterTests : IDisposable
 {
     private const int Page = DirectWriter.PageBytes;
@@ -42,7 +42,7 @@ public sealed class DirectWriterTests : IDisposable
 
         var isWritten = writer.TryWrite(0, [new byte[Page]]);
 
-        // Linux names all of the ext family so. Other file systems may have no such writes.
+        // Linux reports this name for all ext file systems. Others may not support direct I/O.
         Assert.True(isWritten || !new DriveInfo(_root).DriveFormat.StartsWith("ext", StringComparison.Ordinal));
         Assert.Equal(isWritten ? Page : 0, RandomAccess.GetLength(handle));
         Assert.Empty(File.ReadAllBytes(PathOfFile));

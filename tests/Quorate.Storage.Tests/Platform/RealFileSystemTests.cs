@@ -39,7 +39,7 @@ public sealed class RealFileSystemTests : IDisposable
     }
 
     [Fact]
-    public void Faults_name_the_path()
+    public void Errors_name_the_path()
     {
         _files.Create(PathOf("a")).Dispose();
 

@@ -2,7 +2,7 @@ using Quorate.Raft;
 
 namespace Quorate.Storage.Tests;
 
-/// <summary>What a log holds, as plainly as can be.</summary>
+/// <summary>A reference model of a log's content.</summary>
 public sealed record LogModel(HardState HardState, EntryId Before, IReadOnlyList<(EntryId Id, string Record)> Entries)
 {
     public static readonly LogModel Empty = new(default, EntryId.Zero, []);
@@ -25,7 +25,7 @@ public sealed record LogModel(HardState HardState, EntryId Before, IReadOnlyList
         return new LogModel(recovered.HardState, recovered.Before, entries.ToList());
     }
 
-    /// <summary>The log after a batch, replayed hand-over by hand-over by what the batch says it amounts to.</summary>
+    /// <summary>Returns the log after applying a batch's net effect.</summary>
     public LogModel With(WalBatch batch)
     {
         var before = Before;
@@ -47,11 +47,11 @@ public sealed record LogModel(HardState HardState, EntryId Before, IReadOnlyList
         return new LogModel(batch.HardState, before, entries);
     }
 
-    /// <summary>The log with an entry more, which replaces what stands at its index and behind.</summary>
+    /// <summary>Returns the log with an entry that replaces everything from its index onward.</summary>
     public LogModel Added(EntryId id, byte[] record) =>
         this with { Entries = [.. Entries.Where(entry => entry.Id.Index < id.Index), (id, Hex(record))] };
 
-    /// <summary>The log behind a snapshot.</summary>
+    /// <summary>Returns the log after a snapshot is installed.</summary>
     public LogModel Installed(EntryId last, bool keepSuffix)
     {
         var isHeld = Before == last || Entries.Any(entry => entry.Id == last);

@@ -2,7 +2,7 @@ using Quorate.Raft;
 
 namespace Quorate.Storage.Tests;
 
-/// <summary>A log that several groups share, on a disk in memory, and what each must find by a plain twin.</summary>
+/// <summary>A log shared by several groups on an in-memory disk, with a reference model for each group.</summary>
 internal sealed class SharedLog
 {
     public static readonly GroupId Other = new(7);
@@ -33,15 +33,15 @@ internal sealed class SharedLog
 
     public Wal Wal { get; private set; }
 
-    /// <summary>What is durable of each group.</summary>
+    /// <summary>The durable state of each group.</summary>
     public Dictionary<GroupId, LogModel> Models { get; private set; }
 
     public int Segments => Disk.Paths.Count(path => path.EndsWith(".wal", StringComparison.Ordinal));
 
-    /// <summary>What will be durable of each group when all that was handed over is.</summary>
+    /// <summary>The state of each group once all submitted writes are durable.</summary>
     public IReadOnlyDictionary<GroupId, LogModel> HandedOver => _handedOver;
 
-    /// <summary>Starts the next hand-over of a group.</summary>
+    /// <summary>Starts a group's next write.</summary>
     public SharedLog Begin(GroupId group, ulong term, ulong vote = 0)
     {
         var hardState = new HardState(new Term(term), new NodeId(vote));
@@ -58,7 +58,7 @@ internal sealed class SharedLog
         return this;
     }
 
-    /// <summary>Puts the marker of a received snapshot into the hand-over.</summary>
+    /// <summary>Adds the marker of a received snapshot to the current write.</summary>
     public SharedLog Install(GroupId group, SnapshotMetadata snapshot, bool keepSuffix = false)
     {
         _batches[group].AddInstall(snapshot, keepSuffix);
@@ -66,7 +66,7 @@ internal sealed class SharedLog
         return this;
     }
 
-    /// <summary>Builds one frame of what the groups have; it is not written.</summary>
+    /// <summary>Builds one frame from the groups' pending batches without writing it.</summary>
     public DiskWrite Frame()
     {
         WalBatch[] batches = [.. _batches.Values.Where(batch => !batch.IsEmpty)];
@@ -79,7 +79,7 @@ internal sealed class SharedLog
         return write!;
     }
 
-    /// <summary>Writes what the groups have in one frame.</summary>
+    /// <summary>Writes the groups' pending batches in one frame.</summary>
     public DiskWrite Write()
     {
         var write = Frame();
@@ -87,7 +87,7 @@ internal sealed class SharedLog
         return write;
     }
 
-    /// <summary>Seals the log if it is to be.</summary>
+    /// <summary>Seals the log if a seal is due.</summary>
     public void Seal()
     {
         while (Wal.SealNeeded)
@@ -115,7 +115,7 @@ internal sealed class SharedLog
         Wal = Wal.Open(_options, Disk, WalHarness.Directory, WalHarness.Identity);
     }
 
-    /// <summary>Opens the log again and compares each group with its twin.</summary>
+    /// <summary>Reopens the log and compares each group with its model.</summary>
     public void ReopenAndCheck()
     {
         Reopen();
@@ -128,8 +128,7 @@ internal sealed class SharedLog
     }
 
     /// <summary>
-    /// Opens the log again, which must hold what is durable, or that and all that was handed over: of all groups the
-    /// same.
+    /// Reopens the log. It must hold the durable state, plus the pending writes of either all groups or none.
     /// </summary>
     public void ReopenAfterCrash(string told = "")
     {
@@ -146,7 +145,7 @@ internal sealed class SharedLog
         }
     }
 
-    /// <summary>What recovery has found of a group, its records read from the segments.</summary>
+    /// <summary>A group's recovered state, with its records read from the segments.</summary>
     public LogModel ModelOf(GroupId group)
     {
         var log = Wal.OpenGroup(group);

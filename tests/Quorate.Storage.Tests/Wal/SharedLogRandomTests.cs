@@ -3,8 +3,8 @@ using Quorate.Raft;
 namespace Quorate.Storage.Tests;
 
 /// <summary>
-/// Long random lives of a log of two or three groups, with crashes at any time, each group against a plain twin that
-/// takes its hand-overs one by one.
+/// Long random runs with crashes on a log of two or three groups. Each group is compared with a model that applies its
+/// writes one at a time.
 /// </summary>
 public sealed class SharedLogRandomTests
 {
@@ -55,7 +55,7 @@ public sealed class SharedLogRandomTests
 
         private GroupId AnyGroup() => _log.Groups[_random.Next(_log.Groups.Count)];
 
-        // One to four hand-overs, of whichever groups: those of one group are merged.
+        // One to four writes from random groups. Writes of the same group are merged.
         private void HandOver()
         {
             for (var count = _random.Next(1, 5); count > 0; count--)
@@ -75,7 +75,7 @@ public sealed class SharedLogRandomTests
             }
         }
 
-        // Of an entry that is in the log, which keeps what is behind it, or of one that is not there yet.
+        // The snapshot ends at an existing entry, which keeps later entries, or beyond the end of the log.
         private void Install(GroupId group)
         {
             var model = _log.HandedOver[group];
@@ -121,7 +121,7 @@ public sealed class SharedLogRandomTests
             _log.ReopenAfterCrash($"seed {seed}");
         }
 
-        // Nothing of the write, all of it, or its first bytes; behind them stays what stood there before.
+        // Keep none, all or a prefix of the write. The remaining bytes keep their old content.
         private byte[]? Tear(UnsyncedWrite write) => _random.Next(3) switch
         {
             0 => null,

@@ -12,7 +12,7 @@ public sealed class SharedLogRecoveryTests
     [Fact]
     public void Unsynced_frame_of_two_groups_is_there_whole_or_not_at_all_wherever_it_was_cut()
     {
-        // The vote of one group changes, or none: frames of two copies, and of one.
+        // A frame is written twice if a group's vote changes, and once otherwise.
         foreach (var vote in new[] { 0ul, 2ul })
         {
             for (var cut = 0; cut <= 2 * 1024; cut += cut % 512 is < 8 or > 504 ? 1 : 31)
@@ -114,7 +114,7 @@ public sealed class SharedLogRecoveryTests
         Assert.Contains("slots records batch 2 as durable", fault.Message);
     }
 
-    // Frame 1: an entry of both groups, in term 1, for nobody.
+    // Frame 1 has an entry for each group, in term 1, with no vote.
     private static SharedLog Started()
     {
         var log = new SharedLog();
@@ -122,7 +122,7 @@ public sealed class SharedLogRecoveryTests
         return log;
     }
 
-    // Frame 1 is synced; of the one under way stays what the choice says.
+    // Frame 1 is synced. The callback chooses what survives of the frame in flight.
     private static void CheckCut(ulong vote, Func<UnsyncedWrite, byte[]> keep)
     {
         var log = Started();

@@ -4,7 +4,7 @@ using Shared;
 
 namespace Quorate.Storage.Tests;
 
-/// <summary>The bytes of the log, kept: what was written once is written so, and read.</summary>
+/// <summary>The WAL is written and read exactly as in the recorded fixtures.</summary>
 public sealed class WalFixtureTests
 {
     private const string First = "data/wal/0000000000000001.wal";
@@ -79,7 +79,7 @@ public sealed class WalFixtureTests
             $"{First} has log format 1, but this version reads format 3: the file is older than", fault.Message);
     }
 
-    /// <summary>What the program that knew one group only left of a directory.</summary>
+    /// <summary>A directory written by the release that supported only one group.</summary>
     private static CrashingFileSystem FormatOne()
     {
         var disk = new CrashingFileSystem();

@@ -2,7 +2,7 @@ using Quorate.Raft;
 
 namespace Quorate.Storage.Tests;
 
-/// <summary>A log on a disk in memory, and what it must hold by a simple twin.</summary>
+/// <summary>A log on an in-memory disk, with a reference model of its content.</summary>
 public sealed class WalHarness
 {
     public const string Directory = "data/wal";
@@ -16,7 +16,7 @@ public sealed class WalHarness
         int segmentBytes = 4096, int spares = 1, CrashingFileSystem? disk = null, int ahead = 1,
         bool wholePages = false)
     {
-        // Small blocks, so that more happens in fewer bytes; those of whole pages have tests of their own.
+        // Small blocks cover more cases in fewer bytes. Page-sized blocks have their own tests.
         _options = new WalOptions
         {
             SegmentBytes = segmentBytes,
@@ -74,7 +74,7 @@ public sealed class WalHarness
     public static SnapshotMetadata Snapshot(ulong index, ulong term) =>
         new(Id(index, term), new LogIndex(1), new ClusterConfig([new NodeId(1), new NodeId(2)]));
 
-    /// <summary>Starts the next hand-over of the batch.</summary>
+    /// <summary>Starts the next write in the batch.</summary>
     public WalHarness Begin(ulong? term = null, ulong vote = 0)
     {
         HardState = term is null ? HardState : new HardState(new Term(term.Value), new NodeId(vote));
@@ -101,7 +101,7 @@ public sealed class WalHarness
         return write!;
     }
 
-    /// <summary>Writes the batch and takes it into the twin.</summary>
+    /// <summary>Writes the batch and applies it to the model.</summary>
     public DiskWrite Write()
     {
         var write = Frame();
@@ -138,10 +138,10 @@ public sealed class WalHarness
         return Group.Recovered;
     }
 
-    /// <summary>Goes on from what a crash left.</summary>
+    /// <summary>Continues from the state that a crash left.</summary>
     public void Adopt(LogModel found) => Model = found;
 
-    /// <summary>Opens the log again and compares it with the twin.</summary>
+    /// <summary>Reopens the log and compares it with the model.</summary>
     public WalRecovered ReopenAndCheck()
     {
         var recovered = Reopen();

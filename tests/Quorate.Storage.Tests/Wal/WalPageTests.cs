@@ -2,7 +2,7 @@ using Quorate.Raft;
 
 namespace Quorate.Storage.Tests;
 
-/// <summary>Frames of whole pages: a torn write takes no page with it that holds anything acknowledged.</summary>
+/// <summary>Frames fill whole pages, so a torn write never damages a page with acknowledged data.</summary>
 public sealed class WalPageTests
 {
     private const string First = "data/wal/0000000000000001.wal";
@@ -119,7 +119,7 @@ public sealed class WalPageTests
         log.WriteOne(7, 2, payloadLength: 9000);
     }
 
-    // With what was under way.
+    // The expected state including the write in flight.
     private static LogModel After(WalHarness log) => log.Batch.IsEmpty ? log.Model : log.Model.With(log.Batch);
 
     private static void Demand(WalHarness log, LogModel after, string told)

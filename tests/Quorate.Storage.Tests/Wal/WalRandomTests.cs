@@ -2,7 +2,7 @@ using Quorate.Raft;
 
 namespace Quorate.Storage.Tests;
 
-/// <summary>Long random lives of a log, with crashes at any time, against the plain twin.</summary>
+/// <summary>Long random runs with crashes, compared with a reference model.</summary>
 public sealed class WalRandomTests
 {
     [Fact]
@@ -127,7 +127,7 @@ public sealed class WalRandomTests
             _term = Math.Max(_term, found.HardState.Term.Value);
         }
 
-        // Nothing of the write, all of it, or its first bytes; behind them stays what stood there before.
+        // Keep none, all or a prefix of the write. The remaining bytes keep their old content.
         private byte[]? Tear(UnsyncedWrite write) => _random.Next(3) switch
         {
             0 => null,

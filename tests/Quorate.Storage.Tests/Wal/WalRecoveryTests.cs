@@ -3,7 +3,9 @@ using Quorate.Raft;
 
 namespace Quorate.Storage.Tests;
 
-/// <summary>A torn write is cut, damage to acknowledged data stops the node, nothing is dropped in silence.</summary>
+/// <summary>
+/// A torn write is truncated, damage to acknowledged data stops the node, and nothing is dropped silently.
+/// </summary>
 public sealed class WalRecoveryTests
 {
     private const string First = "data/wal/0000000000000001.wal";
@@ -430,7 +432,7 @@ public sealed class WalRecoveryTests
             new EntryRange(new LogIndex(1), new LogIndex(1)), 1000, []));
     }
 
-    // Whole and well-formed, and meant for another place.
+    // A valid record at the wrong position.
     [Fact]
     public void Record_of_another_entry_in_its_place_is_damage()
     {
@@ -444,7 +446,7 @@ public sealed class WalRecoveryTests
             new EntryRange(new LogIndex(2), new LogIndex(2)), 1000, []));
     }
 
-    // Everything before is synced; of the frame under way stays what the choice says.
+    // Earlier frames are synced. The callback chooses what survives of the frame in flight.
     private static void CheckCut(
         int payload, ulong term, Func<UnsyncedWrite, byte[]> keep, Func<int, bool>? keepsSector = null)
     {

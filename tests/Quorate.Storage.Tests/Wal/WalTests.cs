@@ -71,7 +71,7 @@ public sealed class WalTests
 
         var write = log.Frame();
 
-        // Head, records and filling, twice because the term changed.
+        // Header, records and padding, written twice because the term changed.
         Assert.Equal(6, write.Buffers.Count);
         log.Finish(write);
         log.ReopenAndCheck();
@@ -146,7 +146,7 @@ public sealed class WalTests
     [Theory]
     [InlineData(0)]
     [InlineData(1)]
-    public void Suffix_that_a_marker_kept_stays_when_what_the_marker_covers_is_trimmed_and_gone(int more)
+    public void Suffix_kept_by_an_install_marker_survives_trimming(int more)
     {
         var log = new WalHarness(spares: 0);
         log.Begin(term: 1).Add(1, 1, 1000).Add(2, 1, 1000).Add(3, 1, 1000).Write();
