@@ -9,8 +9,8 @@ using Quorate.Storage;
 namespace Quorate.Threads.Tests;
 
 /// <summary>
-/// A whole node with all its threads, but for its clock: once it leads no tick comes any more, so every hand-over
-/// between two threads has to wake the next one by itself.
+/// A complete node with all threads except its timer. Ticks stop once it is the leader, so they cannot hide a lost
+/// wakeup between threads.
 /// </summary>
 public sealed class HostTests
 {
@@ -30,7 +30,7 @@ public sealed class HostTests
     }
 
     [Fact]
-    public void The_product_has_no_thread_or_signal_here_that_a_seed_does_not_switch()
+    public void The_seeded_scheduler_controls_every_thread_and_signal()
     {
         const BindingFlags all = BindingFlags.Instance | BindingFlags.Static | BindingFlags.NonPublic;
         Type[] real =
@@ -81,7 +81,7 @@ public sealed class HostTests
     {
         for (var at = 0; at < 4; at++)
         {
-            // A large one is left to the thread of apply, and the small ones around it must not be forgotten.
+            // A large write goes to the apply thread, and the small ones around it must still complete.
             var put = Put(host, $"{client} {at}", valueBytes: at == client ? 40_000 : 100);
             Schedule.WaitUntil(() => put.Times > 0, $"put {at}");
             Assert.True(put.IsDone);
@@ -130,7 +130,7 @@ public sealed class HostTests
         }
     }
 
-    /// <summary>A lone node has nobody to talk to.</summary>
+    /// <summary>A single node has no peers.</summary>
     private sealed class Nowhere : IPeerTransport
     {
         public void Listen(Func<IPeerConnection, IPeerConnectionHandler?> accept)

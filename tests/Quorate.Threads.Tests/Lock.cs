@@ -2,7 +2,7 @@ using Quorate.Threads.Tests;
 
 namespace System.Threading;
 
-/// <summary>In place of the framework's: the compiler takes it for every <c>lock</c> of the product.</summary>
+/// <summary>Replaces the framework's type, so the compiler uses it for every <c>lock</c> in the product.</summary>
 internal sealed class Lock
 {
     private int _owner;

@@ -11,7 +11,7 @@ public sealed class PinTests
     private const int Batches = 12;
 
     [Fact]
-    public void No_reader_meets_freed_memory_wherever_it_was_interrupted()
+    public void Reader_never_accesses_freed_memory_in_any_interleaving()
     {
         for (var seed = 1; seed <= Seeds; seed++)
         {

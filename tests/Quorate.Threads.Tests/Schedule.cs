@@ -3,10 +3,10 @@ using RealThread = System.Threading.Thread;
 namespace Quorate.Threads.Tests;
 
 /// <summary>
-/// Runs threads one at a time. Wherever they could meet (a lock, a signal, a shared number) the seed says who goes on.
-/// If everybody waits and nobody can go on, a wake-up was lost: the run fails, and its seed does so again.
+/// Runs threads one at a time. At each synchronization point (a lock, a signal, a shared variable) the seed chooses the
+/// next thread. If all threads are blocked, a wakeup was lost and the run fails reproducibly.
 /// </summary>
-/// <remarks>Time does not pass: who waits for a signal or for a while waits for the signal.</remarks>
+/// <remarks>Time does not pass, so a wait for a signal never times out.</remarks>
 internal sealed class Schedule
 {
     private const int StepsMax = 2_000_000;
@@ -21,14 +21,14 @@ internal sealed class Schedule
     private Exception? _fault;
     private int _steps;
 
-    // Some faults need two threads step by step, some need one that stands still while another one does much.
+    // Some bugs need frequent thread switches, and others need one thread to stall while another runs.
     private Schedule(int seed)
     {
         _random = new Random(seed);
         _stepsPerTurn = (int)Math.Pow(4, 1 + _random.Next(4));
     }
 
-    /// <summary>Who runs now, by a number of its own; 0 outside of a schedule.</summary>
+    /// <summary>The id of the running thread, or 0 outside a schedule.</summary>
     public static int Current => _current?.Number ?? 0;
 
     /// <summary>Runs a body, and every thread that it starts, to their end.</summary>
@@ -43,7 +43,7 @@ internal sealed class Schedule
         }
     }
 
-    /// <summary>Another thread may go on here.</summary>
+    /// <summary>Allows a switch to another thread.</summary>
     public static void Point()
     {
         if (_current is { } actor)
@@ -52,7 +52,7 @@ internal sealed class Schedule
         }
     }
 
-    /// <summary>Others go on until it is so.</summary>
+    /// <summary>Runs other threads until the condition holds.</summary>
     public static void WaitUntil(Func<bool> isSo, string what)
     {
         if (_current is { } actor)
@@ -63,7 +63,7 @@ internal sealed class Schedule
         }
     }
 
-    /// <summary>Starts a thread beside the one that calls.</summary>
+    /// <summary>Starts another thread in the caller's schedule.</summary>
     public static Actor Start(string name, Action body) => _current!.Schedule.Begin(name, body);
 
     private Actor Begin(string name, Action body)
@@ -115,7 +115,7 @@ internal sealed class Schedule
             next.Turn.Release();
         }
 
-        // After the end nobody is called any more: what is left of the run stays where it is.
+        // Once the run has ended, no thread is scheduled and the remaining ones stay blocked.
         actor.Turn.Wait();
     }
 

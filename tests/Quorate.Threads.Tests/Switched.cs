@@ -1,6 +1,6 @@
 namespace Quorate.Threads.Tests;
 
-// The project gives the product these types by the names that it uses.
+// The project substitutes these types for the framework types that the product uses.
 
 internal sealed class Thread(Action body)
 {
@@ -14,7 +14,7 @@ internal sealed class Thread(Action body)
 
     public bool IsAlive => _actor is { HasEnded: false };
 
-    /// <summary>None that the system gives.</summary>
+    /// <summary>An id that no real thread has.</summary>
     public int ManagedThreadId => -1;
 
     public void Start()
