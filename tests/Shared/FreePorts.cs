@@ -5,8 +5,8 @@ using System.Net.Sockets;
 namespace Shared;
 
 /// <summary>
-/// Ports that no other test is given, in this process or another one. They lie below those that systems give to
-/// outgoing connections, so one stays free while its node is down.
+/// Allocates ports that no other test uses, in any process. They are below the ephemeral range, so a port stays free
+/// while its node is down.
 /// </summary>
 internal static class FreePorts
 {
@@ -29,7 +29,7 @@ internal static class FreePorts
     /// <summary>A loopback address with its port, at which nobody listens.</summary>
     public static string TakeAddress() => $"127.0.0.1:{Take()}";
 
-    /// <summary>The first of some that follow one another.</summary>
+    /// <summary>Reserves consecutive ports and returns the first.</summary>
     public static int TakeRow(int count)
     {
         lock (Claims)

@@ -1,11 +1,9 @@
 namespace Shared;
 
-/// <summary>
-/// Text that a test keeps in a file. Written anew with <c>QUORATE_REWRITE=1</c>; the diff is the review.
-/// </summary>
+/// <summary>Expected text in a golden file. <c>QUORATE_REWRITE=1</c> regenerates it; review the diff.</summary>
 internal static class GoldenText
 {
-    /// <summary>Demands that <paramref name="actual"/> is what the file holds.</summary>
+    /// <summary>Asserts that <paramref name="actual"/> matches the file.</summary>
     /// <param name="path">The file, among the sources of the tests.</param>
     /// <param name="actual">What the code gives now.</param>
     public static void Demand(string path, string actual)

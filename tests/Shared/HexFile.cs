@@ -3,14 +3,14 @@ using System.Globalization;
 namespace Shared;
 
 /// <summary>
-/// Bytes of a format, kept as text that a person can read: pairs of hex digits, <c>#</c> begins a comment. Written anew
-/// with <c>QUORATE_REWRITE=1</c>; the diff is the review of a change of the format.
+/// A binary fixture stored as hex pairs, where <c>#</c> starts a comment. <c>QUORATE_REWRITE=1</c> regenerates it, and
+/// the diff shows the format change for review.
 /// </summary>
 internal static class HexFile
 {
     private const int BytesInALine = 16;
 
-    /// <summary>The bytes of a fixture, beside the tests' program.</summary>
+    /// <summary>Reads a fixture from the test output directory.</summary>
     public static byte[] Read(string name)
     {
         var digits = File.ReadLines(PathOf(AppContext.BaseDirectory, name))
@@ -18,9 +18,9 @@ internal static class HexFile
         return Convert.FromHexString(string.Concat(digits));
     }
 
-    /// <summary>Demands that the code writes what the fixture keeps.</summary>
+    /// <summary>Asserts that the bytes match the fixture.</summary>
     /// <param name="name">The fixture.</param>
-    /// <param name="about">What it holds, a line.</param>
+    /// <param name="about">A one-line description.</param>
     /// <param name="bytes">What the code writes now.</param>
     /// <param name="sources">The folder of the test project, where fixtures are kept.</param>
     public static void Demand(string name, string about, ReadOnlySpan<byte> bytes, string sources)

@@ -8,12 +8,12 @@ namespace Shared;
 /// <summary>Flips a bit of a version as bad memory would: in its value, or in its header.</summary>
 internal sealed class MemoryRot(string key, bool inHeader) : IChangeSink
 {
-    // From the sub-revision in a record's header to its key.
+    // The distance from the sub-revision in a record's header to its key.
     private const int SubRevisionDistance = 16;
 
     private bool _hasStruck;
 
-    /// <summary>Strikes the oldest version of a key, and closes the view.</summary>
+    /// <summary>Corrupts the oldest version of a key, and closes the view.</summary>
     /// <param name="view">The state.</param>
     /// <param name="key">The key.</param>
     /// <param name="inHeader">Whether to strike the header even if the value is still in memory.</param>

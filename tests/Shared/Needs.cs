@@ -59,7 +59,7 @@ internal sealed class FactNeedingAttribute(params string[] needs) : FactAttribut
     public override string? Skip { get; set; } = Needs.FindMissing(needs);
 }
 
-/// <summary>The same for a theory.</summary>
+/// <summary>A theory that is skipped on a machine that lacks one of its <see cref="Needs"/>.</summary>
 internal sealed class TheoryNeedingAttribute(params string[] needs) : TheoryAttribute
 {
     public override string? Skip { get; set; } = Needs.FindMissing(needs);
