@@ -62,7 +62,7 @@ public sealed class WatchCheckerTests : IWatchOwner, IDisposable
     }
 
     [Fact]
-    public void History_that_is_there_is_not_given_up() => Objects("history begins", () => _checker.Compacted(3));
+    public void A_false_compaction_error_is_rejected() => Objects("history begins", () => _checker.Compacted(3));
 
     void IWatchOwner.Added(Watcher watcher, Revision at)
     {
