@@ -8,6 +8,7 @@ using Quorate.Cli.Ctl.Checks;
 using Quorate.Cli.Ctl.Cluster;
 using Quorate.Cli.Ctl.Completion;
 using Quorate.Cli.Ctl.Dumps;
+using Quorate.Cli.Ctl.History;
 using Quorate.Cli.Ctl.Keys;
 using Quorate.Cli.Ctl.Leases;
 using Quorate.Cli.Ctl.Locks;
@@ -80,6 +81,12 @@ internal static class QuorateCommand
             DelCommand.Create(context),
             TxnCommand.Create(context),
             WatchCommand.Create(context),
+            CopyCommand.Create(context, isMove: false),
+            CopyCommand.Create(context, isMove: true),
+            KeyHistoryCommand.Create(context),
+            DiffCommand.Create(context),
+            new RevertCommand(ConfirmationPrompt.At(context)).Create(context),
+            PurgeHistoryCommand.Create(context, ConfirmationPrompt.At(context)),
             ImportCommand.Create(context),
             ExportCommand.Create(context),
             LeaseCommand.Create(context),

@@ -31,6 +31,10 @@ public interface IQuorateClient : IAsyncDisposable
     /// <summary>Gets the operations that watch keys for changes.</summary>
     IWatchClient Watch { get; }
 
+    /// <summary>Gets the operations that read history, undo changes, and copy or move keys.</summary>
+    /// <exception cref="NotSupportedException">A custom implementation of this interface does not offer it.</exception>
+    IHistoryClient History => throw new NotSupportedException($"{GetType().Name} does not support history calls.");
+
     /// <summary>Gets the lease operations.</summary>
     ILeaseClient Lease { get; }
 

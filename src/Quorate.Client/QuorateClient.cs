@@ -81,6 +81,7 @@ public sealed class QuorateClient : IQuorateClient, IDisposable
         var transactionCalls = new TransactionCalls(caller);
         var keyWatches = new KeyWatches(new WatchClient(_keyStream), transactionCalls, options);
         _transactions = new TransactionClient(transactionCalls, Watch, keyWatches);
+        History = new HistoryClient(caller);
         Lease = leases;
         _candidates = new Candidates(kv, Watch, leases);
         Lock = new LockClient(_candidates);
@@ -120,6 +121,9 @@ public sealed class QuorateClient : IQuorateClient, IDisposable
 
     /// <inheritdoc/>
     public IWatchClient Watch { get; }
+
+    /// <inheritdoc/>
+    public IHistoryClient History { get; }
 
     /// <inheritdoc/>
     public ILeaseClient Lease { get; }

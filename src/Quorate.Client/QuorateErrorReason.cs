@@ -23,7 +23,7 @@ public enum QuorateErrorReason
     /// <summary>The request is invalid.</summary>
     InvalidArgument,
 
-    /// <summary>A put tried to keep the value or lease of a key that does not exist.</summary>
+    /// <summary>A put tried to keep the value or lease of a missing key, or a copy or move has no source.</summary>
     KeyNotFound,
 
     /// <summary>The lease does not exist or has expired.</summary>
@@ -68,7 +68,7 @@ public enum QuorateErrorReason
     /// <summary>An internal server error occurred.</summary>
     Internal,
 
-    /// <summary>Data that the transaction read has changed. Retry the transaction.</summary>
+    /// <summary>Data that a transaction, revert, copy or move depends on has changed.</summary>
     Conflict,
 
     /// <summary>The transaction exceeded its time limit.</summary>
@@ -102,4 +102,7 @@ public enum QuorateErrorReason
     /// the limit. An exceeded request rate is <see cref="TooManyRequests"/>.
     /// </summary>
     LimitExceeded,
+
+    /// <summary>The destination of a copy or move already exists.</summary>
+    KeyExists,
 }

@@ -6,6 +6,8 @@ namespace Quorate.Cli.Common;
 /// <summary>An option whose value is a revision, a time or an age.</summary>
 internal static class PointOption
 {
+    public const string Forms = "a revision, a time (2026-03-01T14:30:00Z) or an age (10m, '2h ago')";
+
     public static Option<HistoryPoint?> Create(string name, string description) => new(name)
     {
         Description = description,
@@ -23,4 +25,16 @@ internal static class PointOption
             }
         },
     };
+
+    /// <summary>Finds a point of two words without quotes, whose second word would silently become a key.</summary>
+    public static IEnumerable<string> FindUnquoted(Command command, IEnumerable<string> args)
+    {
+        string[] words = [.. args.TakeWhile(static arg => arg != "--").SelectMany(static arg => arg.Split('=', 2))];
+        return
+            from three in words.Zip(words.Skip(1), words.Skip(2))
+            where command.Options.Any(option => option is Option<HistoryPoint?> && option.Name == three.First)
+            let point = $"{three.Second} {three.Third}"
+            where !string.IsNullOrWhiteSpace(three.Third) && HistoryPoint.TryParse(point, out _)
+            select $"a point with a space needs quotes: {three.First} '{point}'";
+    }
 }

@@ -19,6 +19,7 @@ internal static class UsageErrors
 
         // The parser treats a mistyped option as a positional argument, and then blames the next word.
         List<string> wrongOptions = [.. UnknownOptions(parsed, args), .. WrongSwitches(parsed, args)];
+        wrongOptions.AddRange(PointOption.FindUnquoted(parsed.CommandResult.Command, args));
         return (parsed.CommandResult, wrongOptions.Count > 0
             ? wrongOptions
             : [.. parsed.Errors.Select(error => Explain(error, parsed)).OfType<string>().Distinct()]);

@@ -26,6 +26,10 @@ internal abstract class ReplCommand
     /// <summary>Whether the arguments are keys and values, whose quotes must be preserved.</summary>
     public virtual bool TakesBytes => false;
 
+    /// <summary>Converts the words after the command's name to the parser's input.</summary>
+    public virtual IEnumerable<string> ArgumentsOf(IReadOnlyList<ReplWord> words) =>
+        words.Select(word => TakesBytes ? word.Typed : word.Text);
+
     /// <summary>Whether the command changes keys or members. A read-only shell rejects it if so.</summary>
     public virtual bool Changes(ParseResult parsed) => false;
 

@@ -20,6 +20,7 @@ internal sealed class ReplCommands
                 new BeginCommand(), new CheckCommand(), new CommitCommand(), new RollbackCommand(), new RetryCommand(),
                 new TxnCommand(context),
             ],
+            SharedKeyCommand.HistoryGroup(session),
             [
                 new WatchCommand(keys), new UnwatchCommand(), new LockCommand(keys), new UnlockCommand(keys),
                 SharedCommand.Lease(context),
@@ -29,7 +30,7 @@ internal sealed class ReplCommands
                 .. RaftCommands.All(() => session.Transactions.Current).Select(verb => new RaftVerbCommand(verb)),
             ],
             [SharedCommand.Auth(context), SharedCommand.User(session), SharedCommand.Role(context)],
-            [new HelpCommand(this), new InfoCommand(), new HistoryCommand(), new TimingCommand(), new QuitCommand()],
+            [new HelpCommand(this), new InfoCommand(), new TimingCommand(), new QuitCommand()],
         ];
     }
 

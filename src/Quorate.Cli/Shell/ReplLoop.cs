@@ -30,7 +30,7 @@ internal sealed class ReplLoop(ReplSession session, ReplCommands commands)
     public static ParseResult Parse(ReplCommand command, IReadOnlyList<ReplWord> words)
     {
         // The name is prepended below: the parser drops a first word that equals it, which could otherwise be a key.
-        string[] args = [.. words.Skip(1).Select(word => command.TakesBytes ? word.Typed : word.Text)];
+        string[] args = [.. command.ArgumentsOf([.. words.Skip(1)])];
         if (args.Length > 0 && command.Syntax.Subcommands.Count > 0 && !args[0].StartsWith('-'))
         {
             args[0] = args[0].ToLowerInvariant();

@@ -150,6 +150,7 @@ internal sealed record CallFault(QuorateErrorReason Reason, bool IsNotDone, bool
         StatusCode.PermissionDenied => Refused(QuorateErrorReason.PermissionDenied, cause),
         StatusCode.Unauthenticated => Refused(QuorateErrorReason.Unauthenticated, cause),
         StatusCode.Unimplemented => Refused(QuorateErrorReason.Unsupported, cause),
+        StatusCode.Aborted when IsByServer(cause) => Refused(QuorateErrorReason.Conflict, cause),
         StatusCode.DataLoss => Refused(QuorateErrorReason.DataLoss, cause),
 
         // A stream that is reset for lack of memory may have carried the response to a write.

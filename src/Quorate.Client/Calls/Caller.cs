@@ -129,8 +129,9 @@ internal sealed class Caller(EndpointPool endpoints, LeaderFinder leader, Quorat
                 endpoint.Detector?.OnCallEnded();
             }
 
-            tries ??= new Tries(endpoints, options, isHarmlessTwice, startedAt);
-            var next = await tries.AfterAsync(fault, endpoint, write is { HasId: true }, cancellationToken)
+            var isEdit = what is Protocol.V1.EditOptions;
+            tries ??= new Tries(endpoints, options, isHarmlessTwice, startedAt) { IsPlannedAgain = isEdit };
+            var next = await tries.AfterAsync(fault, endpoint, isEdit || write is { HasId: true }, cancellationToken)
                 .ConfigureAwait(false);
             endpoints.Logger.Retrying(OperationName<TWhat, T>.Value, endpoint.Name, fault.Reason, next.Name);
             observed?.OnRetry(fault.Reason);

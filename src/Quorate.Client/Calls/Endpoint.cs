@@ -17,7 +17,7 @@ internal sealed class Endpoint : IDisposable
         (Name, Session) = (name, session);
         Login = new(calls);
         calls = session is null ? calls : calls.Intercept(session.AddToken);
-        Policies = new(calls);
+        (History, Policies) = (new(calls), new(calls));
         (Kv, Watch, Lease, Cluster) = (new(calls), new(calls), new(calls), new(calls));
         (Maintenance, Auth, Transactions) = (new(calls), new(calls), new(calls));
     }
@@ -78,6 +78,9 @@ internal sealed class Endpoint : IDisposable
 
     /// <summary>The Auth service without a token: etcd rejects even a login that carries an expired one.</summary>
     public Auth.AuthClient Login { get; }
+
+    /// <summary>The History service, which etcd does not have.</summary>
+    public Protocol.V1.History.HistoryClient History { get; }
 
     /// <summary>The Transactions service, which etcd does not have.</summary>
     public Protocol.V1.Transactions.TransactionsClient Transactions { get; }

@@ -21,6 +21,9 @@ internal sealed class Tries(EndpointPool endpoints, QuorateClientOptions options
     /// <summary>Whether an attempt of a call that is not idempotent may have been applied, or may still be.</summary>
     public bool IsInDoubt => _unconfirmed is not null;
 
+    /// <summary>Whether the server plans each attempt again, so that no error resolves an earlier one.</summary>
+    public bool IsPlannedAgain { get; init; }
+
     private TimeSpan Elapsed => Stopwatch.GetElapsedTime(startedAt);
 
     private TimeSpan Left => options.CallTimeout - Elapsed;
@@ -41,7 +44,7 @@ internal sealed class Tries(EndpointPool endpoints, QuorateClientOptions options
 
         // This also applies if the call ends here: the next call must not go to an unresponsive endpoint.
         var next = fault.MayPass || !fault.IsNotDone ? endpoints.After(failed) : failed;
-        if (fault is CallFault { IsRecorded: true })
+        if (fault is CallFault { IsRecorded: true } && !IsPlannedAgain)
         {
             _unconfirmed = null;
         }

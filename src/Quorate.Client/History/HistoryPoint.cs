@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
+using System.Text.Json.Serialization;
 using System.Text.RegularExpressions;
 using Quorate.Server;
 
@@ -9,6 +10,7 @@ namespace Quorate.Client;
 /// Specifies a point in history: a revision, a time or an age. A time selects the last revision at or before it. The
 /// default value is <see cref="Now"/>.
 /// </summary>
+[JsonConverter(typeof(HistoryPointJsonConverter))]
 public readonly partial record struct HistoryPoint : IParsable<HistoryPoint>
 {
     private const string AgoSuffix = "ago";

@@ -47,7 +47,8 @@ internal static class Candidates
         return target?.Name switch
         {
             null => NamesOf(command.Subcommands),
-            "KEY" or "RANGE_END" => await new ClusterCompletions(before, context).KeysAsync(word),
+            "KEY" or "RANGE_END" or "PREFIX" or "NEW_KEY" =>
+                await new ClusterCompletions(before, context).KeysAsync(word),
             "NAME|ID" => await new ClusterCompletions(before, context).MembersAsync(word),
             "ID" when command.Name is "move-leader" or "raft-remove" =>
                 await new ClusterCompletions(before, context).MembersAsync(word),

@@ -19,18 +19,24 @@ internal static class GetCommand
         var reads = new ReadOptions();
         var (shown, options) = (new DisplayOptions(reads), new ClientOptions(context) { FailsOverEarly = true });
         var failMissing = new Option<bool>("--fail-missing") { Description = "Exit with code 3 if no key is found." };
+        var at = PointOption.Create("--at", $"Read at a point in history: {PointOption.Forms}.");
         var command = new Command(Name, "Get a key or a range of keys. Use --prefix '' to list all keys.");
         reads.AddTo(command);
+        command.Options.Add(at);
         shown.AddTo(command, options);
         command.Options.Add(failMissing);
         options.AddTo(command, printsKeys: true);
         ClientCommand.SetBody(command, options, context, async (parsed, call, cancellationToken) =>
         {
-            var get = reads.Read(parsed);
-            var found = await PrintAsync(call, get, call.NewPrinter(shown.Read(parsed)), cancellationToken);
+            var (get, point, printer) = (reads.Read(parsed), parsed.GetValue(at), call.NewPrinter(shown.Read(parsed)));
+            var found = point is null
+                ? await PrintAsync(call, get, printer, cancellationToken)
+                : await PrintAtAsync(call, get, point.Value, printer, cancellationToken);
             if (found == 0 && context.OutputIsTerminal && call.Form is not (OutputFormat.Json or OutputFormat.Fields))
             {
-                await MissingKeyHint.PrintAsync(call, reads.KeyOf(parsed), get.Options!, cancellationToken);
+                await (point is null
+                    ? MissingKeyHint.PrintAsync(call, reads.KeyOf(parsed), get.Options!, cancellationToken)
+                    : context.Error.WriteLineAsync("key not found at that point"));
             }
 
             return found == 0 && parsed.GetValue(failMissing) ? ExitCodes.NotFound : ExitCodes.Ok;
@@ -67,6 +73,37 @@ internal static class GetCommand
 
         printer.EndKeys(range.Count, more: options.Limit > 0 && options.Limit < range.Count);
         return range.Count;
+    }
+
+    private static async Task<long> PrintAtAsync(
+        ClientCall call, Op.Get get, HistoryPoint point, ResponsePrinter printer, CancellationToken cancellationToken)
+    {
+        var options = get.Options!;
+        if (options with { Limit = 0, KeysOnly = false, CountOnly = false } != new GetOptions())
+        {
+            throw CommandException.Usage(
+                "--at cannot be combined with --rev, sorting, revision filters or a stale read");
+        }
+
+        var keysOnly = options.KeysOnly || options.CountOnly;
+        var past = await call.AskAsync(
+            client => client.History.GetAtAsync(get.Keys, point, keysOnly, cancellationToken), cancellationToken);
+        var limit = options.CountOnly ? 0 : options.Limit > 0 ? options.Limit : long.MaxValue;
+        var printsCount = options.CountOnly || call.Form is OutputFormat.Json or OutputFormat.Fields;
+        var count = 0L;
+        printer.BeginKeys(past.Header);
+        await foreach (var part in past.KeyValues.Chunk(call.WantsTable ? TableKeysMax : PartKeysMax))
+        {
+            printer.PrintKeys(part[..(int)Math.Clamp(limit - count, 0, part.Length)]);
+            count += part.Length;
+            if (count >= limit && !printsCount)
+            {
+                break;
+            }
+        }
+
+        printer.EndKeys(count, more: !options.CountOnly && count > limit);
+        return count;
     }
 
     // Whether to use a single request: the result is small, or needs sorting or filters, which streams do not support.

@@ -34,7 +34,8 @@ internal sealed class KeyArguments(ByteNotation notation)
     public static Option<bool> Weak() => Flag("--weak", "in a transaction, do not check this read for conflicts");
 
     /// <summary>Whether tab completion should offer stored keys for an argument.</summary>
-    public static bool IsKey(Symbol? argument) => argument is Argument { Name: "KEY" or "MINKEY" or "MAXKEY" };
+    public static bool IsKey(Symbol? argument) =>
+        argument is Argument { Name: "KEY" or "MINKEY" or "MAXKEY" or "PREFIX" or "NEW_KEY" };
 
     /// <summary>The range between two keys. An empty key means no bound.</summary>
     /// <exception cref="CommandException">

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Runtime.CompilerServices;
 using Quorate.Cli.Common;
 using Quorate.Client;
 
@@ -11,6 +12,7 @@ internal sealed class KvGetCommand : ReplCommand
     private readonly Option<bool> _asText = KeyArguments.Flag("-s", "print quoted text instead of hexadecimal");
     private readonly Option<bool> _counter = KeyArguments.Flag("--counter", "print a counter of `incr` as a number");
     private readonly Option<bool> _weak = KeyArguments.Weak();
+    private readonly Option<HistoryPoint?> _at = PointOption.Create("--at", "read at a past revision, time or age");
     private readonly Argument<string?> _limit = KeyArguments.Limit();
     private readonly KeySelection _keys;
 
@@ -19,6 +21,7 @@ internal sealed class KvGetCommand : ReplCommand
         _keys = new KeySelection(keys);
         Syntax = _keys.AddTo(
             new Command("kvget", "Read a key, or a range of keys.") { _keysOnly, _asText, _counter, _weak, _limit });
+        Syntax.Options.Add(_at);
         Syntax.Aliases.Add("get");
     }
 
@@ -38,6 +41,10 @@ internal sealed class KvGetCommand : ReplCommand
     public override bool JoinsTransaction => true;
 
     /// <inheritdoc/>
+    public override IEnumerable<string> ArgumentsOf(IReadOnlyList<ReplWord> words) =>
+        words.Select((word, i) => i > 0 && words[i - 1].Typed == _at.Name ? word.Text : word.Typed);
+
+    /// <inheritdoc/>
     public override async Task RunAsync(ParseResult parsed, ReplSession session, CancellationToken cancellationToken)
     {
         var open = session.Transactions.FindOpen();
@@ -50,8 +57,9 @@ internal sealed class KvGetCommand : ReplCommand
 
         var key = _keys.Read(parsed).Key;
         var found = await session.Call.AskAsync(
-            async client => reader is null
-                ? (await client.Kv.GetAsync(key, cancellationToken: cancellationToken)).First
+            async client => parsed.GetValue(_at) is { } at
+                ? await ScanAtAsync(client, key, at, cancellationToken).FirstOrDefaultAsync(cancellationToken)
+                : reader is null ? (await client.Kv.GetAsync(key, cancellationToken: cancellationToken)).First
                 : await reader.GetAsync(key, cancellationToken),
             cancellationToken);
         session.Out.WriteLine(
@@ -73,7 +81,9 @@ internal sealed class KvGetCommand : ReplCommand
         if (KeyArguments.LimitOf(parsed, _limit) is var limit and not 0)
         {
             var pairs = session.Call.StreamAsync(
-                client => reader?.ScanAsync(keys, new() { Limit = limit ?? 0, KeysOnly = keysOnly }, cancellationToken)
+                client => parsed.GetValue(_at) is { } at
+                    ? ScanAtAsync(client, keys, at, cancellationToken).TakeWhile((_, i) => limit is null || i < limit)
+                    : reader?.ScanAsync(keys, new() { Limit = limit ?? 0, KeysOnly = keysOnly }, cancellationToken)
                     ?? client.Kv.ScanAsync(keys, new() { Limit = limit ?? 0, KeysOnly = keysOnly }, cancellationToken),
                 cancellationToken);
             await foreach (var pair in pairs)
@@ -83,5 +93,16 @@ internal sealed class KvGetCommand : ReplCommand
         }
 
         printer.End();
+    }
+
+    private static async IAsyncEnumerable<KeyValue> ScanAtAsync(
+        IQuorateClient client, KeyRange keys, HistoryPoint at,
+        [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        var past = await client.History.GetAtAsync(keys, at, cancellationToken: cancellationToken);
+        await foreach (var pair in past.KeyValues)
+        {
+            yield return pair;
+        }
     }
 }

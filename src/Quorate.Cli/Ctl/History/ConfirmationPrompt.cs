@@ -1,0 +1,38 @@
+using System.CommandLine;
+using Quorate.Cli.Common;
+
+namespace Quorate.Cli.Ctl.History;
+
+/// <summary>Asks the user to confirm a change.</summary>
+/// <param name="isInteractive">Whether a person is at the terminal.</param>
+/// <param name="ask">Shows a prompt and reads a line, or returns null at the end of the input.</param>
+internal sealed class ConfirmationPrompt(Func<bool> isInteractive, Func<string, CancellationToken, Task<string?>> ask)
+{
+    public static Option<bool> Yes() => new("--yes") { Description = "Do not ask for confirmation." };
+
+    /// <summary>A prompt that reads standard input.</summary>
+    public static ConfirmationPrompt At(CliContext context) => new(() => context.IsInteractive, (prompt, token) =>
+    {
+        context.Out.Write(prompt);
+        context.Out.Flush();
+        return new LineReader(context.RawIn).ReadLineAsync(token);
+    });
+
+    /// <exception cref="CommandException">The user did not confirm, or cannot be asked.</exception>
+    public async Task RequireAsync(ClientCall call, string question, CancellationToken cancellationToken)
+    {
+        if (call.WantsJson || !isInteractive())
+        {
+            var where = call.WantsJson ? "; with JSON output" : " at a terminal; in a script";
+            throw new CommandException($"nothing was changed: this command needs confirmation{where}, add --yes")
+            {
+                Code = "invalid_argument",
+            };
+        }
+
+        if ((await ask($"{question} [y/N] ", cancellationToken))?.Trim().ToLowerInvariant() is not ("y" or "yes"))
+        {
+            throw new CommandException("nothing was changed: not confirmed");
+        }
+    }
+}

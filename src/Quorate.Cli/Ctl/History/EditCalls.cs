@@ -1,0 +1,30 @@
+using System.CommandLine;
+using Quorate.Cli.Common;
+using Quorate.Client;
+
+namespace Quorate.Cli.Ctl.History;
+
+/// <summary>What <c>revert</c>, <c>cp</c> and <c>mv</c> share.</summary>
+internal static class EditCalls
+{
+    public const string DryRunFlag = "--dry-run";
+
+    /// <summary>The default timeout. One request may read and write thousands of keys.</summary>
+    public const string Timeout = "30s";
+
+    public static Option<bool> DryRun() => new(DryRunFlag) { Description = "Show the differences and change nothing." };
+
+    /// <summary>Makes the call. A conflict gets the HTTP API's code, not that of a lost transaction.</summary>
+    public static async Task<EditAnswer> EditAsync(
+        this ClientCall call, Func<IHistoryClient, Task<EditAnswer>> edit, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await call.AskAsync(client => edit(client.History), cancellationToken);
+        }
+        catch (QuorateException e) when (e.Reason is QuorateErrorReason.Conflict or QuorateErrorReason.KeyExists)
+        {
+            throw new CommandException(e.Message.Replace("the overwrite option", "--overwrite")) { Code = "conflict" };
+        }
+    }
+}

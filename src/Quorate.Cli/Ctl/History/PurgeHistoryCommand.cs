@@ -1,0 +1,67 @@
+using System.CommandLine;
+using Quorate.Cli.Common;
+using Quorate.Cli.Ctl.Keys;
+using Quorate.Cli.Ctl.Printing;
+using Quorate.Client;
+
+namespace Quorate.Cli.Ctl.History;
+
+/// <summary><c>quorate purge-history KEY</c>. It is not a subcommand of <c>history</c>, which expects a key.</summary>
+internal static class PurgeHistoryCommand
+{
+    public static Command Create(CliContext context, ConfirmationPrompt prompt)
+    {
+        var key = new Argument<string>("KEY") { Description = "The key. Its current value is kept." };
+        var prefix = new Option<bool>("--prefix") { Description = "Select all keys that start with KEY." };
+        var (yes, options) = (ConfirmationPrompt.Yes(), new ClientOptions(context, EditCalls.Timeout));
+        var command = new Command("purge-history", "Permanently discard a key's earlier versions.")
+        {
+            key, prefix, yes,
+        };
+        options.AddTo(command);
+        ClientCommand.SetBody(command, options, context, async (parsed, call, cancellationToken) =>
+        {
+            Bytes name = parsed.GetValue(key) is [_, ..] text
+                ? ArgumentBytes.Of(text)
+                : throw CommandException.Usage("KEY must not be empty");
+            var keys = parsed.GetValue(prefix) ? KeyRange.Prefix(name) : name;
+            var what = $"{(keys.IsOneKey ? "" : "the keys that start with ")}{DiffPrinter.Quote(name)}";
+            if (!parsed.GetValue(yes))
+            {
+                Warn(call, what);
+                await prompt.RequireAsync(call, "Purge?", cancellationToken);
+            }
+
+            var purged = await call.AskAsync(
+                client => client.History.PurgeAsync(keys, cancellationToken), cancellationToken);
+            if (purged.Matched == 0)
+            {
+                throw new CommandException($"found no history of {what}; check the spelling, unless it is already gone")
+                {
+                    Code = "not_found",
+                };
+            }
+
+            context.Out.WriteLine(call.WantsJson
+                ? EtcdJson.Object(json =>
+                {
+                    EtcdJson.WriteHeader(json, purged.Header);
+                    json.WriteNumber("matched", purged.Matched);
+                    json.WriteNumber("compact_revision", purged.CompactRevision);
+                })
+                : $"Purged the history of {Plural.Of(purged.Matched, "key")}. Current values and backups are kept.");
+            return ExitCodes.Ok;
+        });
+        return command;
+    }
+
+    private static void Warn(ClientCall call, string what)
+    {
+        if (!call.WantsJson)
+        {
+            call.Context.Out.WriteLine($"This permanently discards all earlier versions of {what}.");
+            call.Context.Out.WriteLine(
+                "It also compacts etcd's API up to the last of them, so watchers that lag behind must restart.");
+        }
+    }
+}

@@ -1,0 +1,77 @@
+using System.CommandLine;
+using Quorate.Cli.Common;
+using Quorate.Client;
+
+namespace Quorate.Cli.Ctl.History;
+
+/// <summary><c>quorate revert PREFIX --to POINT</c> and <c>quorate revert [PREFIX] --revision N</c></summary>
+internal sealed class RevertCommand(ConfirmationPrompt prompt)
+{
+    private readonly PrefixArgument _prefix = new(
+        "The prefix of the keys. Optional with --revision.", isOptional: true);
+
+    private readonly Option<HistoryPoint?> _to = PointOption.Create(
+        "--to", $"Return the keys to this point, and delete those created since: {PointOption.Forms}.");
+
+    private readonly Option<long> _revision = NumberOption.Create("--revision", "Undo only this revision's changes.");
+    private readonly Option<bool> _all = new("--all") { Description = "Revert all keys instead of a prefix." };
+    private readonly Option<bool> _yes = ConfirmationPrompt.Yes();
+    private readonly Option<bool> _dryRun = EditCalls.DryRun();
+
+    public Command Create(CliContext context)
+    {
+        var options = new ClientOptions(context, EditCalls.Timeout);
+        var command = new Command("revert", "Undo a revision, or return keys to a past point.")
+        {
+            _to, _revision, _all, _yes, _dryRun,
+        };
+        _prefix.AddTo(command);
+        options.AddTo(command);
+        ClientCommand.SetBody(command, options, context, RunAsync);
+        return command;
+    }
+
+    private async Task<int> RunAsync(ParseResult parsed, ClientCall call, CancellationToken cancellationToken)
+    {
+        var (keys, isDryRun) = (_prefix.Read(parsed), parsed.GetValue(_dryRun));
+        if (FaultIn(parsed, keys) is { } fault)
+        {
+            throw CommandException.Usage(fault);
+        }
+
+        var preview = await RevertAsync(new() { DryRun = true });
+        var report = new EditReport(call, preview);
+        report.PrintDiff(isDryRun);
+        if (!isDryRun && preview.Differences.Count > 0)
+        {
+            if (!parsed.GetValue(_yes))
+            {
+                await prompt.RequireAsync(call, $"{report.Plan}. Revert?", cancellationToken);
+            }
+
+            report = new EditReport(call, await RevertAsync(new() { Preview = preview.Preview }));
+        }
+
+        await report.PrintResultAsync(isDryRun);
+        return ExitCodes.Ok;
+
+        Task<EditAnswer> RevertAsync(EditOptions options) => call.EditAsync(
+            history => parsed.GetValue(_to) is { } point
+                ? history.RevertAsync(keys ?? KeyRange.All, point, options, cancellationToken)
+                : history.RevertRevisionAsync(parsed.GetValue(_revision), keys, options, cancellationToken),
+            cancellationToken);
+    }
+
+    private string? FaultIn(ParseResult parsed, KeyRange? keys) =>
+        (parsed.GetValue(_to), parsed.GetResult(_revision)) switch
+        {
+            (null, null) => "use --revision N to undo one revision, or --to POINT to return to an earlier state",
+            (not null, not null) => "--to and --revision cannot be combined",
+            (null, _) when parsed.GetValue(_revision) < 1 => "--revision must be at least 1",
+            _ when parsed.GetValue(_all) =>
+                keys is null || keys == KeyRange.All ? null : "--all cannot be combined with PREFIX",
+            _ when keys == KeyRange.All => "an empty PREFIX would select all keys; use --all if you mean that",
+            (_, null) when keys is null => "PREFIX is missing; use --all to revert all keys",
+            _ => null,
+        };
+}

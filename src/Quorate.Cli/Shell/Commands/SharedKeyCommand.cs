@@ -1,0 +1,82 @@
+using System.CommandLine;
+using Quorate.Cli.Common;
+using Quorate.Cli.Ctl.History;
+using Quorate.Cli.Ctl.Keys;
+
+namespace Quorate.Cli.Shell.Commands;
+
+/// <summary>Runs a regular <c>quorate</c> command whose arguments are keys, typed in the shell's notation.</summary>
+internal class SharedKeyCommand(ReplSession shell, Command syntax, string examples, bool writes) : ReplCommand
+{
+    /// <inheritdoc/>
+    public override Command Syntax { get; } = SharedCommand.WithoutConnection(syntax, shell.Call.Context);
+
+    /// <inheritdoc/>
+    public override string Details =>
+        $"Same as `quorate {Syntax.Name}`. It {(writes ? "cannot run in" : "does not join")} an open transaction.";
+
+    /// <inheritdoc/>
+    public override string Examples => examples;
+
+    /// <inheritdoc/>
+    public override bool TakesBytes => true;
+
+    public static IReadOnlyList<ReplCommand> HistoryGroup(ReplSession session)
+    {
+        var context = session.Call.Context;
+        var prompt = new ConfirmationPrompt(
+            () => session.Lines.IsTyped, (text, token) => session.Lines.ReadMoreAsync(text, token));
+        return
+        [
+            new HistoryCommand(session),
+            new SharedKeyCommand(session, DiffCommand.Create(context), "diff \"app/\" --from 2h", writes: false),
+            Writing(new RevertCommand(prompt).Create(context), "revert --revision 42\nrevert \"app/\" --to 10m"),
+            Writing(CopyCommand.Create(context, isMove: false), "cp \"app/\" \"staging/\" --prefix"),
+            Writing(CopyCommand.Create(context, isMove: true), "mv \"app/colour\" \"app/color\""),
+            Writing(PurgeHistoryCommand.Create(context, prompt), "purge-history \"app/token\""),
+        ];
+
+        SharedKeyCommand Writing(Command command, string lines) => new(session, command, lines, writes: true);
+    }
+
+    /// <summary>Decodes the keys, and moves them after <c>--</c> so that none is read as an option.</summary>
+    public override IEnumerable<string> ArgumentsOf(IReadOnlyList<ReplWord> words)
+    {
+        if (PointOption.FindUnquoted(Syntax, words.Select(word => word.Typed)).FirstOrDefault() is { } unquoted)
+        {
+            throw CommandException.Usage(unquoted);
+        }
+
+        var (options, keys, isAfterOptions) = (new List<string>(), new List<string>(), false);
+        foreach (var word in words)
+        {
+            if (!isAfterOptions && word.Typed == "--")
+            {
+                isAfterOptions = true;
+            }
+            else if (!isAfterOptions
+                && (word.Typed.StartsWith('-') || CompletionPosition.Behind(Syntax, options).Target is Option))
+            {
+                options.Add(word.Text);
+            }
+            else
+            {
+                keys.Add(shell.Notation.Read(word.Typed, out var bytes) is { } fault
+                    ? throw CommandException.Usage(fault)
+                    : ArgumentBytes.ToWord(bytes));
+            }
+        }
+
+        return keys.Count == 0 ? options : [.. options, "--", .. keys];
+    }
+
+    /// <inheritdoc/>
+    public override bool Changes(ParseResult parsed) => writes
+        && !Syntax.Options.OfType<Option<bool>>().Any(one => one.Name == EditCalls.DryRunFlag && parsed.GetValue(one));
+
+    /// <inheritdoc/>
+    public override Task RunAsync(ParseResult parsed, ReplSession session, CancellationToken cancellationToken) =>
+        Changes(parsed) && session.Transactions.Current is not null
+            ? throw new CommandException($"{Syntax.Name} cannot run in a transaction; `commit` or `rollback` first")
+            : SharedCommand.RunActionAsync(parsed, session, cancellationToken);
+}

@@ -1,0 +1,14 @@
+namespace Quorate.Client;
+
+/// <summary>The history of a key or a range.</summary>
+/// <param name="Header">The response header.</param>
+/// <param name="Changes">The changes, newest first. They are read as the sequence is enumerated.</param>
+/// <param name="OldestRevision">The revision after which the history is complete.</param>
+public sealed record ChangesAnswer(AnswerHeader Header, IAsyncEnumerable<KeyChange> Changes, long OldestRevision)
+    : Answer(Header)
+{
+    /// <summary>
+    /// Gets the revision after which the history is complete. A compaction during the enumeration raises it.
+    /// </summary>
+    public long OldestRevision { get; internal set; } = OldestRevision;
+}

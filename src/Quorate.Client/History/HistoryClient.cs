@@ -1,0 +1,247 @@
+using System.Runtime.CompilerServices;
+using System.Security.Cryptography;
+using Google.Protobuf;
+using Grpc.Core;
+using Quorate.Client.Calls;
+using Quorate.Protocol.V1;
+using Service = Quorate.Protocol.V1.History.HistoryClient;
+using WireOptions = Quorate.Protocol.V1.EditOptions;
+
+namespace Quorate.Client;
+
+/// <summary>Calls the History service.</summary>
+internal sealed class HistoryClient(Caller caller) : IHistoryClient
+{
+    private const int RequestIdBytes = 16;
+    private const int PreviewsMax = 5;
+
+    private delegate AsyncUnaryCall<T> Call<TPart, T>(Service service, TPart part, CallOptions call);
+
+    public async Task<ChangesAnswer> GetChangesAsync(
+        KeyRange keys, ChangesOptions? options = null, CancellationToken cancellationToken = default)
+    {
+        options ??= new();
+        var request = new ChangesRequest
+        {
+            Key = keys.Key.Wire,
+            RangeEnd = keys.End.Wire,
+            Since = options.Since is { } since ? ToWire(since) : null,
+            Until = ToWire(options.Until),
+            Author = options.Author ?? "",
+            KeysOnly = options.KeysOnly,
+            LimitPerRevision = options.LimitPerRevision,
+        };
+        var ((first, from), pages) = await ReadAsync(
+            (at, cursor, call) => at.ChangesAsync(new(request) { Cursor = cursor }, call),
+            static page => page.Cursor, cancellationToken).ConfigureAwait(false);
+        ChangesAnswer? answer = null;
+        var changes = pages.SelectMany(page =>
+        {
+            answer!.OldestRevision = Math.Max(answer.OldestRevision, page.OldestRevision);
+            return page.Changes.Select(ChangeOf);
+        });
+        return answer = new(caller.HeaderOf(from, first.Header), changes, first.OldestRevision);
+    }
+
+    public async Task<GetAtAnswer> GetAtAsync(
+        KeyRange keys, HistoryPoint at, bool keysOnly = false, CancellationToken cancellationToken = default)
+    {
+        var request = new RangeAtRequest
+        {
+            Key = keys.Key.Wire, RangeEnd = keys.End.Wire, At = ToWire(at), KeysOnly = keysOnly,
+        };
+        var ((first, from), pages) = await ReadAsync(
+            (service, cursor, call) => service.RangeAtAsync(new(request) { Cursor = cursor }, call),
+            static page => page.Cursor, cancellationToken).ConfigureAwait(false);
+        var found = pages.SelectMany(static page => page.Kvs.Select(KvAnswers.Of));
+        return new(caller.HeaderOf(from, first.Header), found, first.Revision);
+    }
+
+    public async Task<DiffAnswer> DiffAsync(
+        KeyRange keys, HistoryPoint before, HistoryPoint after = default, bool keysOnly = false,
+        CancellationToken cancellationToken = default)
+    {
+        var request = new DiffRequest
+        {
+            Key = keys.Key.Wire, RangeEnd = keys.End.Wire, From = ToWire(before), To = ToWire(after),
+            KeysOnly = keysOnly,
+        };
+        var ((first, from), pages) = await ReadAsync(
+            (at, cursor, call) => at.DiffAsync(new(request) { Cursor = cursor }, call),
+            static page => page.Cursor, cancellationToken).ConfigureAwait(false);
+        var differences = pages.SelectMany(page => page.Diffs.Select(diff => DifferenceOf(diff, keysOnly)));
+        return new(caller.HeaderOf(from, first.Header), differences, first.FromRevision, first.ToRevision);
+    }
+
+    public Task<EditAnswer> RevertAsync(
+        KeyRange keys, HistoryPoint point, EditOptions? options = null,
+        CancellationToken cancellationToken = default) =>
+        RevertAsync(
+            new RevertRequest { Key = keys.Key.Wire, RangeEnd = keys.End.Wire, To = ToWire(point) }, options,
+            cancellationToken);
+
+    public Task<EditAnswer> RevertRevisionAsync(
+        long revision, KeyRange? keys = null, EditOptions? options = null,
+        CancellationToken cancellationToken = default)
+    {
+        // The server would read an empty key as all keys.
+        if (keys is { Key.IsEmpty: true })
+        {
+            throw new ArgumentException("The key must not be empty. Pass null to undo all keys.", nameof(keys));
+        }
+
+        var (key, end) = keys.GetValueOrDefault();
+        return RevertAsync(
+            new RevertRequest { Key = key.Wire, RangeEnd = end.Wire, Revision = revision }, options, cancellationToken);
+    }
+
+    public Task<EditAnswer> CopyAsync(
+        Bytes source, Bytes destination, CopyOptions? options = null, CancellationToken cancellationToken = default) =>
+        CopyAsync(source, destination, isMove: false, options ?? new(), cancellationToken);
+
+    public Task<EditAnswer> MoveAsync(
+        Bytes source, Bytes destination, CopyOptions? options = null, CancellationToken cancellationToken = default) =>
+        CopyAsync(source, destination, isMove: true, options ?? new(), cancellationToken);
+
+    public async Task<PurgeAnswer> PurgeAsync(KeyRange keys, CancellationToken cancellationToken = default)
+    {
+        var (response, from) = await AskAsync(
+            static (at, request, call) => at.PurgeAsync(request, call),
+            new PurgeRequest { Key = keys.Key.Wire, RangeEnd = keys.End.Wire }, isHarmlessTwice: false,
+            cancellationToken).ConfigureAwait(false);
+        return new(caller.HeaderOf(from, response.Header), response.CompactRevision) { Matched = response.Matched };
+    }
+
+    private Task<EditAnswer> RevertAsync(
+        RevertRequest request, EditOptions? options, CancellationToken cancellationToken) => EditAsync(
+        (at, edit, call) => at.RevertAsync(new(request) { Options = edit }, call), options ?? new(), cancellationToken);
+
+    private Task<EditAnswer> CopyAsync(
+        Bytes source, Bytes destination, bool isMove, CopyOptions options, CancellationToken cancellationToken)
+    {
+        var request = new CopyRequest
+        {
+            Source = source.Wire, Destination = destination.Wire, Prefix = options.IsPrefix, Move = isMove,
+            Overwrite = options.Overwrite,
+        };
+        return EditAsync(
+            (at, edit, call) => at.CopyAsync(new(request) { Options = edit }, call), options, cancellationToken);
+    }
+
+    // Every write carries a preview. Applying it makes that preview stale, so a retry cannot apply it again even if
+    // the cluster has forgotten the request id.
+    private async Task<EditAnswer> EditAsync(
+        Call<WireOptions, EditResponse> edit, EditOptions options, CancellationToken cancellationToken)
+    {
+        if (options.DryRun || !options.Preview.IsEmpty)
+        {
+            return await SendAsync(edit, options, cancellationToken).ConfigureAwait(false);
+        }
+
+        for (var previews = 1; ; previews++)
+        {
+            var plan = await SendAsync(edit, new() { DryRun = true }, cancellationToken).ConfigureAwait(false);
+            try
+            {
+                return plan.Differences.Count == 0
+                    ? plan
+                    : await SendAsync(edit, new() { Preview = plan.Preview }, cancellationToken).ConfigureAwait(false);
+            }
+            catch (QuorateException e) when (e.Reason == QuorateErrorReason.Conflict && previews < PreviewsMax)
+            {
+                // The caller never saw this preview, so a newer one is as good.
+            }
+        }
+    }
+
+    private async Task<EditAnswer> SendAsync(
+        Call<WireOptions, EditResponse> edit, EditOptions options, CancellationToken cancellationToken)
+    {
+        var wire = new WireOptions
+        {
+            DryRun = options.DryRun,
+            Preview = options.Preview.Wire,
+            RequestId = ByteString.CopyFrom(RandomNumberGenerator.GetBytes(options.DryRun ? 0 : RequestIdBytes)),
+        };
+        var (response, from) = await AskAsync(edit, wire, options.DryRun, cancellationToken).ConfigureAwait(false);
+        return new(
+            caller.HeaderOf(from, response.Header), response.Revision,
+            [.. response.Diffs.Select(static diff => DifferenceOf(diff, keysOnly: false))],
+            [.. response.Skipped.Select(KvAnswers.Of)], new Bytes(response.Preview));
+    }
+
+    // Reads the first page now, and the others on demand.
+    private async Task<(Answered<T> First, IAsyncEnumerable<T> Pages)> ReadAsync<T>(
+        Call<ByteString, T> read, Func<T, ByteString> cursorOf, CancellationToken cancellationToken)
+    {
+        var first = await AskAsync(read, ByteString.Empty, isHarmlessTwice: true, cancellationToken)
+            .ConfigureAwait(false);
+        return (first, PagesAsync(cancellationToken));
+
+        async IAsyncEnumerable<T> PagesAsync([EnumeratorCancellation] CancellationToken token)
+        {
+            var page = first.Value;
+            yield return page;
+            while (cursorOf(page) is { IsEmpty: false } cursor)
+            {
+                (page, _) = await AskAsync(read, cursor, isHarmlessTwice: true, token).ConfigureAwait(false);
+                yield return page;
+            }
+        }
+    }
+
+    private async Task<Answered<T>> AskAsync<TPart, T>(
+        Call<TPart, T> ask, TPart part, bool isHarmlessTwice, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await caller.AskAsync(
+                (endpoint, part, call) => ask(endpoint.History, part, call).ResponseAsync, part, isHarmlessTwice,
+                cancellationToken).ConfigureAwait(false);
+        }
+        catch (QuorateException e) when (Refine(e) is var (reason, message))
+        {
+            throw new QuorateException(reason, message, e) { Endpoint = e.Endpoint, ServerMessage = e.ServerMessage };
+        }
+    }
+
+    // These codes have a narrower meaning in this service than in etcd's.
+    private static (QuorateErrorReason Reason, string Message)? Refine(QuorateException error) =>
+        (error.Reason, (error.InnerException as RpcException)?.StatusCode) switch
+        {
+            (QuorateErrorReason.Refused, StatusCode.AlreadyExists) => (QuorateErrorReason.KeyExists, error.Message),
+            (QuorateErrorReason.Refused, StatusCode.NotFound) => (QuorateErrorReason.KeyNotFound, error.Message),
+            (QuorateErrorReason.Unsupported, _) => (
+                error.Reason,
+                $"{error.Endpoint} does not support history, revert, copy or move: it runs etcd, or a version of "
+                + "Quorate that must be upgraded first"),
+            _ => null,
+        };
+
+    private static Point ToWire(HistoryPoint point) => point switch
+    {
+        { Revision: { } revision } => new() { Revision = revision },
+        { Time: { } time } => new() { UnixMs = time.ToUnixTimeMilliseconds() },
+        { Age: { } age } => new() { AgoMs = (long)age.TotalMilliseconds },
+        _ => new(),
+    };
+
+    private static KeyChange ChangeOf(StampedEvent change)
+    {
+        var (kv, stamp) = (KvAnswers.Of(change.Event.Kv), change.Stamp ?? new());
+        var isPut = change.Event.Type == Protocol.Event.Types.EventType.Put;
+        return new(kv.ModRevision, kv.Key, KvAnswers.OfPrevious(change.Event.PrevKv), isPut ? kv : null)
+        {
+            Time = stamp.UnixMs > 0 ? DateTimeOffset.FromUnixTimeMilliseconds(stamp.UnixMs) : null,
+            AuthorKind = (ChangeAuthorKind)stamp.Kind,
+            Author = stamp.Author.Length > 0 ? stamp.Author : null,
+            Omitted = change.Omitted,
+        };
+    }
+
+    private static KeyDifference DifferenceOf(KeyDiff diff, bool keysOnly) => new(
+        new Bytes((diff.After ?? diff.Before).Key), KvAnswers.OfPrevious(diff.Before), KvAnswers.OfPrevious(diff.After))
+    {
+        ValuesOmitted = keysOnly || diff.ValuesOmitted,
+    };
+}

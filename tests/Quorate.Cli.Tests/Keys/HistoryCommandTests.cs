@@ -1,0 +1,260 @@
+using System.Text;
+using System.Text.Json.Nodes;
+using Quorate.Cli.Common;
+using Quorate.Cli.Ctl.History;
+using Quorate.Cli.Tests.Fakes;
+
+namespace Quorate.Cli.Tests.Keys;
+
+/// <summary>The commands that read history, undo changes, and copy or move keys.</summary>
+public sealed class HistoryCommandTests(RealNode node) : IClassFixture<RealNode>, IAsyncLifetime
+{
+    // The lease makes this wait until the new cluster has raised its feature level.
+    public async Task InitializeAsync()
+    {
+        await OutputAsync("put ready 1 --ttl 1h");
+        await OutputAsync("del --all");
+    }
+
+    public Task DisposeAsync() => Task.CompletedTask;
+
+    [Fact]
+    public async Task History_lists_a_deleted_key_with_times_that_are_points()
+    {
+        var first = await WriteAsync("put purge red");
+        await WriteAsync("put purge green");
+        await WriteAsync("del purge");
+
+        var lines = (await OutputAsync("history purge --since 1h --author 127.0.0.1")).Split('\n');
+        var json = JsonNode.Parse(await OutputAsync("history purge --limit 1 --json"))!;
+
+        var time = $"{Assert.Single(json["changes"]!.AsArray())!["time"]}";
+        Assert.Equal($"revision {first + 2}  {time}  address 127.0.0.1", lines[0]);
+        Assert.Equal(
+            ["- \"purge\" = \"green\"", "~ \"purge\" = \"red\" -> \"green\"", "+ \"purge\" = \"red\""],
+            [lines[1], lines[4], lines[7]]);
+        Assert.True((bool)json["more"]!);
+        Assert.StartsWith(lines[0], await OutputAsync($"history purge --since {time} --until {time}"));
+        Assert.Equal(3, (await node.RunAsync("get", "purge", "--at", time, "--fail-missing")).ExitCode);
+        Assert.Empty(await OutputAsync("history purge --author other"));
+    }
+
+    [Fact]
+    public async Task Terminal_shortens_a_large_change_without_hiding_a_deletion()
+    {
+        await PutManyAsync();
+        var deleted = await WriteAsync("del many/ --prefix");
+        await WriteAsync("put many/new 1");
+
+        var history = await AtTerminalAsync($"history many/ --prefix --until {deleted} --limit 1");
+        var wide = await AtTerminalAsync($"history many/ --prefix --until {deleted} --limit 1 -o wide");
+        var revert = await AtTerminalAsync($"revert many/ --to {deleted - 1}");
+
+        Assert.Equal((12, 121), (history.Out.Count('\n'), wide.Out.Count('\n')));
+        Assert.Contains($"--until {deleted - 1} ", history.Error);
+        Assert.EndsWith(
+            "... and 110 more; -o wide lists all 120 keys\n- \"many/new\" = \"1\"\n"
+            + "120 to add, 0 to change, 1 to delete. Revert? [y/N] ",
+            revert.Out);
+    }
+
+    [Fact]
+    public async Task Get_at_a_revision_prints_the_same_as_get_with_rev()
+    {
+        await PutManyAsync();
+        var before = await WriteAsync("del many/ --prefix") - 1;
+
+        string[] forms = ["--json", "--keys-only", "--count-only", "--limit 101", "--limit 2 --json", "-w fields"];
+        foreach (var form in forms)
+        {
+            Assert.Equal(
+                await OutputAsync($"get many/ --prefix --rev {before} {form}"),
+                await OutputAsync($"get many/ --prefix --at {before} {form}"));
+        }
+    }
+
+    [Theory]
+    [InlineData("y\n", true, "old")]
+    [InlineData("\n", true, "new")]
+    [InlineData("", true, "new")]
+    [InlineData("y\n", false, "new")]
+    public async Task Revert_needs_a_yes_at_a_terminal(string answer, bool interactive, string expected)
+    {
+        await WriteAsync("put k old");
+        var revision = await WriteAsync("put k new");
+
+        var run = await AtTerminalAsync($"revert --revision {revision}", answer, interactive);
+
+        Assert.StartsWith("~ \"k\" = \"new\" -> \"old\"\n", run.Out);
+        Assert.Equal((expected == "old" ? 0 : 1, expected), (run.ExitCode, await OutputAsync("get k --raw")));
+    }
+
+    [Fact]
+    public async Task Revert_fails_if_a_key_appears_while_it_asks()
+    {
+        var before = await WriteAsync("put k/a 1") - 1;
+        var context = CliContext.OfThisProcess() with { Out = TextWriter.Null, Error = TextWriter.Null };
+        var prompt = new ConfirmationPrompt(() => true, async (_, _) =>
+        {
+            await WriteAsync("put k/b 1");
+            return "y";
+        });
+
+        var code = await new RevertCommand(prompt).Create(context)
+            .Parse($"k/ --to {before} --endpoints {node.Endpoint}").InvokeAsync();
+
+        Assert.Equal((1, "2\n"), (code, await OutputAsync("get k/ --prefix --count-only")));
+    }
+
+    [Fact]
+    public async Task Revert_lists_keys_of_ended_leases_and_exact_spares_longer_keys()
+    {
+        var lease = (await OutputAsync("lease grant 600")).Split(' ')[1];
+        var before = await WriteAsync($"put k 1 --lease {lease}");
+        await OutputAsync($"lease revoke {lease}");
+        await WriteAsync("put k2 1");
+
+        Assert.Equal(
+            $"! \"k\" is skipped: its lease {lease} has ended\nNothing to change, 1 skipped\n",
+            await OutputAsync($"revert k --exact --to {before} --yes"));
+        Assert.EndsWith("1 to delete, 1 skipped\n", await OutputAsync($"revert k --to {before} --yes --dry-run"));
+        Assert.Equal("k2\n", await OutputAsync("get k --prefix --keys-only"));
+    }
+
+    [Fact]
+    public async Task Diff_shows_the_part_that_changed_with_escapes()
+    {
+        var padding = new string('x', 100);
+        await WriteAsync("put d/lines 1\n2\n3\n4\n5\n6\n7\n8\n9\n");
+        var before = await WriteAsync($"put d/long {padding}a");
+        await WriteAsync("put d/lines 1\r\n2\n3\n4\n5\n6\n7\n9\n");
+        await WriteAsync($"put d/long {padding}b");
+        await WriteAsync("put d/\e[2J \e[31m\u202e");
+
+        Assert.Equal(
+            $"""
+            + "d/\x1b[2J" = "\x1b[31m\xe2\x80\xae"
+            ~ "d/lines"
+                - 1
+                + 1\x0d
+                  2
+                  3
+                ...
+                  6
+                  7
+                - 8
+                  9
+            ~ "d/long" = ..."{padding[..20]}a" (101 bytes) -> ..."{padding[..20]}b" (101 bytes)
+            3 differences from revision {before} to {before + 3}
+
+            """,
+            (await AtTerminalAsync($"diff d/ --from {before}")).Out);
+    }
+
+    [Fact]
+    public void Line_diff_contains_both_texts()
+    {
+        var random = new Random(1);
+        foreach (var length in Enumerable.Repeat(8, 500).Concat(Enumerable.Repeat(9_000, 3)))
+        {
+            var before = random.GetItems(["a", "b", ""], random.Next(length));
+            var after = random.GetItems(["a", "b", ""], random.Next(length));
+
+            var lines = LineDiff.Compute(before, after);
+
+            Assert.Equal(before, lines.Where(line => line.Mark != '+').Select(line => line.Text));
+            Assert.Equal(after, lines.Where(line => line.Mark != '-').Select(line => line.Text));
+        }
+    }
+
+    [Fact]
+    public async Task Copy_and_move_overwrite_only_on_request()
+    {
+        await WriteAsync("put a/k 1");
+        await WriteAsync("cp a/ b/ --prefix");
+        var last = await WriteAsync("put a/k 2");
+
+        var rejected = await node.RunAsync("mv", "a/k", "b/k", "--json");
+        await OutputAsync("mv a/k b/k --overwrite --dry-run");
+        var moved = await OutputAsync("mv a/k b/k --overwrite");
+
+        Assert.Equal((1, "conflict"), (rejected.ExitCode, $"{JsonNode.Parse(rejected.Error)!["error"]!["code"]}"));
+        Assert.Equal($"Wrote revision {last + 1}: 0 added, 1 changed, 1 deleted\n", moved);
+        Assert.Equal("b/k\n2\n", await OutputAsync("get a c"));
+    }
+
+    [Fact]
+    public async Task Purge_asks_and_keeps_the_current_value()
+    {
+        await WriteAsync("put token leaked");
+        await WriteAsync("put token rotated");
+
+        Assert.Equal(1, (await node.RunWithAsync("y\n", "purge-history", "token")).ExitCode);
+        Assert.Contains("found no history", (await node.RunAsync("purge-history", "toke", "--yes")).Error);
+        Assert.Contains("leaked", await OutputAsync("history token"));
+        Assert.Equal(0, (await AtTerminalAsync("purge-history token", "y\n")).ExitCode);
+        Assert.DoesNotContain("leaked", await OutputAsync("history token"));
+        Assert.Equal("rotated", await OutputAsync("get token --raw"));
+    }
+
+    [Fact]
+    public async Task Shell_reads_keys_in_its_own_notation()
+    {
+        var run = await node.RunScriptAsync(
+            """put ff 01; mv ff "--yes"; history "\xff" --since "1h ago"; get 2d2d796573 --at "now";""", "--kv-mode");
+
+        Assert.True(run.ExitCode == 0, run.Error);
+        Assert.Contains("- \"\\xff\" = \"\\x01\"\n", run.Out);
+        Assert.EndsWith("\n01\n", run.Out);
+    }
+
+    [Theory]
+    [InlineData("begin; mv k j", "cannot run in a transaction")]
+    [InlineData("mv k j", "--read-only", "--read-only")]
+    [InlineData("revert --revision N\ny", "add --yes")]
+    public async Task Shell_guards_edits(string script, string expected, params string[] options)
+    {
+        var run = await node.RunScriptAsync(script.Replace("N", $"{await WriteAsync("put k 1")}"), options);
+
+        Assert.Contains(expected, run.Error);
+        Assert.Equal("1", await OutputAsync("get k --raw"));
+    }
+
+    [Theory]
+    [InlineData("revert k", "use --revision N")]
+    [InlineData("revert --to 1 --yes", "PREFIX is missing")]
+    [InlineData("revert  --to 1 --yes", "an empty PREFIX")]
+    [InlineData("revert --to 10m ago --yes", "'10m ago'")]
+    [InlineData("revert k --to 1 --revision 2", "cannot be combined")]
+    [InlineData("revert k --to 1 --all", "cannot be combined")]
+    [InlineData("purge-history  --prefix --yes", "must not be empty")]
+    [InlineData("history k --since soon", "--since 'soon' is not a revision")]
+    [InlineData("history a --since 10m ago", "'10m ago'")]
+    [InlineData("get a --at 2026-03-01 14:30", "'2026-03-01 14:30'")]
+    [InlineData("get k --at 1 --rev 1", "cannot be combined")]
+    [InlineData("diff k", "--from is missing")]
+    public async Task Invalid_arguments_are_usage_errors(string line, string expected)
+    {
+        var run = await node.RunAsync(line.Split(' '));
+
+        Assert.Equal((2, ""), (run.ExitCode, run.Out));
+        Assert.Contains(expected, run.Error);
+    }
+
+    private Task<TestRun> PutManyAsync() =>
+        node.RunWithAsync($"\n{string.Concat(Enumerable.Range(0, 120).Select(i => $"put many/{i} 1\n"))}", "txn");
+
+    private async Task<long> WriteAsync(string line) =>
+        (long)JsonNode.Parse(await OutputAsync($"{line} --json"))!["header"]!["revision"]!;
+
+    private async Task<string> OutputAsync(string line)
+    {
+        var run = await node.RunAsync(line.Split(' '));
+        Assert.True(run.ExitCode == 0, $"{line}: {run.Error}");
+        return run.Out;
+    }
+
+    private Task<TestRun> AtTerminalAsync(string line, string answer = "", bool interactive = true) => TestRun.OfAsync(
+        ["--endpoints", node.Endpoint, .. line.Split(' ')], terminal: true, Encoding.UTF8.GetBytes(answer), interactive,
+        environment: "NO_COLOR=1");
+}

@@ -1,0 +1,152 @@
+using Grpc.Core;
+using Grpc.Core.Interceptors;
+using Quorate.Client.Tests.Nodes;
+using Quorate.Client.Tests.Security;
+
+namespace Quorate.Client.Tests;
+
+/// <summary>Paging, previews and retries of the history calls.</summary>
+[Collection("real nodes")]
+public sealed class HistoryTests(OneNode node) : IClassFixture<OneNode>, IAsyncLifetime
+{
+    private readonly string _key = $"{Guid.NewGuid()}";
+    private HistoryPoint _start;
+
+    private IKvClient Kv => node.OverSocket.Kv;
+
+    private IHistoryClient History => node.OverSocket.History;
+
+    // The lease makes this wait until the new cluster has raised its feature level.
+    public async Task InitializeAsync() =>
+        _start = HistoryPoint.AtRevision((await Kv.PutAsync(_key, "old", TimeSpan.FromHours(1))).Header.Revision);
+
+    public Task DisposeAsync() => Task.CompletedTask;
+
+    [Fact]
+    public async Task Later_pages_ignore_later_writes()
+    {
+        var range = KeyRange.Prefix($"{_key}/");
+        Bytes[] keys = [.. Enumerable.Range(0, 2_500).Select(i => (Bytes)$"{_key}/{i:0000}")];
+        foreach (var part in keys.Chunk(120))
+        {
+            await Kv.TxnAsync(new Txn { Then = [.. part.Select(static key => new Op.Put(key, "v"))] });
+        }
+
+        var history = await History.GetChangesAsync(range);
+        var past = await History.GetAtAsync(range, HistoryPoint.Now);
+        var diff = await History.DiffAsync(range, _start);
+        await Kv.DeleteAsync(range);
+
+        Assert.Equal(keys, await history.Changes.Select(static one => one.Key).Order().ToArrayAsync());
+        Assert.Equal(keys, await past.KeyValues.Select(static one => one.Key).ToArrayAsync());
+        Assert.Equal(keys, await diff.Differences.Select(static one => one.Key).ToArrayAsync());
+    }
+
+    [Fact]
+    public async Task Stale_preview_changes_nothing()
+    {
+        await Kv.PutAsync(_key, "new");
+        var plan = await History.RevertAsync(_key, _start, new() { DryRun = true });
+        await Kv.PutAsync(_key, "newer");
+
+        var reason = await FailureOfAsync(History.RevertAsync(_key, _start, new() { Preview = plan.Preview }));
+
+        Assert.Equal((QuorateErrorReason.Conflict, "newer"), (reason, await ValueOfAsync(_key)));
+    }
+
+    [Fact]
+    public async Task Move_whose_response_is_lost_is_applied_once()
+    {
+        await using var client = Intercepted(async call =>
+        {
+            if (call == 2)
+            {
+                await Kv.PutAsync(_key, "later");
+                throw Reset();
+            }
+        });
+
+        var moved = await client.History.MoveAsync(_key, $"{_key}/to", new() { Overwrite = true });
+
+        Assert.Equal((_start.Revision + 1, 2), (moved.Revision, moved.Differences.Count));
+        Assert.Equal(("later", "old"), (await ValueOfAsync(_key), await ValueOfAsync($"{_key}/to")));
+    }
+
+    [Fact]
+    public async Task Rejected_retry_leaves_the_outcome_unknown()
+    {
+        await using var client = Intercepted(static call => call switch
+        {
+            1 => Task.CompletedTask,
+            2 => throw Reset(),
+            _ => throw new RpcException(
+                new Status(StatusCode.OutOfRange, "etcdserver: mvcc: required revision has been compacted")),
+        });
+        await Kv.PutAsync(_key, "new");
+
+        Assert.Equal(QuorateErrorReason.OutcomeUnknown, await FailureOfAsync(client.History.RevertAsync(_key, _start)));
+    }
+
+    [Fact]
+    public async Task Copy_without_a_preview_follows_a_concurrent_write()
+    {
+        await using var client = Intercepted(call => call == 1 ? Kv.PutAsync(_key, "new") : Task.CompletedTask);
+
+        await client.History.CopyAsync(_key, $"{_key}/to");
+
+        Assert.Equal("new", await ValueOfAsync($"{_key}/to"));
+    }
+
+    [Fact]
+    public async Task Failures_have_their_own_reasons()
+    {
+        await Kv.CompactAsync((await Kv.PutAsync($"{_key}/to", "v")).Header.Revision);
+        var future = HistoryPoint.AtRevision(long.MaxValue);
+
+        Assert.Equal(QuorateErrorReason.Compacted, await FailureOfAsync(History.GetAtAsync(_key, _start)));
+        Assert.Equal(QuorateErrorReason.FutureRevision, await FailureOfAsync(History.GetAtAsync(_key, future)));
+        Assert.Equal(QuorateErrorReason.KeyExists, await FailureOfAsync(History.CopyAsync(_key, $"{_key}/to")));
+        Assert.Equal(QuorateErrorReason.KeyNotFound, await FailureOfAsync(History.CopyAsync("missing", "to")));
+    }
+
+    [Fact]
+    public async Task Server_without_the_service_is_explained()
+    {
+        await using var client = Intercepted(static _ => throw new RpcException(new(StatusCode.Unimplemented, "")));
+
+        var error = await Assert.ThrowsAsync<QuorateException>(() => client.History.GetChangesAsync(_key));
+
+        Assert.Equal(QuorateErrorReason.Unsupported, error.Reason);
+        Assert.Contains("it runs etcd, or a version of Quorate", error.Message);
+    }
+
+    private static RpcException Reset() => new(new Status(StatusCode.Unavailable, "", new IOException("reset")));
+
+    private static async Task<QuorateErrorReason> FailureOfAsync(Task call) =>
+        (await Assert.ThrowsAsync<QuorateException>(() => call)).Reason;
+
+    private async Task<string> ValueOfAsync(string key) => $"{(await Kv.GetAsync(key)).First?.Value}";
+
+    private QuorateClient Intercepted(Func<int, Task> afterCall) =>
+        new(node.Server.CallInvoker.Intercept(new AfterEachCall(afterCall)), SecureNode.Patient("unused"));
+
+    private sealed class AfterEachCall(Func<int, Task> action) : Interceptor
+    {
+        private int _calls;
+
+        public override AsyncUnaryCall<TResponse> AsyncUnaryCall<TRequest, TResponse>(
+            TRequest request, ClientInterceptorContext<TRequest, TResponse> context,
+            AsyncUnaryCallContinuation<TRequest, TResponse> continuation)
+        {
+            var call = continuation(request, context);
+            return new(RespondAsync(), call.ResponseHeadersAsync, call.GetStatus, call.GetTrailers, call.Dispose);
+
+            async Task<TResponse> RespondAsync()
+            {
+                await Task.WhenAny(call.ResponseAsync);
+                await action(++_calls);
+                return await call;
+            }
+        }
+    }
+}
