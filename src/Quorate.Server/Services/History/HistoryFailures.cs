@@ -70,7 +70,7 @@ internal static class HistoryFailures
             "preview the changes again"),
         HistoryError.Overwritten => Conflict(
             $"the key {Quote(fault.Key)} was changed again in revision {fault.Revision}",
-            "undo that revision first, or revert the keys to an earlier point"),
+            "if that did not already undo the change, revert the keys to an earlier point"),
         HistoryError.NoSource =>
             new(FailureCode.NotFound, $"no key matches the source {Quote(fault.Key)}") { Reason = NoSource },
         HistoryError.DestinationExists => Conflict(
