@@ -1,14 +1,6 @@
 import { readFile } from 'node:fs/promises';
-import { test as base, expect, expectAccessible, open, signIn } from '../support/fixtures.js';
-import { hexOf, storeOf } from '../support/store.js';
-
-const test = base.extend({
-  store: async ({ cluster }, use) => {
-    const store = storeOf(cluster);
-    await store.clear();
-    await use(store);
-  },
-});
+import { expect, expectAccessible, open, signIn, test } from '../support/fixtures.js';
+import { hexOf } from '../support/store.js';
 
 const markup = '<img src=x onerror=alert(1)>';
 const tree = (page) => page.getByRole('navigation', { name: 'Key tree' });

@@ -150,12 +150,12 @@ export class Cluster {
     return startProcess([...this.#clientFlags(), ...args]);
   }
 
-  /** Calls the HTTP API or the gateway as root, and returns the JSON. A body that is not a string is sent as JSON. */
-  async http(method, path, body, node = this.running[0]) {
+  /** Calls the HTTP API or the gateway, and returns the JSON. A body that is not a string is sent as JSON. */
+  async http(method, path, body, node = this.running[0], user = 'root') {
     const response = await fetch(node.url + path, {
       method,
       body: typeof body === 'string' ? body : JSON.stringify(body),
-      headers: this.password ? { Authorization: `Basic ${btoa(`root:${this.password}`)}` } : {},
+      headers: this.password ? { Authorization: `Basic ${btoa(`${user}:${user}-password`)}` } : {},
     });
     const text = await response.text();
     if (!response.ok) throw new Error(`${method} ${path} returned ${response.status}: ${text}`);

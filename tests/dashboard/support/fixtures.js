@@ -2,6 +2,7 @@ import AxeBuilder from '@axe-core/playwright';
 import { test as base, expect } from '@playwright/test';
 import { serveFromDiskIfAsked } from './browser.js';
 import { Cluster } from './cluster.js';
+import { storeOf } from './store.js';
 
 export { expect };
 
@@ -17,6 +18,13 @@ export const test = base.extend({
     await use(sharedCluster);
     await sharedCluster.heal();
     await sharedCluster.disableAuth();
+  },
+
+  /** The cluster's store, without the keys, leases, policies and history of earlier tests. */
+  store: async ({ cluster }, use) => {
+    const store = storeOf(cluster);
+    await store.clear();
+    await use(store);
   },
 
   /** Fails the test on an uncaught exception, a violation of the content security policy or an alert(). */
@@ -61,4 +69,12 @@ export async function expectAccessible(page) {
 /** The row of a member in the overview or the members view. */
 export function memberRow(page, name) {
   return page.getByRole('row').filter({ has: page.getByText(name, { exact: true }) });
+}
+
+/** Checks that the page does not scroll sideways on a phone. */
+export async function expectFitsPhone(page) {
+  const desktop = page.viewportSize();
+  await page.setViewportSize({ width: 390, height: 844 });
+  await expect.poll(() => page.evaluate(() => document.documentElement.scrollWidth)).toBe(390);
+  await page.setViewportSize(desktop);
 }

@@ -11,3 +11,12 @@ export async function load(cluster, seconds) {
     }
   }));
 }
+
+/** Calls `send` up to ten times a second while `use` runs. */
+export async function whileRepeating(send, use) {
+  let isDone = false;
+  const repeat = async () => {
+    while (!isDone) await Promise.all([send(), delay(100)]);
+  };
+  await Promise.all([repeat(), use().finally(() => (isDone = true))]);
+}

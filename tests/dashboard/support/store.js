@@ -1,14 +1,17 @@
 // Reads and writes the store behind the page's back. Keys and values are strings or buffers.
 const base64 = (bytes) => Buffer.from(bytes).toString('base64');
 
-export function storeOf(cluster) {
-  const call = (path, body) => cluster.http('POST', `/v3/${path}`, body);
+export function storeOf(cluster, user = 'root') {
+  const http = (method, path, body) => cluster.http(method, path, body, undefined, user);
+  const call = (path, body) => http('POST', `/v3/${path}`, body);
   const store = {
     /** Returns the revision. */
     put: async (key, value = '', lease = undefined) =>
       Number((await call('kv/put', { key: base64(key), value: base64(value), lease })).header.revision),
-    putAll: (pairs) => cluster.http('POST', '/key', pairs),
+    putAll: (pairs) => http('POST', '/key', pairs),
     remove: (key) => call('kv/deleterange', { key: base64(key) }),
+    removeAll: async (prefix) => (await http('DELETE', `/range?prefix=${encodeURIComponent(prefix)}`)).revision,
+    setPolicy: (policy) => http('POST', '/policies', policy),
     compact: (revision) => call('kv/compaction', { revision }),
 
     /** Null if the key does not exist. */
@@ -28,7 +31,11 @@ export function storeOf(cluster) {
 
     async clear() {
       for (const { ID } of (await call('lease/leases', {})).leases ?? []) await call('lease/revoke', { ID });
-      await cluster.http('DELETE', '/range?all=true');
+      const { prefixes, users } = await http('GET', '/policies');
+      for (const one of prefixes) await http('DELETE', `/policies?prefix=${encodeURIComponent(one.prefix)}`);
+      for (const one of users) await http('DELETE', `/policies?user=${encodeURIComponent(one.user)}`);
+      await http('DELETE', '/range?all=true');
+      await http('DELETE', '/history?all=true');
     },
   };
   return store;

@@ -23,8 +23,10 @@ import { dev } from './lib/dev.js';
 export const views = [
   { path: 'overview', title: 'Overview', icon: 'gauge', load: () => import('./views/overview/overview.js') },
   { path: 'keys', title: 'Keys', icon: 'key', load: () => import('./views/keys/keys.js') },
+  { path: 'changes', title: 'Changes', icon: 'history', load: () => import('./views/changes/changes.js') },
   { path: 'leases', title: 'Leases', icon: 'clock', load: () => import('./views/leases/leases.js') },
   { path: 'locks', title: 'Locks', icon: 'lock', load: () => import('./views/locks/locks.js') },
+  { path: 'usage', title: 'Usage', icon: 'activity', load: () => import('./views/usage/usage.js') },
   { path: 'members', title: 'Members', icon: 'server', load: () => import('./views/members/members.js') },
 ];
 

@@ -42,6 +42,12 @@ export function formatTime(unixMs) {
   return clock.format(unixMs);
 }
 
+/** @param {number} unixMs As in `2026-03-01 14:03:09`, in the browser's time zone. */
+export function formatDateTime(unixMs) {
+  const local = new Date(unixMs - 60_000 * new Date(unixMs).getTimezoneOffset());
+  return local.toISOString().slice(0, 19).replace('T', ' ');
+}
+
 /**
  * As in `1 key` or `2 keys`.
  * @param {number} count

@@ -2,6 +2,7 @@
 import { badge, button, copyButton, emptyState } from '../../lib/components.js';
 import { h, patch } from '../../lib/dom.js';
 import { formatBytes, formatNumber } from '../../lib/format.js';
+import { hrefOf } from '../../lib/route.js';
 import { describe, toText } from './bytes.js';
 import { deleteKey, editKey, restoreKey } from './dialogs.js';
 import { createHistory } from './history.js';
@@ -73,7 +74,9 @@ export function createDetail(key, onWritten, signal) {
     const [deletion] = reading.versions;
     return deletion
       ? emptyState('trash', 'This key was deleted',
-        `It was deleted at revision ${formatNumber(deletion.modRevision)}. Its history is below.`)
+        `It was deleted at revision ${formatNumber(deletion.modRevision)}. Its history is below.`,
+        h('a', { class: 'button button-small', href: hrefOf('changes', { until: deletion.modRevision }) },
+          'Show in the timeline'))
       : emptyState('search', 'No such key', 'It does not exist, and it has no history that compaction has kept.');
   }
 

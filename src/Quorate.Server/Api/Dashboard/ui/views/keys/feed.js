@@ -13,7 +13,7 @@ const rowsMax = 100;
 
 /**
  * The badge for what a version did to its key.
- * @param {Version} version
+ * @param {Pick<Version, 'deleted' | 'version'>} version
  */
 export const changeBadge = ({ deleted, version }) =>
   (deleted ? badge('Deleted', 'danger') : version === 1 ? badge('Created', 'ok') : badge('Updated', 'info'));

@@ -5,7 +5,7 @@ import { formatNumber } from '../../lib/format.js';
 import { icon } from '../../lib/icons.js';
 import { changeBadge } from './feed.js';
 import { Resource } from './live.js';
-import { pager, placeholder, preview } from './parts.js';
+import { authorText, pager, placeholder, preview, timeText } from './parts.js';
 import { readHistory, readValue } from './store.js';
 import { diffView } from './viewer.js';
 
@@ -66,7 +66,7 @@ export function createHistory(key, restore, signal) {
       })));
   }
 
-  /** @param {Version} version */
+  /** @param {History['versions'][0]} version */
   function row(version) {
     const isOpen = opened?.revision === version.modRevision;
     const isCurrent = !version.deleted && version.modRevision === newest.versions[0]?.modRevision;
@@ -74,7 +74,8 @@ export function createHistory(key, restore, signal) {
       h('button', { class: 'history-row', 'aria-expanded': String(isOpen), onclick: () => toggle(version) },
         icon('chevronRight'), h('span', { class: 'history-revision' }, `Revision ${formatNumber(version.modRevision)}`),
         changeBadge(version), version.deleted ? h('span') : preview(version),
-        isCurrent ? badge('Current') : h('span')),
+        isCurrent ? badge('Current') : h('span'),
+        h('span', { class: 'history-stamp hint' }, timeText(version), authorText(version))),
       isOpen && details(version));
   }
 
@@ -85,9 +86,9 @@ export function createHistory(key, restore, signal) {
     element.hidden = newest.versions.length === 0;
     patch(element, card({ title: 'History', actions: pager('the history', cursors, next, turnPage), flush: true },
       !page ? placeholder(older.error) : [
-        h('ol', { class: 'history', 'aria-label': 'History' }, page.versions.map(row)),
-        !page.more && h('p', { class: 'history-end hint' }, page.compactRevision > 1
-          ? `History before revision ${formatNumber(page.compactRevision)} has been compacted.`
+        h('ol', { class: 'history versions', 'aria-label': 'History' }, page.versions.map(row)),
+        !page.more && h('p', { class: 'history-end hint' }, page.oldestRevision > 1
+          ? `History before revision ${formatNumber(page.oldestRevision)} has been compacted.`
           : 'This is the whole history. Nothing has been compacted.')]));
   }
 
@@ -97,7 +98,7 @@ export function createHistory(key, restore, signal) {
     /** @param {History} history The first page. */
     show(history) {
       const isSame = newest?.versions[0]?.modRevision === history.versions[0]?.modRevision
-        && newest?.compactRevision === history.compactRevision && newest.stale === history.stale
+        && newest?.oldestRevision === history.oldestRevision && newest.stale === history.stale
         && newest.writable === history.writable;
       newest = history;
       if (!isSame) render();

@@ -3,6 +3,8 @@ import { onCluster } from '../../lib/cluster.js';
 import { button, pageHeader } from '../../lib/components.js';
 import { h, loadStyles, patch } from '../../lib/dom.js';
 import { formatNumber } from '../../lib/format.js';
+import { hrefOf } from '../../lib/route.js';
+import { toText } from './bytes.js';
 import { breadcrumbs, createDetail } from './detail.js';
 import { createKey } from './dialogs.js';
 import { createFeed } from './feed.js';
@@ -49,10 +51,13 @@ export function mount({ root, params, signal, onParams }) {
 
   function render() {
     const [all, page] = [tree.pageOf('')?.data, tree.pageOf(selection.prefix)?.data];
+    const prefix = toText(selection.prefix);
     create.disabled = all?.stale === true;
     warning.hidden = !all?.stale;
     patch(warning, staleNotice(all));
-    patch(folder, h('div', { class: 'card-header' }, breadcrumbs(selection.prefix)),
+    patch(folder,
+      h('div', { class: 'card-header' }, breadcrumbs(selection.prefix),
+        prefix !== null && h('a', { class: 'button button-small', href: hrefOf('changes', { prefix }) }, 'Timeline')),
       page && facts({ Keys: countText(page), 'Store revision': formatNumber(page.revision) }));
   }
 

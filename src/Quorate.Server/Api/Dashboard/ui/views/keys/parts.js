@@ -1,7 +1,8 @@
-// Elements that the views of keys, leases and locks share.
+// Elements that the views of keys, changes, leases, locks and usage share.
 import { button, errorNotice, notice } from '../../lib/components.js';
 import { h, loadStyles } from '../../lib/dom.js';
-import { formatBytes, formatDuration, formatNumber } from '../../lib/format.js';
+import { formatBytes, formatDateTime, formatDuration, formatNumber } from '../../lib/format.js';
+import { icon } from '../../lib/icons.js';
 import { hrefOf } from '../../lib/route.js';
 import { fromBase64Url, fromText, isText, segments, toBase64Url, toText } from './bytes.js';
 
@@ -76,6 +77,37 @@ export function preview({ value, valueSize }) {
 /** @param {import('./store.js').Count} count */
 export const countText = ({ count, exact }) => formatNumber(count) + (exact ? '' : '+');
 
+/** @param {import('./store.js').Stamp} stamp */
+export const timeText = ({ time }) => (time
+  ? h('time', { class: 'stamp-time', datetime: time, title: time }, formatDateTime(Date.parse(time)))
+  : h('span', { class: 'stamp-time muted' }, 'Unknown time'));
+
+const authorKinds = /** @type {const} */ ({
+  user: ['user', 'User'],
+  address: ['network', 'Client address'],
+  lease: ['clock', 'Expired lease'],
+  system: ['server', 'Server'],
+  unknown: ['info', 'Unknown author'],
+});
+
+/**
+ * An author, with an icon for its kind, because a user may be named like an address or a lease.
+ * @param {import('./store.js').Stamp} stamp
+ */
+export function authorText({ author, authorKind }) {
+  const [name, label] = authorKinds[authorKind];
+  return h('span', { class: 'stamp-author', title: author && `${label} ${author}` }, icon(name),
+    h('bdi', { class: 'truncate' },
+      (!author || authorKind === 'lease') && h('span', { class: 'muted' }, `${label} `),
+      author && bytesText(fromText(author))));
+}
+
+/**
+ * A bar in the tone of its parent. Show the figure beside it.
+ * @param {number} share From 0 to 1.
+ */
+export const meter = (share) => h('span', { class: 'meter', style: { '--share': Math.min(1, share) } });
+
 /**
  * The time left on a lease. Only a leader expires leases, so a stale reading does not count down.
  * @param {import('./store.js').LeaseTime} lease
@@ -86,7 +118,7 @@ export function countdown({ ttl, remaining }, { stale, receivedAt }) {
   const left = Math.max(0, remaining - (stale ? 0 : Math.floor((performance.now() - receivedAt) / 1000)));
   const tone = stale ? 'neutral' : left < ttl / 5 ? 'warn' : 'ok';
   return h('span', { class: `countdown tone-${tone}` },
-    h('span', { class: 'countdown-bar', style: { '--share': Math.min(1, left / ttl) } }),
+    meter(left / ttl),
     h('span', { role: 'timer' }, formatDuration(left)),
     h('span', { class: 'hint' }, `of ${formatDuration(ttl)}`));
 }

@@ -23,11 +23,12 @@ export function createSearch(onActive, signal) {
     autocapitalize: 'none', oninput: () => restart(typingMs),
   });
   const inValues = h('input', { type: 'checkbox', onchange: () => restart(0) });
+  const inDeleted = h('input', { type: 'checkbox', checked: true, onchange: () => restart(0) });
   const inFolder = h('input', { type: 'checkbox', onchange: () => restart(0) });
   const folderName = h('span', { class: 'truncate' });
   const folderOption = h('label', {}, inFolder, folderName);
   const options = h('div', { class: 'search-options', hidden: true },
-    h('label', {}, inValues, 'Values too'), folderOption);
+    h('label', {}, inValues, 'Values too'), h('label', {}, inDeleted, 'Deleted keys'), folderOption);
   const results = h('nav', { class: 'tree search-results', 'aria-label': 'Search results', hidden: true });
 
   /** @type {import('./tree.js').Selection} */
@@ -36,7 +37,12 @@ export function createSearch(onActive, signal) {
 
   function begin() {
     return {
-      query: { text: input.value, values: inValues.checked, prefix: inFolder.checked && toBase64Url(selection.prefix) },
+      query: {
+        text: input.value,
+        values: inValues.checked,
+        deleted: inDeleted.checked,
+        prefix: inFolder.checked && toBase64Url(selection.prefix),
+      },
       stop: new AbortController(),
       found: /** @type {import('./store.js').Version[]} */ ([]),
       cursor: /** @type {string | null} */ (''),

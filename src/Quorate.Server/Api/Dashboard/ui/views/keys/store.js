@@ -22,8 +22,15 @@ import { fromArray, toArray, toBase64Url } from './bytes.js';
 /** @typedef {Reading & Count & {folders: (Name & Count)[], keys: Version[], cursor: string | null}} KeyPage */
 
 /**
- * @typedef {Reading & LeaseTime & {versions: Version[], more: boolean, compactRevision: number, writable: boolean}}
- *   History
+ * @typedef {object} Stamp When and by whom a revision was written.
+ * @property {string | null} time
+ * @property {string | null} author
+ * @property {'user' | 'address' | 'lease' | 'system' | 'unknown'} authorKind
+ */
+
+/**
+ * @typedef {Reading & LeaseTime
+ *   & {versions: (Version & Stamp)[], more: boolean, oldestRevision: number, writable: boolean}} History
  */
 
 /**
@@ -33,27 +40,30 @@ import { fromArray, toArray, toBase64Url } from './bytes.js';
 export function decode(json) {
   for (const [name, value] of Object.entries(json)) {
     if (['key', 'value', 'name'].includes(name)) json[name] = atob(value);
-    else if (Array.isArray(value)) value.forEach(decode);
+    else if (value instanceof Object) decode(value);
   }
   return json;
 }
 
 /**
  * Reads a page. The read is linearizable, or local if the cluster has no leader.
- * @param {string} route
+ * @param {string} path
  * @param {import('../../lib/api.js').RequestOptions['query']} query
  * @param {AbortSignal} [signal]
  * @returns {Promise<any>}
  */
-export async function read(route, query, signal, stale = currentCluster()?.leader === null) {
+export async function readPath(path, query, signal, stale = currentCluster()?.leader === null) {
   try {
-    const page = await api(`ui/api/${route}`, { query: { ...query, level: stale && 'stale' }, signal });
+    const page = await api(path, { query: { ...query, level: stale && 'stale' }, signal });
     return { ...decode(page), stale, receivedAt: performance.now() };
   } catch (error) {
     if (stale || !(error instanceof ApiError) || ![503, 504].includes(error.status)) throw error;
-    return read(route, query, signal, true);
+    return readPath(path, query, signal, true);
   }
 }
+
+/** @type {typeof readPath} Reads a page from one of the dashboard's own routes. */
+export const read = (route, query, signal) => readPath(`ui/api/${route}`, query, signal);
 
 /**
  * @param {string} key

@@ -1,5 +1,5 @@
 // The tree of folders and keys. Each open folder holds one page, which the server reads by seeking past subfolders.
-import { button, emptyState } from '../../lib/components.js';
+import { badge, button, emptyState } from '../../lib/components.js';
 import { h, patch } from '../../lib/dom.js';
 import { formatBytes } from '../../lib/format.js';
 import { icon } from '../../lib/icons.js';
@@ -29,9 +29,10 @@ export const foldersOf = (key) => [...key.matchAll(/\//g)].map(({ index }) => ke
 export const keyRow = (version, name, selected) => h('li', { 'data-key': `key ${version.key}` },
   h('div', { class: 'tree-row' },
     h('a', { ...linkAttributes('key', version), 'aria-current': version.key === selected },
-      icon('file'), name,
+      icon(version.deleted ? 'trash' : 'file'), name,
       version.lease && h('span', { role: 'img', 'aria-label': 'has a lease', title: 'Has a lease' }, icon('clock')),
-      h('span', { class: 'tree-detail' }, formatBytes(version.valueSize)))));
+      h('span', { class: 'tree-detail' },
+        version.deleted ? badge('Deleted', 'danger') : formatBytes(version.valueSize)))));
 
 /**
  * @param {() => void} onChange

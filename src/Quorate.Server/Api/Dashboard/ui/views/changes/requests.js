@@ -1,0 +1,95 @@
+// The history routes of the HTTP API.
+import { api } from '../../lib/api.js';
+import { decode, readPath } from '../keys/store.js';
+
+/** @typedef {{prefix?: string, author?: string, since?: string, until?: string}} Filter */
+/** @typedef {{value?: string, size: number, version: number, lease: string | null}} State */
+
+/**
+ * @typedef {object} KeyDiff
+ * @property {string} key
+ * @property {State | null} before Null if the key did not exist or, in a change, if that version was compacted.
+ * @property {State | null} after
+ * @property {boolean} [valuesOmitted]
+ */
+
+/** @typedef {KeyDiff & import('../keys/store.js').Stamp & {revision: number, omitted: number}} Change */
+
+/**
+ * @typedef {import('../keys/store.js').Reading & {changes: Change[], oldestRevision: number, cursor: string | null}}
+ *   ChangePage
+ */
+
+/** @typedef {{prefix?: string, revision?: number, to?: number}} Target A revision to undo, or one to return to. */
+/** @typedef {{revision: number, preview: string, diffs: KeyDiff[], skipped: {key: string}[]}} Edit */
+
+export const keysPerPage = 10;
+const revisionsPerPage = 25;
+const requestsPerPage = 10;
+
+/**
+ * Reads one change of each revision, with the number of its other changes.
+ * @param {Filter} filter
+ * @param {string | undefined} cursor
+ * @param {AbortSignal} signal
+ */
+export const readRevisions = (filter, cursor, signal) => readChanges({
+  ...filter,
+  since: pointOf(filter.since, 0),
+  until: pointOf(filter.until, 999),
+  keys_only: true,
+  limit: revisionsPerPage,
+  limit_per_revision: 1,
+  cursor,
+}, signal);
+
+/**
+ * Reads the changes of one revision, with their values.
+ * @param {number} revision
+ * @param {string | undefined} prefix
+ * @param {string | undefined} cursor
+ * @param {AbortSignal} signal
+ */
+export const readRevision = (revision, prefix, cursor, signal) =>
+  readChanges({ prefix, since: revision, until: revision, limit: keysPerPage, cursor }, signal);
+
+/**
+ * Plans a revert. `apply` writes it at most once, however often it is called, and only if the keys have not changed.
+ * @param {Target} target
+ * @param {AbortSignal} signal
+ * @returns {Promise<Edit & {apply: () => Promise<Edit>}>}
+ */
+export async function planRevert(target, signal) {
+  const query = { ...target, encoding: 'base64' };
+  const plan = decode(await api('revert', { method: 'POST', query: { ...query, dry_run: true }, signal }));
+
+  // Browsers have no randomUUID on plain HTTP.
+  const headers = { 'Idempotency-Key': crypto.getRandomValues(new Uint32Array(4)).join('-') };
+  const apply = () => api('revert', { method: 'POST', query: { ...query, preview: plan.preview }, headers });
+  return { ...plan, apply };
+}
+
+/**
+ * The server examines a bounded part of the history per request, so this skips a few empty pages.
+ * @param {import('../../lib/api.js').RequestOptions['query']} query
+ * @param {AbortSignal} signal
+ * @returns {Promise<ChangePage>}
+ */
+async function readChanges(query, signal, requests = requestsPerPage) {
+  const page = await readPath('history', { ...query, readable: true, encoding: 'base64' }, signal);
+  return page.more && page.changes.length === 0 && requests > 1
+    ? readChanges({ ...query, cursor: page.cursor }, signal, requests - 1)
+    : { ...page, cursor: page.more ? page.cursor : null };
+}
+
+/**
+ * Converts a revision or a local time, as the page shows them, for the API. Other text is left to the server.
+ * @param {string | undefined} text
+ * @param {number} ms The millisecond to use within a time's second.
+ */
+function pointOf(text, ms) {
+  const point = text?.trim() ?? '';
+  const time = /^\d{4}-\d\d-\d\d[ T]\d\d:\d\d(:\d\d)?$/.test(point) ? Date.parse(point.replace(' ', 'T')) : NaN;
+  if (!Number.isNaN(time)) return new Date(time + ms).toISOString();
+  return /^\d+(,\d{3})+$/.test(point) ? point.replaceAll(',', '') : point || null;
+}

@@ -1,0 +1,33 @@
+// The Usage view: the busiest clients, and usage against the limits of policies. It is for administrators.
+import { api } from '../../lib/api.js';
+import { currentCluster, onCluster } from '../../lib/cluster.js';
+import { card, emptyState, pageHeader, sentence } from '../../lib/components.js';
+import { loadStyles, patch } from '../../lib/dom.js';
+import { Resource, throttled } from '../keys/live.js';
+import { placeholder } from '../keys/parts.js';
+import { limitCards } from './limits.js';
+import { createTop } from './top.js';
+
+await loadStyles(import.meta.resolve('./usage.css'));
+
+/** @param {import('../../views.js').ViewContext} context */
+export function mount({ root, signal }) {
+  const top = createTop(render, signal);
+
+  /** @type {Resource<import('./limits.js').Policies>} */
+  const policies = new Resource((own) => api('policies', { signal: own }), render, signal);
+
+  function render() {
+    const denial = currentCluster()?.adminDenial;
+    patch(root, pageHeader('Usage', 'The busiest clients, and how close prefixes and users are to their limits.'),
+      denial ? card({}, emptyState('lock', 'Only administrators can see usage', sentence(denial))) : [
+        top.card(),
+        policies.data ? limitCards(policies.data) : card({ title: 'Limits', flush: true }, placeholder(policies.error)),
+      ]);
+  }
+
+  // Policies need a quorum, and waiting for one must not delay the top clients.
+  const loads = [throttled(top.load, signal), throttled(() => policies.load(), signal)];
+  render();
+  onCluster(({ adminDenial }) => (adminDenial ? render() : loads.forEach((load) => load())), signal);
+}
