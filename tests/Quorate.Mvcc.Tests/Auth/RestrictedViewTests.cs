@@ -38,7 +38,7 @@ public sealed class RestrictedViewTests : IDisposable
         Assert.Equal(exists, _view.TryGet(key, out _));
         Assert.Equal(exists ? ReadError.None : ReadError.UnknownCursor, _view.Range(sorted).Error);
         Assert.Equal(exists, _view.Run(new TxnCommand([compare], [], [])).Txn!.Succeeded);
-        Assert.Equal(exists, new KeyHistory(_view, key).MoveBefore(long.MaxValue));
+        Assert.Equal(exists, _view.History.Latest(key) is not null);
         Assert.Equal(exists, _view.FindLeased([1]).Any(leased => leased.SequenceEqual(key)));
     }
 

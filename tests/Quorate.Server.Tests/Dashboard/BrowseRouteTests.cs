@@ -72,6 +72,31 @@ public sealed class BrowseRouteTests(SecuredNode node) : IClassFixture<SecuredNo
     }
 
     [Fact]
+    public async Task Deleted_key_that_a_policy_keeps_is_found_with_its_authors_after_a_compaction()
+    {
+        var user = await node.AddUserAsync("trash");
+        await new Protocol.V1.Policies.PoliciesClient(node.Channel).SetAsync(
+            new() { Prefix = new() { Prefix = Bytes("trash/kept"), KeepHistorySeconds = 3600 } }, node.Root);
+        var put = await node.Kv.PutAsync(new() { Key = Bytes("trash/kept"), Value = Bytes("needle") }, node.Root);
+        await node.Kv.PutAsync(new() { Key = Bytes("trash/needle") }, node.Root);
+        await node.Kv.DeleteRangeAsync(new() { Key = Bytes("trash/"), RangeEnd = Bytes("trash0") }, user);
+        var last = await node.Kv.PutAsync(new() { Key = Bytes("trash/other") }, user);
+        await node.Kv.CompactAsync(new() { Revision = last.Header.Revision, Physical = true }, node.Root);
+
+        var found = await GetAsync("keys/search?text=needle&values&deleted", user);
+        var history = await GetAsync($"keys/history?key={Url("trash/kept")}", user);
+        using var value = await SendAsync($"keys/value?key={Url("trash/kept")}&revision={put.Header.Revision}", user);
+
+        var versions = history["versions"]!.AsArray();
+        Assert.Equal(["trash/kept"], Names(found["keys"]));
+        Assert.Empty(Names((await GetAsync("keys/search?text=needle&values", user))["keys"]));
+        Assert.Equal(["trash", "root"], versions.Select(static one => (string)one!["author"]!));
+        Assert.True((DateTimeOffset)versions[0]!["time"]! >= (DateTimeOffset)versions[1]!["time"]!);
+        Assert.True((long)history["oldestRevision"]! < put.Header.Revision);
+        Assert.Equal("needle", await value.Content.ReadAsStringAsync());
+    }
+
+    [Fact]
     public async Task Limited_user_sees_only_leases_whose_keys_it_may_all_read()
     {
         var user = await node.AddUserAsync("leased");

@@ -20,12 +20,14 @@ public sealed class KeyPagingTests
         var random = new Random(seed);
         using var store = new StoreDriver();
         var keys = new SortedSet<string>(StringComparer.Ordinal);
+        var written = new SortedSet<string>(StringComparer.Ordinal);
         for (var step = 0; step < 4000; step++)
         {
             var key = Draw(random, 1, 6);
             var isPut = random.Next(3) > 0;
             store.Gather(isPut ? new PutCommand(Bytes(key), Bytes("v")) : new DeleteRangeCommand(Bytes(key)));
             _ = isPut ? keys.Add(key) : keys.Remove(key);
+            written.UnionWith(isPut ? [key] : []);
         }
 
         store.Flush();
@@ -36,11 +38,13 @@ public sealed class KeyPagingTests
                 new KeySpan(Bytes(Draw(random, 1, 3)), Bytes(Draw(random, 0, 3))))];
             var scope = round % 3 == 0 ? Everything : new SpanSet(spans);
             var (prefix, limit) = (Draw(random, 0, 2), random.Next(1, 9));
-            var visible = keys.Where(key => key.StartsWith(prefix, StringComparison.Ordinal)
+            var known = written.Where(key => key.StartsWith(prefix, StringComparison.Ordinal)
                 && (round % 3 == 0 || spans.Any(span => span.Contains(Bytes(key).Span)))).ToList();
+            var visible = known.FindAll(keys.Contains);
+            var search = new KeySearch("A/", WithDeleted: round % 2 == 0) { VisitsMax = 10 * limit };
 
             var pages = PagesOf(prefix, limit, query => FolderListing.Read(view, scope, query));
-            var found = PagesOf(prefix, 50, query => KeySearch.Read(view, scope, query, "A/", inValues: false));
+            var found = PagesOf(prefix, limit, query => search.Read(view, scope, query));
 
             var byFolder = visible.ToLookup(key => key[..(key.IndexOf('/', prefix.Length) + 1)]);
             Assert.Equal(byFolder[""], pages.SelectMany(page => page.Keys).Select(key => Text(key.Key)));
@@ -50,8 +54,10 @@ public sealed class KeyPagingTests
             Assert.All(pages, page => Assert.Equal(new KeyCount(visible.Count, IsExact: true), page.Count));
             Assert.All(pages[..^1], page => Assert.Equal(limit, page.Keys.Count + page.Folders.Count));
             Assert.Equal(
-                visible.Where(key => key.Contains("a/", StringComparison.Ordinal)),
-                found.SelectMany(page => page.Keys).Select(key => Text(key.Key)));
+                (search.WithDeleted ? known : visible).Where(key => key.Contains("a/", StringComparison.Ordinal))
+                    .Select(key => (key, !keys.Contains(key))),
+                found.SelectMany(page => page.Keys).Select(key => (Text(key.Key), key.IsDelete)));
+            Assert.InRange(known.Count, 0, found.Count * search.VisitsMax);
         }
     }
 
@@ -80,7 +86,7 @@ public sealed class KeyPagingTests
         }
 
         using var view = store.State.OpenView();
-        var pages = PagesOf("", 100, query => KeySearch.Read(view, Everything, query, "needle", inValues: true));
+        var pages = PagesOf("", 100, query => new KeySearch("needle", InValues: true).Read(view, Everything, query));
 
         Assert.Equal([0, 1], pages.Select(page => page.Keys.Count));
         Assert.Equal(20, pages.Sum(page => page.Count.Keys));
@@ -172,9 +178,9 @@ public sealed class KeyPagingTests
     {
         using var view = store.State.OpenView();
         List<long> revisions = [];
-        for (var history = new KeyHistory(view, Bytes(key).Span); history.MoveBefore(long.MaxValue);)
+        for (var next = view.History.Latest(Bytes(key).Span); next is { } version; next = version.Older)
         {
-            revisions.Add(history.Current.ModRevision.Value * (history.IsDelete ? -1 : 1));
+            revisions.Add(version.Revision * (version.IsDelete ? -1 : 1));
         }
 
         return string.Join(' ', revisions);

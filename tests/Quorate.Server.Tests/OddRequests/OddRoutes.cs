@@ -94,7 +94,7 @@ internal sealed class OddRoutes(OddValues values)
         "/ui" or "/ui/**" => (Some(["verbose"]), null),
         "/ui/api/events" => (Most("changes", "changes_after"), null),
         "/ui/api/keys" => (Some(["prefix", .. OfPages]), null),
-        "/ui/api/keys/search" => ([.. Some(["prefix", "values", .. OfPages]), .. Most("text")], null),
+        "/ui/api/keys/search" => ([.. Some(["prefix", "values", "deleted", .. OfPages]), .. Most("text")], null),
         "/ui/api/keys/history" => ([.. Some(["before", "limit", "level"]), .. Most("key")], null),
         "/ui/api/keys/value" => (Most("key", "revision"), null),
         "/ui/api/leases" => (Some(["id", .. OfPages]), null),

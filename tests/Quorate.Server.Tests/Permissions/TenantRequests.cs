@@ -70,7 +70,7 @@ internal sealed class TenantRequests(Random random)
         "/get" or "/remove" => ($"{path}?key={Key()}", ""),
         "/ui/api/events" => ($"{path}?changes={Encode(Pick("", "s", "z"))}&changes_after=1", ""),
         "/ui/api/keys" => ($"{path}?prefix={Encode(Pick("", Key()))}&{Page()}", ""),
-        "/ui/api/keys/search" => ($"{path}?values=true&text={Pick("a", "/", Value())}&{Page()}", ""),
+        "/ui/api/keys/search" => ($"{path}?values=true&deleted=true&text={Pick("a", "/", Value())}&{Page()}", ""),
         "/ui/api/keys/value" => ($"{path}?key={Encode(Key())}&revision={Revision()}", ""),
         "/ui/api/leases" => (Pick(path, $"{path}?id={Pick(Lease(), 100, 101):x}&{Page()}"), ""),
         "/ui/api/locks" => ($"{path}?{Page()}", ""),

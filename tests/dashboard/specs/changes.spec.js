@@ -43,7 +43,7 @@ test('an administrator finds who deleted 1,000 keys before a compaction, and und
     await expect(page.locator('del')).toHaveText(Array(10).fill(/^item \d+$/));
 
     await click(page, 'Undo');
-    await expect(dialog(page)).toContainText('Restore 1,000 keys');
+    await expect(dialog(page)).toContainText(/A policy has kept its changes under shop\/.*Restore 1,000 keys/);
     await click(page, 'Next page of the preview');
     await expect(dialog(page).locator('ins')).toHaveText(pairs.slice(10, 20).map(([, value]) => value));
     await expectAccessible(page);

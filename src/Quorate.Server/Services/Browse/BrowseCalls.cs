@@ -16,27 +16,28 @@ internal sealed class BrowseCalls(IHostedMember member, KvCalls kv)
         ReadAsync(Privilege.AnyUser, options, (view, user) => FolderListing.Read(view, user.Readable, query));
 
     /// <summary>The keys under a prefix that contain a text, ignoring case. A page may be empty and not last.</summary>
-    public ValueTask<Outcome<KeyPage>> SearchAsync(PageQuery query, string text, bool inValues, CallOptions options) =>
-        ReadAsync(
-            Privilege.AnyUser, options, (view, user) => KeySearch.Read(view, user.Readable, query, text, inValues));
+    public ValueTask<Outcome<KeyPage>> SearchAsync(PageQuery query, KeySearch search, CallOptions options) =>
+        ReadAsync(Privilege.AnyUser, options, (view, user) => search.Read(view, user.Readable, query));
 
     /// <summary>The versions of a key that were written before a revision, newest first.</summary>
     public ValueTask<Outcome<HistoryPage>> HistoryAsync(byte[] key, long before, int limit, CallOptions options) =>
         ReadAsync(Privilege.Read(key), options, (view, user) =>
         {
             List<KeySummary> versions = [];
-            var history = new KeyHistory(view, key);
-            while (versions.Count <= limit && history.MoveBefore(before))
+            using var values = new ValueReader(view.Root.Segments);
+            var next = FindBefore(view.History.Latest(key), before);
+            while (next is { } version && versions.Count < limit)
             {
-                versions.Add(KeySummary.Of(history.Current, history.IsDelete));
-                before = versions[^1].ModRevision;
+                versions.Add(
+                    KeySummary.Of(version.Show(values), version.IsDelete) with { Stamp = version.Stamp.Copy() });
+                next = FindBefore(version, version.Revision);
             }
 
             var lease = versions is [var newest, ..] && view.Leases.TryGet(newest.Lease, out var found)
                 ? TimeOf(found, view)
                 : (LeaseFound?)null;
             return new HistoryPage(
-                view.Revision, view.CompactRevision, [.. versions.Take(limit)], More: versions.Count > limit,
+                view.Revision, view.CompactRevision, view.History.FloorOf(key, []), versions, More: next is not null,
                 IsWritable: user.CanWrite(key, []), lease);
         });
 
@@ -44,10 +45,9 @@ internal sealed class BrowseCalls(IHostedMember member, KvCalls kv)
     public ValueTask<Outcome<byte[]?>> ValueAsync(byte[] key, long revision, CallOptions options) =>
         ReadAsync(Privilege.Read(key), options, (view, _) =>
         {
-            var history = new KeyHistory(view, key);
-            return history.MoveBefore(revision + 1) && !history.IsDelete
-                && history.Current.ModRevision.Value == revision
-                ? history.Current.Value.ToArray()
+            using var values = new ValueReader(view.Root.Segments);
+            return view.History.Latest(key)?.At(revision) is { } version && version.Revision == revision
+                ? version.Show(values).Value.ToArray()
                 : null;
         });
 
@@ -66,6 +66,16 @@ internal sealed class BrowseCalls(IHostedMember member, KvCalls kv)
     /// <summary>A page of locks and elections, with their holders and waiters.</summary>
     public ValueTask<Outcome<LockPage>> LocksAsync(byte[] cursor, int limit, CallOptions options) =>
         ReadAsync(Privilege.AnyUser, options, (view, user) => LockListing.Read(view, user, TimeOf, cursor, limit));
+
+    private static KeptVersion? FindBefore(KeptVersion? version, long revision)
+    {
+        while (version?.Revision >= revision)
+        {
+            version = version.Value.Older;
+        }
+
+        return version;
+    }
 
     private LeaseFound TimeOf(Lease lease, ReadView view) =>
         new(lease, Math.Max(0, member.SecondsLeft(lease)), view.Revision);

@@ -5,58 +5,61 @@ using Quorate.Mvcc;
 namespace Quorate.Server.Services;
 
 /// <summary>Finds the keys that contain a text. One call examines a limited number of keys and bytes.</summary>
-internal sealed class KeySearch : IRangeSink
+/// <param name="Text">Its case is ignored.</param>
+/// <param name="InValues">Whether to search values too. For a deleted key, that is its last value.</param>
+/// <param name="WithDeleted">Whether to include the keys whose deletion is still in the history.</param>
+internal sealed record KeySearch(string Text, bool InValues = false, bool WithDeleted = false)
 {
-    private const long EntriesMax = 100_000, BytesMax = 16 << 20;
+    private const long BytesMax = 16 << 20;
 
-    private readonly List<KeySummary> _found = [];
-    private readonly ReadView _view;
-    private readonly string _text;
-    private readonly bool _inValues;
-    private readonly int _limit;
-    private long _keys;
-    private long _bytes;
-
-    private KeySearch(ReadView view, string text, bool inValues, int limit) =>
-        (_view, _text, _inValues, _limit) = (view, text, inValues, limit);
-
-    ValueUse IRangeSink.Values => _inValues ? ValueUse.Bytes : ValueUse.None;
+    /// <summary>The most keys that one page visits, including deleted ones.</summary>
+    public int VisitsMax { get; init; } = 100_000;
 
     /// <summary>Reads one page.</summary>
-    public static KeyPage Read(ReadView view, SpanSet readable, PageQuery query, string text, bool inValues)
+    public KeyPage Read(ReadView view, SpanSet readable, PageQuery query)
     {
-        var search = new KeySearch(view, text, inValues, query.Limit);
-        var cursor = new KeyScanner(view, readable, EntriesMax).Scan(query.Rest, search);
-        return new KeyPage(view.Revision, [], search._found, cursor) { Count = new(search._keys, IsExact: true) };
+        using var values = new ValueReader(view.Root.Segments);
+        List<KeySummary> found = [];
+        var (visits, examined, bytes) = (0, 0, 0L);
+        var previous = ReadOnlySpan<byte>.Empty;
+        byte[]? cursor = null;
+        foreach (var latest in readable.Intersect(query.Rest).SelectMany(view.History.Keys))
+        {
+            if (found.Count == query.Limit || visits == VisitsMax || bytes >= BytesMax)
+            {
+                cursor = latest.Key[..(latest.Key.CommonPrefixLength(previous) + 1)].ToArray();
+                break;
+            }
+
+            if (WithDeleted || !latest.IsDelete)
+            {
+                examined++;
+                if (Matches(latest.Key, ref bytes) || (InValues && Matches(LastValue(latest, values), ref bytes)))
+                {
+                    bytes += latest.ValueLength;
+                    found.Add(KeySummary.Of(latest.Show(values), latest.IsDelete));
+                }
+            }
+
+            previous = latest.Key;
+            if (++visits % 1024 == 0)
+            {
+                ReadPacing.Yield();
+            }
+        }
+
+        return new KeyPage(view.Revision, [], found, cursor) { Count = new(examined, IsExact: true) };
     }
 
-    /// <inheritdoc/>
-    public bool TryTake(in StoredKeyValue kv)
+    private static ReadOnlySpan<byte> LastValue(KeptVersion latest, ValueReader values) =>
+        (latest.IsDelete ? latest.Before : latest) is { } live ? live.Show(values).Value : [];
+
+    private bool Matches(ReadOnlySpan<byte> bytes, ref long total)
     {
-        if (_found.Count == _limit || _bytes >= BytesMax)
-        {
-            return false;
-        }
-
-        if (Matches(kv.Key) || (_inValues && Matches(kv.Value)))
-        {
-            _found.Add(_inValues ? KeySummary.Of(kv) : KeySummary.Read(_view, kv.Key));
-        }
-
-        if (++_keys % 1024 == 0)
-        {
-            ReadPacing.Yield();
-        }
-
-        return true;
-    }
-
-    private bool Matches(ReadOnlySpan<byte> bytes)
-    {
-        _bytes += bytes.Length;
+        total += bytes.Length;
         var chars = ArrayPool<char>.Shared.Rent(bytes.Length);
         var matches = chars.AsSpan(0, Encoding.UTF8.GetChars(bytes, chars))
-            .Contains(_text, StringComparison.OrdinalIgnoreCase);
+            .Contains(Text, StringComparison.OrdinalIgnoreCase);
         ArrayPool<char>.Shared.Return(chars);
         return matches;
     }

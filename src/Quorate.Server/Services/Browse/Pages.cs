@@ -35,6 +35,9 @@ internal readonly record struct Excerpt(byte[] Bytes, int Length)
 internal sealed record KeySummary(
     Excerpt Key, Excerpt Value, long CreateRevision, long ModRevision, long Version, long Lease, bool IsDelete)
 {
+    /// <summary>Its time and author. Only a key's history has them.</summary>
+    public RevisionStamp? Stamp { get; init; }
+
     public static KeySummary Of(in StoredKeyValue kv, bool isDelete = false) => new(
         Excerpt.OfKey(kv.Key), Excerpt.OfValue(kv.Value), kv.CreateRevision.Value, kv.ModRevision.Value, kv.Version,
         kv.Lease, isDelete);
@@ -60,8 +63,8 @@ internal sealed record KeyPage(
 
 /// <summary>Versions of a key, newest first, and the lease of the first one if that still exists.</summary>
 internal sealed record HistoryPage(
-    Revision At, Revision CompactRevision, IReadOnlyList<KeySummary> Versions, bool More, bool IsWritable,
-    LeaseFound? Lease);
+    Revision At, Revision CompactRevision, long OldestRevision, IReadOnlyList<KeySummary> Versions, bool More,
+    bool IsWritable, LeaseFound? Lease);
 
 /// <summary>Changes up to a revision, oldest first. If it is not complete, some were left out.</summary>
 internal sealed record ChangePage(Revision At, IReadOnlyList<KeySummary> Changes, bool IsComplete);

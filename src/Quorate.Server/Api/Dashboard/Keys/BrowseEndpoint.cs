@@ -20,13 +20,13 @@ internal sealed class BrowseEndpoint(ServiceLayer services, TimeProvider time, R
         return SendJsonAsync(http, query, options => _browse.ListAsync(page, options), BrowseJson.Write);
     }
 
-    /// <summary>The keys under <c>prefix</c> that contain <c>text</c>.</summary>
+    /// <summary>The keys under <c>prefix</c> that contain <c>text</c>, optionally also <c>deleted</c> ones.</summary>
     public Task SearchAsync(HttpContext http, ReadOnlySpan<char> rest, ReadOnlySpan<char> text)
     {
-        var query = Parse(text, "prefix", "cursor", "limit", "text", "values");
-        var (page, wanted, inValues) = (PageOf(query), query.SearchText, query.Flag("values"));
-        return SendJsonAsync(
-            http, query, options => _browse.SearchAsync(page, wanted, inValues, options), BrowseJson.Write);
+        var query = Parse(text, "prefix", "cursor", "limit", "text", "values", "deleted");
+        var page = PageOf(query);
+        var search = new KeySearch(query.SearchText, query.Flag("values"), query.Flag("deleted"));
+        return SendJsonAsync(http, query, options => _browse.SearchAsync(page, search, options), BrowseJson.Write);
     }
 
     /// <summary>The versions of <c>key</c>, newest first, optionally only those <c>before</c> a revision.</summary>

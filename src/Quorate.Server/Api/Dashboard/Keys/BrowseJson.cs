@@ -2,6 +2,7 @@ using System.Buffers.Text;
 using System.Globalization;
 using System.Text.Json;
 using Quorate.Mvcc;
+using Quorate.Server.Api.Http;
 using Quorate.Server.Services;
 
 namespace Quorate.Server.Api.Dashboard;
@@ -27,6 +28,7 @@ internal static class BrowseJson
     {
         Begin(json, page.At);
         json.WriteNumber("compactRevision", page.CompactRevision.Value);
+        json.WriteNumber("oldestRevision", page.OldestRevision);
         json.WriteBoolean("writable", page.IsWritable);
         WriteTime(json, page.Lease);
         WriteArray(json, "versions", page.Versions, WriteKey);
@@ -106,6 +108,10 @@ internal static class BrowseJson
         json.WriteNumber("version", key.Version);
         json.WriteString("lease", key.Lease == 0 ? null : IdOf(key.Lease));
         json.WriteBoolean("deleted", key.IsDelete);
+        if (key.Stamp is { } stamp)
+        {
+            HistoryJson.WriteStamp(json, stamp);
+        }
     }
 
     private static void WriteExcerpt(Utf8JsonWriter json, string name, Excerpt excerpt)

@@ -5,7 +5,7 @@ import { openDialog } from '../../lib/dialog.js';
 import { h, patch } from '../../lib/dom.js';
 import { formatNumber, plural } from '../../lib/format.js';
 import { toast } from '../../lib/toast.js';
-import { fromText } from '../keys/bytes.js';
+import { fromText, toText } from '../keys/bytes.js';
 import { nameText, pager } from '../keys/parts.js';
 import { diffList, nameOf } from './diffs.js';
 import { keysPerPage, planRevert } from './requests.js';
@@ -25,21 +25,29 @@ const isConflict = (error) => error instanceof ApiError && error.refusal === 'ke
 /**
  * @param {Target} target
  * @param {AbortSignal} signal
+ * @param {boolean} [isPartial] Whether the target is only what a policy has kept of the revision that the user chose.
  * @returns {Promise<boolean>} Whether it was written.
  */
-export async function confirmRevert(target, signal) {
+export async function confirmRevert(target, signal, isPartial = false) {
   const { revision, to = 0 } = target;
   const title = revision ? `Undo revision ${formatNumber(revision)}` : `Revert to revision ${formatNumber(to)}`;
   let plan;
   try {
     plan = await planRevert(target, signal);
   } catch (error) {
+    const kept = error instanceof ApiError && !target.prefix && toText(atob(error.body.keptPrefix ?? ''));
+    if (kept) return confirmRevert({ revision, prefix: kept }, signal, true);
     return !signal.aborted && openDialog({ title, content: rejection(error, target) });
   }
 
+  const warnings = [
+    isPartial && notice('info', 'This revision is older than the last compaction',
+      h('p', {}, 'A policy has kept its changes under ', nameText(fromText(target.prefix ?? '')),
+        '. If it also changed other keys, they stay as they are.')),
+    skippedKeys(plan)];
   if (plan.diffs.length === 0) {
     const reason = plan.skipped.length === 0 && h('p', {}, 'The keys already have their earlier values.');
-    return openDialog({ title, content: [notice('neutral', 'There is nothing to change', reason), skippedKeys(plan)] });
+    return openDialog({ title, content: [notice('neutral', 'There is nothing to change', reason), warnings] });
   }
 
   let hasChanged = false;
@@ -48,7 +56,7 @@ export async function confirmRevert(target, signal) {
     confirm: `${revision ? 'Undo' : 'Revert'} ${plural(plan.diffs.length, 'change')}`,
     danger: plan.diffs.some((diff) => !diff.after),
     wide: true,
-    content: previewOf(plan, target),
+    content: [warnings, previewOf(plan, target)],
     async onConfirm() {
       try {
         const written = await plan.apply();
@@ -62,7 +70,7 @@ export async function confirmRevert(target, signal) {
   if (!hasChanged) return isConfirmed;
 
   const content = notice('warn', 'Conflict: the keys changed after the preview', h('p', {}, 'Nothing was written.'));
-  return await openDialog({ title, confirm: 'Preview again', content }) && confirmRevert(target, signal);
+  return await openDialog({ title, confirm: 'Preview again', content }) && confirmRevert(target, signal, isPartial);
 }
 
 /** @param {unknown} error @param {Target} target */
@@ -87,7 +95,6 @@ function previewOf(plan, { prefix, revision }) {
       under && [revision ? 'Only this revision\'s changes under ' : 'All later changes by any author under ', under,
         ' are undone. '],
       'This writes one new revision, unless the keys change before you confirm.'),
-    skippedKeys(plan),
     paged('the preview', counts, plan.diffs, (diffs) => diffList(diffs,
       (diff) => [badge(actionOf(diff), tones[actionOf(diff)]), nameText(nameOf(diff.key).key)]))];
 }
