@@ -43,7 +43,7 @@ test('an administrator finds who deleted 1,000 keys before a compaction, and und
     await expect(page.locator('del')).toHaveText(Array(10).fill(/^item \d+$/));
 
     await click(page, 'Undo');
-    await expect(dialog(page)).toContainText(/A policy has kept its changes under shop\/.*Restore 1,000 keys/);
+    await expect(dialog(page)).toContainText('Restore 1,000 keys');
     await click(page, 'Next page of the preview');
     await expect(dialog(page).locator('ins')).toHaveText(pairs.slice(10, 20).map(([, value]) => value));
     await expectAccessible(page);
@@ -128,6 +128,22 @@ test('undo writes nothing if the keys have changed, and a prefix can still be re
   await expect(rows(page).first()).toBeFocused();
   expect(await Promise.all(['race/a', 'race/b', 'race/c', 'unrelated'].map(store.text)))
     .toEqual(['good', null, null, 'stays']);
+});
+
+test('undo warns if a policy has kept only a part of the revision', async ({ page, cluster, store }) => {
+  await store.setPolicy({ prefix: 'part/kept/', keepHistorySeconds: 3600 });
+  await store.putAll({ 'part/kept/a': '1', 'part/kept/b': '2', 'part/lost': '3' });
+  const deleted = await store.removeAll('part/');
+  await store.compact(await store.put('later'));
+  await open(page, cluster.nodes[0], `changes?prefix=part/&until=${deleted}`);
+  await rows(page).first().click();
+
+  await click(page, 'Undo');
+  await expect(dialog(page)).toContainText(/Only a part of this revision can be undone.*under part\/kept\//);
+  await click(page, 'Undo 2 changes');
+
+  await expect(dialog(page)).toBeHidden();
+  expect(await Promise.all(['part/kept/a', 'part/kept/b', 'part/lost'].map(store.text))).toEqual(['1', '2', null]);
 });
 
 test('an undo whose response was lost can be repeated', async ({ page, cluster, store }) => {

@@ -35,15 +35,15 @@ export async function confirmRevert(target, signal, isPartial = false) {
   try {
     plan = await planRevert(target, signal);
   } catch (error) {
-    const kept = error instanceof ApiError && !target.prefix && toText(atob(error.body.keptPrefix ?? ''));
+    const kept = error instanceof ApiError && !isPartial && toText(atob(error.body.keptPrefix ?? ''));
     if (kept) return confirmRevert({ revision, prefix: kept }, signal, true);
     return !signal.aborted && openDialog({ title, content: rejection(error, target) });
   }
 
   const warnings = [
-    isPartial && notice('info', 'This revision is older than the last compaction',
+    isPartial && notice('warn', 'Only a part of this revision can be undone',
       h('p', {}, 'A policy has kept its changes under ', nameText(fromText(target.prefix ?? '')),
-        '. If it also changed other keys, they stay as they are.')),
+        '. Its other changes have been compacted, or you may not read them.')),
     skippedKeys(plan)];
   if (plan.diffs.length === 0) {
     const reason = plan.skipped.length === 0 && h('p', {}, 'The keys already have their earlier values.');
