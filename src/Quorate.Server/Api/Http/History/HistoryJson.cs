@@ -9,18 +9,22 @@ namespace Quorate.Server.Api.Http;
 /// <summary>Writes the fields of history responses. As in a watch, an item that is not UTF-8 becomes base64.</summary>
 internal sealed class HistoryJson(Utf8JsonWriter json, bool isAllBase64)
 {
+    public static void WriteStamp(Utf8JsonWriter json, RevisionStamp stamp)
+    {
+        var time = DateTimeOffset.FromUnixTimeMilliseconds(stamp.UnixMs);
+        json.WriteString("time", stamp.IsKnown ? Client.HistoryPoint.AtTime(time).ToString() : null);
+        json.WriteString("author", stamp.Author is "" ? null : stamp.Author);
+        json.WriteString("authorKind", stamp.Kind.ToString().ToLowerInvariant());
+    }
+
     public void WriteChanges(TransitionPage page)
     {
         json.WriteNumber("revision", page.At.Revision.Value);
         json.WriteNumber("oldestRevision", page.From);
         WriteArray("changes", page.Items, change =>
         {
-            var stamp = change.Stamp;
-            var time = DateTimeOffset.FromUnixTimeMilliseconds(stamp.UnixMs);
             json.WriteNumber("revision", change.Revision);
-            json.WriteString("time", stamp.IsKnown ? Client.HistoryPoint.AtTime(time).ToString() : null);
-            json.WriteString("author", stamp.Author is "" ? null : stamp.Author);
-            json.WriteString("authorKind", stamp.Kind.ToString().ToLowerInvariant());
+            WriteStamp(json, change.Stamp);
             WriteTransition(change);
             json.WriteNumber("omitted", change.Omitted);
         });
