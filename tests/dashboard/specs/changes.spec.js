@@ -1,3 +1,4 @@
+import { until } from '../support/cluster.js';
 import { expect, expectAccessible, expectFitsPhone, open, signIn, test } from '../support/fixtures.js';
 import { hexOf, storeOf } from '../support/store.js';
 
@@ -167,8 +168,10 @@ test('an expired lease is an author, and neither its keys nor compacted ones are
 }) => {
   await store.put('gone/old', 'first');
   await store.compact(await store.put('gone/old', 'second'));
-  const lease = await store.grant(5);
-  await store.put('gone/session', 'x', lease);
+  const lease = await until('a put before its lease expires', async () => {
+    const id = await store.grant(2);
+    return await store.put('gone/session', 'x', id) && id;
+  });
   await open(page, cluster.nodes[0], 'changes?prefix=gone/');
 
   await rows(page).filter({ hasText: `Expired lease ${hexOf(lease).padStart(16, '0')}` }).click();

@@ -34,6 +34,7 @@ test('the tree counts, pages and searches keys, and a link to a key survives a r
   await expect(tree(page).locator('[aria-current]')).toContainText('h149');
 
   await page.getByRole('searchbox').fill('ODD');
+  await page.getByLabel('Deleted keys').uncheck();
   await expect(page.getByText('No matches in 152 keys')).toBeVisible();
   await page.getByLabel('Values too').check();
   await page.getByRole('navigation', { name: 'Search results' }).getByRole('link', { name: 'app/a+b &c' }).click();

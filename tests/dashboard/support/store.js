@@ -1,4 +1,6 @@
 // Reads and writes the store behind the page's back. Keys and values are strings or buffers.
+import { until } from './cluster.js';
+
 const base64 = (bytes) => Buffer.from(bytes).toString('base64');
 
 export function storeOf(cluster, user = 'root') {
@@ -30,12 +32,16 @@ export function storeOf(cluster, user = 'root') {
     campaign: (name, lease, value) => call('election/campaign', { name: base64(name), lease, value: base64(value) }),
 
     async clear() {
+      await until('the feature level of policies', () => store.setPolicy({ user: 'probe', maxLeases: 1 }));
       for (const { ID } of (await call('lease/leases', {})).leases ?? []) await call('lease/revoke', { ID });
       const { prefixes, users } = await http('GET', '/policies');
       for (const one of prefixes) await http('DELETE', `/policies?prefix=${encodeURIComponent(one.prefix)}`);
       for (const one of users) await http('DELETE', `/policies?user=${encodeURIComponent(one.user)}`);
       await http('DELETE', '/range?all=true');
-      await http('DELETE', '/history?all=true');
+
+      // A compaction keeps the deletes of its own revision, so this key stays in the history.
+      await store.put('cleared');
+      await store.compact(await store.removeAll('cleared'));
     },
   };
   return store;

@@ -21,7 +21,7 @@ await loadStyles(import.meta.resolve('./changes.css'));
 const filters = [
   { name: 'prefix', label: 'Prefix', example: 'All keys' },
   { name: 'author', label: 'Author', example: 'User or address' },
-  { name: 'since', label: 'Since', example: '2h, time or revision' },
+  { name: 'since', label: 'Since', example: '2h, time or rev' },
   { name: 'until', label: 'Until', example: 'Now' },
 ];
 

@@ -78,7 +78,7 @@ function rejection(error, { prefix }) {
   const cause = h('p', {}, sentence(error));
   return isConflict(error)
     ? notice('warn', 'Conflict: the keys changed after this revision', cause,
-      h('p', {}, 'Undo the later changes first. To discard them too, ', !prefix && 'filter by a prefix and ',
+      h('p', {}, 'To discard all later changes too, ', !prefix && 'filter by a prefix and ',
         'choose "Revert prefix to before this".'))
     : notice('danger', 'The preview failed, and nothing was written', cause);
 }

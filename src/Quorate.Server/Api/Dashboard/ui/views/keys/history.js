@@ -89,7 +89,7 @@ export function createHistory(key, restore, signal) {
         h('ol', { class: 'history versions', 'aria-label': 'History' }, page.versions.map(row)),
         !page.more && h('p', { class: 'history-end hint' }, page.oldestRevision > 1
           ? `History before revision ${formatNumber(page.oldestRevision)} has been compacted.`
-          : 'This is the whole history. Nothing has been compacted.')]));
+          : 'This is the whole history of the key.')]));
   }
 
   return {
