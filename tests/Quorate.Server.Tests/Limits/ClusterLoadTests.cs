@@ -39,6 +39,22 @@ public sealed class ClusterLoadTests
     }
 
     [Fact]
+    public async Task Metrics_show_the_usage_of_a_prefix_while_auth_is_off()
+    {
+        using var directory = new TempDirectory();
+        await using var node = RunningNode.Cluster(directory.Path, "n1")[0];
+        await node.StartAsync();
+        await Eventually.HoldsAsync(async () =>
+            (await node.PostAsync("/policies", """{"prefixBase64":"+wo=","maxBytes":9}""")).Status
+                == HttpStatusCode.OK);
+        await node.PostAsync("/v3/kv/put", """{"key":"+wo=","value":"YWJj"}""");
+
+        var metrics = await node.Client.GetStringAsync("/metrics");
+
+        Assert.Contains("""quorate_prefix_used_bytes{prefix="\\xfb\\x0a"} 5""", metrics);
+    }
+
+    [Fact]
     public async Task Slow_read_is_logged_with_its_range_and_its_caller()
     {
         await using var api = await ApiUnderTest.StartAsync();

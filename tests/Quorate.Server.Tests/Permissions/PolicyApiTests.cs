@@ -47,7 +47,7 @@ public sealed class PolicyApiTests(SecuredNode node) : IClassFixture<SecuredNode
     }
 
     [Fact]
-    public async Task Binary_prefix_is_listed_measured_and_audited()
+    public async Task Binary_prefix_is_listed_and_audited_but_hidden_from_metrics()
     {
         var prefix = ByteString.CopyFrom(0xfb, (byte)'\n');
         await SendAsync("POST", "/policies", """{"prefixBase64":"+wo=","maxBytes":100}""");
@@ -58,7 +58,7 @@ public sealed class PolicyApiTests(SecuredNode node) : IClassFixture<SecuredNode
         var metrics = await node.Node.Client.GetStringAsync("/metrics");
 
         Assert.Equal("+wo=|100|5|5|1", Fields(listed, "prefixBase64", "maxBytes", "maxKeys", "usedBytes", "usedKeys"));
-        Assert.Contains("""quorate_prefix_used_bytes{prefix="\\xfb\\x0a"} 5""", metrics);
+        Assert.DoesNotContain("quorate_prefix_", metrics);
         Assert.Equal("True", Fields(await SendAsync("DELETE", "/policies?prefixBase64=+wo="), "existed"));
         Assert.False((await _policies.DeleteAsync(new() { Prefix = prefix }, node.Root)).Existed);
         await Eventually.HoldsAsync(async () =>

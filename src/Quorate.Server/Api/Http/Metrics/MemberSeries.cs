@@ -19,7 +19,6 @@ internal static class MemberSeries
         if (figures is not null)
         {
             WriteFigures(page, figures);
-            PolicySeries.Write(page, figures);
             foreach (var peer in figures.Peers)
             {
                 WritePeer(page, status.Raft.Self, peer);

@@ -14,7 +14,15 @@ internal sealed class MetricsEndpoint(
     private async Task SendAsync(HttpContext http)
     {
         var page = new MetricsPage();
-        MemberSeries.Write(page, services.Cluster.Status, services.Monitor.Node, services.Monitor.FindFigures());
+        var figures = services.Monitor.FindFigures();
+        MemberSeries.Write(page, services.Cluster.Status, services.Monitor.Node, figures);
+
+        // Policies need the root role, and this route checks no credentials.
+        if (figures is not null && !services.Authorizer.Table.IsEnabled)
+        {
+            PolicySeries.Write(page, figures);
+        }
+
         RequestSeries.Write(page, services, metrics, routes());
         ProcessSeries.Write(page);
         if (tls is not null)

@@ -3,7 +3,7 @@ using Quorate.Server.Services;
 
 namespace Quorate.Server.Api.Http.Metrics;
 
-/// <summary>The usage of prefixes against their limits. Metrics are public, so only limited measures appear.</summary>
+/// <summary>The usage of prefixes against their limits. Only limited measures appear.</summary>
 internal static class PolicySeries
 {
     public static void Write(MetricsPage page, MemberFigures figures)
