@@ -10,7 +10,10 @@ internal static class HistoryFailures
     public const string KeysChanged = "keys_changed", KeyExists = "key_exists", NoSource = "no_source";
 
     private const int ShownBytesMax = 200;
-    private const string KeepMore = "to keep history longer, use `quorate policy set PREFIX --keep-history 30d`";
+
+    // It names no duration, which could be shorter than the current one and so discard history.
+    private const string KeepMore =
+        "`quorate policy list` shows which prefixes keep history longer, and `quorate policy set` can add one";
 
     private static readonly Failure InvalidPoint =
         Failure.Invalid("a revision must be at least 1, and a time or an age must not be negative");
@@ -47,12 +50,13 @@ internal static class HistoryFailures
         HistoryError.Future => Failures.Of(ReadError.FutureRevision, fault.Revision, oldest: default, current)!,
         HistoryError.NotKept => new(
             FailureCode.Compacted,
-            $"revision {fault.Revision} has been compacted; these keys are kept from revision {fault.Oldest} on, so "
-            + $"choose that or a later one; {KeepMore}"),
+            $"revision {fault.Revision} has been compacted or purged; these keys are kept from revision "
+            + $"{fault.Oldest} on, so choose that or a later one; {KeepMore}"),
         HistoryError.TimeNotKept => new(
             FailureCode.Compacted,
-            "the state at that time has been compacted, or was written before times were recorded; these keys are kept "
-            + $"from revision {fault.Oldest} on, so choose a revision or a time from `quorate history`; {KeepMore}"),
+            "the state at that time has been compacted or purged, or was written before times were recorded; these "
+            + $"keys are kept from revision {fault.Oldest} on, so choose a revision or a time from `quorate history`; "
+            + KeepMore),
         HistoryError.NotAllKept => NotAllKept(fault),
         HistoryError.HiddenKeys => AuthFailures.Denied with
         {
@@ -94,8 +98,8 @@ internal static class HistoryFailures
                 + $"{fault.Revision}`";
         return new(
             FailureCode.Compacted,
-            $"revision {fault.Revision} cannot be undone as a whole, because history is compacted up to revision "
-            + $"{fault.Oldest}; nothing was written; {next}")
+            $"revision {fault.Revision} cannot be undone as a whole, because history is compacted or purged up to "
+            + $"revision {fault.Oldest}; nothing was written; {next}")
         {
             KeptPrefix = fault.Key,
         };

@@ -164,8 +164,8 @@ function createTimeline(filter, signal) {
         ? nothing(page)
         : h('ol', { class: 'history changes', 'aria-label': 'Timeline' }, page.changes.map(row)),
       page.cursor === null && page.oldestRevision > 1 && h('p', { class: 'history-end hint' },
-        `History before revision ${formatNumber(page.oldestRevision)} has been compacted, `,
-        'except where a policy keeps it.')]));
+        `History before revision ${formatNumber(page.oldestRevision)} has been compacted or purged `,
+        'for some or all of these keys.')]));
   }
 
   const requestLoad = throttled(() => revisions.load(), signal);

@@ -88,7 +88,7 @@ export function createHistory(key, restore, signal) {
       !page ? placeholder(older.error) : [
         h('ol', { class: 'history versions', 'aria-label': 'History' }, page.versions.map(row)),
         !page.more && h('p', { class: 'history-end hint' }, page.oldestRevision > 1
-          ? `History before revision ${formatNumber(page.oldestRevision)} has been compacted.`
+          ? `History before revision ${formatNumber(page.oldestRevision)} has been compacted or purged.`
           : 'This is the whole history of the key.')]));
   }
 
