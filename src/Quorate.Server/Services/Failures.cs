@@ -45,7 +45,7 @@ internal static class Failures
     public static Failure OfSize { get; } = new(
         FailureCode.QuotaExceeded,
         $"{ErrorTexts.NoSpace}; free space with `quorate compact` or `quorate del`, then run `quorate alarm disarm`"
-        + "; if `quorate policy list` shows kept history, first shorten it or use `quorate purge-history`");
+        + "; compaction does not free the history that policies keep: see `quorate policy list`");
 
     /// <summary>A stored value does not match its checksum.</summary>
     public static Failure DamagedValue { get; } = new(
