@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Sockets;
 using Microsoft.Extensions.Logging.Abstractions;
 using Quorate.Node;
 using Quorate.Server.Tests.Http;
@@ -53,11 +54,22 @@ public sealed class JoinTests : IAsyncLifetime
     [Fact]
     public async Task Join_attempts_stop_with_the_node()
     {
-        await StartAsync(_nodes[0], ["127.0.0.1:1"], waits: true);
+        using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(2));
+        using var target = new TcpListener(IPAddress.Loopback, 0);
+        target.Start();
 
-        await _servers[0].StopAsync();
+        // The target never responds, so only the shutdown can end the request.
+        await StartAsync(_nodes[0], [$"{target.LocalEndpoint}"], join: new() { RequestTimeout = TimeSpan.FromDays(1) });
+        using var connection = await AcceptRequestAsync(target, limit.Token);
+        using var request = new StreamReader(connection.GetStream());
+        Assert.Equal("POST /join HTTP/1.1", await request.ReadLineAsync(limit.Token));
 
+        await _servers[0].StopAsync().WaitAsync(limit.Token);
         await _servers[0].Stopped;
+
+        var error = await Xunit.Record.ExceptionAsync(() => request.ReadToEndAsync(limit.Token));
+        Assert.True(error is null or IOException, $"The connection was neither closed nor reset: {error}");
+        Assert.False(target.Pending());
     }
 
     public async Task DisposeAsync()
@@ -80,17 +92,34 @@ public sealed class JoinTests : IAsyncLifetime
                 && status.GetProperty("leader").GetProperty("id").GetString() == "n1";
         });
 
+    // On a loaded machine, the node's connect timeout can close a connection before it carries a request.
+    private static async Task<TcpClient> AcceptRequestAsync(TcpListener target, CancellationToken limit)
+    {
+        while (true)
+        {
+            var connection = await target.AcceptTcpClientAsync(limit);
+            await Eventually.HoldsAsync(() => Task.FromResult(connection.Client.Poll(0, SelectMode.SelectRead)));
+            if (connection.Available > 0)
+            {
+                return connection;
+            }
+
+            connection.Dispose();
+        }
+    }
+
     private static string Authority(RunningNode node) => new Uri(node.ClientUrl).Authority;
 
-    private async Task StartAsync(RunningNode node, string[] targets, bool? waits = null)
+    private async Task StartAsync(RunningNode node, string[] targets, bool? waits = null, JoinOptions? join = null)
     {
+        join ??= new JoinOptions();
         var peers = node.ServerOptions.ListenPeerUrls;
         _servers.Add(await QuorateServer.StartAsync(
             new ServerOptions
             {
                 ListenClientUrls = [node.ClientUrl],
                 ListenPeerUrls = peers,
-                Join = new JoinOptions { Targets = targets, Addresses = [new Uri(peers[0]).Authority] },
+                Join = join with { Targets = targets, Addresses = [new Uri(peers[0]).Authority] },
             },
             new MemberOptions
             {
