@@ -85,5 +85,6 @@ internal sealed class NodeProcess : IAsyncDisposable
             Loggers = loggers,
             Meters = meters,
             Stopwatch = TimeProvider.System,
+            Clock = options.Clock,
         };
 }

@@ -52,6 +52,9 @@ public sealed class ServerOptions
     /// <summary>The files of a test node, which outlive it.</summary>
     internal Storage.IFileSystem? Files { get; init; }
 
+    /// <summary>Replaces the member's clock for stamps, leases and claims, for tests.</summary>
+    internal TimeProvider? Clock { get; init; }
+
     /// <summary>Replaces the memory limit of the process, for tests.</summary>
     internal long? MemoryLimitBytes { get; init; }
 

@@ -108,6 +108,9 @@ public sealed class StoredDataTests
     {
         await using var nodes = new StoredNodes(WithHistory);
         using var expected = JsonDocument.Parse(await File.ReadAllTextAsync(nodes.PathOf("changes.json")));
+
+        // On a machine whose date is before the fixture's, the leader would cap the stamps.
+        nodes.StartTime = expected.RootElement[0].GetProperty("time").GetDateTimeOffset().AddDays(1);
         if (way == "restore")
         {
             Directory.Delete(nodes.PathOf("n1"), recursive: true);

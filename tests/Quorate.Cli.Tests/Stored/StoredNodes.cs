@@ -2,9 +2,11 @@ using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Http.Json;
 using System.Net.Sockets;
+using System.Runtime.CompilerServices;
 using System.Text.Json;
 using Microsoft.Extensions.Logging;
 using Quorate.Cli.Tests.Fakes;
+using Quorate.Server;
 using Quorate.Testing;
 using Shared;
 
@@ -29,6 +31,9 @@ internal sealed class StoredNodes : IAsyncDisposable, ILoggerFactory, ILogger
 
     public StoredFixture Fixture { get; }
 
+    /// <summary>The time on the nodes' clocks when they start; null for the machine's time.</summary>
+    public DateTimeOffset? StartTime { get; set; }
+
     /// <summary>The flags that authenticate as root, if the fixture requires that.</summary>
     public string[] Login => Fixture.Auth is null ? [] : ["--user", "root:first-root"];
 
@@ -46,6 +51,7 @@ internal sealed class StoredNodes : IAsyncDisposable, ILoggerFactory, ILogger
     {
         await ClaimPortsAsync();
         _cluster ??= new TestCluster(new() { LoggerFactory = this });
+        var clock = StartTime is { } start ? new ShiftedClock(start - DateTimeOffset.UtcNow) : null;
         foreach (var name in names)
         {
             _cluster.AddNode(node =>
@@ -53,6 +59,7 @@ internal sealed class StoredNodes : IAsyncDisposable, ILoggerFactory, ILogger
                 (node.Name, node.InMemory, node.DataDirectory, node.InitialCluster) = (name, false, PathOf(name), []);
                 node.ListenClientUrls = node.AdvertiseClientUrls = [ClientUrl(name)];
                 node.ListenPeerUrls = node.AdvertisePeerUrls = [PeerUrl(name)];
+                SetClock(node, clock);
             });
         }
 
@@ -111,6 +118,9 @@ internal sealed class StoredNodes : IAsyncDisposable, ILoggerFactory, ILogger
         LogLevel logLevel, EventId eventId, TState state, Exception? exception,
         Func<TState, Exception?, string> formatter) => Events.Enqueue(eventId.Id);
 
+    [UnsafeAccessor(UnsafeAccessorKind.Method, Name = "set_Clock")]
+    private static extern void SetClock(EmbeddedNodeOptions node, TimeProvider? clock);
+
     private async Task ClaimPortsAsync()
     {
         using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(2));
@@ -126,5 +136,10 @@ internal sealed class StoredNodes : IAsyncDisposable, ILoggerFactory, ILogger
                 await Task.Delay(100, limit.Token);
             }
         }
+    }
+
+    private sealed class ShiftedClock(TimeSpan offset) : TimeProvider
+    {
+        public override DateTimeOffset GetUtcNow() => base.GetUtcNow() + offset;
     }
 }

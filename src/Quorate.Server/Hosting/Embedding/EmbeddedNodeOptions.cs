@@ -153,6 +153,9 @@ public sealed class EmbeddedNodeOptions
     /// <inheritdoc cref="ServerOptions.Files"/>
     internal IFileSystem? Files { get; set; }
 
+    /// <inheritdoc cref="ServerOptions.Clock"/>
+    internal TimeProvider? Clock { get; set; }
+
     /// <inheritdoc cref="ServerOptions.WrapTransport"/>
     internal Func<IPeerTransport, IPeerTransport>? WrapTransport { get; set; }
 
@@ -255,6 +258,7 @@ public sealed class EmbeddedNodeOptions
             SlowRequest = SlowRequest,
             DrainTimeout = DrainTimeout,
             Files = Files,
+            Clock = Clock,
             WrapTransport = WrapTransport,
             DevDashboardUrl = DevDashboardUrl,
             DiscoveryDomain = DiscoveryDomain,
