@@ -48,6 +48,9 @@ internal sealed class RunningNode(
     /// <summary>Replaces the file system.</summary>
     public Storage.IFileSystem? Files { get; set; }
 
+    /// <summary>Replaces the member's clock.</summary>
+    public TimeProvider? Clock { get; set; }
+
     public TimeSpan ElectionTimeout { get; set; } = TimeSpan.FromSeconds(1);
 
     public string Name => name;
@@ -96,6 +99,7 @@ internal sealed class RunningNode(
         AuditLogFile = AuditLogFile,
         Backup = Backup,
         Files = Files,
+        Clock = Clock,
         Limits = Limits,
         Auth = Auth,
         ConnectionsMax = ConnectionsMax,

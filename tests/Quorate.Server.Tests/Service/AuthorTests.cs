@@ -17,6 +17,8 @@ public sealed class AuthorTests
     {
         using var temp = new TempDirectory();
         await using var node = RunningNode.Lone(temp.Path, Compat.None, "n1")[0];
+        var clock = new PausedClock();
+        node.Clock = clock;
         var began = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
         await node.StartAsync();
 
@@ -26,6 +28,7 @@ public sealed class AuthorTests
         await node.PostAsync("/v3/lease/revoke", """{"ID":1}""");
         await node.PostAsync("/v3/lease/grant", """{"ID":255,"TTL":3}""");
         await node.PostAsync("/v3/kv/put", """{"key":"aw==","lease":255}""");
+        clock.Resume();
         await Eventually.HoldsAsync(() => Task.FromResult(Stamps().Count == 5));
 
         Assert.Equal(
@@ -86,5 +89,15 @@ public sealed class AuthorTests
             .FirstOrDefault(tick => corrector.Next(state, Start + tick, mayPropose, isSoleVoter) is not null, -1);
 
         Assert.Equal(expectedTick, proposedAt);
+    }
+
+    // No lease expires until it is resumed. Only monotonic time is paused.
+    private sealed class PausedClock : TimeProvider
+    {
+        private long _resumedAt = long.MaxValue;
+
+        public void Resume() => Volatile.Write(ref _resumedAt, base.GetTimestamp());
+
+        public override long GetTimestamp() => Math.Max(0, base.GetTimestamp() - Volatile.Read(ref _resumedAt));
     }
 }
