@@ -34,22 +34,7 @@ public abstract class ColdCluster : IAsyncLifetime
 
     public async Task InitializeAsync()
     {
-        // So that an overloaded machine causes no election.
-        Array.ForEach(_nodes, static node => node.ElectionTimeout = TimeSpan.FromSeconds(20));
-        await Task.WhenAll(_nodes.Select(static node => node.StartAsync()));
-        await Eventually.HoldsAsync(async () =>
-        {
-            var (member, timeout) = (Node.Server.Member, TimeSpan.FromSeconds(1));
-            var leader = _nodes.Select(static node => node.Server.Member)
-                .FirstOrDefault(static other => other.Raft.Leader == other.Raft.Self);
-            if (leader != member)
-            {
-                await (leader?.TransferLeadershipAsync(member.Raft.Self, timeout)
-                    ?? member.ForceElectionAsync(timeout));
-            }
-
-            return leader == member && _nodes.All(node => node.Server.Member.Raft.Leader == member.Raft.Self);
-        });
+        await RunningNode.StartWithStableLeaderAsync(_nodes);
 
         (string Key, string Value)[] pairs =
         [

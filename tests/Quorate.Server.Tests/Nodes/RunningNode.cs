@@ -87,6 +87,27 @@ internal sealed class RunningNode(
         })];
     }
 
+    /// <summary>Starts the nodes of a cluster, and makes the first one its leader.</summary>
+    public static async Task StartWithStableLeaderAsync(RunningNode[] nodes)
+    {
+        // So that an overloaded machine causes no election.
+        Array.ForEach(nodes, static node => node.ElectionTimeout = TimeSpan.FromSeconds(20));
+        await Task.WhenAll(nodes.Select(static node => node.StartAsync()));
+        await Eventually.HoldsAsync(async () =>
+        {
+            var (member, timeout) = (nodes[0].Server.Member, TimeSpan.FromSeconds(1));
+            var leader = nodes.Select(static node => node.Server.Member)
+                .FirstOrDefault(static other => other.Raft.Leader == other.Raft.Self);
+            if (leader != member)
+            {
+                await (leader?.TransferLeadershipAsync(member.Raft.Self, timeout)
+                    ?? member.ForceElectionAsync(timeout));
+            }
+
+            return leader == member && nodes.All(node => node.Server.Member.Raft.Leader == member.Raft.Self);
+        });
+    }
+
     /// <summary>Host and port of its Raft listener.</summary>
     public string PeerAddress => new Uri(MemberOptions.AdvertisePeerUrls[0]).Authority;
 
