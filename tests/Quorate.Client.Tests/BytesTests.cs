@@ -26,7 +26,7 @@ public sealed class BytesTests
         Assert.Equal(KeyRange.Between(prefix, end), KeyRange.Prefix(prefix));
 
     [Fact]
-    public void Prefix_of_the_highest_bytes_carries_or_has_no_end()
+    public void Range_end_of_a_prefix_skips_trailing_0xFF_bytes()
     {
         Assert.Equal(
             new Bytes(Google.Protobuf.ByteString.CopyFrom(2)), KeyRange.Prefix(new byte[] { 1, 0xff, 0xff }).End);

@@ -14,7 +14,7 @@ internal readonly unsafe struct KvReader(
     KeyIndex index, nint root, SegmentSet? segments, UserPermissions? scope = null, long endRevision = KvReader.Newest,
     uint endSubRevision = 0)
 {
-    /// <summary>Reads whatever the root has, unpublished changes of the writer included.</summary>
+    /// <summary>The revision that selects each key's newest version, even one that is not published yet.</summary>
     public const long Newest = long.MaxValue;
 
     /// <summary>Where the root's values are; null if they are in the records.</summary>

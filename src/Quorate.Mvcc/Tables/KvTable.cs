@@ -187,7 +187,7 @@ internal sealed unsafe class KvTable : IVersionSink, IDisposable
         var reader = new KvReader(Index, Index.Root, Segments?.Current);
         var dropped = new DroppedBytes(reader, from, to);
 
-        // A compaction raises most keys, so it is cheaper to walk those that stay behind, if there are any.
+        // A compaction raises the floor of most keys, so it is cheaper to count what the other keys retain.
         _givenUpBytes = (isCompaction
             ? OutdatedAt(to.Compact) - new DroppedBytes(reader, to, to with { Ranges = [] }).TryWalk(dropped.Revisions)
             : _givenUpBytes + dropped.TryWalk(dropped.Revisions))

@@ -134,7 +134,7 @@ internal sealed partial class NodeLoop
     }
 
     // A follower that misses entries needs a snapshot, and its disk may be as full as ours. So some entries stay until
-    // the disk is full. Each may have a page of its own.
+    // the disk is full. Their number is limited too, because even a tiny entry may take a whole WAL block.
     private LogIndex KeepFewUpTo(LogIndex last, DiskPressure pressure)
     {
         var bytes = _context.Options.SegmentBytes / 4;

@@ -139,6 +139,7 @@ internal sealed class SegmentImage(WalSegment segment, byte[] bytes, uint crcSta
         return TryReadWhole(at, out var second) && second.Hash() == first.Hash() ? -1 : at;
     }
 
+    // Returns the offset of the first nonzero byte, which an unfinished write has left; -1 if there is none.
     // A recycled segment is full of old frames, so an unfinished write without a header cannot be detected.
     private int FirstRemains(int from)
     {

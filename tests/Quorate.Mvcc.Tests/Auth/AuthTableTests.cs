@@ -12,7 +12,7 @@ public sealed class AuthTableTests : IDisposable
     public void Dispose() => _store.Dispose();
 
     [Fact]
-    public void Enabling_needs_root_and_only_disabling_moves_the_revision()
+    public void Enabling_auth_needs_a_root_user_and_only_disabling_it_increments_the_auth_revision()
     {
         using var store = TransactionStore.NewStore();
         (Command, ApplyError, ulong, bool)[] steps =

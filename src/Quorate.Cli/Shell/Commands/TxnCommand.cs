@@ -6,7 +6,7 @@ using Quorate.Client;
 
 namespace Quorate.Cli.Shell.Commands;
 
-/// <summary><c>txn</c>, whose parts are the next lines, and <c>txn conflicts</c>.</summary>
+/// <summary><c>txn</c>, which reads a transaction from the following lines, and <c>txn conflicts</c>.</summary>
 internal sealed class TxnCommand : ReplCommand
 {
     public TxnCommand(CliContext context)

@@ -334,7 +334,7 @@ internal sealed class WatchStream(
         }
     }
 
-    // For a watcher that the hub or the session removes.
+    // Notifies the client that the hub or the session has removed one of its watchers.
     private bool CancelRemoved(Watcher watcher, string reason)
     {
         if (Find(watcher) is not { Id: var id } || Forget(id) is null)

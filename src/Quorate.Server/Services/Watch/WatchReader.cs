@@ -31,7 +31,7 @@ internal sealed class WatchReader : IWatchConsumer, IDisposable
         }
     }
 
-    /// <summary>Counts it against its user's limit until it is disposed.</summary>
+    /// <summary>Counts this watch toward its user's watcher limit until the reader is disposed.</summary>
     public WatcherSlot? Slot { private get; init; }
 
     /// <summary>The store's revision when the watch began.</summary>
