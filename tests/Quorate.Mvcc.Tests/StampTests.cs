@@ -151,6 +151,7 @@ public sealed class StampTests : IDisposable
 
         Assert.True(CommandCodec.IsBrief(bytes) && PutReader.FindPlainBody(bytes) > 0);
         Assert.True(CommandHead.StampOf(bytes).IsBy("00000000000000ff"u8));
+        Assert.True(CommandHead.StampOf(bytes).IsBy("ff"u8));
         Assert.DoesNotContain(
             Enumerable.Range(0, bytes.Length), length => CommandCodec.TryRead(bytes.AsSpan(0, length), out _, out _));
     }

@@ -94,7 +94,8 @@ internal readonly ref struct Stamp(long unixMs, AuthorKind kind, ReadOnlySpan<by
     {
         Span<byte> hex = stackalloc byte[2 * sizeof(long)];
         return Kind == AuthorKind.Lease
-            ? Lease.TryFormat(hex, out _, LeaseFormat, CultureInfo.InvariantCulture) && utf8Author.SequenceEqual(hex)
+            ? Lease.TryFormat(hex, out _, LeaseFormat, CultureInfo.InvariantCulture)
+                && utf8Author.TrimStart((byte)'0').SequenceEqual(hex.TrimStart((byte)'0'))
             : utf8Author.SequenceEqual(Name);
     }
 
