@@ -1,3 +1,4 @@
+using System.Text;
 using Quorate.Cli.Tests.Fakes;
 
 namespace Quorate.Cli.Tests.Maintenance;
@@ -27,6 +28,24 @@ public sealed class PolicyCommandTests(RealNode node) : IClassFixture<RealNode>
         Assert.Equal("Policy for prefix /a/ deleted\n", (await RunAsync("policy delete /a/")).Out);
         Assert.Equal(0, (await RunAsync("put /a/2 v")).ExitCode);
         Assert.Contains("no policy for prefix /a/", (await RunAsync("policy delete /a/")).Error);
+    }
+
+    [Theory]
+    [InlineData("set /h/ --keep-history 3m", "n", true)]
+    [InlineData("delete /h/", "n", true)]
+    [InlineData("delete /h/", "y", false)]
+    [InlineData("set /h/ --keep-history 3m --yes", "n", false)]
+    [InlineData("set /h/ --keep-history 90d", "n", false)]
+    public async Task Shortening_a_retention_at_a_terminal_needs_confirmation(string line, string reply, bool isKept)
+    {
+        await RunAsync("policy set /h/ --keep-history 30d");
+
+        var run = await TestRun.OfAsync(
+            ["--endpoints", node.Endpoint, "policy", .. line.Split(' ')], terminal: true,
+            Encoding.UTF8.GetBytes(reply + "\n"), interactive: true);
+
+        Assert.Equal(isKept ? 1 : 0, run.ExitCode);
+        Assert.Equal(isKept, (await RunAsync("policy get /h/")).Out.Contains("30d", StringComparison.Ordinal));
     }
 
     [Fact]

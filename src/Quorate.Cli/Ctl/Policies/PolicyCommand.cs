@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Quorate.Cli.Common;
+using Quorate.Cli.Ctl.History;
 using Quorate.Cli.Ctl.Keys;
 using Quorate.Client;
 
@@ -18,8 +19,14 @@ internal static class PolicyCommand
     {
         var command = new Command("set", "Create or change a policy. Omitted settings are kept, and 0 clears one.");
         var settings = new PolicyOptions(command);
+        command.Add(ConfirmationPrompt.Yes());
         return Define(command, context, async (subject, parsed, call, cancellationToken) =>
         {
+            if (subject.User is null && settings.ForPrefix(parsed).KeepHistory is { } retention)
+            {
+                await ConfirmShorterAsync(subject, retention, parsed, call, cancellationToken);
+            }
+
             var answer = await call.AskAsync(
                 client => subject.User is { } user
                     ? client.Policies.SetUserAsync(user, settings.ForUser(parsed), cancellationToken)
@@ -56,9 +63,14 @@ internal static class PolicyCommand
     }
 
     private static Command CreateDelete(CliContext context) => Define(
-        new Command("delete", "Delete a policy. Keys stay, but history that only it kept is discarded."), context,
-        static async (subject, _, call, cancellationToken) =>
+        new Command("delete", "Delete a policy. Keys stay, but history that only it kept is discarded.")
         {
+            ConfirmationPrompt.Yes(),
+        },
+        context,
+        static async (subject, parsed, call, cancellationToken) =>
+        {
+            await ConfirmShorterAsync(subject, TimeSpan.Zero, parsed, call, cancellationToken);
             var answer = await call.AskAsync(
                 client => subject.User is { } user
                     ? client.Policies.DeleteUserAsync(user, cancellationToken)
@@ -101,6 +113,27 @@ internal static class PolicyCommand
             return ExitCodes.Ok;
         });
         return command;
+    }
+
+    // A typo such as 3m for three months would discard history at once. Scripts that apply policies are not asked.
+    private static async Task ConfirmShorterAsync(
+        Subject subject, TimeSpan retention, ParseResult parsed, ClientCall call, CancellationToken cancellationToken)
+    {
+        if (subject.User is not null || parsed.GetValue<bool>("--yes") || !call.Context.IsInteractive || call.WantsJson)
+        {
+            return;
+        }
+
+        var all = await ListAsync(call, cancellationToken);
+        if (all.Prefixes.FirstOrDefault(policy => policy.Prefix == subject.Prefix)?.Settings.KeepHistory is { } current
+            && retention < current)
+        {
+            await ConfirmationPrompt.At(call.Context).RequireAsync(
+                call,
+                $"The policy for {subject} keeps {SpanText.Rounded(current)} of history. "
+                + "Keep less, and permanently discard the rest?",
+                cancellationToken);
+        }
     }
 
     private static Task<PolicyListAnswer> ListAsync(ClientCall call, CancellationToken cancellationToken) =>
