@@ -18,7 +18,8 @@ public sealed class AuditedDenialTests(SecuredNode node) : IClassFixture<Secured
     [Theory]
     [InlineData("DELETE", "/members/n9", "DELETE /members/*", "/members/n9")]
     [InlineData("GET", "/key/guess", "GET /key/**", "/key/guess")]
-    public async Task Request_cancelled_during_its_password_check_is_audited_as_denied(string method, string path, string action, string target)
+    public async Task Request_cancelled_during_its_password_check_is_audited_as_denied(
+        string method, string path, string action, string target)
     {
         var http = new DefaultHttpContext { RequestAborted = new CancellationToken(canceled: true) };
         (http.Request.Method, http.Request.Path) = (method, path);
