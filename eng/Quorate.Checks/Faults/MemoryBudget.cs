@@ -54,7 +54,8 @@ internal sealed class MemoryBudget(CheckContext context) : ICheck
 
             errors.Remove("");
             var isOutOfMemory = node.ReadLog()
-                .Any(static line => line.Contains("OutOfMemory", StringComparison.Ordinal));
+                .Any(static line => line.Contains("OutOfMemory", StringComparison.Ordinal)
+                    || line.Contains("Insufficient memory", StringComparison.Ordinal));
             var verdict = !node.IsRunning ? "the node exited"
                 : isOutOfMemory ? "OutOfMemoryException in the node"
                 : errors.Count > 0 ? string.Join(", ", errors)
@@ -131,7 +132,7 @@ internal sealed class MemoryBudget(CheckContext context) : ICheck
         }
         catch (Exception e) when (e is RpcException or HttpRequestException or OperationCanceledException)
         {
-            return e is RpcException rpc ? $"{rpc.StatusCode}" : "/health failed";
+            return e is RpcException rpc ? $"{rpc.StatusCode} ({rpc.Status.Detail})" : "/health failed";
         }
     }
 

@@ -29,6 +29,9 @@ internal sealed class MemoryReservation(MemoryAccount account) : IDisposable
     /// <summary>Whether anything is reserved.</summary>
     public bool IsHeld => Volatile.Read(ref _charged) is > 0 and not Disposed;
 
+    /// <summary>The reserved size.</summary>
+    public long Bytes => Volatile.Read(ref _charged) is var charged and not Disposed ? charged / Weight : 0;
+
     /// <summary>Grows the reservation to at least this size; false if that does not fit now.</summary>
     public bool TryReserve(long bytes)
     {

@@ -22,12 +22,12 @@ internal sealed class SendBacklog
     /// </summary>
     public const int LargeBytes = 8 << 10;
 
+    /// <summary>Caps what one response counts: one range, or a few concurrent ones, may exceed all limits.</summary>
+    public const long CountedBytesMax = 4 << 20;
+
     private const long ManyBytes = 1 << 20;
     private const long ShareBytesMin = 64 << 10;
     private const int ShareDivisor = 16;
-
-    // Caps what one response counts toward BytesMax: one range, or a few concurrent ones, may exceed all these limits.
-    private const long CountedBytesMax = 4 << 20;
 
     private readonly WorkQueue _reads;
     private long _whole;

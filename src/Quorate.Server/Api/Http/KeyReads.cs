@@ -30,6 +30,7 @@ internal sealed class KeyReads(
         {
             // The value is not kept while the request waits.
             outcome = default;
+            memory.Resize(0);
             outcome = await memory.ReserveAsync(needed, http.RequestAborted)
                 ? await GetAsync(key, query, options with { Unsent = null })
                 : memory.Reject();

@@ -16,8 +16,20 @@ internal readonly struct KeyRead(byte[] key) : IRead<Found>
         ReadCosts.Of(view, options, new RangeQuery(key));
 
     /// <inheritdoc/>
-    public ValueTask<Outcome<Found>> RunAsync(ReadContext context) => context.Values.RunAsync(
-        context.View.IsCold(new RangeQuery(key)), (context.View, key, context.At),
+    public ValueTask<Outcome<Found>> RunAsync(ReadContext context) =>
+        context.View.IsCold(new RangeQuery(key)) ? RunColdAsync(context) : CopyAsync(context, isCold: false);
+
+    // Disk threads can copy values faster than the responses are built, so the memory is reserved first.
+    private async ValueTask<Outcome<Found>> RunColdAsync(ReadContext context)
+    {
+        var length = context.View.History.Latest(key)?.ValueLength ?? 0;
+        return await context.Values.ReserveAsync(length, context.Options) is { } rejection
+            ? rejection
+            : await CopyAsync(context, isCold: true);
+    }
+
+    private ValueTask<Outcome<Found>> CopyAsync(ReadContext context, bool isCold) => context.Values.RunAsync(
+        isCold, (context.View, key, context.At),
         static Outcome<Found> (of) => new Found(of.View.TryGet(of.key, out var kv), kv, of.At), context.Options);
 }
 

@@ -131,6 +131,10 @@ internal sealed class ValueReads(WorkScheduler scheduler, TimeProvider time, ILo
     private async ValueTask<Outcome<T>> RunColdAsync<TState, T>(
         TState state, Func<TState, Outcome<T>> read, CallOptions options)
     {
+        // The response counts as unsent already, or all reads of a connection would start before the first one ends.
+        var expected = Math.Min(options.Memory?.Bytes ?? 0, SendBacklog.CountedBytesMax);
+        var backlog = expected >= SendBacklog.LargeBytes ? options.Unsent : null;
+        backlog?.Queue(expected);
         try
         {
             var kind = options.IsExpensive ? WorkKind.Scan : WorkKind.Lookup;
@@ -146,6 +150,10 @@ internal sealed class ValueReads(WorkScheduler scheduler, TimeProvider time, ILo
         catch (StorageException fault)
         {
             return Report(fault);
+        }
+        finally
+        {
+            backlog?.Queue(-expected);
         }
     }
 
