@@ -17,7 +17,7 @@ public sealed partial class RaftCore
 
         if (_role is RoleState.Leader leader)
         {
-            return WhyNotNow(leader) is { } why
+            return WhyNotNow(leader, proposals) is { } why
                 ? StepOutcome.None with { Refused = why }
                 : AppendProposals(proposals, skipped: 0);
         }
@@ -40,7 +40,7 @@ public sealed partial class RaftCore
     private RefusalReason WhyNoLeader =>
         _log.Config.Voters.IsEmpty ? RefusalReason.Unconfigured : RefusalReason.NoLeader;
 
-    private RefusalReason? WhyNotNow(RoleState.Leader leader)
+    private RefusalReason? WhyNotNow(RoleState.Leader leader, IReadOnlyList<ProposalHeader>? proposals = null)
     {
         if (leader.GaveWayAt != 0 || leader.Transfer is not null)
         {
@@ -49,10 +49,16 @@ public sealed partial class RaftCore
 
         var unpersisted = _log.BytesBetween(_writes.Persisted, _log.LastIndex);
         var unapplied = _log.BytesBetween(_applied, _log.LastIndex);
-        return unpersisted >= _options.UnpersistedBytesMax || unapplied >= _options.UnappliedBytesMax
+        return IsOverLimit(unpersisted, _options.UnpersistedBytesMax, proposals)
+            || IsOverLimit(unapplied, _options.UnappliedBytesMax, proposals)
             ? RefusalReason.Overloaded
             : null;
     }
+
+    // A small batch may exceed a limit by a quarter, so that one client's large values do not fail everybody's writes.
+    private static bool IsOverLimit(long bytes, long limit, IReadOnlyList<ProposalHeader>? proposals) =>
+        bytes >= limit
+        && !(bytes - limit < limit / 4 && proposals?.Sum(static proposal => (long)proposal.Length) < limit / 1024);
 
     private StepOutcome AppendProposals(IReadOnlyList<ProposalHeader> proposals, int skipped)
     {
@@ -88,7 +94,7 @@ public sealed partial class RaftCore
             return StepOutcome.None;
         }
 
-        var why = _role is RoleState.Leader leader ? refused ?? WhyNotNow(leader) : RefusalReason.NotLeader;
+        var why = _role is RoleState.Leader leader ? refused ?? WhyNotNow(leader, proposals) : RefusalReason.NotLeader;
         if (why is null)
         {
             return AppendProposals(proposals, skipped: judged);
