@@ -37,6 +37,35 @@ public sealed class BlockingReadTests(ColdCluster.OfOne cluster) : IClassFixture
         Assert.Equal("on disk", (await reading).Value);
     }
 
+    [Fact]
+    public async Task Cold_get_reserves_memory_for_its_value()
+    {
+        using var memory = new MemoryReservation(new MemoryAccount(new MemoryBudget(1 << 30)));
+        var options = new CallOptions(Deadline.After(TimeProvider.System, TimeSpan.FromMinutes(1)), Caller.Node);
+
+        await cluster.Node.Server.Services.Kv.GetAsync("page/39"u8.ToArray(), options with { Memory = memory });
+
+        Assert.Equal(4096, memory.Bytes);
+    }
+
+    [Fact]
+    public async Task Cold_read_counts_as_unsent_while_it_waits_for_the_disk()
+    {
+        using var memory = new MemoryReservation(new MemoryAccount(new MemoryBudget(1 << 30)));
+        var (scheduler, unsent) = (new ManualScheduler(), new SendBacklog(memory.Account));
+        var values = new ValueReads(scheduler, TimeProvider.System, NullLogger.Instance);
+        var options = new CallOptions(Deadline.After(TimeProvider.System, TimeSpan.FromMinutes(1)), Caller.Node);
+        memory.Resize(1 << 20);
+
+        var reading = values.RunAsync(
+            isCold: true, "", static Outcome<string> (text) => text, options with { Memory = memory, Unsent = unsent });
+
+        Assert.True(unsent.AreMany);
+        scheduler.RunAll();
+        await reading;
+        Assert.Equal(0, unsent.Bytes);
+    }
+
     /// <summary>Turns the check on for every node of this test project.</summary>
     [ModuleInitializer]
     internal static void EnableCheck() => BlockingReads.IsStrict = true;
