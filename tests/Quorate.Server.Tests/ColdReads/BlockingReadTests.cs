@@ -43,7 +43,7 @@ public sealed class BlockingReadTests(ColdCluster.OfOne cluster) : IClassFixture
         using var memory = new MemoryReservation(new MemoryAccount(new MemoryBudget(1 << 30)));
         var options = new CallOptions(Deadline.After(TimeProvider.System, TimeSpan.FromMinutes(1)), Caller.Node);
 
-        await cluster.Node.Server.Services.Kv.GetAsync("page/39"u8.ToArray(), options with { Memory = memory });
+        await cluster.Node.Server.Services.Kv.GetAsync("page/08"u8.ToArray(), options with { Memory = memory });
 
         Assert.Equal(4096, memory.Bytes);
     }
