@@ -52,7 +52,7 @@ public sealed class ScheduledBackupTests : IAsyncLifetime
 
         _node.Backup = _node.Backup with { Interval = TimeSpan.FromDays(1) };
         await _node.StartAsync();
-        await Eventually.HoldsAsync(async () => await MetricAsync("quorate_backup_age_seconds") != "+Inf");
+        await Eventually.HoldsAsync(async () => await MetricAsync("quorate_backup_size_bytes") != "0");
         Assert.Equal($"{new FileInfo(kept[^1]).Length}", await MetricAsync("quorate_backup_size_bytes"));
         Assert.Equal(kept, Files);
     }
@@ -98,7 +98,7 @@ public sealed class ScheduledBackupTests : IAsyncLifetime
     {
         _node.Backup = _node.Backup with { Interval = TimeSpan.FromDays(1), Keep = 1, Gzip = true };
         await _node.StartAsync();
-        await Eventually.HoldsAsync(async () => await MetricAsync("quorate_backup_age_seconds") != "+Inf");
+        await Eventually.HoldsAsync(async () => await MetricAsync("quorate_backup_size_bytes") != "0");
         await _node.StopAsync();
         var name = BackupName.Parse(Path.GetFileName(Assert.Single(Files)))!;
         var lost = Path.Combine(Backups, $"{name with { Revision = 900, TakenAt = name.TakenAt.AddHours(-1) }}");
