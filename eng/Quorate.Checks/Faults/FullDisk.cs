@@ -15,6 +15,10 @@ namespace Quorate.Checks;
 internal sealed class FullDisk(CheckContext context) : ICheck
 {
     private const long SizeBytes = 160L << 20;
+
+    // An idle node does not start a checkpoint for less than this.
+    private const int IdleUnflushedBytes = 1 << 20;
+
     private static readonly string[] Unshare = ["unshare", "--map-root-user", "--mount"];
     private readonly int _seconds = context.Number("--seconds", 20, whenShort: 2);
     private readonly int _connections = context.Number("--connections", 8);
@@ -74,7 +78,9 @@ internal sealed class FullDisk(CheckContext context) : ICheck
         }
 
         await Cluster.WaitAsync("checkpoint", TimeSpan.FromMinutes(1), () => Task.FromResult(
-            node.FindFiles("snapshots/*.seg").Sum(static file => file.Exists ? file.Length : 0) > 101 * value.Length));
+            node.FindFiles("snapshots/*.seg").Sum(static file => file.Exists ? file.Length : 0)
+            > (101 * value.Length) - IdleUnflushedBytes));
+        await _lone.Client.PutAsync(node.Url, "unflushed", value);
         await Fill(Path.Combine(node.Data, ".filling"), leftBytes: 1024L * _leftKiB);
         await Cluster.WaitAsync("rejected put", TimeSpan.FromMinutes(1), async () =>
             await _lone.Client.PutAsync(node.Url, "new", "value") != Outcome.Acknowledged);
@@ -96,6 +102,7 @@ internal sealed class FullDisk(CheckContext context) : ICheck
         await node.KillAsync();
         await _lone.StartAllAsync();
         return await _lone.Client.GetAsync(node.Url, "kept") == value
+            && await _lone.Client.GetAsync(node.Url, "unflushed") == value
             && await _lone.Client.GetAsync(node.Url, "new") == value
             && await _lone.Client.GetAsync(node.Url, "old/0") is null;
     }

@@ -29,7 +29,11 @@ public sealed class ClusterProcessTests : IAsyncLifetime
 
         await OkAsync(n1, "raft-add", "n2", n2.Peer);
         await OkAsync(n1, "member", "add", "n3", "--peer-urls", n3.Peer);
-        await AwaitVotersAsync(n2, 3);
+        foreach (var node in new[] { n1, n2, n3 })
+        {
+            await AwaitVotersAsync(node, 3);
+        }
+
         await ExpectAsync(1, n2, "member", "remove", "nobody");
 
         await OkAsync(n2, "leader", "transfer", "n2");
@@ -38,7 +42,8 @@ public sealed class ClusterProcessTests : IAsyncLifetime
         await ExpectAsync(1, n3, "raft-step-down");
 
         await OkAsync(n1, "member", "replace", "n3", "--peer-urls", n4.Peer);
-        Assert.DoesNotContain(", started, n3, ", await OkAsync(n1, "member", "list"));
+        await AwaitVotersAsync(n4, 3, without: "n3");
+        await AwaitVotersAsync(n1, 3, without: "n3");
         Assert.Contains(", started, n4, ", await OkAsync(n1, "member", "list"));
         Assert.Equal("color\ngreen\n", await OkAsync(n4, "get", "color"));
 
@@ -57,23 +62,24 @@ public sealed class ClusterProcessTests : IAsyncLifetime
         Directory.Delete(_directory, recursive: true);
     }
 
-    private static Task AwaitVotersAsync(Node node, int count) => AwaitAsync(
+    private static Task AwaitVotersAsync(Node node, int count, string? without = null) => AwaitAsync(
         node,
         output => output.Split('\n', StringSplitOptions.RemoveEmptyEntries).Length == count
-            && !output.Contains(", true", StringComparison.Ordinal),
+            && !output.Contains(", true", StringComparison.Ordinal)
+            && !output.Contains($", started, {without}, ", StringComparison.Ordinal),
         "member", "list");
 
-    // Polls, because a node may lag behind the one that the previous command went to.
+    // Polls, because a node may lag behind the one that the previous command went to, or not have joined yet.
     private static async Task AwaitAsync(Node node, Func<string, bool> holds, params string[] words)
     {
         var started = Stopwatch.GetTimestamp();
-        var output = await OkAsync(node, words);
-        while (!holds(output) && Stopwatch.GetElapsedTime(started) < Limit)
+        while (await TestRun.OfAsync([.. words, "--endpoints", node.Client]) is var run
+            && !(run.ExitCode == 0 && holds(run.Out)))
         {
-            output = await OkAsync(node, words);
+            Assert.True(
+                run.ExitCode is 0 or 6 && Stopwatch.GetElapsedTime(started) < Limit,
+                $"{string.Join(' ', words)}: {run.ExitCode} {run.Out}{run.Error}");
         }
-
-        Assert.True(holds(output), $"{string.Join(' ', words)}: {output}");
     }
 
     private static async Task<string> OkAsync(Node node, params string[] words)
