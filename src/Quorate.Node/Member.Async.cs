@@ -2,7 +2,7 @@ using Quorate.Raft;
 
 namespace Quorate.Node;
 
-/// <content>The same requests for callers that await: a pooled layer over the callbacks.</content>
+/// <content>Awaitable forms of the callback-based requests, which use pooled waiters.</content>
 public sealed partial class Member
 {
     private readonly WaiterPool<ProposeOutcome> _proposalWaiters = new();

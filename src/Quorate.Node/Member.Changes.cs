@@ -2,7 +2,7 @@ using Quorate.Raft;
 
 namespace Quorate.Node;
 
-/// <content>Who belongs to the cluster, and who leads it.</content>
+/// <content>Membership changes, leadership transfers and elections.</content>
 public sealed partial class Member
 {
     /// <summary>

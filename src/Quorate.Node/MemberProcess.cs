@@ -83,7 +83,7 @@ internal sealed class MemberProcess : IDisposable
     /// <summary>Deletes the files that were set aside as damaged, if a leader's snapshot needs their space.</summary>
     public void FreeSpaceFor(long snapshotBytes)
     {
-        // The new state must also be able to grow and to be rewritten.
+        // Require twice the snapshot's size, because the new state also needs space to grow and to be rewritten.
         if (Seams.MeasureDisk?.Invoke() is { } disk
             && (disk.FreeBytes - disk.Reserve(Options.DiskReserveBytes)) / 2 < snapshotBytes
             && _directory.RemoveDamaged())

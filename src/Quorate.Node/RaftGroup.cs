@@ -135,10 +135,10 @@ internal sealed class RaftGroup : IDisposable
 
     public WatchHub Watches { get; }
 
-    /// <summary>The clock, expiry and metrics of its leases.</summary>
+    /// <summary>The clock, expiry and metrics of the group's leases.</summary>
     public GroupLeases Leases { get; }
 
-    /// <summary>Its replicated state.</summary>
+    /// <summary>The group's replicated state.</summary>
     public StateInUse State { get; }
 
     /// <summary>The last published Raft status.</summary>
@@ -158,7 +158,7 @@ internal sealed class RaftGroup : IDisposable
     /// <inheritdoc cref="DiskSpace.IsShort"/>
     public bool IsShortOfRoom => _space.IsShort;
 
-    /// <summary>Repairs its damaged values.</summary>
+    /// <summary>Repairs the group's damaged values.</summary>
     public ValueRepairer Repairer { get; }
 
     /// <inheritdoc cref="Scrubber.CompletedAt"/>

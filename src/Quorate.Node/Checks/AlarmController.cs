@@ -9,7 +9,8 @@ namespace Quorate.Node;
 /// </summary>
 internal sealed class AlarmController(ILogger logger) : IProposalWaiter
 {
-    // How long to wait for a member that could break the tie to restart.
+    // How many rounds a hash mismatch without a majority may last before it raises the alarm. A member that could break
+    // the tie may be restarting.
     private const int DeadlockRoundsMax = 20;
     private (long KeptBytes, long LiveBytes) _size;
     private bool _hasGrownByPuts;
@@ -29,7 +30,7 @@ internal sealed class AlarmController(ILogger logger) : IProposalWaiter
         _hasGrownByPuts &= !view.Alarms.StopsPuts;
     }
 
-    /// <summary>The commands to propose in this round; report the outcome of each to this object.</summary>
+    /// <summary>Returns the alarm commands to propose in this round. Report each outcome to this object.</summary>
     public IReadOnlyList<AlarmCommand> Next(ClusterVitals cluster, Vitals own, ReadView view, bool isExtraRound)
     {
         if (Volatile.Read(ref _underWay) > 0)

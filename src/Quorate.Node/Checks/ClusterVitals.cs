@@ -65,7 +65,7 @@ internal sealed class ClusterVitals(ClusterConfig config, IReadOnlyList<Vitals> 
     public bool IsSound(NodeId member) =>
         Of(member) is { IsCorrupt: false, Entries.Newest: > 0 } vitals && !DifferencesOf(vitals).Any();
 
-    /// <summary>Whether a member is sound and can read all its values, as far as it knows.</summary>
+    /// <summary>Whether a member's hashes match those of the others, and it reports no missing values.</summary>
     public bool IsIntact(NodeId member) => IsSound(member) && Of(member) is { IsMissingValues: false };
 
     /// <summary>Whether the cluster can continue without a member.</summary>

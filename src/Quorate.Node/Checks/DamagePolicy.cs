@@ -3,9 +3,9 @@ using Quorate.Raft;
 namespace Quorate.Node;
 
 /// <summary>
-/// Decides when a member withdraws to copy the whole state, the last resort for a value that its peers cannot send. Its
-/// state is incomplete, not wrong, so it keeps voting until the others have an intact quorum. Owned by the node loop;
-/// see docs/raft/corruption.md.
+/// Decides when a member stops participating in Raft in order to copy a peer's whole state. That is the last resort for
+/// a damaged value that no peer can send. Such a member's state is incomplete, not wrong, so it keeps voting until the
+/// others have an intact quorum. Owned by the node loop; see docs/raft/corruption.md.
 /// </summary>
 internal sealed class DamagePolicy(GroupContext context, CoreView core, ValueRepairer repairer)
 {
@@ -32,7 +32,7 @@ internal sealed class DamagePolicy(GroupContext context, CoreView core, ValueRep
             return damage;
         }
 
-        // This member cannot send a snapshot, so it lets another one lead while a peer may need that.
+        // A leader with missing values cannot send a snapshot, so it transfers leadership if a peer may need one.
         if (_dispensableRounds == 0 && core.Leader == context.Self && context.Clock.Now >= _nextTransferTick
             && cluster.All.Any(vitals => !cluster.IsSound(vitals.Member))
             && Array.FindIndex(voters, voter => voter != context.Self && cluster.IsIntact(voter)) is >= 0 and var at)

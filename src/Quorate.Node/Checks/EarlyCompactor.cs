@@ -12,8 +12,8 @@ internal sealed class EarlyCompactor(GroupContext context, ILogger logger) : IPr
     // The compact revision, and an index at which it was in effect. Health reports from before that are stale.
     private (Revision Compact, ulong Index) _seen;
 
-    // A view from before the newest compaction keeps its memory from being freed. So the next compaction waits for a
-    // while, or until the history has grown back to the same number of revisions.
+    // When the next compaction is allowed: at this tick, or once the history has this many revisions again. It waits
+    // because an open read view can keep the previous compaction from freeing memory.
     private (long Tick, long Revisions) _next;
     private volatile bool _isUnderWay;
 

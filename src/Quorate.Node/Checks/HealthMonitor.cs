@@ -33,7 +33,8 @@ internal sealed class HealthMonitor(
     private IReadOnlyList<Alarm> _toldAlarms = [];
     private long _nextTick;
 
-    // Writes can use up the disk reserve between two rounds, so a report of a shortage starts an extra round.
+    // The tick of an extra round of checks. Writes can use up the disk reserve between two regular rounds, so a report
+    // of low disk space schedules one immediately.
     private long _extraTick = long.MaxValue;
     private bool _wasShortOfRoom;
     private bool _isRepairAsked;
@@ -94,7 +95,7 @@ internal sealed class HealthMonitor(
             now - known.Tick > RoundsRemembered * _roundTicks || !config.Contains(known.Vitals.Member));
         using var view = state.OpenView();
 
-        // After a purge, a compaction may free retained history too.
+        // History that policies retain normally cannot be freed. After a purge, a compaction may free some of it.
         var compaction = view.Root.LastCompaction;
         var retainedBytes = compaction == view.CompactRevision ? view.Stats.RetainedBytes : 0;
         Memory.Measure(view.Stats, isCompacted: compaction == view.Revision, retainedBytes);
@@ -146,7 +147,8 @@ internal sealed class HealthMonitor(
         };
     }
 
-    // No member may discard its state while an alarm is waiting for an operator's decision.
+    // Sends the health report to each peer. It allows no peer to discard its state while an alarm is waiting for an
+    // operator's decision.
     private void Send(Vitals own, ClusterVitals cluster, AlarmTable alarms)
     {
         foreach (var peer in context.Facts.Members.Where(member => member.Id != context.Self && link.IsUp(member.Id)))
@@ -189,7 +191,7 @@ internal sealed class HealthMonitor(
             proposals.Enqueue(new ProposalRequest(CommandCodec.ToBytes(compaction), deadline, _compactor));
         }
 
-        // The load that fills the disks may also get the alarm rejected.
+        // The write load that fills the disks may also get the alarm's proposal rejected, so check again soon.
         if (cluster.LacksRoom && !view.Alarms.StopsPuts)
         {
             _extraTick = context.Clock.Now + context.Options.HeartbeatTicks;

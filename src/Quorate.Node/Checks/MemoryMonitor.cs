@@ -12,7 +12,7 @@ namespace Quorate.Node;
 /// <param name="logger">Logs each crossing of a threshold.</param>
 internal sealed class MemoryMonitor(MemberOptions options, long? limitBytes, ILogger logger)
 {
-    // The runtime, the WAL's buffers, the entry cache, and values that wait for a checkpoint.
+    // Memory reserved for the runtime, the WAL's buffers, the entry cache, and values that wait for a checkpoint.
     private const long OverheadBytes = 128 << 20;
 
     // What the WAL of an in-memory member holds between checkpoints, and for slow followers.
@@ -24,13 +24,13 @@ internal sealed class MemoryMonitor(MemberOptions options, long? limitBytes, ILo
     private const int WarningPercent = 80;
     private const int CompactionPercent = 50;
 
-    // Less history than this share of the memory in use is not worth giving up.
+    // An early compaction is worthwhile only if history takes at least 1/10 of the memory in use.
     private const int HistoryShareMin = 10;
 
-    // A change by this share of the alarm threshold is measured before the next round.
+    // If the store's size changes by 1/16 of the alarm threshold, it is measured without waiting for the next round.
     private const int GrowthShare = 16;
 
-    // A state ends only this far below its threshold, so that it does not flap.
+    // A memory warning or shortage ends only when usage falls to this percentage of its threshold, to avoid flapping.
     private const int ReliefPercent = 90;
 
     private long _usedBytes;
@@ -104,7 +104,8 @@ internal sealed class MemoryMonitor(MemberOptions options, long? limitBytes, ILo
 
     private static long Relief(long threshold) => threshold / 100 * ReliefPercent;
 
-    // A checkpoint frees the unflushed values but not their keys. Their share is taken to be that of the whole store.
+    // Estimates how much memory a checkpoint will free. It frees unflushed values but not their keys, and the ratio of
+    // the two is assumed to be the same as in the whole store.
     private static long EstimateFlushableBytes(StateMachineStats store)
     {
         var (unflushed, rest) = (store.UnflushedBytes, store.NativeBytes - store.UnflushedBytes);
@@ -112,15 +113,16 @@ internal sealed class MemoryMonitor(MemberOptions options, long? limitBytes, ILo
         return Math.Min(store.NativeBytes, (long)(valueShare * Math.Min(unflushed, BurstBytesMax)));
     }
 
-    // Only half, because the remedy needs the rest: deleting all keys doubles the versions until they are compacted.
+    // The alarm threshold is half of the available memory, because freeing memory needs the other half: deleting all
+    // keys doubles the number of versions until they are compacted.
     private long ComputeUsualAlarmBytes(long limit)
     {
         var reserved = OverheadBytes + (options.InMemory ? MemoryWalBytes : options.ValueCacheBytes);
         return Math.Max(limit / 6, (limit - reserved) / 2);
     }
 
-    // A compaction keeps the tombstones at its own revision, and only a later one can free their keys. Without puts
-    // there may never be a later revision, so if those tombstones alone sustain the alarm, the store may grow a little.
+    // Raises the alarm threshold a little if only the last delete's tombstones keep the alarm on. A compaction keeps
+    // the tombstones at its own revision, so freeing them needs a later revision, and that may need a put.
     private long ComputeExtendedBytes(StateMachineStats store, bool isCompacted, long usual)
     {
         var extended = _usedBytes + usual - Relief(usual);

@@ -12,13 +12,13 @@ namespace Quorate.Node;
 /// <remarks>Each scan is an iterator that does a bounded step, then yields the number of ticks to pause.</remarks>
 internal sealed class Scrubber : IDisposable
 {
-    // A store that takes fewer steps than this needs no saved position.
+    // How often the scan saves its position. A scan that takes fewer steps is short enough to repeat after a restart.
     private const int StepsPerSave = 10;
 
-    // Per tick: 6 MiB a second at the default settings.
+    // The file scan verifies this many bytes per tick, which is 6 MiB a second at the default settings.
     private const int FileStepBytes = 64 * 1024;
 
-    // Few, because each entry may require reading a whole page.
+    // One step verifies only a few log entries, because each may require reading a whole page.
     private const int LogStepEntries = 16;
 
     // The file scan uses the disk, so it pauses longer between passes, and longer still if it had much to read.
@@ -124,8 +124,8 @@ internal sealed class Scrubber : IDisposable
         }
     }
 
-    // Yields its position after each step. The audit's hash is void after a compaction, a restart or a failed read, so
-    // the rest of such a pass verifies only the checksums.
+    // Runs one scrub of the records, and yields its position after each step. A compaction, a restart or a failed read
+    // invalidates the running hash, so the rest of such a pass verifies only the checksums.
     private IEnumerable<long> RunPass()
     {
         var next = _progress.Next;
@@ -202,7 +202,7 @@ internal sealed class Scrubber : IDisposable
         }
     }
 
-    // A segment reports its own damage.
+    // Handles only I/O errors, because a segment file records and reports its own damage.
     private bool TryRead(Func<bool> step)
     {
         try

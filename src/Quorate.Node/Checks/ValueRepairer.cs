@@ -16,7 +16,8 @@ internal sealed class ValueRepairer(
 {
     private const int ScanStepBytes = 256 * 1024;
 
-    // Further files wait while the earlier ones hold this much memory, until a checkpoint has rewritten them.
+    // The memory limit for repairs. Above it, further damaged files wait until a checkpoint has rewritten the earlier
+    // ones.
     private const long MemoryBytesMax = 32 * 1024 * 1024;
     private const int BytesPerValue = 256;
 
@@ -117,7 +118,7 @@ internal sealed class ValueRepairer(
         _logged = 0;
         foreach (var file in segments.Damaged)
         {
-            // Apply must get its value even if no checkpoint can free memory.
+            // Ignore the memory limit if apply is blocked on a damaged value, since no checkpoint may free memory then.
             if (memoryBytes < MemoryBytesMax || state.IsStuck)
             {
                 foreach (var hasWorked in Repair(file, mayScan: memoryBytes < MemoryBytesMax))
@@ -193,7 +194,7 @@ internal sealed class ValueRepairer(
             }
             catch (StorageException)
             {
-                // A failing disk may have taken long.
+                // End the step here, because a read from a failing disk may have taken a long time.
                 return true;
             }
 
@@ -255,7 +256,7 @@ internal sealed class ValueRepairer(
     {
         var (value, result) = (search.Value, search.MayExist ? RepairState.Unavailable : RepairState.Lost);
 
-        // This member is about to apply the peer's compaction too, so nothing is lost then.
+        // Do not log a value that a peer has compacted: this member is about to apply the same compaction.
         if (result != value.State && !search.IsCompactedOnPeer && _logged++ < LoggedPerPassMax)
         {
             if (search.MayExist)

@@ -49,7 +49,8 @@ internal static class MemberRules
             return $"a peer URL must have at most {UrlBytesMax} bytes";
         }
 
-        // Uri skips these, so two different texts would name one listener.
+        // Spaces, '#' and control characters are rejected because Uri ignores them, so two different strings could name
+        // the same listener.
         var fault = NodeUrl.Parse(text, out var url);
         if (fault is not null || text.Any(static letter => letter is ' ' or '#' || char.IsControl(letter)))
         {

@@ -15,7 +15,7 @@ namespace Quorate.Node;
 /// <param name="Port">The port; 0 for a unix socket.</param>
 internal readonly record struct NodeUrl(string Host, int Port)
 {
-    /// <summary>The fault of a URL whose host cannot be passed to a resolver.</summary>
+    /// <summary>The error message for a URL whose host is not a valid DNS name or IP address.</summary>
     public const string InvalidHost = "has a host that is neither an IP address nor a valid DNS name";
 
     private const int HostLengthMax = 253;
@@ -159,7 +159,7 @@ internal readonly record struct NodeUrl(string Host, int Port)
             return $"has a socket path longer than {SocketPathBytesMax} bytes";
         }
 
-        // A file that is named like an address stands for that host, as in etcd's tests.
+        // A socket file named like "host:port", as in etcd's tests, supplies the host name for TLS verification.
         var file = path[(path.LastIndexOf('/') + 1)..];
         var host = file[..Math.Max(0, file.LastIndexOf(':'))].Trim('[', ']');
         var isHost = Ascii.IsValid(host) && Uri.CheckHostName(host) != UriHostNameType.Unknown;

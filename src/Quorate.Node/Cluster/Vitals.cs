@@ -11,7 +11,7 @@ internal sealed record Vitals
     /// <summary>The member that sent the report.</summary>
     public required NodeId Member { get; init; }
 
-    /// <summary>The last entry that it has applied, which is committed and on its disk.</summary>
+    /// <summary>The last entry that the sender has applied, which is committed and on its disk.</summary>
     public EntryId Applied { get; init; }
 
     /// <summary>Whether the sender has found its state corrupt and has stopped participating in Raft.</summary>
@@ -26,13 +26,18 @@ internal sealed record Vitals
     /// <summary>Whether the sender's free disk space is below the reserve.</summary>
     public bool IsShortOfRoom { get; init; }
 
-    /// <summary>Its store uses so much memory that puts must stop.</summary>
+    /// <summary>Whether the sender's store uses so much memory that puts must stop.</summary>
     public bool IsShortOfMemory { get; init; }
 
-    /// <summary>It has damaged values that are not repaired, so it cannot send a snapshot.</summary>
+    /// <summary>
+    /// Whether the sender has damaged values that are not repaired, so that it cannot send a snapshot.
+    /// </summary>
     public bool IsMissingValues { get; init; }
 
-    /// <summary>Its memory is running low, history takes much of it, and its retention is the default.</summary>
+    /// <summary>
+    /// Whether the sender requests an early compaction: it is low on memory, history takes much of that memory, and it
+    /// uses the default retention.
+    /// </summary>
     public bool WantsCompaction { get; init; }
 
     /// <summary>The state size at which the sender rejects puts.</summary>
@@ -46,6 +51,6 @@ internal sealed record Vitals
     /// <summary>The compact revision for which <see cref="Records"/> is valid.</summary>
     public Revision CompactRevision { get; init; }
 
-    /// <summary>The hash of its records by revision, from its last complete run over them.</summary>
+    /// <summary>The hashes of the sender's records by revision, from its last complete scrub.</summary>
     public HashMarks Records { get; init; } = HashMarks.None;
 }

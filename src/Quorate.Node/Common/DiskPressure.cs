@@ -1,6 +1,6 @@
 namespace Quorate.Node;
 
-/// <summary>How much a member gives up to save disk space.</summary>
+/// <summary>How aggressively a member discards checkpoints and WAL to free disk space.</summary>
 internal enum DiskPressure
 {
     /// <summary>There is enough free space, so nothing is dropped.</summary>

@@ -45,7 +45,8 @@ internal sealed class EntryAges
         }
     }
 
-    // The entries of a dropped sample are dated by the next one, which is later by a small part of their age.
+    // Drops samples that are close together relative to their age. Their entries are then dated by the next sample,
+    // which understates their age only slightly.
     private void ThinOut(long nowMs)
     {
         var kept = 1;

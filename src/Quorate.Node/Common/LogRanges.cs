@@ -4,10 +4,11 @@ using Quorate.Storage;
 
 namespace Quorate.Node;
 
-/// <summary>Ranges of durable entries read back from the log. Blocking; never called by the node loop.</summary>
+/// <summary>Reads ranges of durable entries from the WAL. It blocks, so the node loop never calls it.</summary>
 internal sealed class LogRanges(LogStore store)
 {
-    // Even with the padding between frames, this stays off the large object heap, where each array needs fresh memory.
+    // Keeps the read buffer, including the padding between frames, off the large object heap, where each array needs
+    // fresh memory.
     private const int ReadBytesMax = 48 * 1024;
 
     /// <summary>Whether the log retains a segment with damaged entries. Only a newer snapshot can release it.</summary>
@@ -41,7 +42,7 @@ internal sealed class LogRanges(LogStore store)
             : [];
     }
 
-    /// <summary>Reads the start of a range; false when it is gone.</summary>
+    /// <summary>Reads the first entries of a range. Returns false if they are no longer in the log.</summary>
     public bool TryRead(EntryRange range, int bytesMax, List<ReadOnlyMemory<byte>> records) =>
         store.TryRead(range, bytesMax, records);
 }

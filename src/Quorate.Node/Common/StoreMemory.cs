@@ -10,7 +10,7 @@ namespace Quorate.Node;
 /// <param name="ShortMember">A member, possibly this one, whose memory use stops puts; null if there is none.</param>
 internal sealed record StoreMemory(long UsedBytes, long AlarmBytes, long LimitBytes, bool IsHigh, NodeId? ShortMember)
 {
-    /// <summary>What an operator can do.</summary>
+    /// <summary>The advice to give an operator when memory is short.</summary>
     public const string Remedy =
         "discard history with `quorate compact`, delete keys, shorten a `--keep-history` policy if there is one, "
         + "or restart the member with a higher memory limit";

@@ -5,8 +5,9 @@ using Quorate.Storage;
 namespace Quorate.Node;
 
 /// <summary>
-/// Keeps enough disk space for the checkpoint that makes a delete and a compaction free more; see
-/// docs/adr/0041-full-disks.md. It belongs to the background loop, and does nothing if the disk cannot be measured.
+/// Reserves enough disk space for a checkpoint, without which deletes and compactions cannot free any; see
+/// docs/adr/0041-full-disks.md. The space is held in a ballast file. This class belongs to the background loop, and
+/// does nothing if the disk cannot be measured.
 /// </summary>
 /// <param name="context">The group's settings and clock.</param>
 /// <param name="state">The state in use.</param>
@@ -20,13 +21,13 @@ internal sealed class DiskSpace(
     // Apply waits when this many segments' worth of values is unflushed.
     private const int UnflushedSegmentsMax = 4;
 
-    // A shortage ends only at a quarter more than the reserve, so that it does not flap.
+    // A disk shortage ends only when free space exceeds the reserve by a quarter, to avoid flapping.
     private const int ReliefShare = 4;
 
     private const int BallastShareMax = 8;
     private const int MeasuresPerWalSegment = 16;
 
-    // Writing this much takes longer than noticing it, so a disk with more free space needs no ballast yet.
+    // A disk with more free space than this needs no ballast file yet: it cannot fill up between two measurements.
     private const long AmpleBytes = 8L << 30;
 
     private readonly MemberOptions _options = context.Options;
@@ -85,7 +86,10 @@ internal sealed class DiskSpace(
         }
     }
 
-    /// <summary>Whether a checkpoint would now free space that is needed. True once for each reason.</summary>
+    /// <summary>
+    /// Returns true if a checkpoint should run to free disk space. It does so again only after something has changed,
+    /// such as a compaction or growth of the WAL.
+    /// </summary>
     public bool TakeCheckpointRequest()
     {
         if (Pressure == DiskPressure.None)
@@ -148,8 +152,8 @@ internal sealed class DiskSpace(
             : _isShort || _headroomBytes < UnflushedSegmentsMax * _segmentBytes ? DiskPressure.Low
             : DiskPressure.None;
 
-        // A checkpoint comes first, because it lets the WAL reuse its segments. If that has not helped, the WAL gets
-        // all the space: its next entries may be the delete and the compaction.
+        // Free space goes to a checkpoint first, because that lets the WAL reuse its segments. If the WAL stays
+        // stalled, it gets all the space: its next entries may be the delete and the compaction that free more.
         _walFlowedTick = isStalled ? _walFlowedTick : Now;
         var isWalFirst = !_isCheckpointing && Now - _walFlowedTick > 2 * _options.HeartbeatTicks;
         var spare = disk.FreeBytes - pending - (_segmentBytes / 4);
@@ -166,7 +170,8 @@ internal sealed class DiskSpace(
         wal.Limit(Pressure == DiskPressure.None ? null : isWalFirst ? disk.FreeBytes : spare, _isExhausted);
     }
 
-    // The unflushed values, a tombstone for every key, and a root. For a small store a prepared WAL segment is enough.
+    // The ballast must cover one checkpoint: the unflushed values, a tombstone for every key, and a root file. A small
+    // store needs none, because the space of a preallocated WAL segment is enough.
     private long ComputeBallastBytes(StateMachineStats stats, DiskRoom disk)
     {
         var stored = stats.SegmentBytes + stats.UnflushedBytes;

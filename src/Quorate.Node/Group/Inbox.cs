@@ -148,7 +148,8 @@ internal sealed class Inbox(InboxBounds bounds, ICompletionDispatcher? dispatche
             return TryPost(frame, _frames, _frameBytes, bounds.PeerBytesMax);
         }
 
-        // Read index requests are small, and so are proposals stripped for rejection. Both may exceed the limit.
+        // Read index requests may use twice the per-peer limit, because they are small. So may forwarded proposals
+        // whose payloads were dropped, and which are queued only to be rejected.
         var isForward = kind == PeerFrameKind.ForwardedProposals;
         return TryPost(frame, _forwards, _forwardBytes, isForward ? bounds.PeerBytesMax : 2 * bounds.PeerBytesMax)
             || (isForward && TryPostRefused(from, body));
@@ -239,7 +240,8 @@ internal sealed class Inbox(InboxBounds bounds, ICompletionDispatcher? dispatche
         return new ArrivedFrame(from, rented, body.Length);
     }
 
-    // Uses the same queue, because forwarded proposals must be processed in the order in which they were sent.
+    // Queues forwarded proposals without their payloads, for the node loop to reject. They share the queue of the other
+    // forwarded proposals, because all must be processed in the order in which they were sent.
     private bool TryPostRefused(NodeId from, ReadOnlySpan<byte> body)
     {
         var stripped = new PeerBuffer();
@@ -298,8 +300,8 @@ internal sealed class Inbox(InboxBounds bounds, ICompletionDispatcher? dispatche
         }
     }
 
-    // Ticks and frames still wake the loop directly, so it never depends on a backlogged dispatcher. A burst already
-    // batches its requests.
+    // Under load, defers the wake-up so that one turn handles many requests. A Burst already batches its own. Ticks and
+    // frames still wake the loop directly, so it never depends on a backlogged dispatcher.
     private void WakeForRequest()
     {
         if (!_isCrowded || dispatcher is null || Burst.IsOpen)

@@ -21,17 +21,17 @@ internal abstract record NodeInput
     /// </summary>
     public sealed record SnapshotTaken(SnapshotMetadata Metadata, long Bytes, LogIndex Before) : NodeInput
     {
-        /// <summary>How much of the log to give up for disk space.</summary>
+        /// <summary>How aggressively to trim the log in order to free disk space.</summary>
         public DiskPressure Pressure { get; init; }
     }
 
     /// <summary>A snapshot from a leader has arrived whole and is durable.</summary>
     public sealed record SnapshotReceived(SnapshotMetadata Metadata) : NodeInput;
 
-    /// <summary>A transfer to a peer has ended.</summary>
+    /// <summary>A snapshot transfer to a peer has ended.</summary>
     public sealed record SnapshotSent(NodeId To, EntryId Last, bool Succeeded) : NodeInput;
 
-    /// <summary>A range for a peer is no longer in our log.</summary>
+    /// <summary>Entries that a peer needs are no longer in our log.</summary>
     public sealed record RangeGone(NodeId To) : NodeInput;
 
     /// <summary>Entries that a peer needs can no longer be read from our log.</summary>
@@ -40,7 +40,7 @@ internal abstract record NodeInput
     /// <summary>Requests a snapshot, regardless of how many entries were applied since the last one.</summary>
     public sealed record SnapshotWanted : NodeInput;
 
-    /// <summary>The start of a range that was no longer in memory, read from the log.</summary>
+    /// <summary>Entries that a peer needs were read from the WAL, because they were no longer in memory.</summary>
     public sealed record RangeRead(AppendToSend Append, IReadOnlyList<ReadOnlyMemory<byte>> Records) : NodeInput;
 
     /// <summary>A peer link is established, and both identities are verified.</summary>

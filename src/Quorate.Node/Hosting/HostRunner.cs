@@ -22,7 +22,7 @@ public sealed class HostRunner : IAsyncDisposable
     private int _disposed;
     private bool _failed;
 
-    // Belongs to the watch thread, which starts them when it first needs a value from disk.
+    // The threads that read values from disk for watchers. The watch thread owns the list, and starts them on demand.
     private readonly List<PumpThread> _watchReaders = [];
 
     // Accessed only by the thread that is running the node loop.

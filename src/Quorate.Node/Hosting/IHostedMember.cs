@@ -58,7 +58,10 @@ public interface IHostedMember
     /// <summary>The cluster's feature level as applied here; 0 while the member is being replaced. Cheap.</summary>
     internal uint FeatureLevel => 0;
 
-    /// <summary>Whether there is a leader and all members support stamps, but the level has not risen yet.</summary>
+    /// <summary>
+    /// Whether revisions are about to get stamps (a time and an author): there is a leader and all members support
+    /// them, but the cluster's feature level has not risen yet.
+    /// </summary>
     internal bool IsAboutToStamp => false;
 
     /// <summary>The policies that this member has applied.</summary>
@@ -94,7 +97,7 @@ public interface IHostedMember
     /// <summary>Cancelled when the member that runs now stops or is replaced.</summary>
     internal CancellationToken Ended => Watches.Ended;
 
-    /// <summary>How much is left of a lease by the clock of this member, in seconds.</summary>
+    /// <summary>The remaining time to live of a lease in seconds, by this member's clock.</summary>
     long SecondsLeft(in Lease lease);
 
     /// <summary>Waits until the published status satisfies a condition. Returns false on timeout.</summary>

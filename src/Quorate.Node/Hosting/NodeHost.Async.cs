@@ -3,7 +3,7 @@ using Quorate.Raft;
 
 namespace Quorate.Node;
 
-/// <content>For callers that await, and outlive the member that they began with.</content>
+/// <content>The awaitable API. A pending call can continue after the member has been replaced.</content>
 public sealed partial class NodeHost
 {
     private CancellationTokenSource _ends = new();

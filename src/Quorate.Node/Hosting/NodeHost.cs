@@ -124,7 +124,7 @@ public sealed partial class NodeHost : IHostedMember, IDisposable
     {
         ArgumentNullException.ThrowIfNull(waiter);
 
-        // The step rewrites the directory, and a node could never start again under a name that is invalid.
+        // Validate first: the name is stored in the data directory, and an invalid one would prevent every restart.
         var fault = name.Length == 0
             ? "the name must not be empty"
             : MemberRules.FindNameFault(name) ?? MemberRules.FindUrlsFault(peerUrls, isAlone: true);
@@ -237,7 +237,7 @@ public sealed partial class NodeHost : IHostedMember, IDisposable
         var member = _member;
         if (IsLeaving(member))
         {
-            // The status is about to change.
+            // An identity change is already in progress, so the member's status cannot be relied on.
             waiter.Completed(WhyNot(member));
             return;
         }

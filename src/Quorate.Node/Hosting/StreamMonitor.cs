@@ -81,7 +81,8 @@ internal sealed class StreamMonitor
 
     private StreamEnd? FindLeaderFault(MemberStatus status)
     {
-        // A sole voter with a full disk cannot elect itself, but it misses nothing either.
+        // A sole voter with a full disk cannot elect itself. Its streams stay open, because no other member can commit
+        // changes that they would miss.
         var raft = status.Raft;
         var isAlone = status.NoSpace && raft.Config is { IsJoint: false, Voters: [var only] } && only == raft.Self;
         return HearsLeader(raft) || isAlone ? null : StreamEnd.NoLeader;
@@ -122,7 +123,7 @@ internal sealed class StreamMonitor
             _failedChecks = fault is null ? 0 : _failedChecks + intervals;
             if (fault is { } reason && _failedChecks >= checksMax && !_source.IsCancellationRequested)
             {
-                // Asynchronously, or the calls would continue on this thread, inside the lock.
+                // Cancel asynchronously, or the cancelled calls would continue on this thread, inside the lock.
                 Signal.Reason = reason;
                 _ = _source.CancelAsync();
             }

@@ -13,16 +13,20 @@ internal enum StreamNeeds
     /// <summary>A follower's disk accepts the leader's entries, with no gap longer than the request timeout.</summary>
     Disk = 2,
 
-    /// <summary>A leader, with no gap longer than three heartbeats: enough for a leadership transfer.</summary>
+    /// <summary>
+    /// The member is never without a leader for more than three heartbeats, which allows a leadership transfer.
+    /// </summary>
     SteadyLeader = 4,
 
-    /// <summary>A leader, with no gap longer than three election timeouts, as in etcd.</summary>
+    /// <summary>The member is never without a leader for more than three election timeouts, as in etcd.</summary>
     Leader = 8,
 
-    /// <summary>A leader, with no gap longer than the request timeout. The call may begin during a gap.</summary>
+    /// <summary>
+    /// The member is never without a leader for more than the request timeout. The call may begin while there is none.
+    /// </summary>
     EventualLeader = 16,
 
-    /// <summary>What every call that waits for changes needs.</summary>
+    /// <summary>The requirements of every call that waits for changes, such as a watch.</summary>
     Changes = Membership | Disk,
 }
 

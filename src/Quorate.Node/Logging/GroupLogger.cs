@@ -26,10 +26,10 @@ internal sealed class GroupLogger(ILogger logger, NodeMetrics metrics, IReadOnly
     /// <summary>Remembers the name from a peer's handshake, which may not be in the configuration yet.</summary>
     public void Met(NodeId id, string name) => _met[id] = name;
 
-    /// <summary>Forgets that name when the link goes down.</summary>
+    /// <summary>Forgets the name from a peer's handshake when its link goes down.</summary>
     public void Parted(NodeId id) => _met.Remove(id);
 
-    /// <summary>Logs that the leader caps stamps that are this far in the future.</summary>
+    /// <summary>Logs that the leader is correcting revision timestamps that are this far in the future.</summary>
     public void CorrectingStamps(long seconds) => logger.CorrectingStamps(seconds);
 
     /// <summary>Logs an event of the Raft core. Returns true if it changed the leader or this member's role.</summary>
@@ -153,13 +153,13 @@ internal sealed class GroupLogger(ILogger logger, NodeMetrics metrics, IReadOnly
         }
     }
 
-    /// <summary>An entry has waited for a damaged value for some time.</summary>
+    /// <summary>Logs that apply has been blocked for some time, because an entry needs a damaged value.</summary>
     public void ApplyWaits(LogIndex index, DamageException damage) =>
         logger.ApplyWaitsForValue(index, damage.Path, damage.What);
 
     public void SnapshotHadNoRoom(DiskFullException full) => logger.SnapshotHadNoRoom(full.Message);
 
-    /// <summary>This node is about to become a member of another cluster.</summary>
+    /// <summary>Logs that this node is about to join another cluster.</summary>
     public void Joins(Invitation invitation) => logger.Joins(invitation, invitation.From);
 
     /// <summary>
@@ -181,7 +181,7 @@ internal sealed class GroupLogger(ILogger logger, NodeMetrics metrics, IReadOnly
     public void CannotTakeIn(IReadOnlyList<string> urls, string why) =>
         logger.CannotTakeIn(string.Join(',', urls), why);
 
-    /// <summary>The cluster has a TLS URL for this member, which advertises a plaintext one.</summary>
+    /// <summary>Logs that the cluster has a TLS URL for this member, although it advertises a plaintext one.</summary>
     public void RecordedWithTls(IReadOnlyList<string> recorded, IReadOnlyList<string> advertised) =>
         logger.RecordedWithTls(string.Join(',', recorded), string.Join(',', advertised));
 

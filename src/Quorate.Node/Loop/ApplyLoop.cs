@@ -41,7 +41,7 @@ internal sealed class ApplyLoop : IApplySink, IDisposable
     private long _uncompactedBytes;
     private bool _compacting;
 
-    // The rest of a batch whose next entry needs a damaged value. It comes before the queue.
+    // The rest of a batch whose next entry needs a damaged value. It is applied before any queued batch.
     private ApplyBatch? _stalled;
     private long _logStallTick;
     private volatile bool _isRetryDue;
@@ -67,7 +67,7 @@ internal sealed class ApplyLoop : IApplySink, IDisposable
     /// <summary>Notified of what each batch does to leases.</summary>
     public required GroupLeases Leases { get; init; }
 
-    /// <summary>The conflicts among the commits that it has applied.</summary>
+    /// <summary>Statistics of the transaction conflicts that occurred during apply.</summary>
     public ConflictBook Conflicts { get; } = new();
 
     /// <summary>
@@ -162,7 +162,7 @@ internal sealed class ApplyLoop : IApplySink, IDisposable
     }
 
     /// <summary>
-    /// Applies the next batch if it is brief and nothing else is in progress. Returns whether it did.
+    /// Applies the next batch if it is cheap and nothing else is in progress. Returns whether it did.
     /// </summary>
     public bool PumpBrief()
     {
@@ -256,7 +256,7 @@ internal sealed class ApplyLoop : IApplySink, IDisposable
                 return false;
             }
 
-            // A snapshot in the queue replaces the entries before it.
+            // If a snapshot is queued, skip the stalled batch, because the snapshot includes its entries.
             _passedOver = _queue.Any(static later => later.Snapshot is not null) ? _stalled.Range.Last : _passedOver;
             _isRetryDue = false;
             return true;
@@ -480,7 +480,7 @@ internal sealed class ApplyLoop : IApplySink, IDisposable
 /// <summary>Committed entries on their way to apply.</summary>
 internal sealed class ApplyBatch
 {
-    // A few tenths of a millisecond, for which the node loop pauses.
+    // The limits for a batch that is applied inline. It then pauses the node loop for a few tenths of a millisecond.
     private const int BriefOperationsMax = 160;
     private const int BriefBytesMax = 192 * 1024;
 
@@ -491,16 +491,19 @@ internal sealed class ApplyBatch
     /// </summary>
     public ulong Number { get; set; }
 
-    /// <summary>When it was queued, for metrics.</summary>
+    /// <summary>When the batch was queued, for metrics.</summary>
     public long QueuedAt { get; set; }
 
-    /// <summary>Bytes of its records.</summary>
+    /// <summary>The total size of the batch's records.</summary>
     public long Bytes { get; private set; }
 
-    /// <summary>Whether it is in memory, small, and of commands whose cost does not depend on the store.</summary>
+    /// <summary>
+    /// Whether the batch is cheap enough to apply inline: it is small, it is in memory, and the cost of its commands
+    /// does not depend on the size of the store.
+    /// </summary>
     public bool IsBrief { get; private set; }
 
-    /// <summary>Their records; empty when they are to be read from the log.</summary>
+    /// <summary>The records of the entries; empty if they must be read from the log.</summary>
     public List<ReadOnlyMemory<byte>> Records { get; } = [];
 
     /// <summary>Computes <see cref="Bytes"/> and <see cref="IsBrief"/> after the batch is filled.</summary>

@@ -53,7 +53,7 @@ internal sealed class GroupBackground(
         loop.Tick();
     }
 
-    /// <summary>Reads one range; false when there is none.</summary>
+    /// <summary>Reads one queued range of entries from the WAL. Returns false if none is queued.</summary>
     public bool StepRange()
     {
         AppendToSend append;
@@ -69,10 +69,10 @@ internal sealed class GroupBackground(
         return true;
     }
 
-    /// <summary>One step of the snapshots; false when there was nothing to do.</summary>
+    /// <summary>Runs one step of snapshot work. Returns false if there was nothing to do.</summary>
     public bool StepSnapshots() => snapshots.Step();
 
-    /// <summary>One step of the scrubber; false when none is due. Every tick wakes the loop for it.</summary>
+    /// <summary>Runs one scrubber step, or returns false if none is due. Every tick wakes the loop to check.</summary>
     public bool StepScrubber() => scrubber.Step();
 
     /// <inheritdoc cref="ValueRepairer.Step"/>

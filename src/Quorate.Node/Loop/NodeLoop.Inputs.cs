@@ -3,7 +3,7 @@ using Quorate.Storage;
 
 namespace Quorate.Node;
 
-/// <content>The rare inputs: each goes to the core, or to the owner that it concerns.</content>
+/// <content>Passes each infrequent input to the Raft core or to the component that handles it.</content>
 internal sealed partial class NodeLoop
 {
     // A large snapshot is expensive to send, so the log kept for an offline member may grow to 1/8 of its size.
@@ -114,7 +114,7 @@ internal sealed partial class NodeLoop
         var (options, last) = (_context.Options, taken.Metadata.Last.Index);
         if (taken.Pressure != DiskPressure.None && last > _core.Status().Applied)
         {
-            // A leader's snapshot that has only just been installed. No log precedes it.
+            // This snapshot came from a leader and has only just been installed, so there is no earlier log to trim.
             return;
         }
 
@@ -133,8 +133,9 @@ internal sealed partial class NodeLoop
         _log.TrimPrefix(upTo);
     }
 
-    // A follower that misses entries needs a snapshot, and its disk may be as full as ours. So some entries stay until
-    // the disk is full. Their number is limited too, because even a tiny entry may take a whole WAL block.
+    // Returns the index to trim up to when disk space is low. A follower that misses entries needs a snapshot, and its
+    // disk may be as full as ours. So some entries stay until the disk is full. Their number is limited too, because
+    // even a tiny entry may take a whole WAL block.
     private LogIndex KeepFewUpTo(LogIndex last, DiskPressure pressure)
     {
         var bytes = _context.Options.SegmentBytes / 4;

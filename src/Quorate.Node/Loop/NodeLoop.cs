@@ -140,7 +140,7 @@ internal sealed partial class NodeLoop
             return;
         }
 
-        // Only once per turn, so that after a pause a link does not time out while its frames are in the inbox.
+        // Tick the links only once per turn, so that after a pause none times out while its frames are in the inbox.
         _link.Tick();
         _entries.Tick(_context.Clock.Now);
         MeasureLines();

@@ -220,13 +220,14 @@ internal sealed class RequestRouter
             return RefusalReason.NoSpace;
         }
 
-        // Only the proposing member checks this: the level never falls, and the entry that raised it precedes this one.
+        // Only the proposing member checks the feature level. That is enough, because the level never falls and the
+        // entry that raised it precedes this one.
         if (!_store.Allows(proposal.Command.Span))
         {
             return RefusalReason.FeatureLevel;
         }
 
-        // A member that cannot receive an entry could never get past it.
+        // Reject an entry that is too large for an older member to receive: replication to it would stall forever.
         if (proposal.Command.Length > PeerFrame.SmallFrameCommandBytesMax
             && _link.NeedsSmallFrames(_core.Config.Config))
         {

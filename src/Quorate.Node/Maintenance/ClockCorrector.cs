@@ -3,13 +3,14 @@ using Quorate.Mvcc;
 namespace Quorate.Node;
 
 /// <summary>
-/// Decides when the leader caps the stamps that the cluster clock wrote while it was ahead; see docs/format/stamps.md.
-/// Owned by the node loop.
+/// Decides when the leader corrects revision timestamps that were written while the cluster clock was ahead; see
+/// docs/format/stamps.md. Owned by the node loop.
 /// </summary>
 /// <param name="settleTicks">How long the peers' clock reports can be stale, and the time between proposals.</param>
 internal sealed class ClockCorrector(int settleTicks) : IProposalWaiter
 {
-    // What the clock has run through since its last jump, and before its last jump back.
+    // The time spans that the clock has covered without jumping: the current one, and the one that ended with its last
+    // backward jump.
     private (long FromMs, long ToMs) _steady;
     private (long FromMs, long ToMs) _passed;
     private int _dueTicks;
@@ -25,7 +26,8 @@ internal sealed class ClockCorrector(int settleTicks) : IProposalWaiter
         _passed = stepMs < -ClockTable.ToleranceMs ? _steady : _passed;
         _steady = (Math.Abs(stepMs) > ClockTable.ToleranceMs ? nowMs : _steady.FromMs, nowMs);
 
-        // A gap that the clock has run through was an idle period, not a jump.
+        // If the clock has passed the current time before without jumping, a gap in the timestamps around it was an
+        // idle period. It is not a forward jump that needs correction.
         var isRepeating = nowMs >= _passed.FromMs && nowMs <= _passed.ToMs;
         if (!mayPropose || isRepeating || !state.Tables.Clock.HasReturned(state.LastStampMs, nowMs))
         {
@@ -41,6 +43,6 @@ internal sealed class ClockCorrector(int settleTicks) : IProposalWaiter
     /// <inheritdoc/>
     public void Completed(in ProposeOutcome outcome)
     {
-        // The state shows whether the correction is still due.
+        // The outcome is ignored, because Next sees in the applied state whether a correction is still needed.
     }
 }

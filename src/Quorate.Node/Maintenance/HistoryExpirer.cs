@@ -8,7 +8,8 @@ namespace Quorate.Node;
 /// </summary>
 internal sealed class HistoryExpirer(MemberOptions options, ClusterClock clock) : IProposalWaiter
 {
-    // Shorter than the step of the expiry clock, so that it catches up after an outage.
+    // Each command advances the replicated expiry clock by a limited step. The interval is shorter than that step, so
+    // that the clock catches up after an outage.
     private readonly int _interval = options.Ticks(TimeSpan.FromMilliseconds(FloorApplier.ClockStepMsMax / 6));
     private long _lastTick;
 
@@ -30,6 +31,6 @@ internal sealed class HistoryExpirer(MemberOptions options, ClusterClock clock) 
     /// <inheritdoc/>
     public void Completed(in ProposeOutcome outcome)
     {
-        // The next command makes up for a lost one.
+        // The outcome is ignored, because the next periodic command makes up for a lost one.
     }
 }

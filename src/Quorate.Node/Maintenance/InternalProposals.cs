@@ -14,7 +14,7 @@ namespace Quorate.Node;
 /// <param name="levelOf">Returns the level that a connected peer supports, or 0 if it is not connected.</param>
 /// <param name="leases">Proposes expiries and checkpoints.</param>
 /// <param name="time">The clock for claims and request ids.</param>
-/// <param name="clusterClock">The time of revisions.</param>
+/// <param name="clusterClock">The clock that supplies the timestamps of revisions.</param>
 internal sealed class InternalProposals(
     GroupContext context, CoreView core, StateInUse store, uint levelKnown, Func<NodeId, uint> levelOf,
     GroupLeases leases, MemberTime time, ClusterClock clusterClock)
@@ -37,7 +37,7 @@ internal sealed class InternalProposals(
     /// <summary>Updates the cluster clock. Called at startup and at each tick.</summary>
     public void TickClock() => clusterClock.Tick(core.Config.Config, store.Root.LastStampMs);
 
-    /// <summary>Adds what is due to the proposals of this turn.</summary>
+    /// <summary>Adds the internal commands that are due to this turn's proposals.</summary>
     public void AddTo(Queue<ProposalRequest> proposals)
     {
         var now = context.Clock.Now;

@@ -241,7 +241,7 @@ internal sealed class ChangeQueue
         }
     }
 
-    // If the change has left the list, the next one has moved to its place already.
+    // Advances the cursor past a change. If the change was removed from the list, the cursor is already at the next.
     private void GoOnBehind(PendingChange pending) =>
         _at += _at < _waiting.Count && ReferenceEquals(_waiting[_at], pending) ? 1 : 0;
 
@@ -288,7 +288,7 @@ internal sealed class ChangeQueue
                 : "no leader; an election may be in progress");
             if (pending.Change is MemberChange.Update moved)
             {
-                // If many members have new addresses, there may be no leader until they find each other.
+                // Dial the new address anyway. If many members have moved, there may be no leader until they connect.
                 _hub.Hint(moved.Member, moved.PeerUrls);
             }
         }
@@ -312,8 +312,8 @@ internal sealed class ChangeQueue
             return null;
         }
 
-        // Planned on a committed configuration only: an uncommitted one may still be undone, and then "nothing to do"
-        // would be wrong.
+        // Plan only against a committed configuration. An uncommitted one may still be undone, and a response of
+        // "nothing to do" would then be wrong.
         if (_core.IsChanging)
         {
             pending.Waits = Explain(ConfigRefusal.ChangeUnderWay);

@@ -12,7 +12,9 @@ internal sealed class IdentityChangeGuard(GroupContext context, CoreView core)
     private long _ends;
     private bool _hasLeft;
 
-    /// <summary>Whether nothing may enter the log: the node is about to leave, or has left.</summary>
+    /// <summary>
+    /// Whether new log entries are blocked, because the node is changing its identity or has done so.
+    /// </summary>
     public bool IsUnderWay => _hasLeft || IsUndecided;
 
     /// <summary>Whether a check is in progress.</summary>

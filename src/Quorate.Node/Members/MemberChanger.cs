@@ -134,8 +134,8 @@ internal sealed class MemberChanger(UInt128 cluster, ClusterConfig config)
 
         if (_roster.Members.FirstOrDefault(member => member.IsAnnounced && SharesUrl(member, urls)) is { } announced)
         {
-            // If the announced member itself is to be replaced at its own address, its process has simply started by
-            // now.
+            // A request to replace an announced member with the node at its own address replaces nothing: that node is
+            // the announced member, which has now started.
             var heirOf = announced.Id == replaces ? NodeId.None : replaces;
             var asked = announced with { StaysLearner = staysLearner, Replaces = heirOf };
             return PlanContact(asked, found, name);
@@ -204,7 +204,7 @@ internal sealed class MemberChanger(UInt128 cluster, ClusterConfig config)
             return Take(moved, member.Id);
         }
 
-        // If there are several addresses, only one of them was probed.
+        // Taking over another member's address requires a single URL, because only one of several was probed.
         var left = other.PeerUrls.Except(urls, StringComparer.Ordinal).ToArray();
         var rest = left.Length > 0 ? left : [.. member.PeerUrls.Except(urls, StringComparer.Ordinal)];
         return hasAnswered && urls.Count == 1 && !other.IsAnnounced && rest.Length > 0

@@ -215,7 +215,8 @@ internal sealed class MemberReconciler
         var later = Now + (MoveRetryTimeouts * _context.Options.ElectionTicks);
         if (self.PeerUrls.Order(StringComparer.Ordinal).SequenceEqual(urls.Order(StringComparer.Ordinal)))
         {
-            // An operator who records a new address for a running member has this long to stop it.
+            // Keep postponing the next update. If an operator records a new address for this member, there is then time
+            // to stop the member before it asks for its current address back.
             _nextMove = later;
         }
         else if (MemberRules.DropsTls(self.PeerUrls, urls))

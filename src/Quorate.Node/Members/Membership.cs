@@ -77,8 +77,8 @@ internal sealed class Membership
     private bool IsEmpty => _core.Config.Index <= LogIndex.Zero.Next && !_queue.IsInviting && !_standing.HoldsData;
 
     /// <summary>
-    /// Says "removed" instead of "no leader" where that is the reason. The core cannot tell: a configuration that does
-    /// not name this node may be older than its membership. The roster lists the ids that were removed.
+    /// Changes the reason "no leader" to "removed" if the roster lists this member as removed. The Raft core cannot
+    /// decide that: a configuration without this node may simply predate its joining.
     /// </summary>
     public RefusalReason Explain(RefusalReason reason) =>
         reason == RefusalReason.NoLeader && ComputeState() == NodeState.Removed ? RefusalReason.Removed : reason;
@@ -270,7 +270,7 @@ internal sealed class Membership
         Reach(roster);
     }
 
-    // An announced member has no process yet.
+    // Sets the peers to dial. Announced members are skipped, because they have not started yet.
     private void Reach(Roster roster) =>
         _link.SetPeers([.. roster.Members.Where(static member => !member.IsAnnounced)]);
 
@@ -342,7 +342,8 @@ internal sealed class Membership
         }
     }
 
-    // A log that holds more than its first configuration may hold data, until it has been applied once.
+    // If the log has entries after the first configuration, the node may have data. That is known only once they have
+    // been applied.
     private void NoteApplied() => _hasApplied |= _core.IsIdle || _core.Last.Index <= LogIndex.Zero.Next;
 
     private NodeState ComputeState()

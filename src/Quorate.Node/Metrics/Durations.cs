@@ -45,7 +45,7 @@ public sealed class Durations
         {
             if (Volatile.Read(ref _buckets[at].Count) is var count and > 0)
             {
-                // The sum may be ahead of the count, which must not carry the mean into the next bucket.
+                // A concurrent Add may have updated the sum but not the count, so cap the mean at the bucket's bound.
                 var mean = Volatile.Read(ref _buckets[at].Ticks) / (double)count;
                 var bound = at < BoundCount ? FirstBoundTicks << at : long.MaxValue;
                 yield return (count, Math.Min(mean, bound) / TimeSpan.TicksPerSecond);

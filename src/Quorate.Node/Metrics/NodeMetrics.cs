@@ -64,7 +64,7 @@ public sealed class NodeMetrics
     /// <summary>Peer messages dropped because the node loop was overloaded.</summary>
     public long FramesDropped => _framesDropped.Value;
 
-    /// <summary>Times another member, or this one, became leader.</summary>
+    /// <summary>The number of leader changes that this member has seen.</summary>
     public long LeaderChanges => _leaderChanges.Value;
 
     /// <summary>Files that were found damaged.</summary>

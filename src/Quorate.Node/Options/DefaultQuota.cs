@@ -11,14 +11,14 @@ internal static class DefaultQuota
     private const long GiB = 1L << 30;
 
     /// <summary>
-    /// Half of the file system, because segments can take 1.5 times the store's size until they are rewritten. Free
-    /// space does not count, and the result is rounded down to whole GiB, so that a restart finds the same quota.
-    /// A small disk gets etcd's default, but at most three quarters of its size.
+    /// Returns half of the file system's size, because segments can take 1.5 times the store's size until they are
+    /// rewritten. Free space does not count, and the result is rounded down to whole GiB, so that a restart finds the
+    /// same quota. A small disk gets etcd's default, but at most three quarters of its size.
     /// </summary>
     public static long OnDisk(DiskRoom? disk) => disk is { TotalBytes: > 0 and var total }
         ? Math.Max(Math.Min(EtcdBytes, total / 4 * 3), total / 2 / GiB * GiB)
         : EtcdBytes;
 
-    /// <summary>Half of the memory limit.</summary>
+    /// <summary>Returns the default quota of an in-memory member: half of the memory limit.</summary>
     public static long InMemory(long? limitBytes) => Math.Min(EtcdBytes, (limitBytes ?? long.MaxValue) / 2);
 }

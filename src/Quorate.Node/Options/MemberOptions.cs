@@ -307,7 +307,7 @@ public sealed class MemberOptions
             name.Length > 0 && MemberRules.FindNameFault(name) is null,
             $"{what} must have 1 to {MemberRules.NameBytesMax} bytes and no control characters");
 
-        // Only what a handshake needs. The syntax of a URL depends on the transport that dials it.
+        // Checks only that the URLs fit in a handshake. Their syntax depends on the transport that dials them.
         void RequirePeerUrls(string what, IReadOnlyList<string> urls) => Require(
             urls.Count <= MemberRules.UrlsMax
                 && urls.All(static url => url.Length > 0 && MemberRules.FitsFrame(url, MemberRules.UrlBytesMax)),

@@ -11,10 +11,10 @@ namespace Quorate.Node;
 /// <param name="Member">The affected member; for an addition, the new member's id.</param>
 public readonly record struct ChangeOutcome(OutcomeKind Kind, ChangeRefusal? Refused, string Words, NodeId Member)
 {
-    /// <summary>Whether it is committed and applied.</summary>
+    /// <summary>Whether the change is committed and applied.</summary>
     public bool IsDone => Kind == OutcomeKind.Done;
 
-    /// <summary>It is committed and applied, or there was nothing to change.</summary>
+    /// <summary>The change is committed and applied, or there was nothing to change.</summary>
     public static ChangeOutcome Done(NodeId member) => new(OutcomeKind.Done, null, "", member);
 
     /// <summary>The change was rejected.</summary>

@@ -18,7 +18,7 @@ internal sealed class Completions(ICompletionDispatcher dispatcher)
 
     public void Add<T>(Action<T> told, T answer) => _answers.Add(new(() => told(answer)));
 
-    /// <summary>Hands everything gathered to the dispatcher.</summary>
+    /// <summary>Passes all collected waiters to the dispatcher, which completes them.</summary>
     public void Tell()
     {
         _proposals = Tell(_proposals);

@@ -31,7 +31,8 @@ public readonly record struct ProposalCompletion(IProposalWaiter Waiter, Propose
         Waiter.Completed(Complete(pending));
     }
 
-    // If the result cannot be read, the write is still done. But "done" needs a result, and "unknown" is always safe.
+    // If the result cannot be read from disk, the outcome is reported as unknown although the write was applied. A
+    // "done" outcome must carry a result, and "unknown" is always safe.
     private ProposeOutcome Complete(PendingResult pending)
     {
         using (pending)

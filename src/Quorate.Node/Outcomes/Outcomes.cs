@@ -33,13 +33,15 @@ public readonly struct ProposeOutcome
     /// <summary>The result of applying the command; valid only when done.</summary>
     public ApplyResult Result { get; }
 
-    /// <summary>Why it was rejected; null when it was done, unknown, or replaced by another leader's entry.</summary>
+    /// <summary>
+    /// Why the proposal was rejected; null if it is done, unknown, or was replaced by another leader's entry.
+    /// </summary>
     public RefusalReason? Refused { get; }
 
     /// <summary>The proposal's position in the log; valid only when done.</summary>
     public EntryId At { get; }
 
-    /// <summary>Whether it was committed and applied.</summary>
+    /// <summary>Whether the proposal was committed and applied.</summary>
     public bool IsDone => Kind == OutcomeKind.Done;
 
     /// <summary>Committed and applied.</summary>
@@ -49,7 +51,7 @@ public readonly struct ProposeOutcome
     public static ProposeOutcome NotDone(RefusalReason? refused) =>
         new(OutcomeKind.NotDone, default, refused, default);
 
-    /// <summary>It may be applied, or not.</summary>
+    /// <summary>The proposal may or may not be applied.</summary>
     public static ProposeOutcome Unknown() => new(OutcomeKind.Unknown, default, null, default);
 
     /// <summary>For example, <c>done 7@2</c>, <c>not done: NoLeader</c>, <c>unknown</c>.</summary>
@@ -77,7 +79,7 @@ public interface IWaiter
 /// <summary>Receives the outcome of a proposal exactly once: from a pump, or synchronously on rejection.</summary>
 public interface IProposalWaiter : IWaiter
 {
-    /// <summary>Whether it completes and disposes <see cref="ApplyResult.Pending"/> itself.</summary>
+    /// <summary>Whether the waiter completes and disposes <see cref="ApplyResult.Pending"/> itself.</summary>
     internal bool OwnsPendingResult => false;
 
     /// <summary>Called with the outcome.</summary>

@@ -12,7 +12,7 @@ public sealed class PoolCompletions(int itemsMax) : ICompletionDispatcher
 {
     private const int ItemSizeMin = 8;
 
-    // This many take a few tenths of a millisecond.
+    // How many waiters with short continuations run together. They take a few tenths of a millisecond in all.
     private const int BriefItemSize = 128;
 
     /// <inheritdoc/>

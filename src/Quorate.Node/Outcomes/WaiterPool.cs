@@ -16,7 +16,7 @@ internal sealed class WaiterPool<T>
         {
             var waiter = _free.TryPop(out var free) ? free : new Waiter(this);
 
-            // Only requests with short continuations are started in a burst.
+            // A request that starts in a Burst always has a short continuation, so it may be completed inline.
             waiter.IsBrief = Burst.IsOpen;
             return waiter;
         }

@@ -7,7 +7,7 @@ namespace Quorate.Node;
 /// <param name="ClusterMs">Its cluster time; 0 if it has not seen a majority agree.</param>
 internal readonly record struct ClockReport(long WallMs, long ClusterMs)
 {
-    // A round-trip probe has 0 or 1 here.
+    // The first byte, which distinguishes a clock report from a round-trip probe. A probe starts with 0 or 1.
     private const byte Tag = 2;
     private static readonly long MsMax = DateTimeOffset.MaxValue.ToUnixTimeMilliseconds();
 

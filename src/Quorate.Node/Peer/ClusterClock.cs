@@ -16,15 +16,17 @@ namespace Quorate.Node;
 /// <param name="logger">Gets a warning when the local clock is wrong.</param>
 internal sealed class ClusterClock(NodeId self, TimeProvider? time, ILogger logger)
 {
-    /// <summary>How long a report counts: as long as a silent link stays open.</summary>
+    /// <summary>How long a peer's clock report stays valid. It equals the timeout of a silent link.</summary>
     public const int ReportTicks = 200;
 
     private const int AgreementMs = 1000;
 
-    // Reports are late by the network delay, so a local clock that is this close to the median is more exact.
+    // The local clock is used if it is this close to the median. It is then more accurate than the peers' reports,
+    // which are late by the network delay.
     private const int DelayMs = 250;
 
-    // Outlasts the reports that were queued during a pause.
+    // How long a clock difference must last before it is logged. Stale reports that were queued during a process pause
+    // expire sooner.
     private const int WarningTicks = ReportTicks * 3 / 2;
 
     private readonly Lock _gate = new();
@@ -36,7 +38,8 @@ internal sealed class ClusterClock(NodeId self, TimeProvider? time, ILogger logg
     private long _ticks;
     private double _local;
 
-    // The cluster time, once a majority has agreed on one. It breaks ties, and runs on while there is no majority.
+    // The cluster time, once a majority has agreed on one. It breaks ties for the median, and stays in use while there
+    // is no majority.
     private double? _established;
     private double _offset = double.NaN;
     private volatile bool _isAgreed;
@@ -55,7 +58,7 @@ internal sealed class ClusterClock(NodeId self, TimeProvider? time, ILogger logg
 
     private double MonotonicMs => time!.GetTimestamp() * _msPerTimestamp;
 
-    /// <summary>What to send to a peer; null without a clock.</summary>
+    /// <summary>Creates the clock report to send to a peer; null if this member has no clock.</summary>
     public ClockReport? CreateReport()
     {
         lock (_gate)
@@ -161,7 +164,8 @@ internal sealed class ClusterClock(NodeId self, TimeProvider? time, ILogger logg
         {
             if (voters.Contains(peer.Id))
             {
-                // A delay can only make a clock look early, so this ignores one delayed report.
+                // Network delay can only make a peer's clock seem behind, so taking the later of its last two reports
+                // filters out a delayed one.
                 _votes.Add(Math.Max(peer.Latest, peer.Previous));
             }
         }
@@ -169,7 +173,7 @@ internal sealed class ClusterClock(NodeId self, TimeProvider? time, ILogger logg
         _votes.Sort();
     }
 
-    // An even number of clocks has two in the middle. Their average would be wrong if either is.
+    // With an even number of clocks, this picks one of the middle two. Their average would be wrong if either is.
     private double ComputeMedian()
     {
         var (early, late) = (_votes[(_votes.Count - 1) / 2], _votes[_votes.Count / 2]);

@@ -20,7 +20,8 @@ internal static class ClusterMismatch
         var both = $"\"{own.Name}\" and \"{other.Name}\"";
         if (MemberList.HaveSameList(own.ClusterId, other.ClusterId))
         {
-            // At least one side was restored, and may have accepted writes since. Restoring it again would lose them.
+            // Equal member lists mean that at least one side was restored. The advice must be careful, because
+            // restoring it again would lose any writes that it has accepted since.
             return own.State == NodeState.FirstStart ? NotRestored(own, other)
                 : other.State == NodeState.FirstStart ? NotRestored(other, own)
                 : $"{both} were not restored from the same snapshot with the same flags. Check both with `quorate "

@@ -80,7 +80,7 @@ internal static class HandshakeValidator
 
         if (isForUs && CheckLevel(own, other) is { } older)
         {
-            // Otherwise the node would give up its identity for a cluster whose log it cannot read.
+            // Reject the invitation, or the node would give up its identity for a cluster whose log it cannot read.
             return older;
         }
 
@@ -161,7 +161,7 @@ internal static class HandshakeValidator
             : null;
     }
 
-    // Comes first, because a long message is shortened at its end.
+    // Put these rejoin instructions first in a message, because a long message is truncated at its end.
     private static string ComeBack(PeerHello lost) =>
         $"\"{lost.Name}\" has lost its data directory and can only rejoin as a new member: "
             + (lost.State == NodeState.Member ? $"{TypedCommand.SetDataAside}; then " : "")

@@ -3,7 +3,7 @@ using Quorate.Raft;
 
 namespace Quorate.Node;
 
-/// <content>Changes of the members, on their way to the leader and back; see docs/format/peer.md.</content>
+/// <content>Encodes forwarded membership changes and the leader's responses; see docs/format/peer.md.</content>
 public static partial class PeerCodec
 {
     private enum ChangeKind : byte

@@ -11,10 +11,10 @@ namespace Quorate.Node;
 /// </summary>
 internal static class PeerFrame
 {
-    /// <summary>Length and checksum.</summary>
+    /// <summary>The size of the length and checksum fields that precede a frame's body.</summary>
     public const int EnvelopeBytes = 8;
 
-    /// <summary>Version, kind, reserved, group: the first bytes of every body.</summary>
+    /// <summary>The size of the header that starts every body: version, kind, reserved bytes and group.</summary>
     public const int BodyHeadBytes = 8;
 
     private const int GroupOffset = 4;
@@ -116,7 +116,9 @@ internal static class PeerFrame
         return JudgeHead(body);
     }
 
-    /// <summary>Whether the bytes begin a TLS handshake record, as no frame before the peer handshake does.</summary>
+    /// <summary>
+    /// Whether the bytes start a TLS handshake record. No valid peer handshake frame starts that way.
+    /// </summary>
     public static bool IsTlsHandshake(ReadOnlySpan<byte> source) => source is [0x16, 0x03, >= 0x01 and <= 0x04, ..];
 
     /// <summary>

@@ -3,7 +3,7 @@ using Quorate.Storage;
 
 namespace Quorate.Node;
 
-/// <content>What comes on links that are up: each frame to its group, and an answer to what is not known.</content>
+/// <content>Routes the frames of established links to their groups, and rejects unknown kinds and groups.</content>
 public sealed partial class PeerHub
 {
     /// <summary>

@@ -3,7 +3,9 @@ using Quorate.Raft;
 
 namespace Quorate.Node;
 
-/// <content>What sessions tell the hub. Each call changes the tables under the lock, then speaks without it.</content>
+/// <content>
+/// Callbacks from sessions. Each updates the hub's state under the lock, then notifies and logs outside it.
+/// </content>
 public sealed partial class PeerHub
 {
     /// <summary>Validates a peer's Hello. Returns the rejection, or null.</summary>
@@ -169,7 +171,7 @@ public sealed partial class PeerHub
 
         if (isNews)
         {
-            // The shutdown has already been logged.
+            // A link that closes during shutdown needs no warning, because the shutdown itself has been logged.
             var level = isStopping ? LogLevel.Debug : LogLevel.Warning;
             _logger.LinkDown(level, link!.Info?.Name ?? session.Hello?.Name ?? link.Id.ToString(), why);
         }
@@ -280,7 +282,8 @@ public sealed partial class PeerHub
         }
     }
 
-    // A problem with a member, as opposed to an address, is logged once across all connections.
+    // Whether a rejection should be logged. One that concerns a member, not an address, is logged once across all
+    // connections.
     private bool IsNews(PeerSession session, PeerLink? dialed, in HandshakeRejection refusal, bool byPeer)
     {
         if (refusal.IsOfMember && byPeer)

@@ -303,7 +303,8 @@ public sealed partial class PeerHub
         }
     }
 
-    // Repeated until the configuration has the new address, because frames can be lost and links can come up later.
+    // Sends the addresses of moved peers to the other members. This repeats until the configuration has the new
+    // address, because frames can be lost and links can come up later.
     private void SendAddressHints()
     {
         (PeerSession Session, AddressHint AddressHint)[] due;

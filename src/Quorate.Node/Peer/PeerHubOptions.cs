@@ -56,7 +56,8 @@ public sealed class PeerHubOptions
     public Func<uint> LevelInForce { get; init; } = static () => 1;
 
     /// <summary>
-    /// The longest round trip that is worth waiting for in order to send larger batches. Default 0.5 ms.
+    /// A peer with a round-trip time up to this counts as near, so the leader may wait for its response in order to
+    /// send larger batches. Default 0.5 ms.
     /// </summary>
     public TimeSpan NearLine { get; init; } = TimeSpan.FromMicroseconds(500);
 

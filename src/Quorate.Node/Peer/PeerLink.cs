@@ -12,7 +12,8 @@ internal sealed class PeerLink(NodeId id, PeerOutput output, RedialTimer redial,
     private const int RefusedFramesMax = 16;
     private const int HintsMax = 8;
 
-    // Logged once for each kind or group. A newer version has few that an older one does not know.
+    // The frame kinds and groups that the peer has rejected, so that each is logged once. The list stays short, because
+    // versions differ in only a few of them.
     private readonly List<FrameRefusal> _refusedFrames = [];
     private string[] _hints = [];
     private PeerSession? _current;
@@ -33,7 +34,7 @@ internal sealed class PeerLink(NodeId id, PeerOutput output, RedialTimer redial,
     /// <summary>The connection that we dialed or are dialing.</summary>
     public PeerSession? Dialed { get; private set; }
 
-    /// <summary>The newest connection that it made to us.</summary>
+    /// <summary>The newest incoming connection from the peer.</summary>
     public PeerSession? Accepted { get; private set; }
 
     /// <summary>The directory id that the peer presented on first contact.</summary>
@@ -74,7 +75,9 @@ internal sealed class PeerLink(NodeId id, PeerOutput output, RedialTimer redial,
     /// <summary>Whether the peer is in a committed configuration, and so may be invited to join.</summary>
     public bool IsInvited { get; set; }
 
-    /// <summary>Ticks since it was removed; its links stay up for a while, so that it learns of it.</summary>
+    /// <summary>
+    /// Ticks since the peer was removed. Its links stay up for a while, so that it learns of its removal.
+    /// </summary>
     public int RemovedTicks { get; set; }
 
     /// <summary>
@@ -94,7 +97,7 @@ internal sealed class PeerLink(NodeId id, PeerOutput output, RedialTimer redial,
         var (one, two) => one ?? two ?? 0,
     };
 
-    /// <summary>Whether it ran a release that cannot receive large frames when it was last connected.</summary>
+    /// <summary>Whether the peer ran a release that cannot receive large frames when it was last connected.</summary>
     public bool NeedsSmallFrames { get; private set; }
 
     /// <summary>Whether this record can be dropped: the peer is neither configured nor connected.</summary>
@@ -155,7 +158,7 @@ internal sealed class PeerLink(NodeId id, PeerOutput output, RedialTimer redial,
             _second = (hello.BootNonce, now);
         }
 
-        // Data that was already in flight when the new process connected proves nothing.
+        // Data that was already in flight when the new process connected does not prove that the old one is running.
         var isHeardSince = now - silentTicks > _second.Tick + (successionTicks / 4);
         return !isHeardSince ? Succession.Open
             : hello.TicksRun > others.Max(static session => session.Hello!.TicksRun + (ulong)session.UpTicks)
@@ -171,7 +174,8 @@ internal sealed class PeerLink(NodeId id, PeerOutput output, RedialTimer redial,
         NeedsSmallFrames = !hello.AcceptsLargeFrames;
         MetDirectory ??= hello.DirectoryId;
 
-        // Dials that failed say nothing about a new process. If it dies, an election may wait for our next dial.
+        // The peer has restarted, so reset the backoff. If the new process dies, an election may have to wait until our
+        // next dial detects that.
         if (hello.BootNonce != _metProcess)
         {
             _metProcess = hello.BootNonce;

@@ -102,7 +102,7 @@ public sealed class PeerMetrics
 
     internal void HandshakeRefused(RefusedBecause because) => Interlocked.Increment(ref _refusals[Slot(because)]);
 
-    // A reason of a later version is counted in slot 0.
+    // An unknown reason, sent by a later version, is counted in slot 0.
     private static int Slot(RefusedBecause because) => (int)because <= ReasonsMax ? (int)because : 0;
 
     private static int Slot(FrameRefused why) => (int)why <= FrameReasonsMax ? (int)why : 0;

@@ -203,7 +203,7 @@ internal sealed class PeerSession : IPeerConnectionHandler
         }
         else if (Hello!.FeatureLevel < _options.LevelInForce())
         {
-            // The peer learns the reason when its next handshake is rejected.
+            // The cluster's feature level has passed the peer's. It learns that when its next handshake is rejected.
             End(
                 refused: false,
                 $"the peer supports feature level {Hello.FeatureLevel}, but the cluster uses a higher one");
@@ -325,7 +325,7 @@ internal sealed class PeerSession : IPeerConnectionHandler
         }
         else if (TryEnter(Phase.Up))
         {
-            // Before any Raft message, so that a member which knows a leader also knows the time.
+            // Send the clock report before any Raft message, so that a member that knows a leader also knows the time.
             SendClock();
             _hub.OnUp(this);
         }
@@ -369,7 +369,7 @@ internal sealed class PeerSession : IPeerConnectionHandler
         }
     }
 
-    // At most one echo per tick, so that a member whose ticks have stopped still falls silent.
+    // Echoes at most one probe per tick. A member whose ticks have stopped then sends nothing, and its links time out.
     private void OnProbe(RoundTripProbe probe)
     {
         if (!probe.IsEcho && !_hasEchoed)

@@ -15,10 +15,10 @@ public enum RefusedBecause : byte
     /// <summary>This member id is recorded with a different directory id.</summary>
     OtherDirectory = 4,
 
-    /// <summary>Its lowest protocol version is above our highest.</summary>
+    /// <summary>The peer's lowest protocol version is above our highest.</summary>
     NewerProtocol = 5,
 
-    /// <summary>Its highest protocol version is below our lowest.</summary>
+    /// <summary>The peer's highest protocol version is below our lowest.</summary>
     OlderProtocol = 6,
 
     /// <summary>The peer's protocol version range is invalid.</summary>

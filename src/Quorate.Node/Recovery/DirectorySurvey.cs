@@ -42,7 +42,7 @@ public sealed class DirectorySurvey
     /// <summary>The entry before the first one in its log.</summary>
     public EntryId Before { get; }
 
-    /// <summary>The last entry that it holds, in the log or in a snapshot.</summary>
+    /// <summary>The last entry that the directory holds, in the log or in a snapshot.</summary>
     public EntryId Last => _entries.Count > 0 ? _entries[^1].Id : Before;
 
     /// <summary>How many entries are in the log.</summary>
@@ -63,7 +63,9 @@ public sealed class DirectorySurvey
     /// <summary>One sentence for each damaged or incomplete item that was skipped while reading.</summary>
     public IReadOnlyList<string> Warnings { get; private init; } = [];
 
-    /// <summary>The last entry that it may have acknowledged before it lost its log; zero if it never did.</summary>
+    /// <summary>
+    /// The last entry that the member may have acknowledged before it lost its log; zero if it never did.
+    /// </summary>
     internal EntryId LastHeld { get; }
 
     /// <summary>The segment files of its newest snapshot.</summary>
@@ -117,7 +119,8 @@ public sealed class DirectorySurvey
     /// </summary>
     public override string ToString() => $"{Identity}: log ends at {Last}, known to be committed up to {Committed}";
 
-    // The damage that made the newer snapshots unusable is the cause of the gap.
+    // Checks that the log continues from the snapshot. If a newer snapshot is damaged, the error names that as the
+    // cause.
     private static void RequireNoGap(
         WalRecovered log, SnapshotMetadata? newest, SnapshotDirectory snapshots, DataDirectory directory)
     {

@@ -64,7 +64,8 @@ public sealed class RecoveryPlan
 
         RequireFurthest(own, [own, .. others]);
 
-        // A member that is catching up after losing its log may only have reached an old single-voter configuration.
+        // A sole voter needs no recovery. The exception is a member that is catching up after losing its log, which may
+        // only have reached an old single-voter configuration.
         var config = own.Config.Config;
         Require(
             config.IsJoint || config.Voters is not [var only] || only != own.Identity.Member || own.LastHeld > own.Last,
@@ -72,7 +73,7 @@ public sealed class RecoveryPlan
         return new RecoveryPlan(own, others);
     }
 
-    /// <summary>Adds what verifying the values has found.</summary>
+    /// <summary>Adds the possible losses that were found while verifying the stored values.</summary>
     internal void AddDoubts(IEnumerable<string> doubts) => Doubts = [.. Doubts, .. doubts];
 
     /// <summary>
@@ -139,7 +140,8 @@ public sealed class RecoveryPlan
     private bool IsSurveyed(NodeId member) =>
         _all.Any(survey => survey.Identity.Member == member && !IsStranger(survey));
 
-    // A directory that was emptied and came back under the old ids does not hold what the member had stored.
+    // Whether the directory id differs from the one recorded for its member. Such a directory was wiped and reuses the
+    // member id, so it lacks what the member had stored.
     private bool IsStranger(DirectorySurvey survey)
     {
         var (member, directory) = (survey.Identity.Member, survey.Identity.Directory);
@@ -157,7 +159,8 @@ public sealed class RecoveryPlan
             return $"{path} is not the data directory that the cluster recorded for \"{name}\" and may have been wiped";
         }
 
-        // A last write that was damaged after it was acknowledged looks torn. Its term is at most the directory's.
+        // A torn last write may really be an acknowledged write that was damaged later. Its term is at most the
+        // directory's, so it matters only if that is not older than the last term of the log being recovered.
         var reason = survey switch
         {
             _ when survey.LastHeld > Own.Last =>

@@ -60,7 +60,7 @@ internal static class SnapshotStart
         }
         catch (Exception fault) when (fault is StorageException or StateFormatException or InvalidDataException)
         {
-            // The segments may have filled the disk.
+            // Delete the segments written so far, because they may have filled the disk.
             while (store.DeleteGarbage())
             {
             }

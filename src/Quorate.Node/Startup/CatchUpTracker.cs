@@ -13,7 +13,8 @@ internal sealed class CatchUpTracker(StateInUse state, RaftStatus atStartup, Ent
 {
     private const int ReadBytesMax = 48 * 1024;
 
-    // A sole voter's log is the cluster's log. With a full disk, it could not publish anything.
+    // A sole voter need not wait until it has published its name: its own log has every committed entry, and with a
+    // full disk it could not publish anything.
     private readonly bool _isSoleVoter =
         atStartup.Config is { IsJoint: false, Voters: [var only] } && only == atStartup.Self;
 
@@ -67,8 +68,9 @@ internal sealed class CatchUpTracker(StateInUse state, RaftStatus atStartup, Ent
         }
     }
 
-    // Entry ids compare by term first, so an entry that a later leader has discarded is passed too. A member publishes
-    // its name itself, and that entry follows everything that was committed before it reached a leader.
+    // Entry ids compare by term first, so apply also gets past an entry that a later leader has discarded. Joining ends
+    // when the member's own name is in the state: the member proposes that entry itself, so it follows everything that
+    // was committed before the member reached a leader.
     private CatchUp Compute(StoreRoot root)
     {
         var applied = new EntryId(new Term(root.Applied.Term), new LogIndex(root.Applied.Index));

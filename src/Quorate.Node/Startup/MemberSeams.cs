@@ -30,7 +30,7 @@ public sealed class MemberSeams
     /// <summary>The source of randomness.</summary>
     public required IRandomSource Random { get; init; }
 
-    /// <summary>Loggers.</summary>
+    /// <summary>Creates the member's loggers.</summary>
     public required ILoggerFactory Loggers { get; init; }
 
     /// <summary>Decides on which threads waiters are completed.</summary>

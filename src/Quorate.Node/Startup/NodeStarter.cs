@@ -190,8 +190,8 @@ internal static class NodeStarter
         var logger = seams.Loggers.CreateLogger("Quorate.Node");
         if (identity.Token.Length == 0)
         {
-            // Nodes that were each started or restored alone are separate clusters. A member of a larger cluster has
-            // joined it or was restored with it, and needs no warning.
+            // Warn a sole voter that was not bootstrapped from a member list: nodes that were each started or restored
+            // alone are separate clusters. A member of a larger cluster has joined it or was restored with it.
             var group = recovered.First;
             var config = group.Log.Recovered.Configs is [.., var last] ? last.Config : group.Snapshot?.Config;
             if (config is { Voters.Length: 1 } && config.IsVoter(identity.Member))
@@ -243,7 +243,7 @@ internal static class NodeStarter
         }
         catch (StorageException)
         {
-            // The original startup error is more informative.
+            // Ignore this error, so that the caller reports the original startup error, which is more informative.
             return null;
         }
     }

@@ -71,7 +71,7 @@ internal sealed class StateRecovery(CheckpointStore store, int stepBytes, Action
         }
     }
 
-    // Loading reports a file that cannot be read.
+    // Returns true for a damaged file too, so that migration skips it and loading reports the damage.
     private bool IsCheckpoint(SnapshotMetadata snapshot)
     {
         try

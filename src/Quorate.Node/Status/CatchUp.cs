@@ -8,15 +8,22 @@ internal enum CatchUp
     /// </summary>
     Done,
 
-    /// <summary>The entries that its log records as committed. This needs no other member.</summary>
+    /// <summary>
+    /// The member is applying the entries that its log records as committed. This needs no other member.
+    /// </summary>
     Replaying,
 
-    /// <summary>A change of users or roles at the end of its log, which it may have enforced already.</summary>
+    /// <summary>
+    /// The member's log ends with a change of users or roles that is not known to be committed, but that it may have
+    /// enforced before it restarted.
+    /// </summary>
     ConfirmingAuth,
 
-    /// <summary>What it had before its log was lost or its corrupt state was set aside.</summary>
+    /// <summary>
+    /// The member is regaining the entries that it had before its log was lost or its corrupt state was set aside.
+    /// </summary>
     Restoring,
 
-    /// <summary>What the cluster committed before this member first reached a leader.</summary>
+    /// <summary>The member is applying the entries that were committed before it first reached a leader.</summary>
     Joining,
 }

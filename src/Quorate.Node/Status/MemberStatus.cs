@@ -81,7 +81,7 @@ public sealed record MemberStatus
     /// <summary>The rolling hash of the state, and the entry at which it was taken.</summary>
     public required (ulong Hash, AppliedId At) State { get; init; }
 
-    /// <summary>Frames synced since the start of the process.</summary>
+    /// <summary>The number of WAL frames fsynced since the process started.</summary>
     public required long Syncs { get; init; }
 
     /// <summary>Bytes of committed entries that wait to be applied.</summary>
@@ -98,7 +98,7 @@ public sealed record MemberStatus
     /// <summary>The peers that this member cannot connect to.</summary>
     public IReadOnlyList<PeerAway> Away { get; init; } = [];
 
-    /// <summary>Damaged files that it has found; null when there were none.</summary>
+    /// <summary>The damaged files that this member has found; null if there are none.</summary>
     public DamageReport? Damage { get; init; }
 
     /// <summary>Whether the disk is too full to write the WAL.</summary>
@@ -107,7 +107,7 @@ public sealed record MemberStatus
     /// <summary>Whether the data is only in memory, and lost when the process exits.</summary>
     public bool InMemory { get; init; }
 
-    /// <summary>The recovery from a lost quorum that made this cluster from this directory, or null.</summary>
+    /// <summary>The quorum recovery that created this cluster from this data directory, or null.</summary>
     public RecoveryNote? Recovered { get; init; }
 
     /// <summary>The current leader, or null if it is unknown.</summary>

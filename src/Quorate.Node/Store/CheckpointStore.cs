@@ -14,8 +14,8 @@ namespace Quorate.Node;
 /// </remarks>
 internal sealed class CheckpointStore
 {
-    // Freeing a whole segment at once can stall the log's syncs for 10 ms, so each tick frees only a part. With a long
-    // backlog the space matters more.
+    // Freeing a whole segment at once can stall the log's syncs for 10 ms, so each tick frees only a part. The limit is
+    // lifted when many segments are waiting, because free space then matters more.
     private const int FreedBytesPerTick = 2 * 1024 * 1024;
     private const int PacedFilesMax = 256;
 
@@ -38,10 +38,10 @@ internal sealed class CheckpointStore
         StateOptions = options.WithStore(Segments, valueCacheBytes, sharedCacheBytes, NativeHeap.Prefault);
     }
 
-    /// <summary>The roots.</summary>
+    /// <summary>The snapshot files, each of which is the root of a checkpoint.</summary>
     public SnapshotDirectory Snapshots { get; }
 
-    /// <summary>The segments.</summary>
+    /// <summary>The segment files, which hold the values.</summary>
     public SegmentStore Segments { get; }
 
     /// <summary>The settings for a state machine that keeps its values here.</summary>
@@ -117,7 +117,7 @@ internal sealed class CheckpointStore
         }
         catch (StorageException fault)
         {
-            // It is tried again after the next checkpoint.
+            // The deletion is retried after the next checkpoint.
             Snapshots.Report(new StorageFact.LeftoverStays(fault.Path, fault.Message));
             _garbage.Clear();
         }
@@ -153,7 +153,8 @@ internal sealed class CheckpointStore
         }
         catch (Exception fault) when (fault is StateFormatException or DamageException { MayPass: false })
         {
-            // That root can never be loaded. If it is the newest, the running state has its segments open.
+            // A damaged root can never be loaded, so it keeps no segments. If it is the newest, its segments are still
+            // safe from deletion, because the running state has them open.
             return [];
         }
     }

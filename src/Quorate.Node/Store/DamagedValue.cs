@@ -19,16 +19,16 @@ internal sealed class DamagedValue(ValueId id, string name)
     /// <summary>Its key and revision, for log messages.</summary>
     public string Name => name;
 
-    /// <summary>How far its repair has come.</summary>
+    /// <summary>The progress of the value's repair.</summary>
     public RepairState State => _state;
 
     /// <summary>A verified copy, once there is one.</summary>
     public byte[]? Copy => _copy;
 
-    /// <summary>Whether the store needs it and has no copy.</summary>
+    /// <summary>Whether the store still needs the value, and no intact copy has been found.</summary>
     public bool IsMissing => _state is not (RepairState.Recovered or RepairState.Compacted);
 
-    /// <summary>Whether only a copy of a peer's whole state can help.</summary>
+    /// <summary>Whether the value can be repaired only by copying a peer's whole state.</summary>
     public bool NeedsFullCopy { get; set; }
 
     /// <summary>Records the result of an attempt to repair it, and wakes the readers that wait.</summary>

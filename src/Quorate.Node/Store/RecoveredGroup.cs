@@ -14,7 +14,7 @@ namespace Quorate.Node;
 internal sealed record RecoveredGroup(
     GroupLog Log, CheckpointStore Checkpoints, StateMachine Machine, SnapshotMetadata? Snapshot)
 {
-    /// <summary>The last entry that it may have held before its log was lost, if it was.</summary>
+    /// <summary>If the member lost its log, the last entry that the log may have held.</summary>
     public EntryId LastHeld { get; init; }
 
     /// <summary>The last change of users or roles that is not known to be committed, or zero.</summary>
@@ -26,7 +26,7 @@ internal sealed record RecoveredGroup(
     public bool IsFirstStart =>
         Snapshot is null && Log.Recovered.Entries.Count == 1 && Log.Recovered.HardState.Term.Value <= 1;
 
-    /// <summary>What the core starts from.</summary>
+    /// <summary>Builds the initial state of the Raft core.</summary>
     public RaftStart ToRaftStart() => new()
     {
         HardState = Log.Recovered.HardState,

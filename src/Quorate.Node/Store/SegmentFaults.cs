@@ -6,7 +6,7 @@ namespace Quorate.Node;
 /// <remarks>Nothing here is persisted. After a restart, reads and the scrubber find the damage again.</remarks>
 internal sealed class SegmentFaults(ulong id, string path)
 {
-    // Limits the memory for files that wait for the repairer. Its scan finds the rest.
+    // How many damaged values are recorded before the repairer scans the file and finds the rest. This bounds memory.
     private const int ValuesBeforeScanMax = 64;
 
     private readonly Lock _gate = new();
@@ -36,7 +36,10 @@ internal sealed class SegmentFaults(ulong id, string path)
         }
     }
 
-    /// <summary>A missing value prevents a rewrite, unless it is lost and the index needs one.</summary>
+    /// <summary>
+    /// The worst known damage. A missing value prevents rewriting the file, unless no member has that value and a
+    /// damaged index requires the rewrite.
+    /// </summary>
     public SegmentDamage Damage
     {
         get

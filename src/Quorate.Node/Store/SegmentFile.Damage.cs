@@ -50,7 +50,7 @@ internal sealed partial class SegmentFile
             store.Report(faults, isFirst ? new StorageFact.SegmentDamaged(faults.Path, what, IsValue: true) : null);
         }
 
-        // In a burst, this thread may be running the node loop.
+        // Never wait for a repair in a Burst, because this thread may then be running the node loop.
         if (_waitsForRepair && !Burst.IsOpen && !BlockingReads.AreForbidden)
         {
             faults.Find(offset)?.WaitForRepair();
@@ -112,7 +112,7 @@ internal sealed partial class SegmentFile
     private StorageException? FindReadError(long start, long end) =>
         _badBlock is { } bad && bad.Offset < end && bad.Offset + BlockBytes > start ? bad.Error : null;
 
-    // A whole disk may be away for a moment, so data is given up only if the rest of the file is readable meanwhile.
+    // A whole disk may fail briefly, so a block counts as bad only if another part of the file is readable meanwhile.
     private bool IsBadBlock(long offset)
     {
         var other = offset < BlockBytes ? Length - 1 : 0;

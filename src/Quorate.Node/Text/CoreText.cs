@@ -15,7 +15,7 @@ internal static partial class CoreText
         : NodeId.TryParse(match.Value, out var id) && nameOf(id) is { } name ? $"\"{name}\""
         : match.Value);
 
-    /// <summary>For example, <c>entry 7</c> and <c>entries 7 to 9</c>.</summary>
+    /// <summary>Formats a range of entries, such as <c>entry 7</c> or <c>entries 7 to 9</c>.</summary>
     public static string OfEntries(LogIndex first, LogIndex last) => first == last
         ? string.Create(CultureInfo.InvariantCulture, $"entry {first}")
         : string.Create(CultureInfo.InvariantCulture, $"entries {first} to {last}");

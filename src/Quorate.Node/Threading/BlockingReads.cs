@@ -15,7 +15,9 @@ internal static class BlockingReads
     /// <summary>Whether a read that would wait for the disk must throw a <see cref="BlockingReadException"/>.</summary>
     public static bool AreForbidden => _isForbidden || (IsStrict && Burst.IsOpen);
 
-    /// <summary>Forbids them on this thread until the result is disposed. The caller handles the exception.</summary>
+    /// <summary>
+    /// Forbids blocking reads on this thread until the result is disposed. The caller handles the exception.
+    /// </summary>
     public static Scope Forbid() => new(forbids: true);
 
     /// <summary>Marks a turn of a loop that must never wait for the disk; see <see cref="IsStrict"/>.</summary>

@@ -15,7 +15,7 @@ public readonly ref struct Burst : IDisposable
     [ThreadStatic]
     private static Deferred? _ofThread;
 
-    // Null for a burst within another one.
+    // The work deferred during this burst; null if the burst is nested in another one.
     private readonly Deferred? _own;
 
     private Burst(Deferred own) => (_own, own.IsOpen) = (own, true);

@@ -60,7 +60,7 @@ public sealed class LogThread : ILogDisk, IDisposable
         }
         catch (Exception fault)
         {
-            // The sync alone is never retried: the kernel may have dropped the dirty pages.
+            // A failed fsync is never simply retried, because the kernel may have dropped the dirty pages.
             _listener.Failed(write, fault);
         }
     }

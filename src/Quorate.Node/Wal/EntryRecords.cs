@@ -14,7 +14,7 @@ namespace Quorate.Node;
 /// </remarks>
 internal sealed class EntryRecords
 {
-    // Limited because the copy happens within a turn, and so delays heartbeats.
+    // The most that CopyTail copies. It runs on the node loop, so a larger copy would delay heartbeats.
     private const int TailBytesMax = 4 << 20;
 
     private static readonly TimeSpan IdleAfter = TimeSpan.FromSeconds(1);
@@ -46,7 +46,7 @@ internal sealed class EntryRecords
     {
         _unchanged = _unchanged.Last == _last ? _unchanged : (_last, now);
 
-        // Reads of the uncommitted tail need its records in memory.
+        // Shrink only if all entries are committed, because CopyTail needs the uncommitted ones in memory.
         if (now - _unchanged.Since >= _idleTicks && _core.Commit >= _last)
         {
             _arena.Shrink();

@@ -15,7 +15,7 @@ internal sealed class BatchLoader(Action<PendingBatch> loaded)
     private readonly Queue<Watcher> _turns = new();
     private readonly Dictionary<Watcher, PriorityQueue<(PendingBatch, ReadView), long>> _batches = [];
 
-    // For each view that is shared, how many users it has besides the last one.
+    // For each shared read view, its number of users minus one.
     private readonly Dictionary<ReadView, int> _sharers = [];
     private bool _isClosed;
 

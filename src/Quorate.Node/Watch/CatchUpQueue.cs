@@ -22,7 +22,7 @@ internal sealed class CatchUpQueue
         watcher.QueueNode = null;
     }
 
-    /// <summary>An owner accepts events again.</summary>
+    /// <summary>Called when an owner accepts events again, so that its watchers can continue to catch up.</summary>
     public void Unblock(OwnerState owner)
     {
         owner.IsBlocked = false;
@@ -66,7 +66,7 @@ internal sealed class CatchUpQueue
 /// <summary>What the hub knows about one <see cref="IWatchOwner"/>. The pump owns it, except where noted.</summary>
 internal sealed class OwnerState
 {
-    /// <summary>How many watchers it has. Guarded by the hub's lock.</summary>
+    /// <summary>How many watchers the owner has. Guarded by the hub's lock.</summary>
     public int Watchers { get; set; }
 
     /// <summary>The pump step that will register its newest watcher. Guarded by the hub's lock.</summary>
@@ -75,13 +75,13 @@ internal sealed class OwnerState
     /// <summary>How many of its watchers are behind.</summary>
     public int Behind { get; set; }
 
-    /// <summary>Whether it has rejected events and has not been resumed since.</summary>
+    /// <summary>Whether the owner has rejected events and has not been resumed since.</summary>
     public bool IsBlocked { get; set; }
 
     /// <summary>Whether one of its watchers is catching up from disk. The others wait, which bounds memory.</summary>
     public bool IsLoading { get; set; }
 
-    /// <summary>Whether it waits for a turn in the <see cref="CatchUpQueue"/>.</summary>
+    /// <summary>Whether the owner waits for a turn in the <see cref="CatchUpQueue"/>.</summary>
     public bool IsScheduled { get; set; }
 
     /// <summary>Its watchers that wait to catch up.</summary>

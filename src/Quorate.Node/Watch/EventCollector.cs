@@ -9,10 +9,10 @@ namespace Quorate.Node;
 /// <param name="bytesMax">The size of the events after which no further revision is read.</param>
 internal sealed class EventCollector(int bytesMax)
 {
-    // Looking at a record costs about as much as copying this many bytes.
+    // Converts bytes to units of work: examining one record costs about as much as copying this many bytes.
     private const int BytesPerUnit = 64;
 
-    // A watcher reads the log alone as long as at least one record in this many is its own.
+    // A lagging watcher keeps scanning the history while at least one record in this many is in its key range.
     private const int RecordsPerEventMax = 32;
 
     // A batch is delivered only when all its values have been read, so this bounds the wait on a slow disk.
@@ -34,7 +34,8 @@ internal sealed class EventCollector(int bytesMax)
         var (revision, records, bytes, deliveries, cold) = (0L, 0, 0L, 0L, 0);
         while (changes.MoveNext() && changes.Revision <= last)
         {
-            // A response costs far more than one more event in it, so a large audience gets larger steps.
+            // The limit on deliveries is generous, so that each of many watchers still gets a large batch. Sending
+            // another response costs far more than adding an event to one.
             if (changes.Revision != revision
                 && (records >= WorkMax || bytes >= bytesMax || deliveries >= 64 * WorkMax || cold >= ColdEventsMax))
             {
@@ -101,7 +102,7 @@ internal sealed class EventCollector(int bytesMax)
             }
             else if (!watcher.IsSparse && --allowance < 0)
             {
-                // This revision is read again as a whole.
+                // Drop the events of the unfinished revision, which will be read again as a whole.
                 watcher.Found?.RemoveRange(complete, watcher.Found.Count - complete);
                 watcher.IsSparse = true;
                 return revision;

@@ -6,7 +6,7 @@ namespace Quorate.Node;
 /// <summary>Events that were collected for a watcher and wait for values from disk, or for an earlier batch.</summary>
 /// <param name="watcher">The watcher.</param>
 /// <param name="events">Its events; at least one.</param>
-/// <param name="next">They cover everything before this revision.</param>
+/// <param name="next">The first revision that the events do not cover.</param>
 internal sealed class PendingBatch(Watcher watcher, List<WatchEvent> events, long next)
 {
     private int _loaded;
@@ -14,7 +14,7 @@ internal sealed class PendingBatch(Watcher watcher, List<WatchEvent> events, lon
     /// <summary>The watcher.</summary>
     public Watcher Watcher => watcher;
 
-    /// <summary>Its events.</summary>
+    /// <summary>The events that were collected for the watcher.</summary>
     public List<WatchEvent> Events => events;
 
     /// <summary>The first revision that the events do not cover.</summary>
@@ -26,7 +26,7 @@ internal sealed class PendingBatch(Watcher watcher, List<WatchEvent> events, lon
     /// <summary>Whether its owner's other watchers wait for it before they continue to catch up.</summary>
     public bool IsCatchUp { get; } = watcher.Index is null;
 
-    /// <summary>Whether the pump may deliver it. Only the pump uses this.</summary>
+    /// <summary>Whether the batch is ready for delivery. Only the hub's pump uses this.</summary>
     public bool IsReady { get; set; }
 
     /// <summary>What the pump does after it has delivered the batch.</summary>

@@ -22,13 +22,13 @@ namespace Quorate.Node;
 /// <param name="loader">Reads values from disk.</param>
 internal sealed class WatchDispatcher(int batchBytesMax, Action<Watcher> remove, BatchLoader loader)
 {
-    // As in etcd.
+    // The most revisions in one batch, as in etcd.
     private const int BatchRevisionsMax = 1000;
 
-    // Beyond this many retained views, only the synced group may hold on to the oldest.
+    // With more retained views than this, lagging watchers no longer keep the oldest one open. Synced watchers do.
     private const int RetainedViewsMax = 64;
 
-    // Limited because each pending batch may keep a view open.
+    // The number of pending batches is limited, because each may keep a read view open.
     private const int PendingBatchesMax = 64;
 
     private readonly EventCollector _collector = new(batchBytesMax);
@@ -108,7 +108,7 @@ internal sealed class WatchDispatcher(int batchBytesMax, Action<Watcher> remove,
         }
     }
 
-    /// <summary>An owner accepts events again.</summary>
+    /// <summary>Resumes delivery to an owner that accepts events again.</summary>
     public void Resume(OwnerState owner) => _queue.Unblock(owner);
 
     /// <summary>Does one bounded step, and returns whether there was anything to do.</summary>
@@ -141,7 +141,8 @@ internal sealed class WatchDispatcher(int batchBytesMax, Action<Watcher> remove,
 
         if (!TryAdvance(_synced, latest, last))
         {
-            // A snapshot was installed whose history starts later. Watchers that start in the future are not affected.
+            // An installed snapshot has compacted the group's next revision. Watchers that start at a future revision
+            // are not affected.
             var missed = _synced.Next;
             _synced.Next = last + 1;
             Disband(_synced, missed);
@@ -277,7 +278,7 @@ internal sealed class WatchDispatcher(int batchBytesMax, Action<Watcher> remove,
 
     private ChangeReader? ReadThroughIndex(Watcher watcher, ReadView view, ref int budget)
     {
-        // Another watcher has already found this range too large.
+        // A watcher of the same range is in a shared scan, so the range is known to be too large for the index.
         var query = watcher.Query;
         if (_scan.Watchers.Contains(query) || _nextScan.Watchers.Contains(query))
         {
@@ -333,7 +334,7 @@ internal sealed class WatchDispatcher(int batchBytesMax, Action<Watcher> remove,
     {
         lock (watcher.Gate)
         {
-            // An owner accepts the offer to an overflowed watcher even if it is full, in order to cancel the watcher.
+            // A watcher that has overflowed is passed to its owner even if that is full, so that the owner cancels it.
             return !watcher.IsActive
                 || ((!watcher.OwnerState.IsBlocked || watcher.HasOverflowed)
                     && watcher.Owner.TryTake(watcher, batch, upTo));
@@ -368,7 +369,7 @@ internal sealed class WatchDispatcher(int batchBytesMax, Action<Watcher> remove,
         SetBehind(watcher, isBehind: !isCurrent || watcher.Pending is not null);
         if (watcher.Pending is not null && (!isCurrent || IsBacklogged(watcher)))
         {
-            // It is placed again when its batches have been delivered.
+            // The watcher is added to a group or queue once its pending batches have been delivered.
             return;
         }
 

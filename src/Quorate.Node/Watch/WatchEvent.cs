@@ -39,7 +39,7 @@ public sealed class WatchEvent
     /// <summary>The previous version; null if there was none, it is compacted, or no watcher wants it.</summary>
     public KeyValue? Before { get => _coldBefore is null ? field : null; private set; }
 
-    /// <summary>Roughly how much memory it takes; at least its size in a gRPC response.</summary>
+    /// <summary>Roughly how much memory the event takes; at least its size in a gRPC response.</summary>
     internal long Size { get; }
 
     /// <summary>The revision of the change.</summary>
@@ -47,7 +47,7 @@ public sealed class WatchEvent
 
     private long SizeWithoutBefore { get; }
 
-    /// <summary>Its bytes on the wire, encoded for the first watcher and shared by the others.</summary>
+    /// <summary>Returns the encoded event. It is encoded for the first watcher, and shared with the others.</summary>
     /// <param name="withBefore">Whether they include the previous version.</param>
     /// <param name="encode">Encodes them; the same function for every caller.</param>
     public byte[] EncodeOnce(bool withBefore, Func<WatchEvent, bool, byte[]> encode) =>

@@ -15,7 +15,7 @@ public sealed class WatchHub
     // How often the pump checks whether watchers that are behind still need compacted history.
     private const int TrimTicks = 10;
 
-    // Only a pump that has stopped running lets this many pile up.
+    // A safety limit on retained views. It is reached only if the pump has stopped running.
     private const int RetainedViewsMax = 1024;
 
     // How many progress requests may wait for one batch. Others get no response, as for a watcher that is behind.
@@ -128,7 +128,7 @@ public sealed class WatchHub
         Signal?.Invoke();
     }
 
-    /// <summary>An owner that has rejected events accepts them again.</summary>
+    /// <summary>Resumes delivery to an owner that had rejected events because its buffer was full.</summary>
     public void Resume(IWatchOwner owner)
     {
         lock (_gate)
@@ -190,7 +190,7 @@ public sealed class WatchHub
             ReleaseIfClosed();
         }
 
-        // Asynchronously, or the waiting calls would continue on this thread.
+        // Cancel asynchronously, or the waiting calls would continue on this thread.
         _ = _ended.CancelAsync();
     }
 
@@ -292,14 +292,14 @@ public sealed class WatchHub
             view = _openView();
             if (view.Root.IsUnloaded)
             {
-                // The hub is signaled again when the snapshot has been installed.
+                // The keys are unloaded while a snapshot is installed. The hub is signaled again afterwards.
                 view.Dispose();
                 return false;
             }
 
             if (view.CompactRevision.Value > _compactionSeen)
             {
-                // Apply has published a compaction and is about to report it.
+                // This view shows a compaction that apply has not reported to the hub yet, so retain its history now.
                 RetainHistory();
             }
 
@@ -342,8 +342,8 @@ public sealed class WatchHub
         }
     }
 
-    // A client applies a notification for all watchers also to those that it has added since it asked. The lock keeps
-    // it from adding one between the check and the notification.
+    // Sends a progress notification. A client applies a stream-wide one even to watchers that it added after asking, so
+    // the lock keeps it from adding one between the check and the notification.
     private void Answer(Question question, Revision reached)
     {
         lock (_gate)
@@ -366,7 +366,7 @@ public sealed class WatchHub
 
     private void TrimHistory()
     {
-        // This looks at every watcher that is behind, which is too slow for every step.
+        // Trim only every few ticks, because it visits every lagging watcher, which is too slow for every step.
         var now = Interlocked.Read(ref _ticks);
         if (_dispatcher.History.Count > 0 && (_dispatcher.BehindCount == 0 || now / TrimTicks != _trimmedAt))
         {

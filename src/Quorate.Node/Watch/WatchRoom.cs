@@ -10,7 +10,7 @@ public sealed class WatchRoom(long max)
     private readonly Lock _gate = new();
     private long _taken;
 
-    // The limit that was reached, while it is full.
+    // While the buffer is full, the limit that it reached; otherwise null.
     private long? _fullAt;
 
     /// <summary>

@@ -24,11 +24,11 @@ public sealed record WatchQuery(ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte> R
 }
 
 /// <summary>A subscription to changes. The <see cref="WatchHub"/> tracks its position.</summary>
-/// <param name="query">The changes that it wants.</param>
+/// <param name="query">The changes to watch.</param>
 /// <param name="owner">Receives the changes.</param>
 public sealed class Watcher(WatchQuery query, IWatchOwner owner)
 {
-    /// <summary>The changes that it wants.</summary>
+    /// <summary>The changes to watch.</summary>
     public WatchQuery Query { get; } = query;
 
     /// <summary>Receives the watcher's events.</summary>
@@ -37,13 +37,13 @@ public sealed class Watcher(WatchQuery query, IWatchOwner owner)
     /// <summary>Held during a delivery, so that none follows the watcher's removal.</summary>
     internal Lock Gate { get; } = new();
 
-    /// <summary>Whether it has been added and not removed.</summary>
+    /// <summary>Whether the watcher has been added to the hub and not removed.</summary>
     internal bool IsActive { get; set; }
 
-    /// <summary>What the hub knows about its owner; set when it is added.</summary>
+    /// <summary>The hub's state for the watcher's owner; set when the watcher is added.</summary>
     internal OwnerState OwnerState { get; set; } = null!;
 
-    /// <summary>The compact revision when it was added. It never reads history from before that.</summary>
+    /// <summary>The compact revision when the watcher was added. It never reads history from before that.</summary>
     internal long OldestAllowed { get; set; }
 
     /// <summary>
@@ -52,22 +52,22 @@ public sealed class Watcher(WatchQuery query, IWatchOwner owner)
     /// </summary>
     internal long Next { get; set; }
 
-    /// <summary>The index that it is in, if any.</summary>
+    /// <summary>The interval tree that contains the watcher, if any.</summary>
     internal WatcherIndex? Index { get; set; }
 
-    /// <summary>Its position among the watchers of the same range in that index.</summary>
+    /// <summary>The watcher's position among those with the same range in its interval tree.</summary>
     internal int IndexSlot { get; set; }
 
-    /// <summary>Its entry in the list of watchers that are behind, if it is one of them.</summary>
+    /// <summary>The watcher's node in the list of lagging watchers, if it is behind.</summary>
     internal LinkedListNode<Watcher>? BehindNode { get; set; }
 
-    /// <summary>Whether the synced watchers have been offered revisions that it has not.</summary>
+    /// <summary>Whether this watcher lags behind the synced watchers.</summary>
     internal bool IsBehind => BehindNode is not null;
 
-    /// <summary>Its entry in its owner's queue, if it waits to catch up.</summary>
+    /// <summary>The watcher's node in its owner's catch-up queue, if it is queued.</summary>
     internal LinkedListNode<Watcher>? QueueNode { get; set; }
 
-    /// <summary>Whether its last read of the log found mostly changes of other keys.</summary>
+    /// <summary>Whether the watcher's last read of the history found mostly changes outside its key range.</summary>
     internal bool IsSparse { get; set; }
 
     /// <summary>The events collected for it in this step; null if there are none.</summary>
@@ -85,7 +85,9 @@ public sealed class Watcher(WatchQuery query, IWatchOwner owner)
     /// </summary>
     internal bool HasOverflowed { get; private set; }
 
-    /// <summary>Why a change that it wants could not be read, and its revision. Nothing more is offered then.</summary>
+    /// <summary>
+    /// If a watched change could not be read, the error and its revision. The watcher then gets no more events.
+    /// </summary>
     internal (Revision At, Exception Cause)? Failure { get; set; }
 
     /// <summary>Its batches that wait for values from disk, oldest first; null if there are none.</summary>

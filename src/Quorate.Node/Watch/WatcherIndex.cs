@@ -45,7 +45,7 @@ internal sealed class WatcherIndex
         Count--;
     }
 
-    /// <summary>Whether it has a watcher with the same range and filters.</summary>
+    /// <summary>Whether the index has a watcher with the same range and filters.</summary>
     public bool Contains(WatchQuery query) => FindNode(query) is not null;
 
     /// <summary>Adds the watchers that want a change to a list, and returns how many nodes it visited.</summary>

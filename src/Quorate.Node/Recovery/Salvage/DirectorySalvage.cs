@@ -77,7 +77,8 @@ internal sealed class DirectorySalvage
             (state.Losses.Gaps.Count, state.Losses.Lost.Count + state.Losses.Uncertain.Count);
     }
 
-    // An older snapshot, or none, is a second copy of everything after it if the log still has all those entries.
+    // Lists the states from which the log can be replayed. An older snapshot, or an empty state, can replace a damaged
+    // newer snapshot if the log still has all entries after it.
     private List<Action<SalvagedState>> ListStartingPoints()
     {
         var (latest, root) = _snapshots.FirstOrDefault();

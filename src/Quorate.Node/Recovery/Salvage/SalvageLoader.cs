@@ -79,7 +79,7 @@ internal sealed class SalvageLoader(SalvageSource source, StateMachine machine, 
         Complete(meta, tables.With(tables.Find(leases.Name), leases));
     }
 
-    // The next verified version bounds the revisions that a damaged index can have held.
+    // Adds the segments whose index is damaged. Their versions must all precede the next verified one, `before`.
     private void AddUnverified(VersionId before, long floor)
     {
         if (_unverified.Count == 0)
@@ -95,7 +95,8 @@ internal sealed class SalvageLoader(SalvageSource source, StateMachine machine, 
             $"the index of {names} is damaged: of its {total} versions between revisions {after.Revision} and "
             + $"{before.Revision}, {total - (_rows - rows)} are lost with their keys, and the rest cannot be verified");
 
-        // Up to the lowest floor, the root marks every superseded version as dead. So a live one is not outdated.
+        // Up to the lowest compact revision, the checkpoint marks every superseded version as dead. If the damage is
+        // within that range, no lost version can have overwritten an earlier live one.
         var newest = before.Sub == 0 ? before.Revision - 1 : before.Revision;
         losses.Doubt(newest <= floor ? after : default, before);
         _unverified.Clear();

@@ -30,7 +30,7 @@ internal sealed class SalvageLosses
     private readonly List<(VersionId After, VersionId Before)> _doubtedVersions = [];
     private readonly SortedDictionary<ReadOnlyMemory<byte>, long> _doubtedKeys = new(KeyRange.Order);
 
-    /// <summary>Changes that are missing, one sentence for each run. After one, revisions may be off.</summary>
+    /// <summary>One sentence for each run of missing changes. Revision numbers after a gap may be wrong.</summary>
     public List<string> Gaps { get; } = [];
 
     /// <summary>The versions with a damaged value, once resolved.</summary>

@@ -74,7 +74,7 @@ internal sealed class SalvageReplay(StateMachine machine, SalvageLosses losses) 
         {
             AddGap(first == index ? $"log entry {index} is lost" : $"log entries {first} to {index} are lost");
 
-            // One of them may have raised the feature level.
+            // One of the lost entries may have raised the feature level, so assume the highest.
             machine.Amend(meta => meta with
             {
                 Applied = new AppliedId(meta.Applied.Term, index),

@@ -4,7 +4,7 @@ namespace Quorate.Node;
 
 /// <summary>What could be read of a data directory.</summary>
 /// <param name="Machine">The state. Reading a damaged value from it throws.</param>
-/// <param name="Losses">What it lacks.</param>
+/// <param name="Losses">The data that could not be recovered.</param>
 internal sealed record SalvagedState(StateMachine Machine, SalvageLosses Losses) : IDisposable
 {
     /// <summary>

@@ -141,7 +141,7 @@ internal sealed class SegmentSalvage
     {
         var (prefix, suffix) = (Walk(_index, 0, out var end), FindSuffix(_index));
 
-        // The damage may begin inside the last key before it.
+        // Skip the last entry before the damage, because the damage may begin inside its key.
         var whole = prefix.SkipLast(end == _index.Length ? 0 : 1);
         _rows.AddRange(Locate(bytes, whole, ordinal: 0, SegmentInfo.Magic.Length)
             .Concat(Locate(bytes, suffix, Info.Rows - suffix.Count, Info.IndexOffset - SumValues(suffix)))
