@@ -7,7 +7,9 @@ namespace Quorate.Server;
 /// <summary>Determines which web page, if any, has sent a request; see "Browsers" in SECURITY.md.</summary>
 internal static class BrowserRequests
 {
-    /// <summary>The dashboard sends it with every call. No other origin can, because CORS never allows it.</summary>
+    /// <summary>
+    /// The header that the dashboard sends with every call. No other origin can send it, because CORS never allows it.
+    /// </summary>
     public const string DashboardHeader = "Quorate-Dashboard";
 
     /// <summary>Whether the request claims to come from the dashboard.</summary>
@@ -42,8 +44,8 @@ internal static class BrowserRequests
             return site is not ("same-origin" or "none");
         }
 
-        // A GET for an image or a link has no Origin. PowerShell's User-Agent also starts with Mozilla, but it sends no
-        // Accept-Language.
+        // Without Sec-Fetch-Site, detect a browser by its other headers, since a GET for an image or a link has no
+        // Origin. PowerShell's User-Agent also starts with Mozilla, but it sends no Accept-Language.
         var headers = request.Headers;
         return headers.UserAgent.ToString().StartsWith("Mozilla/", StringComparison.Ordinal)
             && (headers.Origin.Count > 0 ? !IsSameOrigin(request) : headers.ContainsKey("Accept-Language"));
@@ -56,7 +58,9 @@ internal static class BrowserRequests
         && !(Uri.TryCreate(request.Headers.Origin, UriKind.Absolute, out var origin)
             && (origin.IsLoopback || origin.Host.Equals(HostOf(request), StringComparison.OrdinalIgnoreCase)));
 
-    /// <summary>The host as it was sent. The request's own property throws for malformed names.</summary>
+    /// <summary>
+    /// The host name from the raw Host header. <c>HttpRequest.Host</c> would throw for a malformed name.
+    /// </summary>
     public static string HostOf(HttpRequest request) => new HostString(request.Headers.Host.ToString()).Host;
 
     private static string? FetchSiteOf(HttpRequest request) => request.Headers["Sec-Fetch-Site"];

@@ -22,7 +22,8 @@ internal static class ResponseWrites
             http.Features.Get<MemoryReservation>()?.Grow(heldBytes);
         }
 
-        // Kestrel copies a whole write into a pool that never shrinks. Our HTTP/2 listener counts its own copy.
+        // Write to Kestrel in slices, because it copies each whole write into a pool that never shrinks. Our HTTP/2
+        // listener needs no slices, because it charges its copy to the memory budget.
         var output = http.Response.BodyWriter;
         for (; body.Length > SliceBytes && output is not Transport.Http2.Http2Response; body = body[SliceBytes..])
         {

@@ -100,7 +100,7 @@ internal sealed class Router(WebAccess access, HttpApi api, GrpcApi grpc)
             return isForGateway || !isSafeMethod || FindRouteName(http) is "set" or "remove" or "join";
         }
 
-        // For admin routes, AdminGuard applies this rule.
+        // Admin routes are not listed here, because AdminGuard checks their origin.
         return NamesOtherHost(request) && (isForGateway || FindRouteName(http) switch
         {
             "set" or "remove" => !HttpMethods.IsOptions(method),

@@ -12,7 +12,7 @@ internal enum Access
     /// <summary>Like <see cref="Admin"/>, for setting up and shutting down a whole cluster.</summary>
     Setup,
 
-    /// <summary>Like <see cref="Setup"/>, or a node with a peer certificate.</summary>
+    /// <summary>Like <see cref="Setup"/>, but also allows a node with a peer certificate.</summary>
     Join,
 
     /// <summary>Requires the root role, because the call reads across all keys. It changes nothing.</summary>
@@ -24,10 +24,10 @@ internal enum Access
     /// <summary>Anyone may open the stream. Each request on it needs <see cref="Scoped"/>.</summary>
     ScopedPerRequest,
 
-    /// <summary>Any user.</summary>
+    /// <summary>Requires an authenticated user, with any roles.</summary>
     User,
 
-    /// <summary>Any user, or a node with a peer certificate.</summary>
+    /// <summary>Requires an authenticated user, or a node with a peer certificate.</summary>
     UserOrPeer,
 
     /// <summary>No credentials are needed, and none are checked.</summary>

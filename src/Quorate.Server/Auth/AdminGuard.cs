@@ -22,7 +22,7 @@ internal sealed class AdminGuard(IHostedMember member, bool isOpen, bool allowsR
             return null;
         }
 
-        // A page in a browser on this machine connects from loopback too.
+        // Check this before trusting loopback, because a web page in a local browser also connects from there.
         if (caller.IsWebPage)
         {
             return new Failure(

@@ -6,14 +6,14 @@ namespace Quorate.Server;
 /// <summary>Formats keys for <see cref="AuditEvent.Target"/>.</summary>
 internal static class AuditKeys
 {
-    // More than the log records, so that it still marks the text as truncated.
+    // These limits exceed what the audit log records, so that the log still marks a long target as truncated.
     private const int KeyBytesMax = 2048, ItemsMax = 128;
 
-    /// <summary>A key or a range.</summary>
+    /// <summary>Formats a key or a key range.</summary>
     public static string Of(ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> rangeEnd = default) =>
         rangeEnd.IsEmpty ? $"key {Text(key.Span)}" : $"keys [{Text(key.Span)}, {Text(rangeEnd.Span)})";
 
-    /// <summary>What an edit does to which keys.</summary>
+    /// <summary>Formats a revert, copy or move with the keys that it affects.</summary>
     public static string Of(KeyEdit edit)
     {
         var keys = string.Join(" to ", edit.Reads.Select(static span => Of(span.Key, span.RangeEnd)));
@@ -27,7 +27,7 @@ internal static class AuditKeys
         };
     }
 
-    /// <summary>Several targets without repetitions; null if there are none.</summary>
+    /// <summary>Joins several targets, without duplicates. Returns null if there are none.</summary>
     public static string? Join(IEnumerable<string?> targets) =>
         string.Join(", ", targets.OfType<string>().Distinct().Take(ItemsMax)) is { Length: > 0 } text ? text : null;
 

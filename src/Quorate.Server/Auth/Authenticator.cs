@@ -10,7 +10,7 @@ namespace Quorate.Server;
 /// Turns the credentials of a request into its caller, for every API. A token or password overrides a certificate.
 /// Known credentials are checked synchronously, so this may run on an I/O thread.
 /// </summary>
-/// <param name="member">Has the users and the simple tokens.</param>
+/// <param name="member">Supplies the users and the simple tokens.</param>
 /// <param name="passwords">Checks passwords.</param>
 /// <param name="simple">Checks simple tokens.</param>
 /// <param name="jwt">Checks JWTs; null if this member uses simple tokens.</param>
@@ -68,7 +68,8 @@ internal sealed class Authenticator(
         Credentials credentials, Task<VerifiedCertificate> sender, CancellationToken cancellationToken) =>
         await AuthenticateAsync(credentials with { Presented = await sender }, cancellationToken);
 
-    // Null if the decision needs a signature check, bcrypt or a newer table.
+    // Identifies the caller from cached results. Returns null if that needs a signature check, bcrypt or a newer auth
+    // table.
     private Caller? FindKnown(in Credentials credentials, AuthTable table)
     {
         if (!table.IsEnabled)
@@ -94,7 +95,8 @@ internal sealed class Authenticator(
             : null;
     }
 
-    // A new secret may mean that auth has been enabled, and that this member has not applied that yet.
+    // Whether a token or password has not been seen yet while auth is off. That may mean that auth was just enabled,
+    // and this member has not applied the change.
     private bool IsNewWhileOff(in Credentials credentials) => _ignored[SlotOf(credentials, out var code)] != code;
 
     private int SlotOf(in Credentials credentials, out int code)
@@ -175,7 +177,8 @@ internal sealed class Authenticator(
                 return Reject(credentials, Behind);
             }
 
-            // If the token is still ahead, another issuer has chosen its revision. etcd accepts that too.
+            // If the token's auth revision is still ahead after catching up, an external issuer chose it. etcd accepts
+            // such tokens too.
             table = member.Auth;
             claims.CaughtUpAt = table.Revision;
         }

@@ -6,7 +6,7 @@ using Quorate.Raft;
 namespace Quorate.Server;
 
 /// <summary>Decides what a caller may do, for every API; see SECURITY.md.</summary>
-/// <param name="member">Has the users and roles.</param>
+/// <param name="member">Supplies the users and roles.</param>
 /// <param name="authenticator">Identifies callers.</param>
 /// <param name="guard">Protects admin calls while auth is off.</param>
 internal sealed class Authorizer(IHostedMember member, Authenticator authenticator, AdminGuard guard)

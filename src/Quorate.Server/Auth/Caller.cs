@@ -4,7 +4,10 @@ namespace Quorate.Server;
 /// <param name="Credentials">What the request claimed, and where it came from.</param>
 internal sealed record Caller(Credentials Credentials)
 {
-    /// <summary>Each request has its own caller, which carries this through all layers.</summary>
+    /// <summary>
+    /// The usage statistics of the request. They are stored here because each request has its own caller object, which
+    /// passes through all layers.
+    /// </summary>
     public RequestUsage Usage;
 
     /// <summary>The node itself, for writes that it makes on its own behalf. It may do everything.</summary>

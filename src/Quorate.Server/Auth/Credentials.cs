@@ -16,7 +16,9 @@ internal readonly record struct Credentials(IPAddress? Address)
     /// <summary>Whether a web page sent the request, other than the node's own dashboard.</summary>
     public bool IsWebPage { get; private init; }
 
-    /// <summary>Whether it uses etcd's API, where admin calls are open to every host while auth is off.</summary>
+    /// <summary>
+    /// Whether the request uses etcd's API, where admin calls are open to every host while auth is off.
+    /// </summary>
     public bool IsEtcdClient { get; init; }
 
     /// <summary>The token, without its scheme.</summary>
@@ -34,7 +36,7 @@ internal readonly record struct Credentials(IPAddress? Address)
     /// <summary>The value of <see cref="ForwardedHeader"/>, which anyone can send.</summary>
     public string? Forwarded { get; private init; }
 
-    /// <summary>The client's address in <see cref="Forwarded"/>, whether or not that is true.</summary>
+    /// <summary>The client address claimed in <see cref="Forwarded"/>. It is not verified.</summary>
     public IPAddress? ForwardedFor => IPAddress.TryParse(After(AddressPrefix, Forwarded), out var given) ? given : null;
 
     /// <summary>
@@ -47,7 +49,7 @@ internal readonly record struct Credentials(IPAddress? Address)
             ? new VerifiedCertificate(peer.IsMember ? Uri.UnescapeDataString(user) : null, IsPeer: false)
             : null;
 
-    /// <summary>The user in basic credentials or in <see cref="Forwarded"/>, whether or not that is true.</summary>
+    /// <summary>The user claimed in basic credentials or in <see cref="Forwarded"/>. It is not verified.</summary>
     public string? ClaimedUser => TryGetPassword(out var name, out _) ? name
         : After(UserPrefix, Forwarded) is { } user ? Uri.UnescapeDataString(user)
         : null;

@@ -16,7 +16,8 @@ internal static class PeerAccess
             return denial;
         }
 
-        // With a shared CA, a user's certificate may look like a node's. Joining would give that user all keys.
+        // Reject a certificate that names a non-root user, unless it is a member's. With a shared CA, a user's
+        // certificate may look like a node's, and joining would give that user all keys.
         certificate = certificate.PeerLookup is { } lookup ? await lookup.Value : certificate;
         var isRestrictedUser = table.Users.Find(certificate.PeerName)?.Roles.Contains(AuthTable.Root) == false;
         return certificate.IsPeer && (certificate.IsMember || !isRestrictedUser) ? null : denial;

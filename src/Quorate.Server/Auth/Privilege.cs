@@ -26,7 +26,7 @@ internal readonly struct Privilege
     /// <summary>The root role. This is also the default value.</summary>
     public static Privilege Root => new(Kind.Root);
 
-    /// <summary>Any user.</summary>
+    /// <summary>The privilege that every authenticated user has.</summary>
     public static Privilege AnyUser => new(Kind.User);
 
     /// <summary>Whether only the root role has this privilege.</summary>
@@ -35,7 +35,7 @@ internal readonly struct Privilege
     /// <summary>Whether this is the privilege to run a command. No other kind needs a view.</summary>
     public bool IsForCommand => _kind == Kind.Run;
 
-    /// <summary>The keys that it covers, for the message of a denial.</summary>
+    /// <summary>The keys that the privilege covers, for the error message when it is denied.</summary>
     public IEnumerable<KeyNeed> Keys => _kind switch
     {
         Kind.Read => [KeyNeed.Read(_keys)],

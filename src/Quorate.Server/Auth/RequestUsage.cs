@@ -7,10 +7,10 @@ namespace Quorate.Server;
 /// <summary>What is recorded about a request while it is served, to be counted when it ends.</summary>
 internal record struct RequestUsage
 {
-    /// <summary>The prefix of the first key that it has read or written; empty if there is none.</summary>
+    /// <summary>The prefix of the first key that the request has read or written; empty if there is none.</summary>
     public KeyPrefix Prefix { get; private set; }
 
-    /// <summary>How long a limit has delayed it. That is not the server's latency.</summary>
+    /// <summary>How long a rate limit has delayed the request. This does not count as server latency.</summary>
     public TimeSpan Delay { get; set; }
 
     /// <summary>The bytes of the HTTP bodies that have been read and written.</summary>
@@ -26,8 +26,8 @@ internal record struct RequestUsage
 }
 
 /// <summary>
-/// The first one or two folders of a key, or the key itself if it has none. It is an inline copy, because the buffer
-/// of a request is reused.
+/// The first one or two slash-separated segments of a key, or the key itself if it has none. It is an inline copy,
+/// because the buffer of a request is reused.
 /// </summary>
 internal readonly struct KeyPrefix : IEquatable<KeyPrefix>
 {
@@ -44,7 +44,7 @@ internal readonly struct KeyPrefix : IEquatable<KeyPrefix>
 
     public bool IsEmpty => _length == 0;
 
-    /// <summary>The first folder if there are two, else empty.</summary>
+    /// <summary>The first path segment if the prefix has two; otherwise empty.</summary>
     public KeyPrefix Parent =>
         FolderLength(_bytes[.._length]) is var first && first < _length ? new(_bytes[..first]) : default;
 

@@ -22,7 +22,7 @@ internal static class BackupAuth
     public const string EnabledKey = "authEnabled";
     public const string RevisionKey = "authRevision";
 
-    /// <summary>The three buckets of a table.</summary>
+    /// <summary>Converts the auth table to etcd's three auth buckets.</summary>
     public static IEnumerable<BoltBucket> BucketsOf(AuthTable auth) =>
     [
         new(

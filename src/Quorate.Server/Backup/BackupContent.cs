@@ -19,7 +19,8 @@ internal static class BackupContent
             return;
         }
 
-        // It is not disposed after a failure, because that would write a valid trailer after incomplete content.
+        // The gzip stream is not disposed after a failure, because that would write a valid trailer after incomplete
+        // content.
         var gzip = new GZipStream(target, new ZLibCompressionOptions { CompressionLevel = 2 }, leaveOpen: true);
         write(gzip);
         gzip.Dispose();

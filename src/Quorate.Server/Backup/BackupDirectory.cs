@@ -97,7 +97,7 @@ internal sealed class BackupDirectory(string path) : IBackupDestination
         BackupContent.Verify(name, stored, cancellationToken);
         if (!BackupContent.IsGzip(name))
         {
-            // Opening it validates every page, which needs random access.
+            // Opening the backup validates every page, which needs a file with random access.
             using var file = new RealFileSystem().Open(partial, writable: false);
             _ = new BackupFile(file, cancellationToken);
         }

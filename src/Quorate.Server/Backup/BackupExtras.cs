@@ -20,7 +20,7 @@ internal static class BackupExtras
     /// <summary>The buckets of a view; none if it has nothing that etcd's buckets lack.</summary>
     /// <param name="view">The state.</param>
     /// <param name="revision">The backup's revision.</param>
-    /// <param name="history">The entries of the versions that only a floor keeps.</param>
+    /// <param name="history">The entries of the compacted versions that only a retention policy keeps.</param>
     /// <param name="cancellationToken">Ends the enumerations.</param>
     public static BoltBucket[] BucketsOf(
         ReadView view, Revision revision, IEnumerable<BoltEntry> history, CancellationToken cancellationToken)
@@ -57,7 +57,7 @@ internal static class BackupExtras
         where T : ReplicatedTable => entriesOf(BucketOf(empty))
         .Aggregate(empty, static (table, entry) => (T)table.WithRow(entry.Value.Span, StateLimits.Default));
 
-    /// <summary>Adds the revisions of their grants to leases.</summary>
+    /// <summary>Sets each lease's grant revision from the backup.</summary>
     public static Lease[] AddGrants(IEnumerable<Lease> leases, IEnumerable<BoltEntry> entries, Revision newest)
     {
         var grants = new Dictionary<long, long>();
@@ -69,7 +69,7 @@ internal static class BackupExtras
                 throw new InvalidDataException($"its bucket '{Leases}' is damaged");
             }
 
-            // The restored cluster uses later revisions again.
+            // A grant after the restored revision becomes unknown (0), because the new cluster reuses those revisions.
             grants[id] = revision <= newest.Value ? revision : 0;
         }
 
@@ -112,7 +112,7 @@ internal static class BackupExtras
         }
     }
 
-    // A backup has no caps, so they are applied to all its times.
+    // A backup does not store clock corrections, so they are applied to the floors' times before saving.
     private static FloorTable CapFloors(ReplicatedTables tables, Revision compact) => tables.Floors.WithRanges(
         tables.Floors.Ranges.Select(range => range with { UnixMs = tables.Clock.Cap(range.Floor, range.UnixMs) }),
         tables.Floors.LastCompaction(compact), compact);

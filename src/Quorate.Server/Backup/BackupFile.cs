@@ -14,7 +14,8 @@ public sealed class BackupFile
     private const int SectorBytes = 512;
     private const int StepBytes = 1 << 20;
 
-    // For a lease that ended before the backup, whose TTL is therefore unknown.
+    // The TTL of a lease that must be recreated for a restore at an earlier revision. The lease ended before the
+    // backup, so its original TTL is unknown.
     private const long RecreatedLeaseSeconds = 3600;
 
     private readonly IFile _file;
@@ -39,13 +40,14 @@ public sealed class BackupFile
 
         Hash = _bolt.ComputeChecksum();
 
-        // A compaction counts from when it was scheduled, and may have dropped the newest change if that was a delete.
+        // A scheduled compaction counts even if it did not finish. It may have dropped the newest change, if that was a
+        // delete.
         CompactRevision = new[] { BackupSchema.FinishedCompaction, BackupSchema.ScheduledCompaction }
             .Max(name => RevisionOf(Find(BackupSchema.Meta, name)));
         var newest = ReadOnlyMemory<byte>.Empty;
         foreach (var entry in EntriesOf(BackupSchema.Keys))
         {
-            // To etcd, markers are versions of one key, so a later one replaces an earlier one.
+            // Keep only the last --bump-revision marker, because etcd treats all markers as versions of one key.
             (newest, _marker) = (entry.Key, BackupSchema.IsBumpMarker(entry) ? entry.Key : _marker);
         }
 
@@ -64,7 +66,7 @@ public sealed class BackupFile
     /// <summary>The oldest revision that can be read.</summary>
     public Revision CompactRevision { get; }
 
-    /// <summary>The size of the database in it.</summary>
+    /// <summary>The size of the bbolt database in the file.</summary>
     public long Bytes => _bolt.Bytes;
 
     /// <summary>The storage version that it names; empty for Quorate, and for etcd before 3.6.</summary>
@@ -73,10 +75,10 @@ public sealed class BackupFile
     /// <summary>Whether its cluster had authentication enabled.</summary>
     public bool HadAuthentication => Find(BackupAuth.State, BackupAuth.EnabledKey) is [1];
 
-    /// <summary>Whether it ends with a SHA-256. A copy out of etcd's data directory does not.</summary>
+    /// <summary>Whether the file ends with a SHA-256. A file copied from etcd's data directory does not.</summary>
     public bool HasDigest => _file.Length % SectorBytes == SHA256.HashSizeInBytes;
 
-    // Without the bump marker, which has no key.
+    // All key versions, oldest first. The marker that --bump-revision writes is skipped, because it has no key.
     internal IEnumerable<KeyVersion> Versions => BackupExtras
         .Merge(EntriesOf(BackupSchema.Keys), ExtrasOf(BackupExtras.History))
         .Select(BackupSchema.DecodeVersion).Where(static version => !version.Kv.Key.IsEmpty);
@@ -84,7 +86,7 @@ public sealed class BackupFile
     /// <summary>Whether its stamps, policies and kept history are ignored, because etcd has changed the rest.</summary>
     internal bool HasStaleExtras { get; }
 
-    /// <summary>The oldest revision at which it has all keys.</summary>
+    /// <summary>The oldest revision at which the backup has all keys.</summary>
     internal Revision OldestRevision => new(
         Floors.Ranges.Select(static range => range.Floor).DefaultIfEmpty(CompactRevision.Value).Append(1).Max());
 
@@ -118,7 +120,7 @@ public sealed class BackupFile
     public int CountKeys() => SortedHistory.Of(Versions, static version => version.IsDelete)
         .Count(static version => version is { IsLatest: true, Fact: false });
 
-    /// <summary>Its history, leases, users, roles and policies. The keys are read when it is loaded.</summary>
+    /// <summary>Returns the backup's history, leases, users, roles and policies. The keys are read lazily.</summary>
     public StateImport ToState()
     {
         var leases = ReadLeases(Revision);
@@ -143,7 +145,7 @@ public sealed class BackupFile
             return state;
         }
 
-        // A key whose lease does not exist would never expire.
+        // Leases that have ended since that revision are recreated, because their keys would otherwise never expire.
         state = state.UpTo(at);
         var known = state.Leases.Select(static lease => lease.Id).Append(0).ToHashSet();
         var recreated = SortedHistory.Of(state.Versions, static version => version.Kv.Lease)
@@ -151,7 +153,8 @@ public sealed class BackupFile
             .Select(static version => version.Fact).Distinct().Order()
             .Select(static id => new Lease(id, RecreatedLeaseSeconds, RenewedAt: 1));
 
-        // The hash differs, so that members restored at different revisions reject each other even after a bump.
+        // Mix the revision into the hash, so that members restored at different revisions reject each other, even after
+        // --bump-revision.
         return state with
         {
             Leases = [.. ReadLeases(at), .. recreated],

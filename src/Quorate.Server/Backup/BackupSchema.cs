@@ -25,7 +25,8 @@ internal static class BackupSchema
     private const byte Separator = (byte)'_';
     private const byte DeleteMark = (byte)'t';
 
-    // etcd expects them. A restored cluster has other members, so neither members nor their alarms are saved.
+    // etcd requires these buckets, so they are written empty. A restored cluster has other members, so neither members
+    // nor their alarms are saved.
     private static readonly string[] EmptyBuckets = ["alarm", "cluster", "members", "members_removed"];
 
     /// <summary>The buckets that hold a view, which must stay open while they are read.</summary>

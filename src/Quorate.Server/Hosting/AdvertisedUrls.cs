@@ -12,7 +12,7 @@ internal static class AdvertisedUrls
         .. PeerFaults("advertised peer URL", settings.AdvertisePeerUrls),
         .. PeerFaults("initial cluster URL", settings.InitialCluster.SelectMany(static member => member.PeerUrls)),
 
-        // A client URL with another scheme is only listed for clients, and no member uses it.
+        // Only HTTP(S) client URLs are checked. Others are just listed for clients, and no member dials them.
         .. from url in settings.AdvertiseClientUrls
            where NodeUrl.UsesTcp(url) && NodeUrl.ToRequestUrl(url) is null
            select $"advertised client URL '{url}' has no valid host and port",
@@ -35,7 +35,7 @@ internal static class AdvertisedUrls
         }
     }
 
-    // Peers are known to reach this machine under the host of its peer URL.
+    // Prefers the host of a peer URL, because other machines are known to reach this one by that name.
     private static string HostName(MemberOptions settings) =>
         settings.AdvertisePeerUrls.Where(NodeUrl.UsesTcp).Select(static url => new Uri(url))
             .FirstOrDefault(static uri => !uri.IsLoopback)?.Host ?? Dns.GetHostName();

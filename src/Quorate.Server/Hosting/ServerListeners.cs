@@ -39,10 +39,10 @@ internal sealed class ServerListeners : IDisposable
     /// <summary>The limit that both listeners share.</summary>
     public ConnectionLimit Connections { get; }
 
-    /// <summary>Null if there are no client URLs.</summary>
+    /// <summary>The client listener; null if there are no client URLs.</summary>
     public ClientListener? Client { get; }
 
-    /// <summary>Null if there are no metrics URLs.</summary>
+    /// <summary>The metrics listener; null if there are no metrics URLs.</summary>
     public ClientListener? Metrics { get; }
 
     /// <summary>Runs the loader, which blocks this thread, and starts the listeners early if it takes long.</summary>

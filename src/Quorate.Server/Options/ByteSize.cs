@@ -39,7 +39,7 @@ internal static class ByteSize
             return false;
         }
 
-        // Rounded away from zero, since 0 has a meaning of its own in most settings.
+        // Round away from zero, because 0 has a special meaning in most settings.
         bytes = Math.Sign(count) * (long)Math.Ceiling(Math.Abs(count) * scale);
         return true;
     }

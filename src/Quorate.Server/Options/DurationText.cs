@@ -21,7 +21,7 @@ internal static class DurationText
             return true;
         }
 
-        // "6M" may mean minutes or months.
+        // Reject "6M", which could mean minutes or months.
         if (text.IsEmpty || (text[^1] == 'M' && !text[..^1].ContainsAnyExcept("0123456789. ")))
         {
             return false;
@@ -36,7 +36,7 @@ internal static class DurationText
             }
         }
 
-        // Rounded up, because zero has a meaning of its own in most settings.
+        // Round up, because zero has a special meaning in most settings.
         duration = TimeSpan.FromTicks((long)Math.Ceiling(ticks));
         return true;
     }

@@ -53,7 +53,7 @@ public sealed record JoinOptions
         ArgumentNullException.ThrowIfNull(text);
         var isValid = NodeUrl.TryParse(UrlOf(text), out var target) && (target.IsUnix || target.Port != 0);
 
-        // Not every socket path fits a Uri. The connection is made from the target itself.
+        // For a Unix socket the Uri is a placeholder, since not every path fits one. Connections use the target text.
         var authority = isValid && !target.IsUnix ? target.Authority : LocalHost;
         url = new Uri($"{target.Scheme}://{authority}/join");
         return isValid ? null : $"'{text}' is not HOST:PORT or :PORT";

@@ -49,7 +49,7 @@ public sealed class ServerOptions
     /// <summary>The domain of <c>--discovery-srv</c>, which peer certificates from public CAs must name.</summary>
     internal string? DiscoveryDomain { get; init; }
 
-    /// <summary>The files of a test node, which outlive it.</summary>
+    /// <summary>The file system of a test node, which survives the node's restarts.</summary>
     internal Storage.IFileSystem? Files { get; init; }
 
     /// <summary>Replaces the member's clock for stamps, leases and claims, for tests.</summary>

@@ -6,10 +6,10 @@ internal sealed class ConnectionLimit(MemoryBudget budget, int max)
     /// <summary>The reason of the error for a connection above the maximum number.</summary>
     public const string Reason = "max_connections";
 
-    // The socket, its buffers, and one small request over HTTP/1.1.
+    // The memory charged for each connection: its socket, its buffers, and one small HTTP/1.1 request.
     private const int ConnectionBytes = 32 << 10;
 
-    // SslStream's 32 KiB read buffer, and the TLS library's state and record buffers.
+    // The additional charge for TLS: SslStream's 32 KiB read buffer, and the TLS library's state and record buffers.
     private const int TlsBytes = 96 << 10;
 
     private int _open;
@@ -63,7 +63,9 @@ internal sealed class Admission(MemoryAccount account, Failure? rejection, Actio
     /// <summary>The connection's account in the memory budget.</summary>
     public MemoryAccount Account => account;
 
-    /// <summary>Null if it was admitted. Otherwise its requests get this error, and it is closed soon.</summary>
+    /// <summary>
+    /// Null if the connection was admitted. Otherwise its requests get this error, and it is closed soon.
+    /// </summary>
     public Failure? Rejection => rejection;
 
     /// <inheritdoc/>

@@ -10,18 +10,18 @@ namespace Quorate.Server;
 /// </remarks>
 internal sealed class MemoryAccount(MemoryBudget budget) : IDisposable
 {
-    // Granted however full the budget is, so that an open connection can always put, get and renew.
+    // Each connection gets this much even if the budget is full, so that it can always put, get and renew leases.
     private const long GuaranteedBytes = 24 << 10;
 
-    // The part of the unused budget that a connection may hold above the ceiling.
+    // Above the ceiling, a connection may still hold 1/64 of the unused budget.
     private const int SmallShareDivisor = 64;
 
-    // Marks a counter of a disposed account. No sum of charges brings it near zero.
+    // The value of a disposed account's counters. It is so negative that later charges cannot bring it near zero.
     private const long Closed = long.MinValue / 2;
 
     private readonly long[] _used = new long[(int)MemoryUse.Data + 1];
 
-    /// <summary>The budget that it charges.</summary>
+    /// <summary>The memory budget that this account charges.</summary>
     public MemoryBudget Budget => budget;
 
     /// <summary>The bytes charged for one kind of use.</summary>

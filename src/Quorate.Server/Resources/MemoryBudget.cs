@@ -12,7 +12,8 @@ internal sealed class MemoryBudget(long limit)
     // Waiters are polled, so that releasing memory costs one atomic addition.
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(20);
 
-    // The rest is for the store, the log, peers, and garbage that has not been collected yet.
+    // The default budget is a quarter of the heap limit. The rest is for the store, the log, peers, and garbage that
+    // has not been collected yet.
     private static readonly MemoryBudget ProcessDefault =
         new(Math.Max(MinBytes, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 4));
 
@@ -25,7 +26,7 @@ internal sealed class MemoryBudget(long limit)
     /// <summary>The size of the budget in bytes.</summary>
     public long Limit => limit;
 
-    /// <summary>The bytes charged to it.</summary>
+    /// <summary>The bytes currently charged to the budget.</summary>
     public long Used => Volatile.Read(ref _used);
 
     /// <summary>How many requests and connections were rejected because they did not fit.</summary>

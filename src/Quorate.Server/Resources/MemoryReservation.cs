@@ -20,7 +20,7 @@ internal sealed class MemoryReservation(MemoryAccount account) : IDisposable
     /// <summary>The account of the connection that is charged.</summary>
     public MemoryAccount Account => account;
 
-    /// <summary>Bytes charged for each payload byte: JSON takes several copies.</summary>
+    /// <summary>The bytes charged for each payload byte. It exceeds 1 for JSON, which needs several copies.</summary>
     public int Weight { get; set; } = 1;
 
     /// <summary>The largest payload that fits when the budget is otherwise unused.</summary>

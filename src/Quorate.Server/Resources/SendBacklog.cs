@@ -22,7 +22,9 @@ internal sealed class SendBacklog
     /// </summary>
     public const int LargeBytes = 8 << 10;
 
-    /// <summary>Caps what one response counts: one range, or a few concurrent ones, may exceed all limits.</summary>
+    /// <summary>
+    /// The most that one response counts toward the backlog limits, so that a few very large ranges can still be sent.
+    /// </summary>
     public const long CountedBytesMax = 4 << 20;
 
     private const long ManyBytes = 1 << 20;
@@ -105,7 +107,8 @@ internal sealed class SendBacklog
 
     private bool IsCrowded => Volatile.Read(ref _whole) >= CrowdedBytes || IsOverShare || IsFull;
 
-    // Waiting for a client to read does it no harm, so backpressure starts long before requests would be rejected.
+    // Whether the backlog exceeds this connection's share of the free memory. Backpressure only slows a client that is
+    // not reading, so it starts long before requests would be rejected.
     private bool IsOverShare =>
         Bytes >= ShareBytesMin && Bytes >= (Account.Budget.DataLimit - Account.Budget.Used) / ShareDivisor;
 }

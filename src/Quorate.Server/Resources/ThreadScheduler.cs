@@ -33,7 +33,10 @@ internal sealed class ThreadScheduler : WorkScheduler
         }
     }
 
-    /// <summary>False in a burst, because the thread may then be running the node loop.</summary>
+    /// <summary>
+    /// Whether the caller is on the pool for this kind of work. It is false in a burst, because the thread may then be
+    /// running the node loop.
+    /// </summary>
     protected override bool IsCurrent(WorkKind kind) =>
         WorkerPool.Current is { } pool && pool == PoolOf(kind) && !Burst.IsOpen;
 

@@ -16,7 +16,8 @@ internal sealed class WorkerPool(string name, int threadsMax)
     [ThreadStatic]
     private static WorkerPool? _current;
 
-    // Each item belongs to an admitted request or connection, so their limits bound it. It is also the lock.
+    // The queue, which is also the lock. It needs no limit, because each item belongs to a request or connection, and
+    // those are limited.
     private readonly LinkedList<Action> _queue = [];
     private int _threads;
     private int _idle;
@@ -24,7 +25,7 @@ internal sealed class WorkerPool(string name, int threadsMax)
     /// <summary>The pool that the calling thread belongs to, if any.</summary>
     public static WorkerPool? Current => _current;
 
-    /// <summary>Whether its work pauses in <see cref="ReadPacing.Yield"/>.</summary>
+    /// <summary>Whether work on this pool pauses for lease renewals in <see cref="ReadPacing.Yield"/>.</summary>
     public bool IsPaced { get; init; }
 
     /// <summary>Queues work, which must not throw, and returns its place in the queue.</summary>

@@ -103,8 +103,8 @@ internal sealed class Attempts(IHostedMember member, TimeProvider time, Cancella
             return false;
         }
 
-        // During an upgrade the level stays low. The caller must get that rejection before its own deadline, or it
-        // would report an unknown outcome.
+        // Stop retrying early, because the feature level stays low throughout a rolling upgrade. The caller must get
+        // that rejection before its own deadline, or it would report an unknown outcome.
         if (refused == RefusalReason.FeatureLevel && options.Deadline.Left <= options.Deadline.Elapsed / 4)
         {
             return false;
@@ -119,7 +119,7 @@ internal sealed class Attempts(IHostedMember member, TimeProvider time, Cancella
         or RefusalReason.NoLeader or RefusalReason.NotLeader
         or RefusalReason.Transferring or RefusalReason.Joining
 
-        // The feature level rises within a few heartbeats of bootstrap.
+        // This is worth retrying, because the feature level rises within a few heartbeats of bootstrap.
         or RefusalReason.FeatureLevel;
 
     /// <summary>Runs a wait, but returns early on shutdown, so that the member itself rejects the request.</summary>

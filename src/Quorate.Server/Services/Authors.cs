@@ -7,8 +7,8 @@ namespace Quorate.Server.Services;
 
 /// <summary>The encoded author of a caller's writes.</summary>
 /// <param name="Source">The user's name or the client's address.</param>
-/// <param name="Kind">Which of them it is.</param>
-/// <param name="Name">Its text in UTF-8.</param>
+/// <param name="Kind">Whether the author is a user, an address or the server.</param>
+/// <param name="Name">The author's name in UTF-8.</param>
 internal sealed record CallerAuthor(object? Source, AuthorKind Kind, byte[] Name);
 
 /// <summary>Finds the author of a write. Recent ones are cached, so a put formats nothing. Thread-safe.</summary>

@@ -10,7 +10,7 @@ namespace Quorate.Server.Services;
 /// </summary>
 internal sealed class Backlog(IHostedMember member, int entriesMax)
 {
-    /// <summary>The reason in the error, by which gRPC gives it the same status code as etcd.</summary>
+    /// <summary>The failure's reason, which the gRPC API maps to the same status code as etcd.</summary>
     public const string Reason = "apply_backlog";
 
     /// <summary>The error for a command that is rejected because of the backlog.</summary>
@@ -19,8 +19,8 @@ internal sealed class Backlog(IHostedMember member, int entriesMax)
     /// <summary>Whether the backlog is too long to accept a command.</summary>
     public bool IsTooLongFor(Command command)
     {
-        // A member with a full disk keeps falling behind. Its own error reports that, and leads to a retry at the
-        // leader.
+        // A member with a full disk is exempt, although it keeps falling behind. The write then fails with the
+        // disk-full error instead, which leads to a retry at the leader.
         var raft = member.Raft;
         if (raft.Commit.Value <= raft.Applied.Value + (ulong)entriesMax || member.Status.NoSpace)
         {

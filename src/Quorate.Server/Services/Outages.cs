@@ -94,7 +94,7 @@ internal sealed class Outages(IHostedMember member, MemberOptions settings, Func
             return $"\"{name}\" is not a member of a cluster yet and is trying to join one: {answer}";
         }
 
-        // Its flags name an existing cluster, so starting a new one would split the clients between two.
+        // Do not suggest starting a new cluster: the flags name an existing one, and clients would be split in two.
         if (settings.InitialCluster.Count > 1)
         {
             return $"\"{name}\" is not a member of a cluster yet: if it is a member that has lost its data, run "

@@ -178,7 +178,7 @@ internal sealed class RequestMonitor(
             && Interlocked.CompareExchange(ref _quietUntil, now + time.TimestampFrequency, until) == until;
     }
 
-    // An entry that was applied before the request began did not delay it.
+    // Splits a request's latency into steps. Apply is left out if the entry was applied before the request began.
     private Step[] StepsOf(string first, LogIndex index, long began, long now)
     {
         if (member.Metrics.Timeline.FindApply(index) is not { } apply || apply.Ended < began)

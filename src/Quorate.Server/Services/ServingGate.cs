@@ -8,7 +8,9 @@ namespace Quorate.Server.Services;
 /// </summary>
 internal static class ServingGate
 {
-    /// <summary>How long a call waits by default. A member of a new cluster needs much less.</summary>
+    /// <summary>
+    /// How long a call waits by default for the member to catch up. A member of a new cluster needs much less.
+    /// </summary>
     public static readonly TimeSpan UsualWait = TimeSpan.FromSeconds(3);
 
     /// <summary>Null if clients can rely on this member's keys, users and roles, else the error.</summary>

@@ -28,7 +28,7 @@ internal sealed class ClientListener : IHttpApplication<HttpContext>, IDisposabl
     // Connections that were not admitted stay open briefly to receive their error. More than these are just closed.
     private const int RejectedMax = 1024;
 
-    // What Kestrel reads ahead of the request that it is serving is not charged to the memory budget.
+    // Limits Kestrel's read-ahead buffer, because it is not charged to the memory budget.
     private const int ReadAheadBytes = 32 * 1024;
 
     private static readonly TimeSpan RejectedLifetime = TimeSpan.FromSeconds(5);
@@ -240,7 +240,8 @@ internal sealed class ClientListener : IHttpApplication<HttpContext>, IDisposabl
         }
     }
 
-    // A handshake holds no admission, so stalled ones cannot use up the connection limit. They have their own limits.
+    // A TLS handshake does not count toward the connection limit, so stalled ones cannot use it up. Handshakes have
+    // their own limits.
     private async Task<bool> TryHandshakeAsync(ClientSocket client, CancellationToken stopping)
     {
         if (!client.Port!.HasTls)

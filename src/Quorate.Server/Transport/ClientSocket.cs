@@ -32,7 +32,7 @@ internal sealed class ClientSocket : DefaultConnectionContext
     /// <summary>The address that requests are attributed to. A unix socket counts as loopback.</summary>
     public IPEndPoint Caller { get; }
 
-    /// <summary>The port that accepted it.</summary>
+    /// <summary>The port that accepted the connection.</summary>
     public ClientPort? Port { get; init; }
 
     /// <summary>The decrypted stream, after a TLS handshake. It is disposed with the connection.</summary>

@@ -7,12 +7,14 @@ namespace Quorate.Server;
 /// <param name="IsPeer">Whether it is a node's certificate that the peer port would accept from this address.</param>
 internal sealed record VerifiedCertificate(string? CommonName, bool IsPeer)
 {
-    /// <summary>Whether it is a peer certificate that no client has, so its holder may speak for other users.</summary>
+    /// <summary>
+    /// Whether this is a peer certificate that no client can have, so that its holder may act for other users.
+    /// </summary>
     public bool IsMember { get; init; }
 
     /// <summary>The common name of a peer certificate, for the audit log.</summary>
     public string? PeerName { get; init; }
 
-    /// <summary>Finds out through DNS whether it is a peer's; null if that is already known.</summary>
+    /// <summary>Checks through DNS whether the certificate belongs to a peer; null if that is already known.</summary>
     public Lazy<Task<VerifiedCertificate>>? PeerLookup { get; init; }
 }

@@ -24,7 +24,8 @@ internal sealed class ClusterEvents(
     {
         using var timer = new PeriodicTimer(Interval, time);
 
-        // The stream is a GET without an Origin, so the host is checked here as it will be for an admin request.
+        // To predict whether the page's admin requests would be allowed, apply their host check here. This stream is a
+        // GET without an Origin, so it has not been through that check.
         var isTrusted = BrowserRequests.HasTrustedHost(stream.Http.Request, access);
         var credentials = stream.Caller.Credentials;
         do

@@ -9,7 +9,7 @@ internal static class DashboardFiles
 {
     private const string ResourcePrefix = "ui/";
 
-    // Trusted Types without a policy make every assignment of HTML throw.
+    // The Content Security Policy. It requires Trusted Types but allows no policy, so every assignment of HTML throws.
     private const string Policy =
         "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; "
         + "base-uri 'none'; form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'; "

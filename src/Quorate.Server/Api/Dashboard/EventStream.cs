@@ -39,7 +39,8 @@ internal sealed class EventStream(HttpContext http, CancellationToken closing) :
 
             Encoding.UTF8.GetBytes("\n\n", body);
 
-            // Cancelling a flush resets the connection, so only a client that has stopped reading is cut off.
+            // Cancel the flush only after a grace period, because that resets the connection. Only a client that has
+            // stopped reading is then cut off.
             using var stalled = new CancellationTokenSource();
             using var grace = closing.Register(() => stalled.CancelAfter(ClosingGrace));
             await body.FlushAsync(stalled.Token);
@@ -54,7 +55,7 @@ internal sealed class EventStream(HttpContext http, CancellationToken closing) :
     public Task SendErrorAsync(string type, Failure failure) =>
         SendAsync(type, json =>
         {
-            // For the audit log. Only one event is written at a time.
+            // Record the error for the audit log. This needs no lock, because only one event is written at a time.
             http.Features.Set(ApiError.Of(failure));
             json.WriteRawValue(ApiError.Of(failure).ToJson());
         });

@@ -95,7 +95,7 @@ internal sealed class EventsEndpoint(
                 : (await services.Authorizer.AdmitAsync(caller.Credentials, Access.User, closing.Token)).Denial;
         }
 
-        // A client that has stopped reading must not keep the sources running.
+        // Limit the time to send the error, or a client that has stopped reading would keep the event sources running.
         closing.CancelAfter(AuthInterval);
         await stream.SendErrorAsync("error", denial);
         await closing.CancelAsync();

@@ -151,8 +151,9 @@ internal sealed class OtherMembers
         }
     }
 
-    // From here, a published URL such as localhost:2379 may reach another node, which must not get the credentials.
-    // The 404 for this path names the member, and needs neither credentials nor a leader.
+    // Verifies which member is at a URL: a published URL such as localhost:2379 may lead to a different node on this
+    // machine, which must not get the credentials. The 404 for this path names the member, and needs neither
+    // credentials nor a leader.
     private static async Task<bool> IsMemberAsync(NodeConnection connection, NodeId id, CancellationToken cancellation)
     {
         using var request = new HttpRequestMessage(HttpMethod.Head, connection.UriOf("/"));

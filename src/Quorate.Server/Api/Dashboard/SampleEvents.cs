@@ -90,7 +90,8 @@ internal sealed class SampleEvents(
         }
     }
 
-    // Requests for keys, leases and transactions. Streams and locks wait by design, and would hide the latency.
+    // The latencies of key, lease and transaction requests. Streams and locks are left out, because they wait by design
+    // and would distort the percentiles.
     private IEnumerable<Durations> RequestDurations() => metrics.Methods
         .Where(static method => method.Type == MethodType.Unary
             && method.Service.Split('.')[^1] is "KV" or "Lease" or "Transactions")

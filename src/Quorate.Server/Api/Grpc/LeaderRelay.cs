@@ -90,8 +90,9 @@ internal sealed class LeaderRelay(ServiceLayer services, TimeProvider time) : ID
         }
     }
 
-    // From here, a published URL such as localhost:2379 may reach another node, which must not get the credentials.
-    // AuthStatus needs none, and it fails at a member that would forward the call again.
+    // Verifies that the leader is at a URL: a published URL such as localhost:2379 may lead to a different node on this
+    // machine, which must not get the credentials. AuthStatus needs none, and it fails at a member that would forward
+    // the call again.
     private async Task<bool> LeadsAsync(GrpcChannel channel, CallOptions options)
     {
         try

@@ -15,7 +15,7 @@ internal sealed class WatchService(ServiceLayer services, GrpcCalls calls, TimeP
 
     private const StreamNeeds Needs = StreamNeeds.Changes | StreamNeeds.Leader;
 
-    // Some clients reconnect at once, and fail on the same value again.
+    // Delays the error for an unreadable value, because some clients reconnect at once and fail on it again.
     private static readonly TimeSpan UnreadableDelay = TimeSpan.FromMilliseconds(500);
 
     private readonly CryptoRandom _random = new();

@@ -23,7 +23,7 @@ internal sealed class WatchStream(
     WatchSession session, GrpcCalls calls, int fragmentBytes, SendBacklog? unsent = null,
     MemoryReservation? reservation = null) : IWatchConsumer
 {
-    // Small, because thousands of clients may stall at once. A single batch may exceed it.
+    // The queue limit is small, because thousands of clients may stall at once. A single batch may exceed it.
     private const long QueuedBytesMax = 256 << 10;
 
     // The size of a response without events.
@@ -81,7 +81,7 @@ internal sealed class WatchStream(
             responses.WriteOptions = unflushed > 0 ? MoreFollows : null;
             OnLeftQueue(answer);
 
-            // Our HTTP/2 listener charges its copy itself from here on.
+            // Release the events' memory charge before the write if our HTTP/2 listener will charge for its own copy.
             var handedOver = unsent is null ? 0 : answer.EventBytes;
             _memory?.Add(-handedOver);
             await responses.WriteAsync(toMessage(answer), cancellationToken);
@@ -246,7 +246,7 @@ internal sealed class WatchStream(
     /// <inheritdoc/>
     public void Reached(Watcher? watcher, Revision revision)
     {
-        // A notification for a watcher that has been cancelled does not apply to the others.
+        // Drop the progress notification of a cancelled watcher. It must not be sent as one for all watchers.
         if ((watcher is null ? AllWatchers : Find(watcher)?.Id) is { } id)
         {
             Send(new WatchResponse { Header = calls.HeaderAt(revision), WatchId = id });
@@ -279,7 +279,10 @@ internal sealed class WatchStream(
     }
 
     /// <inheritdoc/>
-    /// <remarks>Clients give up a cancelled watcher, but resume the watchers of a failed stream.</remarks>
+    /// <remarks>
+    /// Fails the whole stream instead of cancelling one watcher, because clients give up a cancelled watcher but resume
+    /// the watchers of a failed stream.
+    /// </remarks>
     public void Unreadable(Failure reason)
     {
         IsUnreadable = true;
@@ -320,7 +323,7 @@ internal sealed class WatchStream(
             return;
         }
 
-        // If the member has ended, the whole stream is about to end with an error.
+        // TryAdd fails only if the member has stopped, and then the whole stream is about to end with an error.
         _ = session.TryAdd(watcher);
     }
 
@@ -349,7 +352,7 @@ internal sealed class WatchStream(
 
     private string OverBudgetReason() => GrpcErrors.ToCancelReason(_memory!.Budget.Reject());
 
-    // The hub keeps another copy of the key.
+    // The request's size counts twice, because the watch hub keeps its own copy of the key.
     private static long ChargeFor(WatchCreateRequest request) =>
         WatchMemory.WatcherBytes + (2L * request.CalculateSize());
 
@@ -471,7 +474,7 @@ internal sealed class WatchStream(
 
         public WatcherSlot Slot => slot;
 
-        /// <summary>Whether it has received events in this progress interval.</summary>
+        /// <summary>Whether the watcher has received events in this progress interval.</summary>
         public volatile bool WasTold;
     }
 }

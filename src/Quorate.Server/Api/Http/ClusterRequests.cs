@@ -17,7 +17,7 @@ internal sealed class ClusterRequests(
     /// <summary>Wraps a handler so that the common parameters are parsed and validated first.</summary>
     public RouteHandler Timed(Func<ClusterRequest, Task> handler) => Timed((request, _) => handler(request), []);
 
-    /// <summary>The same for a handler that has more parameters.</summary>
+    /// <summary>Wraps a handler that accepts further parameters besides the common ones.</summary>
     public RouteHandler Timed(Func<ClusterRequest, Parameters, Task> handler, string[] more) => (http, rest, query) =>
     {
         var parameters = Parameters.Of(query.ToString(), ["timeout", "force", .. more]);

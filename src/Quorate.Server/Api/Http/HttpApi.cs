@@ -196,7 +196,7 @@ internal sealed class HttpApi
             credentials = credentials.FromWebPage(BrowserRequests.IsOwnPage(http.Request, _web));
         }
 
-        // Kestrel creates this token on demand, which puts and gets do not need to pay for.
+        // Avoid RequestAborted for puts and gets, because Kestrel creates that token on demand, which has a cost.
         var gone = verb.Access == Access.Scoped && credentials.Basic is null ? default : http.RequestAborted;
         var admission = AdmitAsync(credentials, verb, gone);
         return admission.IsCompletedSuccessfully

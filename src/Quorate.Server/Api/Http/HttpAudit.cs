@@ -4,8 +4,8 @@ using Quorate.Mvcc;
 namespace Quorate.Server.Api.Http;
 
 /// <summary>
-/// Records the admin requests, edits and denied requests of the HTTP API. Handlers leave what the URL and the
-/// status do not show in the request's features: an <see cref="AuditTarget"/> and an <see cref="ApiError"/>.
+/// Records the admin requests, edits and denied requests of the HTTP API. Handlers supply further details through two
+/// request features: an <see cref="AuditTarget"/> and an <see cref="ApiError"/>.
 /// </summary>
 internal static class HttpAudit
 {
@@ -22,7 +22,7 @@ internal static class HttpAudit
         var (error, caller) = (http.Features.Get<ApiError>(), http.Features.Get<Caller>());
         var isEdit = http.Features.Get<AuditTarget>() is { IsEdit: true };
 
-        // A live view polls /top every second.
+        // /top is not audited as an admin request, because a live view polls it every second.
         var isAdmin = verb.Access is Access.Admin or Access.Setup or Access.Join && route.Name != TopEndpoint.RouteName;
         status = error?.Status ?? status;
         if (!isAdmin && !isEdit && status < StatusCodes.Status400BadRequest)
@@ -30,7 +30,7 @@ internal static class HttpAudit
             return;
         }
 
-        // A password that was abandoned or dropped from the queue counts as a failed login.
+        // A password check that the client abandoned, or that the hashing queue dropped, counts as a failed login.
         var credentials = HttpCallers.CredentialsOf(http);
         var isAbandoned = status == StatusCodes.Status499ClientClosedRequest;
         var isUnchecked = (isAbandoned || status == StatusCodes.Status429TooManyRequests)
@@ -60,7 +60,7 @@ internal static class HttpAudit
             Error = $"HTTP status {status}",
         });
 
-    /// <summary>Makes what a command applies to the target of its request.</summary>
+    /// <summary>Records the keys or the revision that a command names as the request's audit target.</summary>
     public static void SetTarget(HttpContext http, Command command) =>
         http.Features.Set(TargetOf(command) is { } text ? new AuditTarget(text) : null);
 

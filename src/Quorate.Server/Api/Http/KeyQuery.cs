@@ -202,7 +202,7 @@ internal sealed class KeyQuery
     /// <summary>Parses a revision, a time or an age.</summary>
     internal static string? ParsePoint(string value, string name, out StorePoint? point)
     {
-        // Plus signs are literal, as a time's offset needs, but form encoders also write one in "10m ago".
+        // A plus sign is normally literal, as in a time zone offset. Accept "10m+ago" too, which form encoders produce.
         point = Client.HistoryPoint.TryParse(value.Replace("+ago", " ago", StringComparison.Ordinal), out var parsed)
             ? new StorePoint(
                 parsed.Revision, parsed.Time?.ToUnixTimeMilliseconds(), (long?)parsed.Age?.TotalMilliseconds)

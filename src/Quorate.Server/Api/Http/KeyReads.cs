@@ -28,7 +28,7 @@ internal sealed class KeyReads(
         var outcome = await GetAsync(key, query, options);
         if (options.Memory is { } memory && BytesFor(outcome) is var needed && !memory.TryReserve(needed))
         {
-            // The value is not kept while the request waits.
+            // Release the value while the request waits for memory, and read it again afterwards.
             outcome = default;
             memory.Resize(0);
             outcome = await memory.ReserveAsync(needed, http.RequestAborted)

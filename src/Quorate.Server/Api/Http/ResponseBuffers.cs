@@ -40,7 +40,7 @@ internal sealed class AnswerBuffer
     /// <summary>The length of the response so far, including the parts already sent.</summary>
     public long Length => Json.BytesCommitted + Json.BytesPending;
 
-    /// <summary>How much memory it holds.</summary>
+    /// <summary>The allocated size of the buffer.</summary>
     public int Capacity => _bytes.Capacity;
 
     /// <summary>Flushes the writer and returns the buffered bytes.</summary>

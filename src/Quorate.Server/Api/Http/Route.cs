@@ -13,7 +13,7 @@ internal delegate Task RouteHandler(HttpContext http, ReadOnlySpan<char> rest, R
 /// <summary>One method of a route.</summary>
 internal sealed record Verb(string Method, Access Access, RouteHandler Handler)
 {
-    /// <summary>How its user's request rate applies.</summary>
+    /// <summary>What happens to a request that exceeds its user's rate limit.</summary>
     public OverRate OverRate { get; init; } =
         Access == Access.Scoped && HttpMethods.IsDelete(Method) ? OverRate.Delay : UserLimits.DefaultFor(Access);
 }

@@ -58,7 +58,8 @@ internal sealed class RouteTable
         ("stepdown", "/leader/step-down", to => [Admin("POST", to.Cluster.Timed(to.Leader.StepDownAsync))]),
         ("election", "/election", to => [Admin("POST", to.Cluster.Timed(to.Leader.ElectAsync))]),
 
-        // raftdb, hraftd and balsa. A browser sends no Origin with a GET, so only POST can be open to other hosts.
+        // The join route of raftdb, hraftd and balsa. Only POST can be open to other hosts, because a browser sends no
+        // Origin with a GET, so a web page could forge one.
         ("join", "/join", to => [Admin("GET", to.Join.AnswerAsync), new("POST", Access.Join, to.Join.AnswerAsync)]),
 
         // balsa's routes.

@@ -115,7 +115,7 @@ internal sealed class WatchEndpoint(
     {
         if (news.Changes.Count == 0)
         {
-            // Without data a client raises no event, and only moves its last id.
+            // Report progress as an event without data. An SSE client then only updates its Last-Event-ID.
             Encoding.UTF8.GetBytes($"id: {news.UpTo}\n\n", body);
         }
 
@@ -136,7 +136,8 @@ internal sealed class WatchEndpoint(
                 json.WriteEndObject();
             }
 
-            // Unlike Write, this asks for a size. Without one, an aborted connection may offer an empty buffer.
+            // GetBytes passes a size hint, and Write does not. Without one, an aborted connection may return an empty
+            // buffer.
             Encoding.UTF8.GetBytes("\n\n", body);
         }
     }

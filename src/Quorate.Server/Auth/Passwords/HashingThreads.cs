@@ -14,14 +14,14 @@ internal static partial class HashingThreads
     /// <summary>The most jobs that wait for a thread.</summary>
     public const int WaitingMax = 1024;
 
-    // About a tenth of a contended core. Other threads preempt the hash, but it still makes progress.
+    // This nice value gets about a tenth of a contended core: other threads preempt the hash, but it still progresses.
     private const int Niceness = 10;
 
     private static readonly TimeSpan RestMax = TimeSpan.FromMilliseconds(250);
     private static readonly Lock Gate = new();
     private static readonly FairQueue<Job> Waiting = new(WaitingMax);
 
-    // It has one call of RunNext queued for each waiting job.
+    // The pool's queue holds one call of RunNext for each waiting job.
     private static readonly WorkerPool Pool = new("quorate-hash", Math.Max(1, Environment.ProcessorCount / 2));
 
     [ThreadStatic]
@@ -68,7 +68,9 @@ internal static partial class HashingThreads
         return await job.Task;
     }
 
-    /// <summary>The unit of fairness. One IPv6 host usually has a whole /64.</summary>
+    /// <summary>
+    /// Groups client addresses for fair queuing. IPv6 is grouped by /64, since one host usually has all of one.
+    /// </summary>
     public static object SourceOf(IPAddress? address) => address switch
     {
         null => "",

@@ -23,7 +23,7 @@ internal sealed class JwtCodec(JwtKeys keys)
 {
     private readonly JsonWebTokenHandler _handler = new();
 
-    // The caller checks the lifetime on every use of a token.
+    // Expiry is not validated here, because the caller checks it on every use of a token.
     private readonly TokenValidationParameters _validation = new()
     {
         IssuerSigningKey = keys.Key,

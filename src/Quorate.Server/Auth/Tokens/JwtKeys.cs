@@ -31,7 +31,7 @@ internal sealed record JwtKeys(string Method, SecurityKey Key, bool CanSign)
         var bits = method[2..] switch { "256" => 256, "384" => 384, _ => 512 };
         var key = method[0] == 'H' ? LoadSecret(options, method, bits) : LoadPair(options, method, bits);
 
-        // The default factory caches its providers for the whole process.
+        // Use a separate factory, because the default one caches signature providers for the whole process.
         key.CryptoProviderFactory = new CryptoProviderFactory { CacheSignatureProviders = false };
         return new JwtKeys(method, key, CanSign: !string.IsNullOrEmpty(options.PrivateKeyFile));
     }
@@ -44,7 +44,7 @@ internal sealed record JwtKeys(string Method, SecurityKey Key, bool CanSign)
             : throw Invalid($"{method} needs a shared secret; add {Private}=FILE");
         var secret = Read(Private, path);
 
-        // RFC 7518, section 3.2.
+        // RFC 7518, section 3.2: an HMAC key must be at least as long as the hash.
         return secret.Length >= bits / 8 ? new SymmetricSecurityKey(secret) : throw Invalid(
             $"{Private} {path} has {secret.Length} bytes, and {method} needs at least {bits / 8}; create a secret "
             + "with `openssl rand -base64 64`");

@@ -16,7 +16,8 @@ internal sealed class SimpleTokenTracker(TimeSpan ttl, TimeProvider time)
     private const string Letters = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ";
     private const int SecretLength = 16;
 
-    // Only tokens from the table are added, so its limit and CollectRenewals bound this too.
+    // The last use of each token. This stays bounded: only tokens from the replicated table are added, that table has a
+    // limit, and CollectRenewals removes the stale ones.
     private readonly ConcurrentDictionary<string, Use> _uses = new(StringComparer.Ordinal);
 
     /// <summary>Creates the random part of a token.</summary>
@@ -67,8 +68,8 @@ internal sealed class SimpleTokenTracker(TimeSpan ttl, TimeProvider time)
             : null;
 
     /// <summary>
-    /// Returns the uses that other members need to know of: those of tokens whose time in the table is a third of the
-    /// TTL ago. It also forgets tokens that have expired or been revoked.
+    /// Returns the token uses to replicate: those whose replicated time is already a third of the TTL old. It also
+    /// forgets tokens that have expired or been revoked.
     /// </summary>
     /// <param name="table">Returns the current table.</param>
     public List<TokenUse> CollectRenewals(Func<AuthTable> table)

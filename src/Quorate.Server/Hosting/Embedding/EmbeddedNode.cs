@@ -69,7 +69,7 @@ public sealed class EmbeddedNode : BackgroundService, IHostedLifecycleService
     /// <inheritdoc/>
     public override void Dispose()
     {
-        // A host that fails to start is disposed without being stopped.
+        // Stop the node here too, because a host that fails to start is disposed without being stopped.
         StopServerAsync().GetAwaiter().GetResult();
         base.Dispose();
     }
@@ -84,7 +84,7 @@ public sealed class EmbeddedNode : BackgroundService, IHostedLifecycleService
     /// <inheritdoc/>
     Task IHostedLifecycleService.StoppingAsync(CancellationToken cancellationToken)
     {
-        // The host's web server waits for open requests, and a watch never ends by itself.
+        // End open calls after the drain timeout. The host's web server waits for them, and a watch never ends itself.
         _drained.CancelAfter(_options.DrainTimeout);
         _isHostStopping = true;
         return Task.CompletedTask;
@@ -118,7 +118,8 @@ public sealed class EmbeddedNode : BackgroundService, IHostedLifecycleService
     /// <inheritdoc/>
     protected override Task ExecuteAsync(CancellationToken stoppingToken) => Task.CompletedTask;
 
-    // On the thread pool, so that the node's loops do not capture the caller's synchronization context.
+    // Starts the server on the thread pool, so that the node's loops do not capture the caller's synchronization
+    // context.
     private Task StartServerAsync(CancellationToken cancellationToken) => Task.Run(
         async () =>
         {
@@ -169,7 +170,7 @@ public sealed class EmbeddedNode : BackgroundService, IHostedLifecycleService
         var stopped = _stopped;
         stopped.SetFromTask(server.Stopped);
 
-        // It has been logged, so it must not reach the host's handler for unobserved exceptions.
+        // Observe the exception: it has been logged, and must not reach the host's UnobservedTaskException handler.
         _ = stopped.Task.Exception;
     }
 }

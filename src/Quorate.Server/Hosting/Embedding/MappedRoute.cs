@@ -129,7 +129,7 @@ internal sealed class MappedRoute(EmbeddedNode node, string path)
             ? RawTarget.PathAndQuery(http)
             : (request.PathBase + request.Path).ToUriComponent() + request.QueryString;
 
-        // A path base that a proxy has removed is not in the target.
+        // Try with and without the path base, because a proxy may already have removed it from the target.
         int[] counts = [prefixSegments + (request.PathBase.Value ?? "").Count('/'), prefixSegments];
         var own = path.TrimEnd('/');
         return counts.Select(count => raw[IndexAfterSegments(raw, count)..]).FirstOrDefault(target =>

@@ -30,7 +30,7 @@ internal sealed class JoinCall(OutgoingConnections outgoing, JoinOptions options
                 return answer;
             }
 
-            // The request may carry a password.
+            // Follow redirects only over TCP, and never from TLS to plaintext: the request may carry a password.
             if (!NodeUrl.UsesTcp(location) || (NodeUrl.UsesTls(url) && !NodeUrl.UsesTls(location)))
             {
                 return new JoinAnswer(JoinAnswerKind.Refused, $"a redirect to {location} is unsafe, and was ignored");

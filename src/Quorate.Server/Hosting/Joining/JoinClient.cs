@@ -54,7 +54,7 @@ internal sealed class JoinClient(
         }
     }
 
-    // The member that receives the request dials this member at the address in it.
+    // If no leader appears in time, sends join requests. Their receiver then dials this member at its current address.
     private async Task FindLeaderAsync(JoinCall call, CancellationToken stopping)
     {
         if (!await HoldsWithinAsync(IsLed, options.LeaderTimeout, stopping))
@@ -139,7 +139,7 @@ internal sealed class JoinClient(
         }
         else if (answer.Kind == JoinAnswerKind.Refused)
         {
-            // A target that merely has no leader either is not worth logging.
+            // Log only rejections. A target that also has no leader is not worth a message.
             logger.CannotBeFound(target, answer.Words);
         }
     }

@@ -9,12 +9,12 @@ internal readonly record struct RawSetting(string Written, string Source)
     /// <summary>The items of an array in .NET configuration. Other lists are comma-separated text.</summary>
     public IReadOnlyList<string>? Items { get; init; }
 
-    /// <summary>Whether it is a default of the flag style, and was not given at all.</summary>
+    /// <summary>Whether the value is a default of the flag style in use, and was not given by the user.</summary>
     public bool IsDefault { get; init; }
 
-    /// <summary>Whether it comes from a YAML file, where a duration without a unit is in nanoseconds.</summary>
+    /// <summary>Whether the value comes from a YAML file, where a duration without a unit is in nanoseconds.</summary>
     public bool IsFromFile { get; init; }
 
-    /// <summary>Whether it comes from .NET configuration.</summary>
+    /// <summary>Whether the value comes from .NET configuration.</summary>
     public bool IsFromConfiguration { get; init; }
 }

@@ -264,7 +264,7 @@ internal static class SettingTable
 
     private static Setting[] ProcessRows() =>
     [
-        // The file is one of the sources, so it has been opened before the table is read.
+        // This row has no setter, because the config file is opened before the table is read.
         HostRow(ConfigFileFlag, key: null, FilePath,
             "YAML config file, as in etcd. Flags and environment variables override it.",
             (_, _) => { }) with { Scope = SettingScope.CommandLine },
@@ -331,7 +331,8 @@ internal static class SettingTable
 
         string InSection(string? name) => $"{role}-transport-security.{name}";
 
-        // As in --cert-file and --peer-cert-file, which are both cert-file in their section of the YAML file.
+        // Adds the role's prefix to a flag, as in --cert-file and --peer-cert-file. In the YAML file both are named
+        // cert-file, each in its own section.
         Setting Paired(Setting row) => row with { Flag = prefix + row.Flag, Aliases = [InSection(row.Flag)] };
 
         Setting TlsRow<T>(

@@ -155,7 +155,7 @@ internal static class SettingTypes
                 : input.Fail<(string, string)>($"must list members as NAME=URL, not '{entry}'")))
         : StartList.TryParse(input.Text, out var members) is { } fault ? input.Fail<StartMember[]>(fault) : members;
 
-    // An embedded node may allow any value of the Origin header, such as "null".
+    // Origins from .NET configuration are not validated, so that an embedded node can allow a value such as "null".
     private static string ParseOrigin(SettingInput input, string origin) =>
         origin == WebAccess.Any || input.Raw.IsFromConfiguration
         || (Uri.TryCreate(origin, UriKind.Absolute, out var url) && url is { PathAndQuery: "/", Host.Length: > 0 })

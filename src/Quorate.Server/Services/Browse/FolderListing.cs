@@ -32,7 +32,7 @@ internal sealed class FolderListing : IRangeSink
             cursor = scanner.Scan(rest with { Key = end }, listing);
         }
 
-        // A folder that fits on one page has been counted by now.
+        // If the whole folder fits on this page, sum its entries instead of scanning it again.
         var count = query.Cursor.Length == 0 && cursor is null
             ? new KeyCount(
                 listing._keys.Count + listing._folders.Sum(static folder => folder.Count.Keys),

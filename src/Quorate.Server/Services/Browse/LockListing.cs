@@ -78,7 +78,7 @@ internal sealed class LockListing : IRangeSink
             KeySummary.Read(view, kv.Key.Span),
             view.Leases.TryGet(kv.Lease, out var lease) ? timeOf(lease, view) : null));
 
-        // Without the whole queue, the holder is unknown.
+        // List no contenders if the scan was cut short, because the holder may be among the keys not seen.
         return new LockSummary(
             Excerpt.OfKey(prefix.Span[..^1]), isWhole ? [.. contenders] : [], new KeyCount(queue._count, isWhole));
     }

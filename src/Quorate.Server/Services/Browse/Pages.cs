@@ -35,7 +35,7 @@ internal readonly record struct Excerpt(byte[] Bytes, int Length)
 internal sealed record KeySummary(
     Excerpt Key, Excerpt Value, long CreateRevision, long ModRevision, long Version, long Lease, bool IsDelete)
 {
-    /// <summary>Its time and author. Only a key's history has them.</summary>
+    /// <summary>The version's time and author. They are set only when a key's history is listed.</summary>
     public RevisionStamp? Stamp { get; init; }
 
     public static KeySummary Of(in StoredKeyValue kv, bool isDelete = false) => new(

@@ -25,7 +25,7 @@ internal static class RecentChanges
         var from = after + 1 >= view.CompactRevision.Value ? after + 1 : view.CompactRevision.Value + 1;
         var scope = new SpanSet(readable.Intersect(range));
 
-        // Under a busy prefix, the last few revisions are enough to fill the page.
+        // Try the last few revisions first. Under a busy prefix they are enough to fill the page.
         if (now - from > RecentRevisions
             && Collect(view, scope, OfLog(view, now - RecentRevisions)) is { Changes.Count: ChangesMax } busy)
         {

@@ -59,7 +59,7 @@ internal sealed class ClusterCalls(
 
         static bool NeedsNoWait(MemberStatus status) => status.Raft.Leader != NodeId.None || IsOutside(status);
 
-        // Such a node rejects every change itself.
+        // An unconfigured or removed node need not wait for a leader, because it rejects every change itself.
         static bool IsOutside(MemberStatus status) => status.ClusterId == 0 || status.NodeState == NodeState.Removed;
     }
 

@@ -63,7 +63,8 @@ internal sealed class ReconfigCalls(
             return refused;
         }
 
-        // A voter is listed until the joint configuration ends, which the removed member may never learn.
+        // A removed voter stays listed until the joint configuration ends. Wait for that, unless this is the removed
+        // member, which may never learn of it.
         await member.SeesAsync(status => status.Raft.Self == id || status.Find(id) is null, options);
         var now = member.Status;
         return now with { Members = [.. now.Members.Where(other => other.Id != id)] };

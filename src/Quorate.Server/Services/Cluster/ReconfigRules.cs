@@ -17,7 +17,7 @@ internal static class ReconfigRules
     /// <summary>Returns an error unless a majority would be started and connected after adding a voter.</summary>
     public static Failure? CheckGrowth(MemberStatus status, bool isLearner)
     {
-        // A lone member must be able to grow.
+        // Skip the checks for a single voter, or a one-node cluster could never grow.
         var voters = VotersOf(status);
         return voters.Count <= 1
             ? null

@@ -20,13 +20,15 @@ internal sealed class EditCalls(KvCalls kv, HistoryCalls history)
 {
     private const int AttemptsMax = 16;
 
-    // Leaves space for the header. The plan enforces the exact limit.
+    // The size limit allows extra space for the command header. EditPlan enforces the exact limit.
     private static readonly CommandBounds Bounds = CommandBounds.Usual with { BytesMax = EditPlan.BytesMax + 4096 };
 
     /// <summary>Performs an edit in one revision.</summary>
     /// <param name="edit">The edit.</param>
     /// <param name="isDryRun">Only returns what would change.</param>
-    /// <param name="preview">From a dry run, to fail if the keys have changed since; may be empty.</param>
+    /// <param name="preview">
+    /// The token from a dry run, which makes the edit fail if the keys have changed since. It may be empty.
+    /// </param>
     /// <param name="options">The caller and the options of the call.</param>
     public async ValueTask<Outcome<EditResult>> RunAsync(
         KeyEdit edit, bool isDryRun, ReadOnlyMemory<byte> preview, CallOptions options)
@@ -93,7 +95,7 @@ internal sealed class EditCalls(KvCalls kv, HistoryCalls history)
             return HistoryFailures.Of(fault, view.Revision);
         }
 
-        // Only the plan knows the leases, and the keys of a revision.
+        // Authorize again after planning, because only the plan knows the leases and the keys of an undone revision.
         if (view.Scope is not null && plan.ToCommit(withValues: false) is { } outline
             && Authorizer.Check(options.Caller, Privilege.Run(outline), view) is { } denial)
         {
@@ -109,7 +111,8 @@ internal sealed class EditCalls(KvCalls kv, HistoryCalls history)
                 isDryRun ? null : plan.ToCommit(), id));
     }
 
-    // A commit whose lease has ended uses up its id, so the next plan takes the next id of a chain.
+    // Finds the result of an earlier attempt. A commit that failed because its lease had ended has used up its request
+    // id, so the id is hashed again for the next plan.
     private static ApplyResult? FindEarlier(ReadView view, KeyEdit edit, CallOptions options, out byte[] id)
     {
         id = [.. SHA256.HashData(edit.Identify()), .. options.RequestId.Span];

@@ -11,14 +11,14 @@ internal static class HistoryFailures
 
     private const int ShownBytesMax = 200;
 
-    // It names no duration, which could be shorter than the current one and so discard history.
+    // This advice suggests no retention period, which could be shorter than the current one and so discard history.
     private const string KeepMore =
         "`quorate policy list` shows which prefixes keep history longer, and `quorate policy set` can add one";
 
     private static readonly Failure InvalidPoint =
         Failure.Invalid("a revision must be at least 1, and a time or an age must not be negative");
 
-    /// <summary>Every plan was outdated by the time it was applied.</summary>
+    /// <summary>The error when the keys changed between planning and committing an edit, on every attempt.</summary>
     public static Failure KeepsChanging { get; } =
         Conflict("another client keeps changing the keys", "try again, or find that client with `quorate history`")
             with

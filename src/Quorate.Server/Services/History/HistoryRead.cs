@@ -8,7 +8,9 @@ internal sealed record PendingCopy<T>(long Bytes, Func<T> Run);
 /// <summary>A read in three steps on one view: select versions, reserve memory for them, and copy them.</summary>
 internal static class HistoryRead
 {
-    /// <summary>Runs it as an expensive read. Selecting and copying may wait for the disk, and be repeated.</summary>
+    /// <summary>
+    /// Runs the three steps as an expensive read. Selecting and copying may wait for the disk, and be repeated.
+    /// </summary>
     public static ValueTask<Outcome<T>> RunAsync<T>(
         ReadPipeline reads, Privilege needed, CallOptions options, Func<ReadContext, Outcome<PendingCopy<T>>> select) =>
         reads.ReadAsync<Steps<T>, T>(new(needed, select), options);

@@ -12,7 +12,7 @@ internal static class ApplyPrefetch
     /// <summary>Returns the error if the command needs a value that cannot be read, and otherwise null.</summary>
     public static ValueTask<Failure?> RunAsync(ReadPipeline reads, Command command, CallOptions options)
     {
-        // The proposer reports it if the caller is not authorized or the member is not serving.
+        // Errors from Open are ignored: Proposer reports an unauthorized caller or a member that is not serving.
         var inputs = new ApplyInputs(command);
         return inputs.IsEmpty || !reads.Open(Privilege.Run(command), options.Caller).TryGet(out var view, out _)
             ? default
@@ -38,7 +38,7 @@ internal static class ApplyPrefetch
         }
         catch (DamageException)
         {
-            // The value may be known as lost by now, and then its checksum decides a test for equality.
+            // Try once more. If the value is now known to be lost, an equality compare uses its checksum instead.
             state.Inputs.Read(state.View);
         }
 

@@ -9,7 +9,7 @@ internal interface IRead<T>
     /// <summary>Whether <see cref="RunAsync"/> takes ownership of the view.</summary>
     static virtual bool OwnsView => false;
 
-    /// <summary>Whether it needs <see cref="ReadContext.AgeMs"/>.</summary>
+    /// <summary>Whether the read needs <see cref="ReadContext.AgeMs"/>.</summary>
     static virtual bool ReportsAge => false;
 
     /// <summary>The required privilege, which must cover everything that the read returns.</summary>

@@ -8,10 +8,10 @@ internal enum ReadCost
     /// <summary>The read runs immediately.</summary>
     Low,
 
-    /// <summary>Its response may be large, so it waits while its connection has many unsent responses.</summary>
+    /// <summary>The response may be large, so the read waits while its connection has many unsent responses.</summary>
     Large,
 
-    /// <summary>It takes turns with other connections, as <see cref="WorkKind.Read"/> work.</summary>
+    /// <summary>The read takes turns with other connections, as <see cref="WorkKind.Read"/> work.</summary>
     Expensive,
 }
 
@@ -31,7 +31,7 @@ internal static class ReadCosts
         {
             if (query.OrderBy != SortTarget.Key)
             {
-                // Its size is known only after sorting.
+                // Which keys a sorted query returns, and therefore its size, is known only after sorting.
                 return false;
             }
 

@@ -26,7 +26,7 @@ internal readonly struct TxnRead(TxnCommand txn) : IRead<ApplyResult>
         var isCold = pending.IsCold();
         if (options.Memory is { } memory)
         {
-            // Measuring reads values only to sort by them.
+            // Measuring may also wait for the disk, but only for a range that is sorted by value.
             var measured = await values.RunAsync(
                 isCold, (pending, memory), static Outcome<long> (of) => of.pending.Measure(of.memory.MaxBytes / 2),
                 options);
@@ -51,7 +51,7 @@ internal readonly struct TxnRead(TxnCommand txn) : IRead<ApplyResult>
     /// <inheritdoc/>
     public ReadCost EstimateCost(ReadView view, CallOptions options)
     {
-        // Most transactions read single keys only.
+        // Fast path: most transactions read only single keys, which needs no estimate.
         if (options.Unsent is not { AreMany: true } && txn.Compares.All(static compare => compare.RangeEnd.IsEmpty)
             && txn.Success.All(ReadsOneKey) && txn.Failure.All(ReadsOneKey))
         {

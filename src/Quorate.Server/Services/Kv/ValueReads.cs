@@ -131,7 +131,7 @@ internal sealed class ValueReads(WorkScheduler scheduler, TimeProvider time, ILo
     private async ValueTask<Outcome<T>> RunColdAsync<TState, T>(
         TState state, Func<TState, Outcome<T>> read, CallOptions options)
     {
-        // The response counts as unsent already, or all reads of a connection would start before the first one ends.
+        // Count the response in the send backlog now, or all reads of a connection would start before the first ends.
         var expected = Math.Min(options.Memory?.Bytes ?? 0, SendBacklog.CountedBytesMax);
         var backlog = expected >= SendBacklog.LargeBytes ? options.Unsent : null;
         backlog?.Queue(expected);
@@ -141,7 +141,7 @@ internal sealed class ValueReads(WorkScheduler scheduler, TimeProvider time, ILo
             var outcome = await scheduler.RunAsync(kind, () => read(state), options.CallerGone);
             if (options.IsExpensive)
             {
-                // Serializing its response is expensive too.
+                // Continue on a read thread, because serializing the response of an expensive read is expensive too.
                 await scheduler.SwitchToAsync(WorkKind.Read);
             }
 

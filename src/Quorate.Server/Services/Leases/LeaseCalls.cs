@@ -13,7 +13,7 @@ namespace Quorate.Server.Services;
 internal sealed class LeaseCalls(
     IHostedMember member, KvCalls kv, Proposer proposer, UserLimits limits, long secondsMin)
 {
-    // etcd's limit.
+    // The maximum TTL, which is the same as in etcd.
     private const long SecondsMax = 9_000_000_000;
 
     private const int CheapLeasesMax = 512;

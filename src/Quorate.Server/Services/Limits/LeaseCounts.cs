@@ -13,7 +13,8 @@ internal sealed class LeaseCounts(Func<LeaseTable?> readTable, TimeProvider time
     /// <summary>A sweep of this many leases is cheap enough for an I/O thread.</summary>
     public const int CheapLeasesMax = 256;
 
-    // Limits the sweeps of a caller that stays at a large limit to a few percent of a core.
+    // The pause after a sweep, per lease. It keeps a caller with many leases from costing more than a few percent of a
+    // core in sweeps.
     private static readonly TimeSpan RestPerLease = TimeSpan.FromMicroseconds(5);
 
     private readonly Lock _gate = new();

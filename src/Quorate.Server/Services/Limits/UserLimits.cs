@@ -5,13 +5,15 @@ namespace Quorate.Server.Services;
 /// <summary>What happens to a request that exceeds its user's rate.</summary>
 internal enum OverRate
 {
-    /// <summary>It is rejected after a short delay.</summary>
+    /// <summary>The request is rejected after a short delay.</summary>
     Reject,
 
-    /// <summary>It is served after a short delay, because it frees something or clients would not retry it.</summary>
+    /// <summary>
+    /// The request is served after a short delay, because it frees something or clients would not retry it.
+    /// </summary>
     Delay,
 
-    /// <summary>It is served, and does not count.</summary>
+    /// <summary>The request is served, and does not count toward the rate.</summary>
     Ignore,
 }
 
@@ -27,7 +29,10 @@ internal sealed class UserLimits(
     private readonly WatcherCounts _watchers = new();
     private readonly LeaseCounts _leases = new(() => ReadLeases(reads), time);
 
-    /// <summary>How the rate applies to a call, unless its API knows that it only frees something.</summary>
+    /// <summary>
+    /// The default handling of a call that exceeds the rate limit. An API overrides it for calls that only free
+    /// resources.
+    /// </summary>
     public static OverRate DefaultFor(Access access) => access switch
     {
         Access.Anyone or Access.Admin or Access.Setup or Access.Join => OverRate.Ignore,
@@ -95,7 +100,7 @@ internal sealed class UserLimits(
         }
     }
 
-    /// <summary>What the user or address of a policy holds on this member.</summary>
+    /// <summary>Counts the watchers and leases that a user or client address has on this member.</summary>
     public (long Watchers, long Leases) UsageOf(string user)
     {
         var name = UserRules.AddressIn(user) is { } address ? PeerAddress.HostOf(address) : user;
@@ -112,7 +117,7 @@ internal sealed class UserLimits(
         }
         catch (ObjectDisposedException)
         {
-            // A queued sweep can outlive the node.
+            // The node has stopped since this sweep was queued.
             return null;
         }
     }
@@ -131,7 +136,7 @@ internal sealed class UserLimits(
             return null;
         }
 
-        // A sweep that was skipped may be due after the delay.
+        // Sweeps are rate-limited, so one that was just skipped may run after this delay.
         await DelayAsync(options.Caller, limit.Rejecting, bytes: 0, options.Deadline.Left);
         return await SweepAndBeginAsync(name, limit) ? null : rejections.Count(options.Caller, limit.TooManyLeases);
     }

@@ -6,8 +6,11 @@ namespace Quorate.Server.Services;
 
 /// <summary>A user's policy, with the state that enforces it on this member.</summary>
 /// <param name="Policy">The limits.</param>
-/// <param name="Rejecting">For <see cref="OverRate.Reject"/> requests.</param>
-/// <param name="Delaying">For <see cref="OverRate.Delay"/> requests, which a flood of others must not hold up.</param>
+/// <param name="Rejecting">The throttle for <see cref="OverRate.Reject"/> requests.</param>
+/// <param name="Delaying">
+/// The throttle for <see cref="OverRate.Delay"/> requests. It is separate, so that a flood of other requests cannot
+/// hold them up.
+/// </param>
 internal sealed record UserLimit(UserPolicy Policy, Throttle Rejecting, Throttle Delaying)
 {
     public Failure TooFast { get; } = Exceeded(

@@ -43,7 +43,7 @@ internal sealed class LockQueue(KvCalls kv, TimeSpan timeout, TimeProvider time,
                 return new LockTicket(name, key, created, Written: 0);
             }
 
-            // A call that was abandoned before it got here must not take the key from its own retry.
+            // If the client has cancelled this call, it may have retried already. Do not take the key from that retry.
             options.CallerGone.ThrowIfCancellationRequested();
             var rewritten = await kv.WriteAsync(LockTicket.TakeOver(key, created, value, lease), options);
             if (!rewritten.TryGet(out result, out error))

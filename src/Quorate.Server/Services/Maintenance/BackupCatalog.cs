@@ -18,7 +18,8 @@ internal sealed partial class BackupCatalog(
     private const long MeasureEveryBytes = 1 << 20;
     private static readonly TimeSpan AbandonedAfter = TimeSpan.FromDays(1);
 
-    // A save can fail after its file has appeared, for example while an object is read back.
+    // The files of failed saves, which must not count as backups. A save can fail after its file has appeared, for
+    // example while it is read back.
     private readonly HashSet<string> _unverified = [];
     private volatile BackupHistory _history = new([]);
 
@@ -99,7 +100,8 @@ internal sealed partial class BackupCatalog(
         {
             if (space is not null && (unmeasured += bytes.Length) >= MeasureEveryBytes)
             {
-                // The compressed size is not known in advance.
+                // With gzip, require space only until the next check, because the compressed size is not known in
+                // advance.
                 var needed = bytes.Length + (options.Gzip ? Math.Min(remaining, MeasureEveryBytes) : remaining);
                 Evict(space.PlanFor(needed, _history), cancellationToken);
                 unmeasured = 0;

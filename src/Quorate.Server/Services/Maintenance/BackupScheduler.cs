@@ -13,7 +13,8 @@ internal sealed partial class BackupScheduler(
     BackupCatalog catalog, BackupOptions options, IHostedMember member, KvCalls kv, ClusterCalls cluster,
     TimeProvider time, ILogger logger)
 {
-    // Beyond this, uploads can be neither verified nor deleted, and quick retries would only fill the bucket.
+    // With more unverified uploads than this, failed backups are retried only at the normal interval. The uploads can
+    // evidently be neither verified nor deleted, so quick retries would only fill the bucket.
     private const int UnverifiedMax = 2;
 
     private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(250);
@@ -108,7 +109,8 @@ internal sealed partial class BackupScheduler(
         return IsStandby || UntilDue > Pause ? Pause : UntilDue;
     }
 
-    // A rollback of the disks is recorded at once, before new writes can hide it from the retention.
+    // A backup is also due if the revision has decreased, which means that the disks were rolled back. It records the
+    // rollback before new writes can hide it from the retention rules.
     private bool IsDue(long revision) => UntilDue <= TimeSpan.Zero || revision < Latest?.Name.Revision;
 
     // The read is linearizable, so that a partitioned member does not replace good backups with stale ones.

@@ -114,7 +114,7 @@ internal enum IllnessKind
     /// <summary>The disk is full, or the NOSPACE alarm is raised.</summary>
     NoSpace,
 
-    /// <summary>Its state is corrupt, or any member's may be.</summary>
+    /// <summary>This member's state is corrupt, or an alarm says that any member's may be.</summary>
     Corrupt,
 
     /// <summary>No leader is known.</summary>

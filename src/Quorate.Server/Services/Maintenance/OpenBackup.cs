@@ -8,8 +8,8 @@ namespace Quorate.Server.Services;
 
 /// <summary>A state that is being backed up. Dispose it.</summary>
 /// <param name="view">The state.</param>
-/// <param name="member">The member that it is from.</param>
-/// <param name="values">Logs it if history is left out.</param>
+/// <param name="member">The member whose state it is.</param>
+/// <param name="values">Logs when damaged history is left out of the backup.</param>
 internal sealed class OpenBackup(ReadView view, IHostedMember member, ValueReads values) : IDisposable
 {
     // While the cluster commits writes, a backup rests this many times as long as it has worked.
@@ -59,8 +59,9 @@ internal sealed class OpenBackup(ReadView view, IHostedMember member, ValueReads
     /// <inheritdoc/>
     public void Dispose() => view.Dispose();
 
-    // Returns the revision from which no overwritten version is unreadable. A backup cannot drop one once its layout is
-    // sent. Files without known damage are read twice only if no peer is likely to repair them meanwhile.
+    // Returns the revision from which all history is readable. This is checked in advance, because a backup cannot skip
+    // a version once its layout is sent. Files without known damage are checked only if no peer is likely to repair
+    // them during the backup.
     private Revision FindIntactHistory(CancellationToken cancellationToken)
     {
         var (raft, start) = (member.Raft, view.Root.Floors.Lowest);

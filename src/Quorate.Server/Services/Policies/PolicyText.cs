@@ -8,7 +8,7 @@ namespace Quorate.Server.Services;
 /// <summary>Describes policies in errors, metrics and the audit log.</summary>
 internal static class PolicyText
 {
-    // Even if every byte is escaped, the rest of the message fits in a gRPC status.
+    // The most bytes of a prefix that an error shows. Even fully escaped, the message then fits in a gRPC status.
     private const int ShownBytesMax = 200;
 
     private static readonly string[] PrefixSettings = ["keep-history-seconds", "max-bytes", "max-keys"];

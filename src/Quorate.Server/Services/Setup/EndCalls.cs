@@ -48,7 +48,7 @@ internal sealed class EndCalls(
         }
     }
 
-    // Another host must name the cluster, so that a mistyped address cannot stop the wrong one.
+    // A request from another host must name the cluster, so that a mistyped address cannot stop the wrong one.
     private async ValueTask<Failure?> AuthorizeAsync(SetupPlan? plan, Caller caller, CancellationToken callerGone)
     {
         var refused = await auth.AuthorizeAsync(caller, Access.Setup, callerGone);

@@ -22,7 +22,8 @@ internal sealed record SetupPlan(SetupNode Leader, IReadOnlyList<SetupNode> Othe
         : DoubleOf(All.Select(node => node.ClientUrl)) is { } client ? $"duplicate address {client}"
         : All.Select(FindFault).FirstOrDefault(static fault => fault is not null);
 
-    // The leader's client address is never dialed, and it may start at a wildcard address as any lone node may.
+    // The rules for the leader are looser: its client address is never dialed, and like any single node it may start
+    // with a wildcard peer address.
     private string? FindFault(SetupNode node) =>
         MemberRules.FindNameFault(node.Name) ?? MemberRules.FindUrlFault(node.PeerUrl, isAlone: node == Leader)
         ?? (node != Leader && !OutgoingConnections.IsValid(node.ClientUrl)

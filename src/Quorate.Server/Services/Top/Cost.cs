@@ -1,7 +1,7 @@
 namespace Quorate.Server.Services;
 
 /// <summary>What some requests have cost.</summary>
-/// <param name="Requests">Their number, including those that failed.</param>
+/// <param name="Requests">The number of requests, including those that failed.</param>
 /// <param name="Bytes">The size of the requests and responses.</param>
 /// <param name="Time">The sum of their latencies.</param>
 /// <param name="Rejected">How many exceeded the limit of a policy.</param>

@@ -35,7 +35,7 @@ internal sealed class LoadTracker(TimeProvider time)
                 slice.Prefixes.Add(prefix, load);
             }
 
-            // Otherwise a load that is spread over /users/1/, /users/2/ and so on would not show.
+            // Count the parent prefix too, or a load spread over /users/1/, /users/2/ and so on would not show.
             if (!parent.IsEmpty)
             {
                 slice.Prefixes.Add(parent, load);

@@ -18,7 +18,7 @@ internal static class RequestIds
         Span<byte> hash = stackalloc byte[SHA256.HashSizeInBytes];
         SHA256.HashData(id, hash);
 
-        // Session 0 means none.
+        // Set the low bit, because session 0 means "no request id".
         return new CommandHead(
             Session: BinaryPrimitives.ReadUInt64LittleEndian(hash) | 1,
             Request: BinaryPrimitives.ReadUInt64LittleEndian(hash[sizeof(ulong)..]));

@@ -5,7 +5,7 @@ using Quorate.Node;
 namespace Quorate.Server.Services;
 
 /// <summary>Users, roles and logins. Reads are linearizable, and only password hashes reach the log.</summary>
-/// <param name="member">Has the latest table.</param>
+/// <param name="member">Supplies the latest users and roles.</param>
 /// <param name="kv">Reads and writes the replicated state.</param>
 /// <param name="passwords">Hashes and checks passwords.</param>
 /// <param name="jwt">Issues JWTs; null if this member issues simple tokens.</param>
@@ -13,7 +13,8 @@ namespace Quorate.Server.Services;
 internal sealed class AuthCalls(
     IHostedMember member, KvCalls kv, PasswordChecker passwords, JwtTokens? jwt, TimeProvider time)
 {
-    // Anyone can make a member check a password, and a check at this cost already takes seconds.
+    // The highest bcrypt cost accepted in a client's hash, unless the configured cost is higher. Anyone can make a
+    // member check a password, and a check at this cost already takes seconds.
     private const int ImportedCostMax = 16;
 
     private static readonly KeyPermission Everything = new(KeyAccess.ReadWrite, [], [0]);
@@ -80,7 +81,7 @@ internal sealed class AuthCalls(
             return failure;
         }
 
-        // The state machine would discard the password and report success, as etcd does.
+        // Reject a password for a certificate-only user. Apply would discard it and report success, as etcd does.
         return hash.Length > 0 && table.Users.Find(name) is { NoPassword: true }
             ? UserFailures.CertificateOnly
             : await ChangeAsync(new AuthCommand.ChangePassword(name, hash), options);
@@ -89,7 +90,7 @@ internal sealed class AuthCalls(
     /// <summary>Checks a password and issues a token.</summary>
     public async ValueTask<Outcome<string>> LogInAsync(string name, string password, CallOptions options)
     {
-        // The password is the only credential that counts here.
+        // Run as the node itself, so that only the password counts and any token or certificate is ignored.
         var (source, asNode) = (options.Caller.Credentials.Address, options with { Caller = Caller.Node });
         if (!(await ReadAsync(Privilege.Root, asNode)).TryGet(out var table, out var failure))
         {

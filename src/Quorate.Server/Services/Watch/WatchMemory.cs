@@ -25,7 +25,7 @@ internal sealed class WatchMemory(MemoryReservation response, Action resume) : I
     /// <summary>The most that a watcher can be sent for one revision.</summary>
     public long RevisionBytesMax => _account.Budget.DataLimit / Weight;
 
-    /// <summary>The budget that it charges.</summary>
+    /// <summary>The memory budget that the stream charges.</summary>
     public MemoryBudget Budget => _account.Budget;
 
     /// <summary>Charges a new watcher unless it does not fit.</summary>
@@ -58,7 +58,7 @@ internal sealed class WatchMemory(MemoryReservation response, Action resume) : I
     {
         lock (_gate)
         {
-            // A very large revision must not wait for a budget that is completely unused.
+            // Require at most half of the budget to be free, or a very large revision would wait until all of it is.
             var required = Math.Min(bytes, _account.Budget.DataLimit / 2);
             var prepaid = Math.Min(_setAside, required);
             if (!_isDisposed && (prepaid == required || _account.TryAdd(MemoryUse.Data, required - prepaid, prepaid)))

@@ -37,13 +37,13 @@ internal sealed class WatchReader : IWatchConsumer, IDisposable
     /// <summary>The store's revision when the watch began.</summary>
     public Revision BeganAt { get; private set; }
 
-    /// <summary>The compact revision, if it ended because it needed an older one.</summary>
+    /// <summary>If the watch ended because its history was compacted, the compact revision.</summary>
     public Revision? CompactedAt { get; private set; }
 
-    /// <summary>Whether it ended because one revision does not fit in the memory budget.</summary>
+    /// <summary>Whether the watch ended because one revision does not fit in the memory budget.</summary>
     public bool HasOverflowed => _watcher.HasOverflowed;
 
-    /// <summary>Why it ended, if its caller may not read the keys or a change is unreadable.</summary>
+    /// <summary>Why the watch ended, if its caller may not read the keys or a change is unreadable.</summary>
     public Failure? Error { get; private set; }
 
     /// <inheritdoc/>

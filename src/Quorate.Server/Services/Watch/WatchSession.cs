@@ -99,7 +99,7 @@ internal sealed class WatchSession(
             return _consumer!.TryTake(watcher, changes, upTo);
         }
 
-        // The hub must not be called during a delivery.
+        // Remove the watcher later, because the hub must not be called during a delivery.
         _consumer!.Denied(watcher, denial);
         RemoveLater(watcher);
         return true;

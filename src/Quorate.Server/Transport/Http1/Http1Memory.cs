@@ -4,9 +4,9 @@ using Quorate.Server.Transport.Http2;
 namespace Quorate.Server;
 
 /// <summary>Applies the memory budget to one HTTP/1.1 connection, which has one request at a time.</summary>
-/// <param name="admission">Whether it was admitted, and its account.</param>
+/// <param name="admission">Whether the connection was admitted, and its memory account.</param>
 /// <param name="output">What its responses are written to.</param>
-/// <param name="abort">Closes it at once.</param>
+/// <param name="abort">Closes the connection immediately.</param>
 internal sealed class Http1Memory(Admission admission, RejectionWriter output, Action abort)
 {
     private const int StalledBytesMin = 64 << 10;
@@ -17,7 +17,10 @@ internal sealed class Http1Memory(Admission admission, RejectionWriter output, A
     /// <summary>The reservation for the current response.</summary>
     public MemoryReservation Response { get; } = new(admission.Account);
 
-    /// <summary>Serves a request. A connection that was not admitted gets one, and only probes succeed.</summary>
+    /// <summary>
+    /// Serves a request. A connection that was not admitted is closed after one request, which is rejected unless it is
+    /// for health or metrics.
+    /// </summary>
     public Task ServeAsync(HttpContext http, ListenerHandlers handlers)
     {
         var serve = handlers.Http2.Answer;

@@ -23,7 +23,7 @@ internal sealed class RejectionWriter(PipeWriter inner, Func<int, byte[]> bodyOf
     /// <summary>Whether the current output is a response from the API.</summary>
     public bool IsOurs { get; set; }
 
-    /// <summary>How often it was flushed. This stops growing while a client does not read.</summary>
+    /// <summary>How often the output was flushed. This stops growing while a client does not read.</summary>
     public int Flushes { get; private set; }
 
     /// <summary>Replaces the rejection for a client that does not use HTTP; otherwise null.</summary>

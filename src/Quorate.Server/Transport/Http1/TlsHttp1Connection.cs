@@ -43,7 +43,7 @@ internal sealed class TlsHttp1Connection(Stream tls, int readAheadBytes) : IDupl
             await Input.CompleteAsync();
             await finished.CancelAsync();
 
-            // Kestrel's minimum data rate has limited all but these last bytes.
+            // Kestrel's minimum data rate does not cover the last buffered bytes, so they need their own timeout.
             await sending.WaitAsync(TimeSpan.FromSeconds(30)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             await receiving;
         }

@@ -256,7 +256,7 @@ public sealed class TcpPeerTransport : IPeerTransport, IAsyncDisposable
         }
     }
 
-    // A connection may be gone again before we look at it, or the transport may be stopping.
+    // These errors are expected: a new connection may already have closed, or the transport may be stopping.
     private static bool IsConnectionError(Exception exception) =>
         exception is SocketException or IOException or OperationCanceledException or ObjectDisposedException;
 

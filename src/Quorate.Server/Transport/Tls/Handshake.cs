@@ -62,7 +62,7 @@ internal sealed class Handshake : IDisposable
 
         if (!TlsTransport.BeginsHandshake(first.Span[0]))
         {
-            // Every HTTP method begins this way, and so does the HTTP/2 preface.
+            // Detect HTTP by uppercase letters and a space, which start every request and the HTTP/2 preface.
             var method = first.Span.IndexOfAnyExceptInRange((byte)'A', (byte)'Z');
             var isHttp = method >= 3 && first.Span[method] == ' ';
             if (isHttp)
@@ -87,7 +87,7 @@ internal sealed class Handshake : IDisposable
     {
         HandshakeThreads.CheckNotInline();
 
-        // SslStream disposes the originals.
+        // Copy the certificates, because SslStream disposes the originals.
         _presented = certificate is null
             ? null
             : new(Copy(certificate), [.. chain?.ChainPolicy.ExtraStore.Select(Copy) ?? []]);
@@ -151,7 +151,7 @@ internal sealed class Handshake : IDisposable
             certificate.Dispose();
         }
 
-        // The SslStream keeps its callback, and so this object, for the life of the connection.
+        // Drop the reference, because SslStream keeps this object alive through its callback until it closes.
         _presented = null;
     }
 }

@@ -11,7 +11,7 @@ namespace Quorate.Server;
 /// </summary>
 internal sealed class HostCertificates(NodeTls tls)
 {
-    // The requests of one connection share a certificate object.
+    // Caches the result by certificate object, which all requests of one connection share.
     private readonly ConditionalWeakTable<X509Certificate2, Task<VerifiedCertificate?>> _verified = [];
 
     /// <summary>Sets the <see cref="VerifiedCertificate"/> feature of a request, if it has one.</summary>

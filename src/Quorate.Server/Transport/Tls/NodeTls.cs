@@ -171,7 +171,7 @@ internal sealed class NodeTls : IDisposable
                 return null;
             }
 
-            // The system's CAs count only if neither role has its own.
+            // Trust the system's CAs only if neither client TLS nor peer TLS has its own CA file.
             CertificateVerifier[] both = [Client.Verifier, Peer.Verifier];
             var failures = both.Where(static verifier => verifier.Authorities is not null).DefaultIfEmpty(both[0])
                 .Select(verifier => verifier.CheckServer(server, host, checkAllowed: false)).ToList();
@@ -228,7 +228,8 @@ internal sealed class NodeTls : IDisposable
             && Client.Verifier.CheckRevocation(certificate) is null;
     }
 
-    // Many CAs give clients both usages and a SAN, so more than that is needed to speak for other users.
+    // Whether a node certificate may act for other users. Many CAs also give clients both key usages and a SAN, so it
+    // must pass an allowlist of names or have the identity of a known member.
     private bool IsMemberCertificate(PresentedCertificate certificate) =>
         Peer.Options.AllowedCommonNames.Count + Peer.Options.AllowedHostnames.Count > 0
         || Peer.Members.Contains(certificate)

@@ -61,7 +61,7 @@ internal sealed class PendingHandshakes(int max)
     public sealed class Entry(PendingHandshakes owner, IPAddress address, CancellationTokenSource cancellation)
         : IDisposable
     {
-        /// <summary>Whether it was cancelled in favor of a newer one.</summary>
+        /// <summary>Whether the handshake was cancelled in favor of a newer one.</summary>
         public bool IsEvicted { get; private set; }
 
         internal IPAddress Address => address;

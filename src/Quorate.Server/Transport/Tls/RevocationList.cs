@@ -76,16 +76,16 @@ internal sealed class RevocationList
         }
     }
 
-    /// <summary>Whether it names a CA as its issuer, by name or by key identifier.</summary>
+    /// <summary>Whether the list names a CA as its issuer, by name or by key identifier.</summary>
     public bool IsFrom(X509Certificate2 authority) => Issuer == authority.Subject
         || (_issuerKeyId is not null && _issuerKeyId == CertificateRules.KeyIdOf(authority));
 
-    /// <summary>Whether it has an entry for a serial number.</summary>
+    /// <summary>Whether the list has an entry for a serial number.</summary>
     public bool Contains(ReadOnlySpan<byte> serial) => _serials.Contains(NumberOf(serial));
 
     /// <summary>
-    /// Whether it revokes a certificate. Some tools spell the issuer's name differently in a list, so as in etcd the
-    /// serial number is enough, unless the list is known to come from another CA.
+    /// Whether the list revokes a certificate. Some tools spell the issuer's name differently in a list, so as in etcd
+    /// the serial number is enough, unless the list is known to come from another CA.
     /// </summary>
     public bool Revokes(X509Certificate2 certificate, X509Certificate2Collection trusted)
     {
@@ -104,7 +104,8 @@ internal sealed class RevocationList
             return keyId == _issuerKeyId;
         }
 
-        // A root often has the same serial number as the first certificate that it issued.
+        // Never treat a trusted root as revoked: it often has the same serial number as the first certificate that it
+        // issued.
         var issuers = trusted.Where(IsFrom).ToList();
         return !trusted.Any(ca => ca.Subject == ca.Issuer && CertificateRules.AreSame(ca, certificate))
             && (issuers.Count == 0 || issuers.Exists(ca => ca.Subject == certificate.Issuer));

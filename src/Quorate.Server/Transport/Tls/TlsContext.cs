@@ -33,7 +33,7 @@ internal sealed class TlsContext
         _suites = TlsProtocols.Policy(options);
         _certificate = Load(role.CertFlag, options.CertFile, role.KeyFlag, options.KeyFile, _suites);
 
-        // A cipher suite restricts only the key type of the server.
+        // The client certificate is not checked against the cipher suites, which restrict only the server's key type.
         _clientCertificate =
             Load(role.ClientCertFlag, options.ClientCertFile, role.ClientKeyFlag, options.ClientKeyFile, suites: null);
         Verifier = new CertificateVerifier(role, options, logger, time);
@@ -91,7 +91,9 @@ internal sealed class TlsContext
     /// <summary>The certificate for outgoing connections; null if there is none.</summary>
     public SslStreamCertificateContext? ClientCertificate => _clientCertificate?.Value ?? ServerCertificate;
 
-    /// <summary>When each file expires: a chain with its first certificate, a bundle with its last.</summary>
+    /// <summary>
+    /// When each certificate file expires. A chain counts by its earliest expiry, and a CA bundle by its latest.
+    /// </summary>
     public IEnumerable<CertificateExpiry> Expiries
     {
         get
@@ -148,7 +150,7 @@ internal sealed class TlsContext
         using var handshake = new Handshake(stream, address, Role, Limits.Timeout, _time, cancellationToken);
         try
         {
-            // Until it gets its turn, a connection costs little more than its socket.
+            // There are two limits, because a connection costs little more than its socket until its handshake starts.
             handshake.Join(_accepted);
             await handshake.WaitForHelloAsync();
             await handshake.StartAsync();
@@ -251,9 +253,11 @@ internal sealed record HandshakeLimits
     /// <summary>How long a handshake may take, including the wait for its first byte.</summary>
     public TimeSpan Timeout { get; init; } = TimeSpan.FromSeconds(10);
 
-    /// <summary>The number of incoming connections that have not completed their handshake.</summary>
+    /// <summary>The limit on incoming connections that have not completed their handshake.</summary>
     public int AcceptedMax { get; init; } = 8192;
 
-    /// <summary>The number of those that have TLS state, which takes far more memory than a socket.</summary>
+    /// <summary>
+    /// The limit on handshakes that have started. Their TLS state takes far more memory than a socket.
+    /// </summary>
     public int StartedMax { get; init; } = 512;
 }

@@ -53,7 +53,7 @@ internal sealed class TlsTransport(Stream inner, HandshakeThreads threads, IPAdd
     public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default) =>
         !_isEstablished ? ReadHandshakeAsync(buffer, cancellationToken)
 
-        // SslStream precedes each read with an empty one, to wait without a buffer. That costs two system calls.
+        // Skip the zero-byte read that SslStream makes before each real one, which would cost two system calls.
         : buffer.IsEmpty ? default
         : inner.ReadAsync(buffer, cancellationToken);
 
@@ -70,7 +70,7 @@ internal sealed class TlsTransport(Stream inner, HandshakeThreads threads, IPAdd
 
     public override void Write(byte[] buffer, int offset, int count) => inner.Write(buffer, offset, count);
 
-    // The streams below are not buffered.
+    // There is nothing to flush, because the inner streams are not buffered.
     public override void Flush()
     {
     }

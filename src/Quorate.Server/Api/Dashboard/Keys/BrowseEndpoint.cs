@@ -110,7 +110,8 @@ internal sealed class BrowseEndpoint(ServiceLayer services, TimeProvider time, R
         await (outcome.TryGet(out var result, out var error) ? send(result) : responder.SendErrorAsync(http, error));
     }
 
-    // The response is already built, so a request that does not fit is rejected instead of waiting with it.
+    // Rejects the request if its response exceeds the memory budget. It does not wait, because the response is already
+    // built and would hold its memory meanwhile.
     private async ValueTask<bool> ReserveOrRejectAsync(HttpContext http, long bytes)
     {
         if (http.Features.Get<MemoryReservation>() is { } memory && !memory.TryReserve(bytes))

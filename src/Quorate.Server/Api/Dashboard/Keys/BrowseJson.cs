@@ -138,6 +138,6 @@ internal static class BrowseJson
     private static void WriteCursor(Utf8JsonWriter json, byte[]? cursor) =>
         json.WriteString("cursor", cursor is null ? null : Base64Url.EncodeToString(cursor));
 
-    // A JavaScript number cannot hold 64 bits.
+    // Lease ids are written as strings, because a JavaScript number cannot hold 64 bits.
     private static string IdOf(long lease) => lease.ToString("x", CultureInfo.InvariantCulture);
 }

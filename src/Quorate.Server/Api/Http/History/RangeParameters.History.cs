@@ -71,7 +71,7 @@ internal sealed partial class RangeParameters
     public KeyEdit ToCopy(bool isMove) =>
         new KeyEdit.Copy(Bytes("source"), Bytes("destination"), Flag("prefix"), isMove, Flag("overwrite"));
 
-    /// <summary>The keys of a write. All keys must be selected explicitly.</summary>
+    /// <summary>Returns the keys that a write applies to. Selecting all keys must be explicit.</summary>
     public KeySpan ToWrittenKeys(string verb)
     {
         if (!_values.ContainsKey("key"))
@@ -82,7 +82,10 @@ internal sealed partial class RangeParameters
         return ToKeys();
     }
 
-    /// <summary>The preview. An empty one is rejected, so that an unset variable cannot turn off its check.</summary>
+    /// <summary>
+    /// Returns the preview token from a dry run. An empty one is rejected, so that an unset shell variable cannot
+    /// disable the check for changes since that dry run.
+    /// </summary>
     public byte[] ToPreview()
     {
         Require(Text("preview") is not "", "preview is empty; give it a value or omit it");

@@ -2,7 +2,7 @@ using Quorate.Node;
 
 namespace Quorate.Server.Api.Http.Metrics;
 
-/// <summary>The series about the three limits at which puts stop: quota, memory and disk.</summary>
+/// <summary>The metrics of the three limits at which puts are rejected: quota, memory and disk.</summary>
 internal static class CapacitySeries
 {
     public static void Write(MetricsPage page, MemberStatus status)
@@ -29,8 +29,9 @@ internal static class CapacitySeries
         }
     }
 
-    // etcd's alerts only compare the size with the quota. The estimate counts once the store has reached half of it:
-    // before that, fixed overhead makes it far too low.
+    // Estimates the store size at which memory or disk runs out, because etcd's alerts only compare the size with the
+    // quota. It returns infinity until the store has reached half of the estimate: before that, fixed overhead makes
+    // the estimate far too low.
     private static double EstimateCapacity(MemberStatus status)
     {
         double size = Math.Max(1, status.StateBytes);

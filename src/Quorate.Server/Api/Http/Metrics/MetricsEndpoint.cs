@@ -17,7 +17,7 @@ internal sealed class MetricsEndpoint(
         var figures = services.Monitor.FindFigures();
         MemberSeries.Write(page, services.Cluster.Status, services.Monitor.Node, figures);
 
-        // Policies need the root role, and this route checks no credentials.
+        // Omit policy metrics while auth is on: reading policies needs the root role, and this route is anonymous.
         if (figures is not null && !services.Authorizer.Table.IsEnabled)
         {
             PolicySeries.Write(page, figures);
@@ -37,7 +37,8 @@ internal sealed class MetricsEndpoint(
 
         var text = Encoding.UTF8.GetBytes(await page.PrintAsync(http.RequestAborted));
 
-        // Over HTTP/1.1 a connection has one response at a time, and monitoring must work when memory is short.
+        // Only HTTP/2 responses are subject to the memory budget. An HTTP/1.1 connection has one response at a time,
+        // and monitoring must work when memory is short.
         if (HttpProtocol.IsHttp2(http.Request.Protocol)
             && http.Features.Get<MemoryReservation>() is { } memory && !memory.TryReserve(text.Length))
         {

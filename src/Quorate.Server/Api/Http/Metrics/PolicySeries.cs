@@ -3,7 +3,9 @@ using Quorate.Server.Services;
 
 namespace Quorate.Server.Api.Http.Metrics;
 
-/// <summary>The usage of prefixes against their limits. Only limited measures appear.</summary>
+/// <summary>
+/// The metrics of each prefix's usage and limits. Bytes and keys are reported only if they have a limit.
+/// </summary>
 internal static class PolicySeries
 {
     public static void Write(MetricsPage page, MemberFigures figures)
