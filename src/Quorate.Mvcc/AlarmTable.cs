@@ -29,7 +29,7 @@ public sealed class AlarmTable : ReplicatedTable
     /// <summary>The feature level that introduces corruption alarms and self-clearing alarms.</summary>
     public const uint LevelOfAllKinds = 3;
 
-    /// <summary>No alarm.</summary>
+    /// <summary>A table without alarms.</summary>
     public static readonly AlarmTable Empty = new([]);
 
     private const int RowBytes = 1 + sizeof(ulong);

@@ -68,7 +68,7 @@ internal readonly struct ApplyInputs
         }
     }
 
-    // An ordered comparison always needs the bytes.
+    // Represents a read of a key's value as a "greater than" compare, which always has to load the value.
     private static TxnCompare ReadOf(ReadOnlyMemory<byte> key) =>
         new(key, RangeEnd: default, CompareTarget.Value, CompareRelation.Greater);
 }

@@ -24,19 +24,19 @@ internal sealed unsafe class ChangeReader : IDisposable
     /// <summary>The revision of the current change.</summary>
     public long Revision => _record->ModRevision;
 
-    /// <summary>Its key.</summary>
+    /// <summary>The key of the current change.</summary>
     public ReadOnlySpan<byte> Key => Record.Key(_record);
 
-    /// <summary>Whether it is a delete.</summary>
+    /// <summary>Whether the current change is a delete.</summary>
     public bool IsDelete => _record->IsTombstone;
 
     /// <summary>The whole change. This reads its value and the previous one, so check the key first.</summary>
     public StoredChange Current => Read(withBefore: true);
 
-    /// <summary>The version that it wrote.</summary>
+    /// <summary>The version that the current change wrote.</summary>
     public PinnedVersion Version => new(_view.Root.Segments, _record);
 
-    /// <summary>The version before it; null if there was none or it is compacted.</summary>
+    /// <summary>The key's previous version; null if there was none or it is compacted.</summary>
     public PinnedVersion? PreviousVersion =>
         FindPrevious(_record) is var before && before is not null ? new(_view.Root.Segments, before) : null;
 
@@ -113,7 +113,7 @@ internal sealed unsafe class ChangeReader : IDisposable
     /// <summary>Moves to the next change; false after the last one.</summary>
     public bool MoveNext()
     {
-        // A version that its own revision has superseded is not kept by a compaction at that revision.
+        // Skip a version that was overwritten within its own revision, if the store is compacted at that revision.
         do
         {
             _record = _found is null ? _scan.Next() : _nextFound < _found.Count ? (Record*)_found[_nextFound++] : null;

@@ -3,7 +3,7 @@ namespace Quorate.Mvcc;
 /// <summary>What a committed entry carries. The numbers are those of the log.</summary>
 public enum CommittedKind : byte
 {
-    /// <summary>Nothing; it moves the applied position only.</summary>
+    /// <summary>An entry without a payload, which only advances the applied index.</summary>
     Noop = 1,
 
     /// <summary>A command encoded by <see cref="CommandCodec"/>.</summary>

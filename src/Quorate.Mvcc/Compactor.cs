@@ -43,7 +43,10 @@ internal sealed unsafe class Compactor(KvTable table)
     /// <summary>The newest compaction for which it may have dropped records; -1 if there is none.</summary>
     public long ReclaimedUpTo => _floors.Compact > 0 ? _floors.Compact : Revision.NeverCompacted.Value;
 
-    /// <summary>Notes that floors have risen. Roots before <paramref name="batch"/> may be read below them.</summary>
+    /// <summary>
+    /// Records that floors (the compact revisions of key ranges) have risen. Roots before <paramref name="batch"/> may
+    /// still be read below them.
+    /// </summary>
     public void Note(HistoryFloors floors, long batch)
     {
         _noted = (floors, batch);

@@ -3,7 +3,7 @@ namespace Quorate.Mvcc;
 /// <summary>Whether an operator has enabled a downgrade through etcd's API: one row if so, else none.</summary>
 internal sealed class DowngradeTable : ReplicatedTable
 {
-    /// <summary>No downgrade.</summary>
+    /// <summary>The table when no downgrade is enabled.</summary>
     public static readonly DowngradeTable Empty = new();
 
     private static readonly DowngradeTable Enabled = new();

@@ -7,7 +7,8 @@ namespace Quorate.Mvcc;
 public static class FeatureLevels
 {
     /// <summary>
-    /// Level 3. Programs have this constant compiled in, so it does not follow the build; <see cref="Latest"/> does.
+    /// The constant 3. It never changes, because callers have compiled it in; use <see cref="Latest"/> for this build's
+    /// level.
     /// </summary>
     public const uint Current = 3;
 

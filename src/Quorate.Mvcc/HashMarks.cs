@@ -7,7 +7,7 @@ namespace Quorate.Mvcc;
 /// </summary>
 public sealed class HashMarks
 {
-    /// <summary>No mark.</summary>
+    /// <summary>An empty set of marks.</summary>
     public static readonly HashMarks None = new(0, 0, null);
 
     private readonly ulong _hash;

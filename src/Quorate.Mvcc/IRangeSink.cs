@@ -22,9 +22,12 @@ internal enum ValueUse
     /// <summary>Only its length, in <see cref="StoredKeyValue.UnreadLength"/>.</summary>
     Length,
 
-    /// <summary>Only whether it is cold: <see cref="StoredKeyValue.UnreadLength"/> is 0 unless it is.</summary>
+    /// <summary>
+    /// Only whether reading the value would wait for the disk. <see cref="StoredKeyValue.UnreadLength"/> is 0 if it
+    /// would not.
+    /// </summary>
     Prefetch,
 
-    /// <summary>Nothing.</summary>
+    /// <summary>The sink needs nothing of the value.</summary>
     None,
 }

@@ -30,7 +30,7 @@ public sealed class MemberTable : ReplicatedTable
     /// <summary>The index of the last committed configuration entry; 0 if there was none.</summary>
     public ulong ConfigIndex { get; }
 
-    /// <summary>That entry's payload.</summary>
+    /// <summary>The payload of the last committed configuration entry.</summary>
     public ReadOnlyMemory<byte> ConfigBytes { get; }
 
     /// <summary>What the members have published, by ascending id.</summary>

@@ -10,10 +10,10 @@ namespace Quorate.Mvcc;
 internal sealed class PendingRead(RangeQuery query, ReadPosition at, Func<RangeResult, OperationResult> toResult)
     : OperationResult
 {
-    /// <summary>What it reads.</summary>
+    /// <summary>The query to run.</summary>
     public RangeQuery Query => query;
 
-    /// <summary>A range operation.</summary>
+    /// <summary>Creates the pending read of a range operation.</summary>
     public static PendingRead OfRange(in RangeQuery query, ReadPosition at) => new(
         query with { Key = query.Key.ToArray(), RangeEnd = query.RangeEnd.ToArray() }, at,
         static range => new RangeOperationResult(range));

@@ -31,7 +31,9 @@ internal sealed class PendingResult(OperationResult plan) : IDisposable
         return probe.IsCold;
     }
 
-    /// <summary>Whether it visits many keys or copies many bytes; see <see cref="RangeCost"/>.</summary>
+    /// <summary>
+    /// Whether completing the result visits many keys or copies many bytes; see <see cref="RangeCost"/>.
+    /// </summary>
     public bool IsExpensive() => AddRanges(plan, ranges: null) is { } ranges && RangeCost.IsHigh(_view!, [.. ranges]);
 
     /// <summary>The complete result, read from the attached view.</summary>
@@ -55,7 +57,7 @@ internal sealed class PendingResult(OperationResult plan) : IDisposable
         _ => part,
     };
 
-    // Most results read single keys only, and need no list.
+    // Collects the range queries of a result. The list is allocated lazily, because most read only single keys.
     private static List<RangeQuery>? AddRanges(OperationResult part, List<RangeQuery>? ranges)
     {
         if (part is PendingRead { Query.RangeEnd.IsEmpty: false } read)
@@ -97,7 +99,7 @@ internal sealed class PendingResult(OperationResult plan) : IDisposable
 
     private sealed class ByteCounter(long maxBytes) : IRangeSink
     {
-        // The objects around each key-value, here and in the response message.
+        // The memory overhead of each key-value: its objects here and in the response message.
         private const int OverheadBytes = 200;
 
         public long Bytes { get; private set; }

@@ -8,7 +8,7 @@ internal readonly unsafe struct PinnedVersion(SegmentSet? segments, Record* reco
     /// <summary>The length of its key and value.</summary>
     public long Bytes => (long)record->KeyLength + record->ValueLength;
 
-    /// <summary>Copies it, or returns null if that would wait for the disk.</summary>
+    /// <summary>Copies the version, or returns null if that would wait for the disk.</summary>
     public KeyValue? TryCopy()
     {
         if (ValueReader.TryReadFromMemory(segments, record, out var value))
@@ -24,7 +24,7 @@ internal readonly unsafe struct PinnedVersion(SegmentSet? segments, Record* reco
         return copy;
     }
 
-    /// <summary>Copies it. This may wait for the disk, and throws if the value cannot be read.</summary>
+    /// <summary>Copies the version. This may wait for the disk, and throws if the value cannot be read.</summary>
     public KeyValue Copy()
     {
         using var values = new ValueReader(segments);

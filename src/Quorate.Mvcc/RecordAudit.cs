@@ -79,7 +79,8 @@ public sealed class RecordAudit
             }
             else if (view.Root.Floors.Keeps(record))
             {
-                // Floors can rise under one compact revision, so these values are only verified by their checksums.
+                // History that only a policy keeps can expire while the compact revision stays the same. So it is left
+                // out of the hash, and only its checksums are verified.
                 _ = values.Read(record);
             }
         }

@@ -7,13 +7,13 @@ namespace Quorate.Mvcc;
 /// </summary>
 public abstract class ReplicatedTable
 {
-    /// <summary>Its name in snapshots, ASCII.</summary>
+    /// <summary>The table's name in snapshots, in ASCII.</summary>
     internal abstract string Name { get; }
 
     /// <summary>The version of its rows.</summary>
     internal virtual ushort Version => 1;
 
-    /// <summary>The feature level from which it exists.</summary>
+    /// <summary>The feature level that introduces the table.</summary>
     internal virtual uint Level => 1;
 
     /// <summary>How many rows it has in a snapshot.</summary>
@@ -34,10 +34,12 @@ public abstract class ReplicatedTable
     /// <summary>Whether the table applies commands of this kind by itself.</summary>
     internal virtual bool Applies(byte kind) => false;
 
-    /// <summary>The feature level from which a kind of command that it applies exists.</summary>
+    /// <summary>The feature level that introduces one of this table's command kinds.</summary>
     internal virtual uint LevelOf(byte kind) => Level;
 
-    /// <summary>The table after a command of its own. A pure function of table and bytes; it does not throw.</summary>
+    /// <summary>
+    /// Returns the table after one of its commands. It depends only on the table and the bytes, and never throws.
+    /// </summary>
     /// <param name="body">The command without its header.</param>
     /// <param name="error">Why the command failed, if it did.</param>
     internal virtual ReplicatedTable Apply(ReadOnlySpan<byte> body, out ApplyError error)

@@ -46,7 +46,7 @@ internal sealed class ReplicatedTables
     /// <summary>The replicated users and roles.</summary>
     public AuthTable Auth => (AuthTable)_tables[7];
 
-    /// <summary>The replicated write ids: the ninth.</summary>
+    /// <summary>The replicated write ids.</summary>
     public WriteSlots WriteSlots => (WriteSlots)_tables[8];
 
     /// <summary>The replicated policies.</summary>

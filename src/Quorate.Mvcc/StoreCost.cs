@@ -3,7 +3,7 @@ namespace Quorate.Mvcc;
 /// <summary>What a command may add to the size of the state.</summary>
 public static class StoreCost
 {
-    // As etcd counts it.
+    // The size that a lease counts toward the quota, as in etcd.
     private const long LeaseBytes = 64;
 
     /// <summary>

@@ -1,7 +1,7 @@
 namespace Quorate.Mvcc;
 
 /// <summary>Checks a transaction's compares and read revisions against the state before it.</summary>
-/// <param name="reader">That state.</param>
+/// <param name="reader">Reads the state before the transaction.</param>
 /// <param name="current">Its revision.</param>
 /// <param name="compact">Its compact revision.</param>
 /// <param name="usesChecksums">
@@ -25,8 +25,8 @@ internal readonly unsafe struct TxnJudge(
     }
 
     /// <summary>
-    /// Why a revision cannot be read. Stricter than a read outside of a transaction: there a negative revision is the
-    /// newest, as 0 is.
+    /// Returns why a transaction cannot read a revision. This is stricter than a read outside a transaction, which
+    /// treats a negative revision, like 0, as the newest.
     /// </summary>
     public ApplyError JudgeRevision(long revision)
     {

@@ -3,7 +3,9 @@ namespace Quorate.Mvcc;
 /// <content>Applies commands, with the outcomes and the order of checks of etcd 3.7.</content>
 internal sealed partial class AuthTable
 {
-    /// <summary>The table after the command at <paramref name="index"/> of the log; null is malformed.</summary>
+    /// <summary>
+    /// Applies the command at log index <paramref name="index"/>. A null command stands for a malformed one.
+    /// </summary>
     public AuthTable Apply(AuthCommand? command, ulong index, out ApplyError error)
     {
         var change = command switch
@@ -163,7 +165,7 @@ internal sealed partial class AuthTable
     private AuthTable RenewTokens(IReadOnlyList<TokenUse> uses) =>
         new(this) { Tokens = uses.Aggregate(Tokens, static (tokens, use) => tokens.Renew(use)) };
 
-    /// <summary>The next table, or the reason why there is none.</summary>
+    /// <summary>The table that results from a command, or the error that rejected it.</summary>
     private readonly record struct Change(AuthTable? Table, ApplyError Error)
     {
         public static implicit operator Change(AuthTable table) => new(table, ApplyError.None);

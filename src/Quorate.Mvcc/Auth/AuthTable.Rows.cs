@@ -94,6 +94,6 @@ internal sealed partial class AuthTable
         return table;
     }
 
-    /// <summary>The first row.</summary>
+    /// <summary>The table's first snapshot row, with the enabled flag and the auth revision.</summary>
     internal sealed record StateRow(bool IsEnabled, ulong Revision);
 }

@@ -87,7 +87,8 @@ internal sealed partial class AuthTable : ReplicatedTable
     /// </summary>
     /// <param name="user">The principal.</param>
     /// <param name="authRevision">
-    /// The auth revision at which the principal was authenticated. A user who was created later only has the same name.
+    /// The auth revision at which the principal was authenticated. A user of the same name who was created later is a
+    /// different user.
     /// </param>
     public UserPermissions PermissionsOf(ReadOnlySpan<char> user, ulong authRevision = ulong.MaxValue) =>
         Users.Find(user) is { } found && found.CreateRevision <= authRevision ? found.Resolve(Roles)

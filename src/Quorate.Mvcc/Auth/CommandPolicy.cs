@@ -86,7 +86,8 @@ internal static class CommandPolicy
             SharedClaims(batch.Tables.Claims, batch.FeatureLevel));
     }
 
-    // The claims that any user can name. There are none once each user has separate transaction ids.
+    // The pins and reservations that any user could refer to by transaction id. There are none from the feature level
+    // at which each user has separate ids.
     private static ClaimTable SharedClaims(ClaimTable claims, uint featureLevel) =>
         featureLevel < UserIds.Level ? claims : ClaimTable.Empty;
 

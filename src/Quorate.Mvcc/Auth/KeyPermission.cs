@@ -17,7 +17,7 @@ internal sealed record KeyPermission(KeyAccess Access, byte[] Key, byte[] RangeE
     /// <summary>The encoded size of a permission without its key and range end.</summary>
     public const int FixedBytes = 3 * sizeof(int);
 
-    /// <summary>Its encoded size.</summary>
+    /// <summary>The encoded size of the permission.</summary>
     public int Bytes => FixedBytes + Key.Length + RangeEnd.Length;
 
     /// <summary>

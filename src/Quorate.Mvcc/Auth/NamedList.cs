@@ -23,7 +23,7 @@ internal static class NameOrder
             : Rank(one[common]) - Rank(other[common]);
     }
 
-    // Surrogates encode the highest code points, although UTF-16 has characters above them.
+    // Sorts surrogates last, as UTF-8 does: they encode the highest code points, although some UTF-16 units are higher.
     private static int Rank(char unit) => char.IsSurrogate(unit) ? unit + 0x10000 : unit;
 }
 
@@ -35,7 +35,8 @@ internal sealed class NamedList<T> : IReadOnlyList<T>
 
     private readonly ImmutableList<T> _items;
 
-    // A request looks up its user several times, and consecutive requests tend to come from one connection.
+    // Caches the last lookup. A request looks up its user several times, and consecutive requests tend to come from one
+    // connection.
     [NonSerialized]
     private T? _lastFound;
 

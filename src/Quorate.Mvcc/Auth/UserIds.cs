@@ -49,10 +49,11 @@ internal static class UserIds
     private static bool Applies(WriteBatch batch, ReadOnlySpan<byte> principal) =>
         !principal.IsEmpty && batch.FeatureLevel >= Level && batch.Tables.Auth.IsEnabled;
 
-    // 0 means no transaction.
+    // The result is never 0, which means "no transaction".
     private static ulong Scope(ReadOnlySpan<byte> principal, ulong id) => Math.Max(1, (ulong)Hash(principal, id));
 
-    // Users choose their ids, so a hash that can be inverted would not do. Authorization has bounded the name's length.
+    // The hash must be cryptographic, because users choose their ids and could otherwise forge a collision.
+    // Authorization has already bounded the name's length.
     private static UInt128 Hash(ReadOnlySpan<byte> principal, UInt128 id)
     {
         const int IdBytes = 16;

@@ -80,7 +80,7 @@ internal sealed class UserPermissions
 
     private bool TryFind(KeyAccess access, ReadOnlySpan<byte> key, out byte[]? end)
     {
-        // No permission can name the empty key. The one for all keys starts at the zero byte.
+        // Treat the empty key as the zero byte, where the permission for all keys starts. None can name the empty key.
         key = key.IsEmpty ? "\0"u8 : key;
         foreach (var role in _roles)
         {

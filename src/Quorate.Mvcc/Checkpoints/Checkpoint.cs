@@ -23,7 +23,7 @@ internal sealed class Checkpoint : IDisposable
         }
     }
 
-    /// <summary>Its root.</summary>
+    /// <summary>The checkpoint's root, which lists its segments.</summary>
     public CheckpointRoot Root { get; }
 
     /// <summary>The files, in the order of <see cref="CheckpointRoot.Segments"/>.</summary>

@@ -14,7 +14,7 @@ internal sealed class CheckpointExport : IDisposable
     private SegmentReader _values = new(SegmentReader.ScanBytes);
     private int _segment = -1;
 
-    /// <param name="checkpoint">The checkpoint, which this owns from now on.</param>
+    /// <param name="checkpoint">The checkpoint to export. This object takes ownership.</param>
     public CheckpointExport(Checkpoint checkpoint)
     {
         _checkpoint = checkpoint;

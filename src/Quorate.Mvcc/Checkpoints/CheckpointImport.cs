@@ -18,7 +18,7 @@ internal sealed class CheckpointImport : IVersionSink, IDisposable
         _reader = new StateReader(options, this);
     }
 
-    /// <summary>How many bytes it has been fed.</summary>
+    /// <summary>The number of snapshot bytes received so far.</summary>
     public long Length { get; private set; }
 
     /// <summary>Accepts the next bytes.</summary>

@@ -57,7 +57,7 @@ internal sealed record CheckpointRoot(IReadOnlyList<SegmentInfo> Segments, MetaR
         return segments;
     }
 
-    /// <summary>Reads all of it.</summary>
+    /// <summary>Reads the whole root: the list of segments and the state.</summary>
     /// <returns>Null if the content is not a checkpoint.</returns>
     /// <exception cref="StateFormatException">It is invalid, or from a later version.</exception>
     public static CheckpointRoot? Read(Source source, StateMachineOptions options)
@@ -77,7 +77,7 @@ internal sealed record CheckpointRoot(IReadOnlyList<SegmentInfo> Segments, MetaR
         return new CheckpointRoot(segments, state.Meta, state.Tables);
     }
 
-    /// <summary>Encodes it. Each piece is valid until the next one is requested.</summary>
+    /// <summary>Encodes the root in pieces. Each piece is valid until the next one is requested.</summary>
     public IEnumerable<ReadOnlyMemory<byte>> Encode()
     {
         var bytes = new byte[EntryBytes];

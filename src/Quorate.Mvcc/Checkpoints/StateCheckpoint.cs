@@ -2,12 +2,14 @@ namespace Quorate.Mvcc;
 
 /// <summary>
 /// A checkpoint being written, on another thread than the writer's, from a pinned view. It marks the versions that
-/// compactions have removed since the last one, replaces some sparse segments, and writes the tail to new segments. The
-/// caller then stores its <see cref="Root"/>, and the writer adopts it. After an exception it can only be disposed.
+/// compactions have removed since the last one, replaces some sparse segments, and writes the tail (the values that are
+/// only in memory) to new segments. The caller then stores its <see cref="Root"/>, and the writer adopts it. After an
+/// exception it can only be disposed.
 /// </summary>
 internal sealed unsafe class StateCheckpoint : IDisposable
 {
-    // Rewriting must keep up with the writes that make segments sparse; see RewritePlan.
+    // A checkpoint may rewrite this many bytes per new byte, which keeps up with the garbage that writes leave in old
+    // segments; see RewritePlan.
     private const int RewrittenPerFlushed = 2;
 
     private readonly ReadView _view;
@@ -20,7 +22,7 @@ internal sealed unsafe class StateCheckpoint : IDisposable
     private long _rewriteBytes;
     private bool[]? _isReplaced;
 
-    // The next segment to mark, and later the next one to keep or replace. The tail comes after the last.
+    // The index of the next segment: first while marking dead rows, then while copying. One past the last is the tail.
     private int _at;
     private RecordScan _records;
     private long _lastRow;
@@ -47,7 +49,7 @@ internal sealed unsafe class StateCheckpoint : IDisposable
     /// <summary>The state machine being checkpointed.</summary>
     public StateMachine Owner { get; }
 
-    /// <summary>The last entry in it.</summary>
+    /// <summary>The last entry that the checkpoint includes.</summary>
     public AppliedId Applied { get; }
 
     /// <summary>Its compact revision.</summary>
@@ -62,13 +64,13 @@ internal sealed unsafe class StateCheckpoint : IDisposable
     /// <summary>Segments below this id are rewritten if any version is dead. Set it before the first step.</summary>
     public ulong FirstCleanId { get; set; }
 
-    /// <summary>Where the tail ended when it began.</summary>
+    /// <summary>The end of the unflushed values when the checkpoint began.</summary>
     public (long Row, long Bytes) TailEnd { get; }
 
-    /// <summary>Whether it may copy the live values out of sparse segments.</summary>
+    /// <summary>Whether the checkpoint may copy the live values out of sparse segments.</summary>
     public bool Rewrites { get; }
 
-    /// <summary>The segments of the checkpoint before it.</summary>
+    /// <summary>The segments of the previous checkpoint.</summary>
     public Segment[] Base => _set.Files;
 
     /// <summary>The total size of the segments that it has replaced.</summary>
@@ -77,12 +79,10 @@ internal sealed unsafe class StateCheckpoint : IDisposable
     /// <summary>How many bytes it has written to new segments so far.</summary>
     public long WrittenBytes { get; private set; }
 
-    /// <summary>Its root; null until all segments are durable.</summary>
+    /// <summary>The checkpoint's root; null until all segments are durable.</summary>
     public CheckpointRoot? Root { get; private set; }
 
-    /// <summary>
-    /// Limits what it copies out of sparse segments to about the given number of bytes. Before the first step.
-    /// </summary>
+    /// <summary>Limits the bytes copied out of sparse segments, approximately. Call it before the first step.</summary>
     public void LimitRewriting(long bytesMax) => _rewriteBytes = Math.Min(_rewriteBytes, bytesMax);
 
     /// <summary>
@@ -112,7 +112,7 @@ internal sealed unsafe class StateCheckpoint : IDisposable
         }
     }
 
-    /// <summary>All its segments. The caller owns the new files from now on.</summary>
+    /// <summary>Returns all segments of the checkpoint. The caller takes ownership of the new files.</summary>
     public Segment[] TakeSegments()
     {
         StoreInvariant.Holds(Root is not null, "only a complete checkpoint is adopted");
@@ -137,7 +137,8 @@ internal sealed unsafe class StateCheckpoint : IDisposable
             return;
         }
 
-        // Records that the compactor has already dropped from memory are dead too, so it begins with all of them dead.
+        // Start with every row marked dead and unmark the live ones. The scan does not visit records that the compactor
+        // has already dropped from memory.
         var segment = _marked[_at];
         var dead = new byte[(segment.Info.Rows + 7) / 8];
         dead.AsSpan().Fill(byte.MaxValue);
@@ -159,7 +160,7 @@ internal sealed unsafe class StateCheckpoint : IDisposable
         _marked[_at++] = segment with { Info = info };
     }
 
-    // Neighbors that are replaced, and the tail after them, share new segments.
+    // Starts copying the next replaced segment, or the tail. Adjacent ones are merged into the same new segments.
     private void BeginNextCopy(bool[] isReplaced)
     {
         for (; _at < _marked.Length && !isReplaced[_at]; _at++)
@@ -216,7 +217,8 @@ internal sealed unsafe class StateCheckpoint : IDisposable
         ? segment.File.ReadLost(segment.Offsets[segment.OrdinalOf(record->Row)], record->ValueLength)
         : null;
 
-    // The log still has a good copy of a value in the tail, and would be trimmed after this checkpoint.
+    // Verifies an unflushed value before it is written. If memory has corrupted it, the only good copy is in the WAL,
+    // which would be trimmed after this checkpoint.
     private ReadOnlySpan<byte> ReadVerified(Record* record)
     {
         var value = _values.Read(record);
@@ -227,7 +229,7 @@ internal sealed unsafe class StateCheckpoint : IDisposable
 
     private void Seek(long revision, long firstRow, long lastRow)
     {
-        // One revision may span several segments.
+        // Skip the records before firstRow, because the revision may begin in an earlier segment.
         (_records, _lastRow) = (RecordScan.From(_view.Root.Records, revision), lastRow);
         var ahead = _records;
         while (ahead.Next() is var record && record is not null && record->Row < firstRow)

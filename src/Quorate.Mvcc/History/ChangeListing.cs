@@ -14,7 +14,7 @@ internal sealed class ChangeListing
     private readonly HistoryQuery _query;
     private readonly VersionSelection _page;
 
-    // The first keys among the matches in the current revision, which may be too many to hold.
+    // The matching changes of the current revision with the lowest keys. All of its matches may not fit in memory.
     private readonly PriorityQueue<KeptVersion, KeptVersion> _first = new(LastKeyFirst);
     private long _matches;
     private HistoryToken _position;
@@ -91,7 +91,7 @@ internal sealed class ChangeListing
         return FinishRevision();
     }
 
-    // One more than fits is kept, to show where the next page starts.
+    // Keeps one change more than fits on the page, which shows where the next page starts.
     private void Collect(KeptVersion change)
     {
         if (_matches++ > _query.PageSize - _page.Pairs.Count)

@@ -35,7 +35,7 @@ internal static class ChangeSource
         return version;
     }
 
-    // Returns null if the keys or their later versions are too many. A single key never is.
+    // Returns null if there are too many keys, or too many newer versions, to use the index. A single key is exempt.
     private static PriorityQueue<KeptVersion, long>? FindNewest(ReadView view, SpanSet scope, long until, int visitsMax)
     {
         var (newest, visits) = (new PriorityQueue<KeptVersion, long>(), 0L);

@@ -37,7 +37,9 @@ internal sealed class EditPlan
     /// <summary>The versions that are not restored because their lease has ended, without values.</summary>
     public List<KeyValue> Skipped { get; } = [];
 
-    /// <summary>The token with which a later plan is either the same as this one, or fails.</summary>
+    /// <summary>
+    /// A token that identifies this plan. A later edit that passes it either makes the same changes or fails.
+    /// </summary>
     public byte[] Preview { get; private set; } = [];
 
     /// <summary>The commit's <see cref="TransactionLimits.SizeOf"/>, plus the skipped keys.</summary>
@@ -149,7 +151,8 @@ internal sealed class EditPlan
 
     private HistoryFault? Add(VersionPair pair)
     {
-        // A copy is of a current version, which cannot outlive its lease.
+        // Do not restore a version whose lease has ended. A copy or move needs no such check, because it reads current
+        // versions, whose leases still exist.
         if (pair is { NewKey: null, After: { Lease: not 0 } old }
             && !(_view.Leases.TryGet(old.Lease, out var lease) && lease.GrantRevision < old.Revision))
         {

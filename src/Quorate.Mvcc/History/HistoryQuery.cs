@@ -5,7 +5,7 @@ internal sealed record HistoryQuery(KeySpan Keys)
 {
     public const int DefaultLimit = 1000, LimitMax = 10_000;
 
-    /// <summary>Null stands for an empty store before all history.</summary>
+    /// <summary>The starting point. Null stands for an empty store, before all history.</summary>
     public StorePoint? From { get; init; }
 
     public StorePoint To { get; init; }
@@ -23,7 +23,9 @@ internal sealed record HistoryQuery(KeySpan Keys)
 
     public bool KeysOnly { get; init; }
 
-    /// <summary>The versions after which a page ends, at the next key or revision, even if it is empty.</summary>
+    /// <summary>
+    /// How many versions one page may visit. It then ends at the next key or revision, even if it is empty.
+    /// </summary>
     public int VisitsMax { get; init; } = 1 << 18;
 
     public int PageSize => (int)Math.Min(Limit > 0 ? Limit : DefaultLimit, LimitMax);

@@ -33,7 +33,9 @@ internal readonly record struct HistoryToken(long From, long To, long State, Rea
         .. first.Span, .. second.Span,
     ];
 
-    /// <summary>The shortest key after one key and not after the next, so that cursors stay small.</summary>
+    /// <summary>
+    /// The shortest key that is greater than <c>last</c> and at most <c>next</c>, which keeps cursors small.
+    /// </summary>
     public static byte[] Between(ReadOnlySpan<byte> last, ReadOnlySpan<byte> next) =>
         next[..(last.CommonPrefixLength(next) + 1)].ToArray();
 

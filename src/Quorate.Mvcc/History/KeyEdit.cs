@@ -10,10 +10,10 @@ internal abstract record KeyEdit
     /// <summary>The commit's label in conflict reports.</summary>
     public virtual string Label => "revert";
 
-    /// <summary>The keys that it names. The caller must be allowed to read them.</summary>
+    /// <summary>The keys that the edit names. The caller must be allowed to read them.</summary>
     public abstract KeySpan[] Reads { get; }
 
-    /// <summary>Those of them that it may write.</summary>
+    /// <summary>The keys that the edit may write.</summary>
     public virtual KeySpan[] Writes => Reads;
 
     /// <summary>Bytes that differ for different edits. Request ids depend on them, so they must not change.</summary>
@@ -37,7 +37,9 @@ internal abstract record KeyEdit
             HistoryToken.Identify($"undo {Revision}", Keys?.Key ?? default, Keys?.RangeEnd ?? default);
     }
 
-    /// <summary>Copies or moves a key or a prefix, with its leases. The two must not overlap.</summary>
+    /// <summary>
+    /// Copies or moves a key or a prefix, with its leases. The source and the target must not overlap.
+    /// </summary>
     public sealed record Copy(
         ReadOnlyMemory<byte> Source, ReadOnlyMemory<byte> Destination, bool IsPrefix, bool IsMove, bool Overwrites)
         : KeyEdit

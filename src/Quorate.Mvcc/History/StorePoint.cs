@@ -11,7 +11,7 @@ internal readonly record struct StorePoint(long? Revision, long? UnixMs, long? A
 
     public static StorePoint Ago(long ms) => new(null, null, ms);
 
-    /// <summary>The time that it names, if any.</summary>
+    /// <summary>The absolute time of this point, if it is given as a time or an age.</summary>
     public long? TimeAt(long nowMs) => AgoMs > 0 ? Math.Max(0, nowMs - AgoMs.Value) : UnixMs;
 
     /// <summary>Finds the revision that shows some keys as they were at this point, or returns why none does.</summary>

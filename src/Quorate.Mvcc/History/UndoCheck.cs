@@ -18,7 +18,8 @@ internal static class UndoCheck
             return undo.Keys is null && HasHiddenKeys(view, revision) ? new(HistoryError.HiddenKeys, revision) : null;
         }
 
-        // A policy may keep all keys that the revision changed. Hidden keys count as missing.
+        // The revision is compacted, but a policy may have kept all its changes. Keys that the caller may not read
+        // count as missing.
         var history = view.History;
         var kept = history.Changes(revision, revision + 1).Where(one => history.FloorOf(one.Key, []) < revision);
         if (kept.Select(CountIfLast).FirstOrDefault() is > 0 and var count && count == kept.LongCount())

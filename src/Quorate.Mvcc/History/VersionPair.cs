@@ -3,7 +3,7 @@ namespace Quorate.Mvcc;
 /// <summary>One key in two states, not copied. A side is null where the key does not exist.</summary>
 internal readonly record struct VersionPair(KeptVersion? Before, KeptVersion? After)
 {
-    // About what the numbers, the stamp and the objects of one item take.
+    // The approximate memory overhead of one item: its numeric fields, its stamp and its objects.
     private const int FixedBytes = 128;
 
     /// <summary>The put or delete that led from one state to the other, if it was a single one.</summary>

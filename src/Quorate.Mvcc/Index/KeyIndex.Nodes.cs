@@ -88,7 +88,8 @@ internal sealed unsafe partial class KeyIndex
         ? Record.Key(RecordOf(node->Values[at]))
         : IndexNode.SeparatorKey(node->Separators[at]);
 
-    // A node of this batch changes in place; an older one is copied, and belongs to the older roots from now.
+    // Returns a node that may be modified. One created in this batch is changed in place; an older one is copied, and
+    // the original remains for the older roots.
     private IndexNode* Own(IndexNode* node)
     {
         if (node->Head.BornIn == _batch)

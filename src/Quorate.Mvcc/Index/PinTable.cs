@@ -1,8 +1,8 @@
 namespace Quorate.Mvcc;
 
 /// <summary>
-/// Which batches' roots are being read. A slot is one number on a cache line of its own: 0 is free, else the batch
-/// whose root its owner uses. Slots never go away; there are as many as there ever were readers at once.
+/// Tracks which batches' roots are being read. Each reader owns a slot on its own cache line, which holds the batch
+/// number, or 0 if it is free. Slots are never removed, so their number is the peak number of concurrent readers.
 /// </summary>
 internal sealed class PinTable
 {

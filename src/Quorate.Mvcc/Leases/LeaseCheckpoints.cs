@@ -4,12 +4,12 @@ using System.Collections.Immutable;
 namespace Quorate.Mvcc;
 
 /// <summary>
-/// The replicated ages of leases: the lease clock at the last checkpoint, and marks that say by which time on that
-/// clock the log had reached an index. A member that restarts, or installs a snapshot, learns the ages from here.
+/// The replicated ages of leases, from which a member recovers them after a restart or a snapshot install. It holds the
+/// lease clock at the last checkpoint, and marks that each pair a log index with a time by which it was applied.
 /// </summary>
 internal sealed class LeaseCheckpoints : ReplicatedTable
 {
-    /// <summary>No checkpoint yet.</summary>
+    /// <summary>The table before the first lease checkpoint.</summary>
     public static readonly LeaseCheckpoints Empty = new(index: 0, clockMs: 0, wallMs: 0, []);
 
     private const int HeadBytes = 3 * sizeof(long);
@@ -50,7 +50,7 @@ internal sealed class LeaseCheckpoints : ReplicatedTable
     /// <summary>The table after a checkpoint at a log index.</summary>
     public LeaseCheckpoints With(LeaseCheckpointCommand checkpoint, ulong index, LeaseTable leases)
     {
-        // At least half of the marks are then unused, so the scan costs O(1) per checkpoint on average.
+        // Drop unused marks only when at least half are unused, so that the scan costs O(1) per checkpoint on average.
         var marks = _marks.Count >= (2 * leases.Leases.Count) + SpareMarks ? MarksUsedBy(leases) : _marks;
         return new(
             index, checkpoint.ClockMs, checkpoint.WallMs,

@@ -30,7 +30,7 @@ public readonly record struct Lease(long Id, long TimeToLive, ulong RenewedAt)
 /// </summary>
 public sealed class LeaseTable : ReplicatedTable
 {
-    /// <summary>No lease.</summary>
+    /// <summary>A table without leases.</summary>
     public static readonly LeaseTable Empty = new([]);
 
     /// <summary>The feature level from which renewals can share an entry.</summary>

@@ -60,7 +60,8 @@ internal sealed record LockTicket(ReadOnlyMemory<byte> Name, ReadOnlyMemory<byte
             return new TxnCommand([isUntouched], [Delete(Key)], []);
         }
 
-        // The key was taken over from a call that may hold the lock, unless an older key still exists.
+        // This call took the key over from an earlier one, which may hold the lock. So delete the key only if it is not
+        // first in the queue.
         var queue = QueueOf(Name);
         var isFirst = new TxnCompare(
             queue.Key, queue.RangeEnd, CompareTarget.CreateRevision, CompareRelation.Greater, Created - 1);

@@ -54,7 +54,7 @@ internal sealed unsafe class LimitCheck
 
         CountPutKeys(writes);
 
-        // The other keys can only be deleted, so they need no scan if the puts fit.
+        // The remaining writes are deletes, which only lower usage. They need no scan if the puts already fit.
         if (FindExceeded() is null)
         {
             return null;

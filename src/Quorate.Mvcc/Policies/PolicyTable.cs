@@ -33,10 +33,10 @@ internal sealed class PolicyTable : ReplicatedTable
         }
     }
 
-    /// <summary>In key order.</summary>
+    /// <summary>The policies of prefixes, in key order.</summary>
     public ImmutableArray<PrefixPolicy> Prefixes { get; }
 
-    /// <summary>In ordinal order.</summary>
+    /// <summary>The policies of users, in ordinal order of their names.</summary>
     public ImmutableArray<UserPolicy> Users { get; }
 
     /// <inheritdoc/>
@@ -72,7 +72,8 @@ internal sealed class PolicyTable : ReplicatedTable
     /// <summary>The index of the longest prefix that a key has, or -1.</summary>
     public int Innermost(ReadOnlySpan<byte> key)
     {
-        // Whatever sorts between a prefix and one of its keys has that prefix too.
+        // Any prefix of the key is also a prefix of the entry just before it in sort order, so search that entry and
+        // its parents.
         var at = SearchPrefix(key);
         return at >= 0 ? at : Ascend(~at - 1, key);
     }

@@ -8,7 +8,8 @@ namespace Quorate.Mvcc;
 /// </summary>
 internal sealed unsafe class MemoryRecordChunks(int chunkBytes, bool poison) : IRecordChunks
 {
-    // A checkpoint frees many chunks at once, and faulting their pages in again costs more than filling them.
+    // How many freed chunks are kept for reuse. A checkpoint frees many at once, and faulting their pages in again
+    // costs more than filling them.
     private const int SpareMax = 32;
     private const ulong OffsetMask = (1UL << RecordChunk.OffsetBits) - 1;
 
@@ -16,8 +17,8 @@ internal sealed unsafe class MemoryRecordChunks(int chunkBytes, bool poison) : I
     private readonly Stack<int> _freeNumbers = new();
     private readonly List<nint> _poisoned = [];
 
-    // Grown by replacing; a reader that follows a position sees an array that holds it, because the position was
-    // published after the array.
+    // The array grows by being replaced. A reader always sees an array that covers its record position, because the
+    // position was published after the array.
     private nint[] _addresses = new nint[64];
     private RecordChunk?[] _chunks = new RecordChunk?[64];
     private int _lastNumber;

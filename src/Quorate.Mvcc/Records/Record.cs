@@ -18,7 +18,7 @@ internal unsafe struct Record
     public const int LifetimeBytesMax = 3 * sizeof(long);
     public const int Alignment = 8;
 
-    // Part of the size that quotas compare, so it must be the same in every release.
+    // The overhead counted for each version. Quotas depend on it, so it must be the same in every release.
     private const int CostPerVersion = 80;
     private const uint TombstoneFlag = 1u << 31;
     private const uint LifetimeFlag = 1u << 30;
@@ -63,7 +63,7 @@ internal unsafe struct Record
 
     private uint _keyLengthAndFlags;
 
-    /// <summary>A header with nothing but its lengths.</summary>
+    /// <summary>Creates a header with only the key and value lengths set.</summary>
     public Record(int keyLength, int valueLength)
     {
         StoreInvariant.Holds((uint)keyLength < EndFlag, "a key is shorter than 256 MiB");
@@ -80,7 +80,10 @@ internal unsafe struct Record
         set => _keyLengthAndFlags = value ? _keyLengthAndFlags | TombstoneFlag : _keyLengthAndFlags & ~TombstoneFlag;
     }
 
-    /// <summary>Whether it is known to be the last change of its revision, which gives their number.</summary>
+    /// <summary>
+    /// Whether this is known to be the last change of its revision. If so, its sub-revision gives the number of
+    /// changes.
+    /// </summary>
     public bool EndsRevision
     {
         readonly get => (_keyLengthAndFlags & EndFlag) != 0;
@@ -96,7 +99,10 @@ internal unsafe struct Record
     /// <summary>The lease; 0 is none.</summary>
     public readonly long Lease => Lifetime.Lease;
 
-    /// <summary>The fields that a tombstone and the first version of a key without a lease need not store.</summary>
+    /// <summary>
+    /// The create revision, version and lease. They are implied, and not stored, for a tombstone and for the first
+    /// version of a key without a lease.
+    /// </summary>
     public readonly KeyLifetime Lifetime =>
         HasLifetime ? new KeyLifetime(StoredLifetime[0], StoredLifetime[1], HasLease ? StoredLifetime[2] : 0)
         : IsTombstone ? default

@@ -4,7 +4,9 @@ namespace Quorate.Mvcc;
 /// Memory for records. A position is the chunk's number times 2^20 plus the offset in it, so that a record larger than
 /// a common chunk gets one of its own, at offset 0.
 /// </summary>
-/// <param name="number">Counts from 1, since position 0 is none. Used again after the chunk was dropped.</param>
+/// <param name="number">
+/// The chunk's number. Numbers start at 1, since position 0 means none, and are reused after a chunk is dropped.
+/// </param>
 /// <param name="address">The address of its memory.</param>
 /// <param name="capacity">The capacity in bytes.</param>
 /// <param name="bornIn">

@@ -101,7 +101,7 @@ internal sealed unsafe class RevisionLog(IRecordChunks chunks, int chunkBytes) :
     /// <summary>Replaces a run of parts. The caller must retire the chunks that are no longer used.</summary>
     public void Replace(int first, int count, ReadOnlySpan<ChunkPart> replacement)
     {
-        // Readers keep the array they have: a replacement is a new array.
+        // Build a new array, because readers may still be using the old one.
         var changed = new ChunkPart[Math.Max(_parts.Length, Count + replacement.Length)];
         Array.Copy(_parts, changed, first);
         replacement.CopyTo(changed.AsSpan(first));
@@ -162,7 +162,7 @@ internal sealed unsafe class RevisionLog(IRecordChunks chunks, int chunkBytes) :
     {
         if (Count == _parts.Length)
         {
-            // Not in place: a reader may be scanning the array it has.
+            // Copy to a new array, because a reader may be scanning the old one.
             var grown = new ChunkPart[Count * 2];
             _parts.CopyTo(grown, 0);
             _parts = grown;

@@ -48,7 +48,7 @@ internal sealed unsafe class DroppedBytes
         var bytes = 0L;
         foreach (var (start, end, from, to) in _raised)
         {
-            // An end of one zero byte is a key here, so it cannot be passed as a range end.
+            // Seek to the end separately. Passed as a range end, a single zero byte would mean "no upper bound".
             var stop = end is null ? default : _reader.Seek(end, KeyRange.FromKey.Span).From;
             for (var key = _reader.Seek(start, KeyRange.FromKey.Span).From; !key.IsAt(stop); key.MoveNext())
             {

@@ -10,7 +10,7 @@ internal sealed class FloorTable : ReplicatedTable
     private const int HeadBytes = 3 * sizeof(long);
     private const int RangeBytes = 2 * sizeof(long);
 
-    // The limits beyond which a purge may not add ranges.
+    // A purge is rejected if it would grow the table beyond these limits.
     private const int RangesMax = 8192;
     private const int KeyBytesMax = 8 << 20;
 

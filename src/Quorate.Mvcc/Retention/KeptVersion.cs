@@ -1,6 +1,6 @@
 namespace Quorate.Mvcc;
 
-/// <summary>A put or delete that its key's floor keeps. It is valid while its view is open.</summary>
+/// <summary>A put or delete that is still in its key's history. It is valid while its view is open.</summary>
 internal readonly unsafe struct KeptVersion(KeptKeys keys, Record* record, long floor)
 {
     public Record* Record => record;

@@ -4,10 +4,10 @@ namespace Quorate.Mvcc;
 [Flags]
 internal enum VersionSet
 {
-    /// <summary>Those that etcd's API can read.</summary>
+    /// <summary>The versions that etcd's API can read.</summary>
     Uncompacted = 1,
 
-    /// <summary>Those that only a floor keeps.</summary>
+    /// <summary>The versions below the compact revision that a retention policy keeps.</summary>
     Retained = 2,
 
     All = Uncompacted | Retained,

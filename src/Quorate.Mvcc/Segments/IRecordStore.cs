@@ -20,7 +20,7 @@ internal interface IRecordStore
 /// <summary>A segment file. It is written once, by one thread. After that any thread may read it.</summary>
 internal interface ISegmentFile : IDisposable
 {
-    /// <summary>Identifies it within its store.</summary>
+    /// <summary>The file's id within its store.</summary>
     ulong Id { get; }
 
     /// <summary>Its length in bytes.</summary>

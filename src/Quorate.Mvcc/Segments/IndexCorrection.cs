@@ -25,7 +25,8 @@ internal static class IndexCorrection
         return false;
     }
 
-    // Wider damage can have the checksum of a single flip by chance, but rarely leaves the structure intact.
+    // Confirms a correction. Larger damage can by chance have the checksum of one flipped bit, but it rarely leaves the
+    // structure intact.
     private static bool IsWellFormed(SegmentInfo info, ReadOnlySpan<byte> index)
     {
         var (rows, valuesEnd, previous) = (0, (long)SegmentInfo.Magic.Length, (0L, 0u));

@@ -12,10 +12,10 @@ internal sealed unsafe class NativeBuffer<T> : IDisposable
     /// <summary>How many items are in use.</summary>
     public int Length { get; private set; }
 
-    /// <summary>Those items, valid until the buffer grows.</summary>
+    /// <summary>The items in use. The span is valid until the buffer grows.</summary>
     public Span<T> Span => new(_items, Length);
 
-    /// <summary>Where they are.</summary>
+    /// <summary>The address of the first item.</summary>
     public nint Address => (nint)_items;
 
     /// <summary>Adds an item.</summary>

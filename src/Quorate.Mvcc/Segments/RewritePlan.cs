@@ -39,13 +39,13 @@ internal static class RewritePlan
         return chosen;
     }
 
-    // A damaged value cannot be copied.
+    // A segment with a damaged value cannot be rewritten, because that value cannot be copied.
     private static bool IsCandidate(Segment segment, int segmentBytes, ulong firstCleanId) =>
         segment.File.Damage != SegmentDamage.Value
         && (NeedsRewrite(segment, firstCleanId) || segment.Info.FileBytes < segmentBytes / 4);
 
-    // Rewriting at one third dead keeps the files within 1.5 times their live bytes, and copies at most two bytes for
-    // each one that it frees.
+    // Rewriting a segment once a third of it is dead keeps the files within 1.5 times their live bytes, and copies at
+    // most two bytes for each one that it frees.
     private static bool NeedsRewrite(Segment segment, ulong firstCleanId) =>
         segment.Info.LiveBytes * 3 <= segment.Info.FileBytes * 2
         || segment.Info.MayHoldPurged(firstCleanId)

@@ -15,7 +15,9 @@ internal sealed record SegmentInfo(
     /// <summary>Every segment file begins with this.</summary>
     public static ReadOnlySpan<byte> Magic => "QRMSEGM1"u8;
 
-    /// <summary>One bit for each version, set if compaction has removed it. Empty if it has removed none.</summary>
+    /// <summary>
+    /// One bit for each version, set if compaction has removed that version. Empty if none was removed.
+    /// </summary>
     public byte[] Dead { get; init; } = [];
 
     /// <summary>The length of the file.</summary>
@@ -24,7 +26,9 @@ internal sealed record SegmentInfo(
     /// <summary>How many versions are not dead.</summary>
     public int LiveRows => Rows - Dead.Sum(static bits => BitOperations.PopCount(bits));
 
-    /// <summary>Whether it has dead versions, and is older than the first segment written after a purge.</summary>
+    /// <summary>
+    /// Whether the file may still hold purged values: it has dead versions, and predates the last purge.
+    /// </summary>
     public bool MayHoldPurged(ulong firstCleanId) => Id < firstCleanId && Dead.Length > 0;
 
     /// <summary>Whether compaction has removed the version at this place.</summary>

@@ -6,7 +6,7 @@ namespace Quorate.Mvcc;
 /// </summary>
 internal sealed class SegmentTable(RevisionLog log, StateMachineOptions options) : IDisposable
 {
-    // The cache is resized in steps of this share of the shared memory, because it starts empty each time.
+    // The cache is resized only in steps of 1/8 of the shared memory, because each resize empties it.
     private const int CacheSteps = 8;
 
     private readonly List<(IDisposable Resource, long BornIn, long RetiredIn)> _retired = [];
@@ -109,7 +109,8 @@ internal sealed class SegmentTable(RevisionLog log, StateMachineOptions options)
         _hasRewriteLeft = RewritePlan.Choose(files, options.SegmentBytes, options.SegmentBytes).Contains(true);
     }
 
-    // A small store is then read without system calls, and a large one leaves the memory to its keys.
+    // Gives the value cache the shared memory that the keys do not use. A small store is then read without system
+    // calls, and a large one leaves the memory to its keys.
     private ValueCache ResizeCache()
     {
         var wanted = Math.Max(options.ValueCacheBytes, options.SharedCacheBytes - log.RecordBytes);

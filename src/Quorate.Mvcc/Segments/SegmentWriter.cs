@@ -93,7 +93,7 @@ internal sealed class SegmentWriter(StateMachineOptions options, Action<Segment>
         _rows.Dispose();
     }
 
-    // A remainder goes with the last piece, which saves a sync.
+    // Writes and syncs in pieces. A short remainder is merged into the last piece, which saves a sync.
     private void Write(ISegmentFile file, NativeBuffer<byte> buffer)
     {
         for (var rest = buffer.Span; !rest.IsEmpty;)

@@ -9,7 +9,7 @@ namespace Quorate.Mvcc;
 /// </summary>
 internal sealed unsafe class ValueReader : IDisposable
 {
-    // Copying more would hold up an I/O thread even if it is in the page cache.
+    // Larger values are not prefetched: copying one would delay an I/O thread, even from the page cache.
     private const int PrefetchBytesMax = 128 << 10;
 
     private readonly SegmentSet? _segments;

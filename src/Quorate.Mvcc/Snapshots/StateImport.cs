@@ -32,8 +32,8 @@ public sealed record StateImport(
     private FloorTable Floors { get; init; } = FloorTable.Empty;
 
     /// <summary>
-    /// The same state with what feature level 8 adds. Its hash differs, so a member that was restored by a release that
-    /// drops this gets another cluster id.
+    /// Returns a copy with the stamps, policies and kept history of feature level 8. Its hash differs, so a member
+    /// restored by a release that drops them gets another cluster id.
     /// </summary>
     internal StateImport WithExtras(IEnumerable<SavedStamp> stamps, PolicyTable policies, FloorTable floors) =>
         this with { Stamps = stamps, Policies = policies, Floors = floors, Hash = Hash ^ (1UL << 62) };
@@ -73,7 +73,7 @@ public sealed record StateImport(
     }
 
     /// <summary>
-    /// The same state with users and roles, unless they were never changed. Its hash differs, so a member that was
+    /// Returns a copy with the users and roles, unless auth was never configured. Its hash differs, so a member
     /// restored by a release that drops them gets another cluster id.
     /// </summary>
     internal StateImport WithAuth(AuthTable auth) =>
@@ -158,8 +158,9 @@ public sealed record StateImport(
             CompactRevision = CompactRevision,
             Hash = Hash,
 
-            // The lowest level that holds all of it, so that every build makes the same state from one backup. Users
-            // and roles are therefore in force from the first entry on, before any leader could raise the level.
+            // Use the lowest feature level that supports the backup's contents, so that every build makes the same
+            // state from one backup. Users and roles are therefore in force from the first entry on, before any leader
+            // could raise the level.
             FeatureLevel = Stamps is not null ? Stamp.FirstLevel : Auth == AuthTable.Empty ? leases.Level : Auth.Level,
             Limits = StateLimits.Default,
             BumpMarker = BumpMarker,
@@ -170,7 +171,8 @@ public sealed record StateImport(
         return loader.Complete();
     }
 
-    // The gaps let the restored cluster correct stamps from a clock that was still ahead at the time of the backup.
+    // Rebuilds the record of gaps between timestamps. The restored cluster needs it to correct timestamps from a clock
+    // that was still ahead at the time of the backup.
     private (ClockTable Clock, long LastStampMs) ReplayClock() => (Stamps ?? [])
         .Select(static one => Stamp.Read(one.Stamp.Span).UnixMs)
         .Aggregate((Clock: ClockTable.Empty, Ms: 0L), static (last, ms) => (last.Clock.Advance(last.Ms, ms), ms));

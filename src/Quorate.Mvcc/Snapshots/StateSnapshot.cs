@@ -53,7 +53,7 @@ public sealed class StateSnapshot : IDisposable
         _view.Dispose();
     }
 
-    // Bounded by what is read, not only by what is written. Returns whether there are more.
+    // Stops after a number of bytes scanned, even if they were compacted and not written. Returns whether more remain.
     private unsafe bool WriteRecords(StateWriter writer, IBufferWriter<byte> target, int bytesMax)
     {
         var floors = _view.Root.Floors;

@@ -7,7 +7,7 @@ namespace Quorate.Mvcc;
 /// </summary>
 internal sealed class AuthorNames
 {
-    // These also keep the ids within the 16 bits of a PackedStamp.
+    // The memory limits for interned names. They also keep the ids within the 16 bits of a PackedStamp.
     private const int BytesMax = 4 << 20;
     private const int OverheadBytes = 64;
 

@@ -8,19 +8,20 @@ namespace Quorate.Mvcc;
 internal sealed record CorrectClockCommand(long LastStampMs, long NowMs) : Command;
 
 /// <summary>
-/// The gaps between stamps that may have been jumps of the clock, and the caps for those that were. Stored stamps never
-/// change; readers apply the caps. See docs/format/stamps.md.
+/// Records the gaps between revision timestamps that may have been forward jumps of the clock, and upper bounds
+/// ("caps") for the timestamps written during confirmed jumps. Stored stamps never change; readers apply the caps. See
+/// docs/format/stamps.md.
 /// </summary>
 internal sealed class ClockTable : ReplicatedTable
 {
-    /// <summary>Stamps that are at most this far ahead just wait for the clock.</summary>
+    /// <summary>Timestamps that are at most this far ahead are not corrected; the clock is left to catch up.</summary>
     public const long ToleranceMs = 60_000;
 
-    // 2026-01-01. No stamp was written before, so an earlier clock is wrong.
+    // 2026-01-01. No release wrote timestamps before that date, so a clock that shows an earlier one is wrong.
     private const long EarliestMs = 1_767_225_600_000;
     private const long DayMs = 86_400_000;
 
-    // No earlier stamp supports the suspicion that the first one is ahead, so it takes a larger error.
+    // The first timestamp must be this far ahead to be corrected, because no earlier one shows that the clock jumped.
     private const long FirstToleranceMs = 2 * DayMs;
 
     // A longer gap may be a further jump, so it does not count as elapsed time.
@@ -31,7 +32,7 @@ internal sealed class ClockTable : ReplicatedTable
     private const byte GapRow = 1, CapRow = 2;
     private const int RowBytes = 1 + (2 * sizeof(long));
 
-    // Both ascend in both fields.
+    // Both arrays are sorted: each field ascends from one element to the next.
     private readonly (long FromMs, long ToMs)[] _gaps;
     private readonly (long Revision, long UnixMs)[] _caps;
 
@@ -63,7 +64,9 @@ internal sealed class ClockTable : ReplicatedTable
         return toMs - fromMs > ToleranceMs ? WithGap(fromMs, toMs) : this;
     }
 
-    /// <summary>Whether a clock reads what it would if one of the gaps had been a jump that is now undone.</summary>
+    /// <summary>
+    /// Whether the clock has returned from a forward jump: it shows a time that fits inside one of the recorded gaps.
+    /// </summary>
     public bool HasReturned(long lastStampMs, long nowMs)
     {
         for (var at = 0; at < _gaps.Length; at++)
@@ -119,7 +122,7 @@ internal sealed class ClockTable : ReplicatedTable
             : new ClockTable(_gaps, [.. _caps, (first, second)]);
     }
 
-    // The true time has advanced at least as far as the stamps have since the jump.
+    // The earliest that the true time can be if this gap was a jump: its start, plus the time that has passed since.
     private long EarliestReturn(int gap, long lastStampMs)
     {
         var elapsedMs = lastStampMs - _gaps[gap].ToMs;
@@ -145,11 +148,11 @@ internal sealed class ClockTable : ReplicatedTable
         (long Revision, long UnixMs)[] caps = [.. _caps.Where(cap => cap.UnixMs < nowMs), (revision, nowMs)];
         if (caps.Length > CapsMax)
         {
-            // Merging loses the times between the two oldest caps. Dropping one would break the order.
+            // Merge the two oldest caps, which loses the times between them. Dropping one would let times decrease.
             caps = [(caps[1].Revision, caps[0].UnixMs), .. caps[2..]];
         }
 
-        // The clock may return in several steps, so the rest of its gap stays.
+        // Keep the part of the gap before the current time, because the clock may be set back in several steps.
         var fromMs = _gaps.Last(gap => gap.FromMs <= nowMs).FromMs;
         return new ClockTable([.. _gaps.Where(gap => gap.FromMs < fromMs)], caps).Advance(fromMs, nowMs);
     }

@@ -35,7 +35,7 @@ internal readonly record struct RevisionBounds(long AtOrBefore, long After, long
             }
         }
 
-        // The empty store has no record, and neither has the revision that a restore has bumped to.
+        // Two revisions have no record to find: that of the empty store, and one that --bump-revision jumped to.
         return found.After == Revision.Empty.Next.Value || (root.LastStampMs > 0 && unixMs >= root.LastStampMs)
             ? found with { AtOrBefore = found.After - 1 }
             : found;

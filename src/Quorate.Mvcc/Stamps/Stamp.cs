@@ -86,7 +86,7 @@ internal readonly ref struct Stamp(long unixMs, AuthorKind kind, ReadOnlySpan<by
         return bytes;
     }
 
-    /// <summary>The same author at another time.</summary>
+    /// <summary>Returns a stamp with the same author and another time.</summary>
     public Stamp At(long otherUnixMs) => otherUnixMs > 0 ? new Stamp(otherUnixMs, Kind, Name) : default;
 
     /// <summary>Compares with <see cref="Author"/>, without allocating.</summary>

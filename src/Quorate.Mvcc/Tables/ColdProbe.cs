@@ -6,7 +6,7 @@ namespace Quorate.Mvcc;
 /// </summary>
 internal sealed class ColdProbe : IRangeSink
 {
-    // A larger read could evict its own first values from the cache.
+    // A read of more keys counts as cold, because prefetching could evict its own first values from the cache.
     private const int KeysMax = 1024;
 
     private int _keys;

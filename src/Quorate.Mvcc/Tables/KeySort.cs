@@ -29,7 +29,7 @@ internal sealed unsafe class KeySort(IRecordChunks records)
 
     private void Sort(Span<ulong> positions, Span<ulong> heads, int depth, int level)
     {
-        // What all keys have in common does not tell them apart. A sample usually finds it, which saves a pass.
+        // Skip the prefix that all keys share. A sample of the keys usually finds it, which saves a full pass.
         var common = FindCommonPrefix(positions, depth, stride: (positions.Length / SampleCount) + 1);
         while (!TryReadHeads(positions, common, heads))
         {

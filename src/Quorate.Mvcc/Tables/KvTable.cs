@@ -224,7 +224,7 @@ internal sealed unsafe class KvTable : IVersionSink, IDisposable
         Segments?.Dispose();
     }
 
-    // The name follows the lifetime, so that must be set first.
+    // Call this after setting the record's lifetime, because the author's name is stored after it.
     private static void SetAuthor(Record* record, in Stamp stamp)
     {
         if (record->Stamp.InlineBytes > 0)

@@ -94,7 +94,7 @@ internal unsafe ref struct RangeWalk(KvReader reader, RangeQuery query, long rev
         var cursor = query.Cursor.Span;
         if (KeyRange.IsFromKey(cursor))
         {
-            // A zero byte is the least key: nothing lies below it.
+            // The cursor is a single zero byte, which is the lowest key, so there is nothing left to read.
             return;
         }
 

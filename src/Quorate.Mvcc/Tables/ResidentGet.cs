@@ -13,7 +13,7 @@ internal static unsafe class ResidentGet
     /// <summary>Why a read was not served.</summary>
     public enum Miss
     {
-        /// <summary>It is another kind of query.</summary>
+        /// <summary>The query is not a get of one key's current value.</summary>
         OtherQuery,
 
         /// <summary>The value is in a file, and larger than 8 KiB.</summary>
@@ -23,7 +23,9 @@ internal static unsafe class ResidentGet
         Cold,
     }
 
-    /// <summary>Like <see cref="RangeReader"/>. Null, with the sink untouched, for any other read.</summary>
+    /// <summary>
+    /// Like <see cref="RangeReader"/>. Returns null, without touching the sink, if the read cannot take this fast path.
+    /// </summary>
     [SkipLocalsInit]
     public static RangeResult? TryRead(ReadView view, in RangeQuery query, IRangeSink sink, out Miss miss)
     {

@@ -1,9 +1,9 @@
 namespace Quorate.Mvcc;
 
 /// <summary>
-/// Where the writer publishes roots and readers pin them. A reader publishes its pin, full fence, loads the root with
-/// its batch number, and uses it only if that equals the pin, else it pins again. The writer publishes the root, full
-/// fence, then looks at the pins. So either the writer sees the pin, or the reader sees the newer root.
+/// Lets the writer publish roots and readers pin them. A reader publishes its pin, issues a full fence, and loads the
+/// root; if the root's batch number differs from the pin, it pins again. The writer publishes the root, issues a full
+/// fence, and then reads the pins. So either the writer sees the pin, or the reader sees the newer root.
 /// </summary>
 /// <remarks>After <see cref="Close"/>, pinning fails, and the table is freed when the last pin is released.</remarks>
 internal sealed class RootBoard(KvTable table)

@@ -5,7 +5,7 @@ namespace Quorate.Mvcc;
 /// <summary>Everything a reader sees, published whole once per batch. Immutable.</summary>
 internal sealed record StoreRoot
 {
-    /// <summary>The batch that made this root; counts within the process.</summary>
+    /// <summary>The number of the batch that created this root. It is local to this process.</summary>
     public required long Batch { get; init; }
 
     /// <summary>The index's root node.</summary>
@@ -29,7 +29,7 @@ internal sealed record StoreRoot
     /// <summary>The replicated compact revision.</summary>
     public required Revision CompactRevision { get; init; }
 
-    /// <summary>Which versions it holds below that revision.</summary>
+    /// <summary>Which versions the store still holds below the compact revision.</summary>
     public HistoryFloors Floors => new(Tables.Floors.Ranges, CompactRevision.Value);
 
     /// <inheritdoc cref="FloorTable.LastCompaction"/>

@@ -10,7 +10,7 @@ namespace Quorate.Mvcc;
 /// </summary>
 public sealed class ClaimTable : ReplicatedTable
 {
-    /// <summary>No claim.</summary>
+    /// <summary>A table without pins or reservations.</summary>
     public static readonly ClaimTable Empty = new([], []);
 
     private readonly ImmutableArray<Claim> _pins;

@@ -11,7 +11,7 @@ namespace Quorate.Mvcc;
 internal readonly unsafe struct ConflictFinder(
     KvReader reader, RecordSequence records, Revision current, Revision compact)
 {
-    // About what it costs to find a revision among the records.
+    // At least this many keys are walked before switching to a scan by revision, whose initial seek costs as much.
     private const int WalkedKeysMin = 4096;
 
     public ApplyResult Judge(Revision since, IReadOnlyList<KeySpan> reads)
@@ -43,7 +43,8 @@ internal readonly unsafe struct ConflictFinder(
         };
     }
 
-    // Walks the keys that were read, unless they outnumber the revisions since. Both ways find the same record.
+    // Walks the keys that were read or, if they outnumber the revisions since the read, scans those revisions. Both
+    // ways find the same record.
     private Record* FindLeastChanged(SpanSet reads, long since)
     {
         var keysLeft = WalkedKeysMin + current.Value - since;

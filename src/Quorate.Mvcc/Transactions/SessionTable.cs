@@ -9,7 +9,7 @@ namespace Quorate.Mvcc;
 /// </summary>
 public sealed class SessionTable : ReplicatedTable
 {
-    /// <summary>No request.</summary>
+    /// <summary>A table without request ids.</summary>
     public static readonly SessionTable Empty = new([], ImmutableSortedSet.Create<Row>(
         Comparer<Row>.Create(static (one, other) => one.Id.CompareTo(other.Id))));
 
@@ -96,7 +96,8 @@ public sealed class SessionTable : ReplicatedTable
     {
         if (!_byId.TryGetValue(request, out var first))
         {
-            // If the table is not full, only expired ids can have been removed.
+            // An unknown id may belong to a retry whose result was evicted. That is possible only if the table is full;
+            // otherwise only expired ids have been removed.
             return IsFull && firstTriedAfter != Revision.None && firstTriedAfter <= _byIndex[0].Revision
                 ? new ApplyResult { Error = ApplyError.RequestIdForgotten }
                 : null;

@@ -25,12 +25,12 @@ internal sealed class SpanSet
         }
     }
 
-    /// <summary>In key order; each has a range end, and none is empty.</summary>
+    /// <summary>The ranges in key order. Each has a range end, and none is empty.</summary>
     public IReadOnlyList<KeySpan> Ranges => _ranges;
 
     public bool Contains(ReadOnlySpan<byte> key) => CountUpTo(key) is > 0 and var at && _ranges[at - 1].Contains(key);
 
-    /// <summary>Whether some key lies both in it and in a span.</summary>
+    /// <summary>Whether the set and a span have any key in common.</summary>
     public bool Overlaps(KeySpan span)
     {
         var next = CountUpTo(span.Key.Span);

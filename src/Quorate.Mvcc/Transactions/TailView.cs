@@ -38,7 +38,7 @@ public sealed unsafe class TailView : IDisposable
         }
         catch (UnknownCommandException)
         {
-            // The apply loop stops the node if that entry is ever committed.
+            // Give up on the view. The apply loop stops the node if this unknown command is ever committed.
         }
         catch
         {
@@ -99,7 +99,8 @@ public sealed unsafe class TailView : IDisposable
             {
                 commands.Add(command);
 
-                // A revoke deletes the keys of its lease, and a user's access to any lease depends on its keys.
+                // Copy the keys of these leases too: a revoke deletes them, and a user's access to a lease depends on
+                // them.
                 if (command is LeaseRevokeCommand || CommandCodec.HeadOf(entry.Payload.Span).Principal is not null)
                 {
                     leases.AddRange(LeasesOf(command).Where(static lease => lease != 0));
@@ -173,7 +174,7 @@ public sealed unsafe class TailView : IDisposable
             _copy.Table.Add(KvRow.Of((Record*)record, values.Read((Record*)record)));
         }
 
-        // Limits apply to all keys of a prefix, not only to the copied ones.
+        // Take the usage from the full store, because limits apply to all keys of a prefix, not only the copied ones.
         _copy.Table.Usage.Track(_view.Root.Tables.Policies, _view.Root.Usage);
         _copy.EndRestore(MetaRow.Of(_view.Root), _view.Root.Tables);
         return true;

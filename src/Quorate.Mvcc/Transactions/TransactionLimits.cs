@@ -33,7 +33,7 @@ public static class TransactionLimits
     /// <summary>The most request ids that are remembered. Apply enforces this, so it is part of the format.</summary>
     public const int RequestIdsMax = 200_000;
 
-    // Head, label and fixed fields.
+    // The space reserved for a commit's header, label and fixed fields.
     private const int CommitOverheadBytes = 512;
 
     /// <summary>The greatest <see cref="SizeOf"/> that is sure to fit into a command.</summary>
