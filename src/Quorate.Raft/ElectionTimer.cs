@@ -3,10 +3,11 @@ namespace Quorate.Raft;
 /// <summary>Counts down to an election. Each timeout is random, so that members rarely time out together.</summary>
 internal sealed class ElectionTimer(RaftOptions options, IRandomSource random)
 {
-    // Members do not tick together, nor hear a heartbeat in the same tick.
+    // Margins for staggered timeouts, because members' ticks are not aligned and a heartbeat reaches them at different
+    // ticks.
     private const int SkewTicks = 3, PartTicksMin = 8;
 
-    // Thesis 3.4 draws from one to two times the shortest timeout.
+    // The width of the random timeout range. By default timeouts span one to two times the shortest (thesis 3.4).
     private readonly int _spread = options.ElectionTicksMax == 0
         ? options.ElectionTicks
         : Math.Max(1, options.ElectionTicksMax - options.ElectionTicks);

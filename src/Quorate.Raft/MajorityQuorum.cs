@@ -3,7 +3,7 @@ namespace Quorate.Raft;
 /// <summary>The result of counting votes.</summary>
 internal enum VoteResult : byte
 {
-    /// <summary>It can still go either way.</summary>
+    /// <summary>Not enough voters have responded to decide the vote.</summary>
     Pending,
 
     /// <summary>A quorum granted the vote.</summary>

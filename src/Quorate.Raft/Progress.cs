@@ -17,7 +17,7 @@ internal sealed class Progress(
     /// <summary>Whether the peer is not a voter in the current configuration.</summary>
     public bool IsLearner { get; private set; }
 
-    /// <summary>When it left the configuration; 0 while it is a member.</summary>
+    /// <summary>The tick at which the peer left the configuration; 0 while it is a member.</summary>
     public ulong RemovedAt { get; private set; }
 
     /// <summary>The index of the configuration that removed the peer.</summary>
@@ -75,7 +75,7 @@ internal sealed class Progress(
     /// <summary>Whether the peer has sent any message in this term.</summary>
     public bool WasHeard { get; set; }
 
-    /// <summary>The newest read round it echoed.</summary>
+    /// <summary>The newest read round that the peer has echoed.</summary>
     public ulong EchoedRound { get; set; }
 
     /// <summary>The last commit index sent to the peer.</summary>

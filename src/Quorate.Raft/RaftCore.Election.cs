@@ -263,7 +263,7 @@ public sealed partial class RaftCore
 
     private void OnPreVoteResponse(Message.PreVoteResponse response)
     {
-        // A member that responds is running again, and its vote may be decisive.
+        // If the former leader that was reported gone responds, it is running again, and its vote may be decisive.
         _gone = response.From == _gone ? NodeId.None : _gone;
         if (_role is RoleState.PreCandidate candidate
             && candidate.Votes.TryRecord(response.From, response.Granted))

@@ -69,7 +69,7 @@ public sealed partial class RaftCore
         return configs == request.Configs.Count ? null : "a configuration without its entry";
     }
 
-    // Up to the commit index every later leader's log equals ours, also where we have trimmed it.
+    // Entries up to our commit index match every later leader's log, even those that we have trimmed.
     private bool IsPreviousHeld(EntryId previous)
     {
         if (previous.Index > _commit)
@@ -118,7 +118,7 @@ public sealed partial class RaftCore
         }
     }
 
-    // A conflict, and only a conflict, truncates: an old append that arrives late is a prefix of what we hold.
+    // Truncate only on a conflict: a delayed old append is a prefix of our log, and must not shorten it.
     private void TakeEntries(Message.AppendRequest request, int from)
     {
         var first = request.Entries[from].Id.Index;

@@ -7,7 +7,9 @@ public sealed partial class RaftCore
 {
     private const int GiveWayBeats = 3;
 
-    /// <summary>A range for this peer could not be resolved because the log no longer holds it.</summary>
+    /// <summary>
+    /// Reports that the entries of an append to this peer could not be read, because the log no longer holds them.
+    /// </summary>
     public void RangeGone(NodeId to)
     {
         if (_role is RoleState.Leader leader && leader.Peers.Find(to) is { State: not ProgressState.Snapshot } peer)
@@ -58,7 +60,7 @@ public sealed partial class RaftCore
         {
             progress.WentBack = false;
 
-            // A restarted member cannot serve reads until it hears from the leader.
+            // Send a heartbeat now, because a restarted member cannot serve reads until it hears from the leader.
             leader.IsBeatDue = true;
         }
     }
@@ -204,7 +206,7 @@ public sealed partial class RaftCore
         var upTo = LogIndex.Min(response.Conflict.Index, response.Index);
         if (!_log.TryLastOfTermAtMost(response.Conflict.Term, upTo, out var meeting))
         {
-            // Below our first entry: only a snapshot can help.
+            // The logs can match only before our first entry, so the follower will need a snapshot.
             return LogIndex.Min(upTo.Next, _log.Before.Index);
         }
 

@@ -6,7 +6,7 @@ public sealed partial class RaftCore
     /// <summary>The term this member is in.</summary>
     public Term Term => _hard.Term;
 
-    /// <summary>The leader it knows in this term, itself included, or none.</summary>
+    /// <summary>The leader of the current term, which may be this member; none if it is unknown.</summary>
     public NodeId Leader => LeaderId;
 
     /// <summary>The highest index known to be committed.</summary>
@@ -36,7 +36,7 @@ public sealed partial class RaftCore
     /// <summary>The target of the leadership transfer in progress, or none.</summary>
     public NodeId TransferTarget => (_role as RoleState.Leader)?.Transfer?.Target ?? NodeId.None;
 
-    /// <summary>Where the log ends.</summary>
+    /// <summary>The index of the last log entry.</summary>
     public LogIndex LastIndex => _log.LastIndex;
 
     /// <summary>

@@ -63,8 +63,8 @@ public sealed partial class RaftCore
         }
     }
 
-    // A request in our term was sent after its reads arrived, so for those reads it confirms our leadership just as a
-    // heartbeat response would.
+    // Whether a follower's read index request itself confirms our leadership. It does if it has our term and the two of
+    // us form a quorum: it was sent after its reads arrived, just as a heartbeat response would be.
     private bool IsItsOwnEcho(RoleState.Leader leader, Message.ReadIndexRequest request) =>
         request.Term == _hard.Term && leader.Noop <= _commit && leader.Peers.IsQuorumWith(request.From);
 

@@ -3,7 +3,7 @@ namespace Quorate.Raft;
 /// <summary>The term check: the one place that handles a higher or lower term in any message.</summary>
 public sealed partial class RaftCore
 {
-    // Far above what any cluster reaches, and far below where the next number would wrap.
+    // The highest term or index accepted from a peer: far above what any cluster reaches, and far from overflow.
     private const ulong NumberMax = 1UL << 62;
 
     /// <summary>Processes a message from a peer. The outcome says which of its entries were appended.</summary>
@@ -177,7 +177,8 @@ public sealed partial class RaftCore
                     _self, request.From, _hard.Term, ReadRound: 0, request.Sent, LogIndex.Zero, LogIndex.Zero));
                 break;
             case Message.SnapshotRequest request:
-                // Not a SnapshotResponse: the sender may lead our term by now, and take it to mean that we need none.
+                // Do not use a SnapshotResponse: the sender may be the leader of our term by now, and would conclude
+                // that we need no snapshot.
                 SendNow(new Message.HeartbeatResponse(
                     _self, request.From, _hard.Term, ReadRound: 0, LogIndex.Zero, LogIndex.Zero, LogIndex.Zero));
                 break;

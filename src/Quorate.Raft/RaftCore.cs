@@ -181,7 +181,7 @@ public sealed partial class RaftCore
 
     internal EntryId LastHeld => _lastHeld;
 
-    /// <summary>What recovery had left to be synced at startup, if anything.</summary>
+    /// <summary>The part of the recovered state that was not yet synced at startup, if any.</summary>
     internal PendingSync? StartedWith { get; }
 
     private NodeId LeaderId => _role switch

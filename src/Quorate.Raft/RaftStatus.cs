@@ -56,7 +56,7 @@ public sealed record RaftStatus
     /// <summary>Term and vote.</summary>
     public required HardState HardState { get; init; }
 
-    /// <summary>The leader it knows in this term, or none.</summary>
+    /// <summary>The leader that this member knows of in this term, or none.</summary>
     public required NodeId Leader { get; init; }
 
     /// <summary>First index in the log.</summary>

@@ -57,7 +57,7 @@ public sealed class Ready
     /// <summary>Peers that need a snapshot and want it: start to stream the newest one.</summary>
     public IReadOnlyList<SnapshotToSend> Snapshots => SnapshotList;
 
-    /// <summary>Forwarded proposals of ours that the leader rejected: not done.</summary>
+    /// <summary>Our forwarded proposals that the leader has rejected. They will never take effect.</summary>
     public IReadOnlyList<Message.ProposalsRefused> Refused => RefusedList;
 
     /// <summary>The events of this turn, in order. The node logs and counts them, because the core does not.</summary>

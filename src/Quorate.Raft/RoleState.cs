@@ -62,7 +62,9 @@ internal abstract class RoleState
 
         public ReadQueue Reads { get; } = new(readsMax);
 
-        /// <summary>Our first entry of this term: nothing is read before it is committed (thesis 6.4).</summary>
+        /// <summary>
+        /// The index of the no-op that began our term. No read is served before it commits (thesis 6.4).
+        /// </summary>
         public LogIndex Noop { get; } = noop;
 
         public int TicksSinceBeat { get; set; }

@@ -40,7 +40,7 @@ internal sealed class WritesInFlight(HardState hardState, LogIndex persisted)
 
     public bool IsIdle => _unacknowledged.Count == 0;
 
-    /// <summary>At startup: what was recovered needs one more write before it counts as durable.</summary>
+    /// <summary>Records at startup that the recovered state counts as durable only after one more write.</summary>
     public void AwaitSync(PendingSync pending)
     {
         HandedHardState = default;
