@@ -10,7 +10,7 @@ namespace Quorate.Storage;
 /// </summary>
 public static class AddressFile
 {
-    /// <summary>Its name in a data directory.</summary>
+    /// <summary>The file's name in a data directory.</summary>
     public const string Name = "addresses.json";
 
     private const int BytesMax = 1024 * 1024;

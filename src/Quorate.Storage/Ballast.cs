@@ -12,7 +12,7 @@ internal sealed class Ballast(IFileSystem files, string directory)
 
     private readonly string _path = Path.Join(directory, FileName);
 
-    /// <summary>Its size; 0 if it is missing or cannot be opened.</summary>
+    /// <summary>Returns the file's size; 0 if it is missing or cannot be opened.</summary>
     public long Measure()
     {
         try
@@ -26,7 +26,7 @@ internal sealed class Ballast(IFileSystem files, string directory)
         }
     }
 
-    /// <summary>Replaces it by a file of this size, or deletes it for 0. After a failure it may be gone.</summary>
+    /// <summary>Recreates the file with this size, or deletes it for 0. After a failure the file may be gone.</summary>
     public bool Resize(long bytes)
     {
         try

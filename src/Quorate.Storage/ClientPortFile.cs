@@ -9,7 +9,7 @@ namespace Quorate.Storage;
 /// </summary>
 public static class ClientPortFile
 {
-    /// <summary>Its name in a data directory.</summary>
+    /// <summary>The file's name in a data directory.</summary>
     public const string Name = "client-port";
 
     private const int LengthMax = 8;

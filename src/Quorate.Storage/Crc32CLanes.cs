@@ -4,7 +4,7 @@ using System.Runtime.Intrinsics.X86;
 
 namespace Quorate.Storage;
 
-/// <summary>Computes CRC-32C with the processor's instruction. The store compiles this file too.</summary>
+/// <summary>Computes CRC-32C with the processor's instruction. Quorate.Mvcc compiles this file too.</summary>
 /// <remarks>
 /// The instruction takes three cycles, and a new one can begin with each, so long inputs are summed in three lanes at
 /// once. The sum is linear: the state of one lane, moved over as many zeros as the next lane has bytes, adds to that

@@ -108,7 +108,7 @@ public sealed class DataDirectory : IDisposable
 
         return Locked(files, path, directoryLock =>
         {
-            // The process may have been killed before it synced a rename.
+            // Sync first, because the previous process may have been killed before it synced a rename.
             files.SyncDirectory(path);
             var identityPath = System.IO.Path.Join(path, IdentityFile.Name);
             var content = IdentityFile.Read(identityPath, ReadAll(files, identityPath));
@@ -313,7 +313,7 @@ public sealed class DataDirectory : IDisposable
             }
             catch (StorageException)
             {
-                // Give the space back, which the earlier version may need to run again.
+                // Delete the partly migrated files, because the earlier version may need their space to run again.
                 Inventory.Clean(_content.Life);
                 throw;
             }
@@ -485,7 +485,7 @@ public sealed class DataDirectory : IDisposable
         }
         catch (DiskFullException full)
         {
-            // One copy is enough to continue. The next startup tries again.
+            // One intact copy of the identity is enough to continue. The next startup retries the rewrite.
             _facts.Add(new StorageFact.WriteWaits(full.Path));
         }
 
@@ -521,8 +521,8 @@ public sealed class DataDirectory : IDisposable
         return DamageCheck.ReadAll(file);
     }
 
-    // If a crash comes before the step that follows, neither the note nor the kept identity is used: the current
-    // identity has not changed.
+    // Writes the recovery note and a copy of the current identity. After a crash before the identity is replaced,
+    // neither is used.
     private void NoteRecovery(RecoveryNote recovery)
     {
         var notes = RecoveryNotes.ToBytes([.. ReadRecoveries(), recovery]);

@@ -20,7 +20,7 @@ public sealed record DirectoryIdentity(UInt128 Cluster, NodeId Member, UInt128 D
     /// <summary>Whether the node belongs to no cluster.</summary>
     public bool IsUnconfigured => Cluster == UInt128.Zero;
 
-    /// <summary>What the checksums of its files are bound to.</summary>
+    /// <summary>The identity that seeds the checksums of the directory's files.</summary>
     public LogIdentity Log => new(Cluster, Member, Directory);
 
     /// <summary>Whether a node that is started under this name may use this directory.</summary>

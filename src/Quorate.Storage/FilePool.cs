@@ -57,7 +57,7 @@ internal sealed class FilePool(IFileSystem files, int openMax)
 
     private Lease Reopen(PooledFile file)
     {
-        // First, so that a process at its limit has a descriptor for this file.
+        // Close before opening, so that a process at its descriptor limit can still open this file.
         CloseOldest();
         try
         {
@@ -146,7 +146,7 @@ internal sealed class FilePool(IFileSystem files, int openMax)
 
         public int Calls { get; set; }
 
-        // A sync on a new descriptor might not report that an earlier write has failed.
+        // A file with unsynced writes stays open, because an fsync on a new descriptor might not report their failure.
         public bool IsDirty { get; private set; }
 
         public bool IsDisposed { get; set; }
@@ -166,7 +166,7 @@ internal sealed class FilePool(IFileSystem files, int openMax)
             return lease.Handle.Read(offset, target);
         }
 
-        // Reopening may wait for the disk.
+        // Returns false if the file is closed, because reopening it may wait for the disk.
         public bool TryReadResident(long offset, Span<byte> target)
         {
             using var lease = pool.TryLease(this);

@@ -45,7 +45,7 @@ public interface IFileSystem
 /// <summary>An open file. Calls at different offsets may run at once.</summary>
 public interface IFile : IDisposable
 {
-    /// <summary>The name it was opened by.</summary>
+    /// <summary>The path with which the file was opened.</summary>
     string Path { get; }
 
     /// <summary>Its length in bytes.</summary>

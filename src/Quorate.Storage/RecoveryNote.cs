@@ -23,7 +23,7 @@ public sealed record RecoveryNote
     /// <summary>One sentence for each possible loss or uncertainty.</summary>
     public required IReadOnlyList<string> Doubts { get; init; }
 
-    /// <summary>The version of the program that did it.</summary>
+    /// <summary>The version of the program that performed the recovery.</summary>
     public required string Program { get; init; }
 
     /// <summary>For example, <c>2026-01-31T12:00:00Z from entry 42@7</c>.</summary>

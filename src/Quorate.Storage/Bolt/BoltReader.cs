@@ -79,7 +79,8 @@ public sealed class BoltReader
     private static PageHead HeadOf(ReadOnlyMemory<byte> node) =>
         MemoryMarshal.Read<PageHead>(Slice(node, 0, HeadBytes).Span);
 
-    // The second meta page's offset depends on the page size, and the first one, which states it, may be torn.
+    // Tries every page size. The second meta page's offset depends on it, and the first one, which states it, may be
+    // torn.
     private IEnumerable<Meta> ReadMetas()
     {
         for (var offset = 0; offset <= PageBytesMax; offset = Math.Max(PageBytesMin, 2 * offset))
@@ -90,7 +91,7 @@ public sealed class BoltReader
             {
                 yield return meta;
 
-                // Further on are values, and one of them may look like a meta page.
+                // Stop at the second meta page. Later pages hold values, which could look like a meta page.
                 if (offset > 0)
                 {
                     yield break;

@@ -15,7 +15,7 @@ public sealed class BoltWriter
 
     private const long FreeListPage = MetaPages;
 
-    // bbolt cannot rebalance under a branch that has one child.
+    // Each node gets at least two items, because bbolt cannot rebalance under a branch that has one child.
     private const int ItemsMin = 2;
 
     private readonly BoltBucket[] _buckets;
@@ -181,7 +181,7 @@ public sealed class BoltWriter
             _open.Add(item);
             _bytes += item.Bytes;
 
-            // Held back until here, so that a single last item can join it.
+            // The previous node is returned only now, so that a single leftover item could still have joined it.
             return _open.Count == ItemsMin ? Interlocked.Exchange(ref _full, null) : null;
         }
 

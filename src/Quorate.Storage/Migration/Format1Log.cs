@@ -136,7 +136,7 @@ internal sealed class Format1Log : IDisposable
                 (path, position, torn) = (segment.File.Path, at, null);
             }
 
-            // The first frame ever written may have been too large for the first segment.
+            // An empty segment ends the log, except the first one, which may have been too small for the first frame.
             hasEnded |= at == Block && segment != _segments[0];
             var (later, remains) = SearchTail(image, at);
             if (later is { } proof)

@@ -17,7 +17,7 @@ internal static partial class CopyOnWrite
     /// <summary>Best effort: most file systems have no such attribute, and the WAL is correct without it.</summary>
     public static void Disable(string directory)
     {
-        // The request numbers differ on other architectures.
+        // Only x64 and Arm64 are supported, because the ioctl numbers differ on other architectures.
         if (!OperatingSystem.IsLinux()
             || RuntimeInformation.ProcessArchitecture is not (Architecture.X64 or Architecture.Arm64)
             || Open(directory, ReadOnlyCloseOnExec) is not (>= 0 and var descriptor))

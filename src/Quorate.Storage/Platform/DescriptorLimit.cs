@@ -11,7 +11,7 @@ internal static partial class DescriptorLimit
     /// <summary>The soft limit; null if there is none or it is unknown.</summary>
     public static int? Current => TryGet(out var limits) ? (int)Math.Min(limits.Soft, int.MaxValue) : null;
 
-    // RLIMIT_NOFILE
+    // The value of RLIMIT_NOFILE on this operating system.
     private static int Resource => OperatingSystem.IsLinux() ? 7 : 8;
 
     /// <summary>Raises the soft limit to the hard limit. CoreCLR does so itself, but Native AOT does not.</summary>

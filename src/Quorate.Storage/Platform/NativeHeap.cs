@@ -18,7 +18,7 @@ internal static partial class NativeHeap
         }
         catch (EntryPointNotFoundException)
         {
-            // musl returns large blocks when they are freed.
+            // musl has no malloc_trim. It returns large blocks to the system when they are freed.
             _canTrim = false;
         }
     }

@@ -24,7 +24,7 @@ internal static unsafe partial class PageCache
         }
         catch (EntryPointNotFoundException)
         {
-            // musl has the function since 1.2.5.
+            // The C library lacks preadv2, as musl does before 1.2.5.
             _isSupported = false;
             return false;
         }

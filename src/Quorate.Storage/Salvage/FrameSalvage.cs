@@ -31,7 +31,8 @@ internal sealed class FrameSalvage(SalvageSource source, IFile file, ulong id)
 
     public IEnumerable<SalvagedFrame> ReadFrames()
     {
-        // The segment header, which has the block size, may be damaged. Every block size is a multiple of this one.
+        // Assume the smallest block size, of which all others are multiples. The segment header, which has the real
+        // one, may be damaged.
         var segment = new WalSegment(id, file, _bytes.Length, new SegmentForm(FrameHeader.BlockMin, Recycled: true));
         for (var at = segment.Block; at + segment.Block <= _bytes.Length; at += segment.Block)
         {
@@ -41,7 +42,7 @@ internal sealed class FrameSalvage(SalvageSource source, IFile file, ulong id)
                 var frame = ReadRecords(header);
                 yield return frame;
 
-                // Later frames may have been written into the space of a torn one.
+                // Skip only over an intact frame, because later frames may have been written into a torn one's space.
                 at += frame.DamagedAt is null ? header.Size - segment.Block : 0;
             }
         }
@@ -53,7 +54,7 @@ internal sealed class FrameSalvage(SalvageSource source, IFile file, ulong id)
         return files.Read(file, 0, (int)Math.Clamp(length, SegmentHeader.Bytes, Array.MaxLength));
     }
 
-    // One damaged byte leaves at least one of the two fields intact.
+    // Tries a correction only if the segment id or the offset field matches: one damaged byte cannot affect both.
     private bool TryCorrectHeader(int at) =>
         (BinaryPrimitives.ReadUInt64LittleEndian(_bytes.AsSpan(at + SegmentIdOffset)) == id
             || BinaryPrimitives.ReadInt64LittleEndian(_bytes.AsSpan(at + PositionOffset)) == at)

@@ -13,7 +13,9 @@ internal sealed class SalvageFiles(IFileSystem files)
     /// <summary>What has been reported, without repetitions.</summary>
     public IReadOnlyList<DamageFinding> Findings => _findings;
 
-    /// <summary>The same files for code that writes while it opens them. The writes stay in memory.</summary>
+    /// <summary>
+    /// Creates a view of the files for code that writes while it opens them. The writes stay in memory.
+    /// </summary>
     public IFileSystem CreateOverlay() => new OverlayFileSystem(files);
 
     public void Report(DamageFinding finding)

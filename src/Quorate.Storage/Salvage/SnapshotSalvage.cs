@@ -59,7 +59,7 @@ internal sealed class SnapshotSalvage(SalvageSource source, IFile file)
             blockBytes, (long)BinaryPrimitives.ReadUInt32LittleEndian(bytes) + SnapshotFormat.BlockOverhead);
         if (!SnapshotFormat.IsWhole(bytes.AsSpan(0, length), _number, crcStart, out _))
         {
-            // The damage may be in the length field.
+            // Do not trust the block's length field, which may be the damaged part.
             length = (int)Math.Min(blockBytes, left);
             var numbered = Crc32C.Append(Crc32C.Append(crcStart, (uint)_number), (uint)(_number >> 32));
             var correction = CrcCorrection.TryApply(bytes.AsSpan(0, length), numbered)

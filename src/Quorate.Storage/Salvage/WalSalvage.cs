@@ -51,7 +51,7 @@ internal sealed class WalSalvage
 
     private SlotState? ReadSlot()
     {
-        // A copy in memory, so that one unreadable slot does not hide the other.
+        // Read a copy in memory, so that an I/O error in one slot does not hide the other.
         var copy = new MemoryFileSystem();
         copy.CreateDirectory(_source.WalPath);
         AtomicFile.Write(
@@ -82,7 +82,8 @@ internal sealed class WalSalvage
             }
         }
 
-        // A torn write shares its number with the frame that replaced it, but the next frame is not chained to it.
+        // Drop torn writes. One has the same number as the frame that replaced it, but the next frame's hash chain does
+        // not lead to it.
         return
         [
             .. frames.Values.Where(frame => !frames.TryGetValue(frame.Header.Number + 1, out var next)
@@ -90,7 +91,8 @@ internal sealed class WalSalvage
         ];
     }
 
-    // This also finds damage that costs no entry: in segment headers, padding and second copies.
+    // Runs normal WAL recovery in memory. That also finds damage that loses no entry: in segment headers, padding and
+    // second copies.
     private void CheckAsAtStartup() => Files.Check(() =>
     {
         if (_segments.Count == 0)
@@ -158,15 +160,15 @@ internal sealed class WalSalvage
         Last = previous;
     }
 
-    // A crash tears a write, but neither truncates the file nor makes it unreadable.
+    // Whether a frame is truncated or unreadable. That is damage, because a write torn by a crash is neither.
     private bool IsCutOff(SalvagedFrame frame) =>
         TruncatedAt(frame) < frame.Header.Offset + frame.Header.Size
         || Files.IsUnreadable(frame.Path, frame.Header.Offset, frame.Header.Size);
 
     private long? TruncatedAt(SalvagedFrame frame) => _segments.Find(one => one.Id == frame.Header.Segment).TruncatedAt;
 
-    // Whether the place where a further frame would be is missing or unreadable. The slot accounts for the frame that
-    // it names, and naming the last one means that the node was idle.
+    // Whether frames may have been lost after the last one, because the place of the next is missing or unreadable. A
+    // frame that the state slot names is already accounted for; if it names the last one, the node was idle.
     private bool MayContinue(SalvagedFrame last, ulong? durable)
     {
         var (id, number) = (last.Header.Segment, last.Header.Number);

@@ -68,7 +68,7 @@ public sealed class SnapshotDirectory
     /// <summary>Bytes of content of the snapshot that was last written, or loaded at the start; 0 for none.</summary>
     public long NewestBytes => Interlocked.Read(ref _newestBytes);
 
-    /// <summary>The file system that it is on.</summary>
+    /// <summary>The file system that holds the directory.</summary>
     internal IFileSystem Files => _files;
 
     /// <summary>The directory's path.</summary>
@@ -91,7 +91,7 @@ public sealed class SnapshotDirectory
     {
         ArgumentNullException.ThrowIfNull(metadata);
 
-        // Numbered, since the snapshot that is taken here may also be arriving from the leader.
+        // Temporary files are numbered, because the same snapshot may be taken locally and received from the leader.
         var number = Interlocked.Increment(ref _writers);
         var temp = PathOf($"{SnapshotFormat.NameOf(metadata.Last)}.{number}{AtomicFile.TempExtension}");
         var file = _files.Create(temp);

@@ -5,7 +5,7 @@ namespace Quorate.Storage;
 /// <summary>Writes one snapshot file. If it is disposed before <see cref="Complete()"/>, the file is deleted.</summary>
 public sealed class SnapshotWriter : IDisposable
 {
-    // Synced as it grows: one sync of everything at the end would hold up the log's syncs on the same disk.
+    // The file is synced each time it grows by this much. One large sync at the end would delay the WAL's syncs.
     private const int SyncBytes = 256 * 1024;
 
     private readonly SnapshotDirectory _directory;

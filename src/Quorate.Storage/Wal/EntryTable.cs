@@ -23,7 +23,7 @@ internal sealed class EntryTable
 
     public EntryId Last => Count == 0 ? Before : new EntryId(At(Count - 1).Term, LastIndex);
 
-    /// <summary>What it covers: the entry before the first one, and the last one.</summary>
+    /// <summary>The range that the table covers: the entry before the first one, and the last one.</summary>
     public (EntryId Before, EntryId Last) Span => (Before, Last);
 
     public bool TryGet(LogIndex index, out EntryPlace place)
@@ -99,7 +99,7 @@ internal sealed class EntryTable
         Count++;
     }
 
-    /// <summary>Empties it; the next entry follows this one.</summary>
+    /// <summary>Clears the table. The next entry will follow the given one.</summary>
     public void Restart(EntryId before)
     {
         Before = before;
@@ -116,8 +116,8 @@ internal sealed class EntryTable
         }
     }
 
-    // The entries that the snapshot replaced were trimmed later, with their segment; only those that the marker kept
-    // are left. A frame that ends with the marker kept none.
+    // Whether an install marker needs no action, because the entries that its snapshot replaced have been trimmed and
+    // only those that it kept remain. A marker at the end of its frame kept none.
     private bool IsPassed(InstallMarker marker, EntryId frameBase) =>
         marker.KeepSuffix && marker.Metadata.Last.Index < Before.Index && frameBase != marker.Metadata.Last;
 

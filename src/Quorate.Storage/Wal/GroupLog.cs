@@ -26,7 +26,7 @@ public sealed class GroupLog
     /// <summary>The group's state as recovered at startup.</summary>
     public WalRecovered Recovered { get; }
 
-    /// <summary>Reads of its durable entries.</summary>
+    /// <summary>Reads the group's durable entries.</summary>
     public LogStore Store { get; }
 
     /// <summary>

@@ -6,7 +6,7 @@ namespace Quorate.Storage;
 /// What is still known for certain about a group that has lost its log, or the state before it; see
 /// docs/raft/lost-log.md.
 /// </summary>
-/// <param name="HardState">Its term and vote: the newest that it ever relied on.</param>
+/// <param name="HardState">The newest term and vote that the member ever relied on.</param>
 /// <param name="LastHeld">No entry that it has acknowledged is more up to date than this.</param>
 /// <param name="Config">The last configuration that can still be read, or null.</param>
 public sealed record LogRemains(HardState HardState, EntryId LastHeld, ConfigEntry? Config);

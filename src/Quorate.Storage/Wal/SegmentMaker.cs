@@ -49,17 +49,17 @@ internal sealed class SegmentMaker : IDisposable
 
     /// <summary>
     /// The disk space that new segments may take; null unless space is low. With a limit, only one segment is prepared
-    /// and no spare is kept. Belongs to the thread that steps.
+    /// and no spare is kept. Background thread only.
     /// </summary>
     public long? GrowthBytesMax { get; set; }
 
-    /// <summary>Whether to delete prepared segments until one is awaited. Belongs to the thread that steps.</summary>
+    /// <summary>Whether to delete prepared segments until the writer needs one. Background thread only.</summary>
     public bool ShedsPrepared { get; set; }
 
-    /// <summary>The id of the next segment to prepare. Belongs to the thread that steps.</summary>
+    /// <summary>The id of the next segment to prepare. Background thread only.</summary>
     public ulong NextId => _nextId;
 
-    /// <summary>Whether a file is being removed or zeroed. Belongs to the thread that steps.</summary>
+    /// <summary>Whether a file is being removed or zeroed. Background thread only.</summary>
     public bool HasUnfinishedFile => _leaving is not null || _making is not null || NoRoom;
 
     /// <summary>Whether a prepared segment is available.</summary>
@@ -187,7 +187,7 @@ internal sealed class SegmentMaker : IDisposable
                 return 0;
             }
 
-            // Only the next one has to hold the frame that waits.
+            // Only the very next segment must be large enough for the frame that is waiting.
             return _prepared.Count > 0
                 ? _options.SegmentBytes
                 : Math.Max(_options.SegmentBytes, LengthFor(_waitingBytes, _options.Block));
@@ -264,7 +264,7 @@ internal sealed class SegmentMaker : IDisposable
         _leaving = null;
         if (trimmed.Id < _segments.FirstClean)
         {
-            // Zeroing it in place needs no free disk space.
+            // This segment may hold purged values. Zero it in place, which needs no free disk space.
             (_making, _makingBytes, _zeroed) = (_files.Open(TempPath, writable: true), trimmed.Length, 0);
             return;
         }

@@ -83,11 +83,11 @@ internal sealed class StateSlots : IDisposable
             throw new DamageException(path, 0, "neither of the two slots is valid");
         }
 
-        // One block may be torn by a crash: the two are never written at once.
+        // A crash can tear only one of the two slots, because they are never written at the same time.
         var firstIsNewer = first && (!second || firstSequence > secondSequence);
         var sequence = firstIsNewer ? firstSequence : secondSequence;
 
-        // The newer slot may be only in the page cache. The older one is on disk, so keep it until the next one is too.
+        // The newer slot may be only in the page cache, so the next write must not overwrite the older, durable one.
         return new StateSlots(
             files.Open(path, writable: true),
             crcStart,

@@ -69,7 +69,8 @@ public sealed class Wal : IDisposable
     /// <summary>Whether a file may hold bytes from before <see cref="BeginErasing"/>. Background thread.</summary>
     internal bool IsErasing => _segments.IsErasing || _maker.HasUnfinishedFile;
 
-    // Prepared segments may be recycled ones, so each gets one frame and is then trimmed like the others.
+    // While erasing, each old segment gets one frame and is then left, so that it can be trimmed. This includes
+    // prepared segments, which may be recycled ones with old data.
     private bool LeavesSegmentEarly =>
         _segment.Id < _segments.FirstClean && _position > _segment.FirstFrame && _maker.HasPrepared;
 
@@ -202,7 +203,7 @@ public sealed class Wal : IDisposable
     /// </summary>
     public bool PumpBackground()
     {
-        // First, because an old segment may only be removed once the last frame is durable.
+        // Finish recovery's writes first, because an old segment may be removed only once the last frame is durable.
         if (_postponed is { } writes)
         {
             if (writes.TryRun() is not null)
@@ -222,7 +223,9 @@ public sealed class Wal : IDisposable
     /// </summary>
     internal void BeginErasing() => _segments.FirstClean = _maker.NextId;
 
-    /// <summary>Limits its disk space; see <see cref="SegmentMaker.GrowthBytesMax"/>. Background thread only.</summary>
+    /// <summary>
+    /// Limits the WAL's disk space; see <see cref="SegmentMaker.GrowthBytesMax"/>. Background thread only.
+    /// </summary>
     internal void Limit(long? growthBytesMax, bool shedsPrepared) =>
         (_maker.GrowthBytesMax, _maker.ShedsPrepared) = (growthBytesMax, shedsPrepared && growthBytesMax is not null);
 

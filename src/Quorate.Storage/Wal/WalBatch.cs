@@ -33,7 +33,7 @@ public sealed class WalBatch(GroupId group)
     /// <summary>Whether entries from earlier frames that follow the marker's snapshot are kept.</summary>
     public bool KeepSuffix { get; private set; }
 
-    /// <summary>How many records are in it.</summary>
+    /// <summary>The number of records in the batch.</summary>
     public int Count => _headers.Count;
 
     /// <summary>Bytes of its records. Stop merging writes when it is large enough for one sync.</summary>
@@ -95,7 +95,7 @@ public sealed class WalBatch(GroupId group)
         }
     }
 
-    /// <summary>Makes it empty, for the next use.</summary>
+    /// <summary>Clears the batch for reuse.</summary>
     public void Clear()
     {
         _headers.Clear();

@@ -177,8 +177,8 @@ internal sealed class WalRecovery(IFileSystem files, string directory, LogIdenti
         }
     }
 
-    // Two images are alive at a time, the current one and the one that is looked at: fresh memory for each segment
-    // would cost more than reading it.
+    // Reuses a buffer, because allocating one per segment would cost more than reading it. Only two images are in use
+    // at a time: the current segment and the one being examined.
     private SegmentImage Load(int segment)
     {
         _spare = DamageCheck.ReadAll(_segments[segment].File, _spare);
@@ -347,7 +347,7 @@ internal sealed class WalRecovery(IFileSystem files, string directory, LogIdenti
 
         _facts.Add(new StorageFact.NoRoom(full.Path));
 
-        // A slot is written only after the sync of its frame has returned.
+        // A frame that the slot names is durable, because the slot is written only after the frame's sync.
         var isDurable = slots.Newest.Number == _end.Number || IsOnDisk(image, frame.Header);
         foreach (var group in _replay.Groups)
         {
@@ -384,7 +384,7 @@ internal sealed class WalRecovery(IFileSystem files, string directory, LogIdenti
     private static bool FitsTwice(SegmentImage image, in FrameHeader frame) =>
         2 * frame.Size <= image.Segment.Length - frame.Start;
 
-    // The proof that needs no free space: after a sync, the device itself returns a copy of the frame.
+    // Proves that a frame is durable without needing free space: syncs, then reads it back bypassing the page cache.
     private static bool IsOnDisk(SegmentImage image, FrameHeader frame)
     {
         if (image.Segment.File is not IUncachedFile file)
@@ -431,7 +431,7 @@ internal sealed class WalRecovery(IFileSystem files, string directory, LogIdenti
     {
         Nothing,
 
-        /// <summary>A part of the next frame.</summary>
+        /// <summary>The remains of a partly written next frame.</summary>
         Remains,
 
         /// <summary>

@@ -75,7 +75,7 @@ internal sealed class GroupReplay(GroupId id)
         _install = marker?.Metadata ?? _install;
     }
 
-    /// <summary>A full disk has postponed the writes of recovery.</summary>
+    /// <summary>Records that a full disk has postponed the writes that make the recovered log durable.</summary>
     /// <param name="unconfirmed">The parts of the last frame if it may not be on the disk; otherwise none.</param>
     public void PostponeSync(ReadOnlySpan<FramePart> unconfirmed)
     {
@@ -142,7 +142,7 @@ internal sealed class GroupReplay(GroupId id)
         return null;
     }
 
-    // The table only loses entries at its ends, or all of them.
+    // Trims the headers and configurations to match the entry table, which loses entries only at its ends.
     private void KeepInStep(LogIndex before)
     {
         if (Table.Count == 0)
