@@ -10,7 +10,7 @@ internal sealed class CertificateAuthority(X509Certificate2 certificate, Asymmet
 {
     private static readonly TimeSpan AuthorityLifetime = TimeSpan.FromDays(3650);
 
-    // A machine whose clock is behind must accept a new certificate at once.
+    // Certificates are backdated by this much, so that a machine whose clock is behind accepts them at once.
     private static readonly TimeSpan Backdating = TimeSpan.FromHours(1);
     private static readonly Oid ServerAuthentication = new("1.3.6.1.5.5.7.3.1");
     private static readonly Oid ClientAuthentication = new("1.3.6.1.5.5.7.3.2");

@@ -125,7 +125,8 @@ internal sealed class CertificateIssuer(CertificateDirectory directory, DateTime
             : throw new CommandException($"cannot sign certificates: {problem}");
     }
 
-    // A second CA would leave the directory with certificates that do not trust each other.
+    // Fails if the directory has certificates of an earlier CA, because they and the new ones would not trust each
+    // other.
     private AsymmetricAlgorithm NewAuthorityKey() => directory.List() is [var first, ..]
         ? throw new CommandException(
             $"{directory.CertificateFile(first.FileStem)} exists but its CA does not; restore "

@@ -143,7 +143,7 @@ internal sealed class CertificateReport(CliContext context, CertificateDirectory
     private void PrintCommand(IReadOnlyList<string[]> groups) =>
         PrintLines(groups.Skip(1).Select(Join).Prepend(ShellLine.Of(context.Called, groups[0])), indent: "    ");
 
-    // The shells of Windows do not agree on a line continuation.
+    // Prints a command on one line on Windows, whose shells use different line continuation characters.
     private void PrintLines(IEnumerable<string> lines, string indent) =>
         context.Out.WriteLine($"  {string.Join(OperatingSystem.IsWindows() ? " " : $" \\\n{indent}", lines)}");
 

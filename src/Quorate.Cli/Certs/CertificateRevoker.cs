@@ -58,7 +58,7 @@ internal sealed class CertificateRevoker(CertificateDirectory directory, DateTim
         return certificate is not null && serials.Exists(one => certificate.SerialNumberBytes.Span.SequenceEqual(one));
     }
 
-    // The key goes first, because a key without its certificate would be certified again.
+    // Renames the key first. If only the key were left after an interruption, the next run would certify it again.
     private void Retire(CertificateSubject subject)
     {
         string[] files = [directory.KeyFile(subject.FileStem), directory.CertificateFile(subject.FileStem)];

@@ -16,7 +16,7 @@ internal static partial class SubjectParser
     {
         CertificateSubject[] subjects = [.. nodes.SelectMany(ParseNodes), .. clients.SelectMany(Split).Select(Client)];
 
-        // Some file systems ignore letter case.
+        // Compare without case, because names become file names and some file systems ignore case.
         var repeated = subjects.GroupBy(subject => subject.FileStem, StringComparer.OrdinalIgnoreCase)
             .FirstOrDefault(group => group.Count() > 1)?.First();
         return repeated is null
@@ -50,7 +50,7 @@ internal static partial class SubjectParser
                 + "in --node n1=10.0.0.1,db1.example.com");
     }
 
-    // "n1=a,b,n2=c" is two nodes, as in --initial-cluster. So is "n1,n2".
+    // Parses "n1=a,b,n2=c" as two nodes, as in --initial-cluster. "n1,n2" is two nodes as well.
     private static IEnumerable<CertificateSubject> ParseNodes(string text)
     {
         var nodes = new List<(string Name, List<string> Hosts)>();

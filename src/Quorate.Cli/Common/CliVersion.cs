@@ -7,10 +7,12 @@ internal static class CliVersion
 {
     private const int CommitDigits = 8;
 
-    /// <summary>For example <c>0.1.0</c>.</summary>
+    /// <summary>The version number, such as <c>0.1.0</c>.</summary>
     public static string Number { get; } = Split().Number;
 
-    /// <summary>For example <c>quorate 0.1.0 (4f1a2b3c)</c>; the build may not know the commit.</summary>
+    /// <summary>
+    /// The full version line, such as <c>quorate 0.1.0 (4f1a2b3c)</c>. The commit is omitted if it is unknown.
+    /// </summary>
     public static string Line { get; } = Split() is (var number, { Length: > 0 } commit)
         ? $"quorate {number} ({commit[..Math.Min(CommitDigits, commit.Length)]})"
         : $"quorate {Split().Number}";

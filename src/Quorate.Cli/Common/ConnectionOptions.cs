@@ -57,7 +57,7 @@ internal sealed record ConnectionOptions
     {
         var limit = Timeout + Wait < LongestCall ? Timeout + Wait : LongestCall;
 
-        // A hung node must leave time to try the others. A single endpoint gets the whole timeout.
+        // Split the timeout, so that a hung node leaves time to try the others. A single endpoint gets all of it.
         var silence = limit / ((2 * Endpoints.Count) - 1);
         var options = new QuorateClientOptions
         {
@@ -72,7 +72,7 @@ internal sealed record ConnectionOptions
             SilenceMax = silence > LeastSilence ? silence : LeastSilence,
         };
 
-        // Leaving a node can make the outcome of a pending write unknown, so a longer timeout also delays that.
+        // Failing over can make the outcome of a pending write unknown, so a longer timeout also delays the failover.
         return FailsOverEarly || silence <= options.StallTimeout ? options : options with { StallTimeout = silence };
     }
 

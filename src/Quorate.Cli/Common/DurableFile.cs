@@ -18,7 +18,7 @@ internal static class DurableFile
 
     private static async Task WriteAsync(string path, Func<Stream, Task> write, bool replaces)
     {
-        // Unique, so that two saves to one path do not write into each other.
+        // The temporary name is unique, so that concurrent saves to one path do not overwrite each other.
         var stem = $"{path}.{Path.GetRandomFileName()}";
         var part = $"{stem}.part";
         try
@@ -89,7 +89,8 @@ internal static class DurableFile
         File.Delete(previous);
     }
 
-    // The previous file keeps a second name until the rename is durable. That fails for another user's file.
+    // Replaces the file, and keeps the previous one under a second name until the rename is durable. Returns false if
+    // that is not possible, as for another user's file.
     private static bool TryReplace(string part, string path, string previous)
     {
         try

@@ -61,7 +61,7 @@ internal static class PasswordPrompt
         }
     }
 
-    // Byte by byte, because the rest of the input belongs to the command.
+    // Reads one byte at a time, because the input after the password belongs to the command.
     private static string? ReadLine(Stream input)
     {
         var line = new List<byte>();

@@ -5,7 +5,7 @@ namespace Quorate.Cli.Common;
 /// <summary>Corrects what the runtime does with inherited signals and with arguments that are not UTF-8.</summary>
 internal static class ProcessSetup
 {
-    // Commands that run until they are stopped. The flags start a shell without naming it.
+    // Commands that run until they are stopped. The flags in the list start the shell without the word "shell".
     private static readonly string[] LongRunning =
     [
         "serve", "dev", "shell", "watch", "lock", "elect", "keep-alive", "make-mirror", "check", "--raft-dir",

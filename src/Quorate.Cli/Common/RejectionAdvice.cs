@@ -55,7 +55,7 @@ internal static class RejectionAdvice
         "no_such_voter" => "; run `quorate member list` to see the voters",
         _ when fault.IsAboutSecurity => ForSecurity(fault),
 
-        // The node appends the remedy to etcd's text if it knows the cause, which may be the quota or memory.
+        // Add advice only if the node has not. It appends its own if it knows the cause, such as quota or memory.
         "no_space" when !fault.Message.Contains("space exceeded; ", StringComparison.Ordinal) =>
             "; free up disk space on that node",
         "internal" => "; see that node's log for the cause",
@@ -70,7 +70,7 @@ internal static class RejectionAdvice
 
     private static string ForSecurity(QuorateException fault)
     {
-        // One reason covers several causes, which only the text of Quorate or etcd tells apart.
+        // Match on the message, because one error reason covers several causes in both Quorate and etcd.
         var advice = SecurityAdvice.FirstOrDefault(row => Mentions(row.Text)).Advice;
         return advice is not null ? $"; {advice}"
             : fault.Reason == QuorateErrorReason.PermissionDenied && !Mentions("role")

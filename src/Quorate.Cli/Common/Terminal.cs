@@ -38,7 +38,7 @@ internal static class Terminal
     {
         private readonly bool _wasInput = Console.TreatControlCAsInput;
 
-        // Setting it also turns off echo, before anything is typed.
+        // Setting TreatControlCAsInput also turns off echo, before anything is typed.
         public KeyCapture() => Console.TreatControlCAsInput = true;
 
         public void Dispose() => Console.TreatControlCAsInput = _wasInput;

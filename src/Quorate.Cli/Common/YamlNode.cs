@@ -15,7 +15,7 @@ internal abstract record YamlNode(long Line)
     /// <param name="Text">Null for YAML's null.</param>
     public sealed record Value(long Line, string? Text) : YamlNode(Line)
     {
-        /// <summary>Whether it was written without quotes.</summary>
+        /// <summary>Whether the value was written without quotes.</summary>
         public bool IsPlain { get; init; }
     }
 

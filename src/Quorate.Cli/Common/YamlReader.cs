@@ -50,7 +50,7 @@ internal sealed class YamlReader
         var startsAt = fault is YamlException { End.Index: > 0 } at ? at.Start.Line : stoppedAt;
         var lines = text.ReplaceLineEndings("\n").Split('\n');
 
-        // A broken line may be noticed only on the next one.
+        // Search back to the previous line, because the parser may notice a broken line only on the next one.
         for (var line = Math.Min(stoppedAt, lines.Length); line >= Math.Max(startsAt - 1, 1); line--)
         {
             if (fault is not RuleException && StrayCharacterIn(lines[line - 1].TrimStart(' ')) is { } cause)

@@ -85,7 +85,8 @@ internal static class ClientArguments
                 : word);
     }
 
-    // As one word with its flag, a password that looks like an option or a command is never reported as one.
+    // Joins each secret flag and its value into one word, so that a password that looks like an option or a command is
+    // never echoed in a usage error.
     private static string[] AttachSecrets(string[] args)
     {
         var words = new List<string>();

@@ -36,10 +36,10 @@ internal sealed class ClientCall : IAsyncDisposable
     public bool WantsTable =>
         Form is OutputFormat.Table or OutputFormat.Wide || (Form == OutputFormat.Usual && Context.OutputIsTerminal);
 
-    // False for endpoints that were discovered or given elsewhere: advice about --endpoints would mislead.
+    // Whether errors may suggest --endpoints. That would mislead if the endpoints were discovered or given elsewhere.
     private bool SuggestsEndpoints { get; init; } = true;
 
-    // If set, advice must name the --dest- flags.
+    // Whether this is the destination of make-mirror, whose errors must name the --dest- flags.
     private bool IsOtherCluster { get; init; }
 
     /// <summary>A call with the same settings to one of these endpoints, or to a member's client URL.</summary>
@@ -214,7 +214,8 @@ internal sealed class ClientCall : IAsyncDisposable
         }
         catch (QuorateException diagnosis)
         {
-            // Something that is not a node's client port cannot have applied the write.
+            // The diagnosis may replace an unknown outcome only if the port is not a client port, because the write
+            // then cannot have been applied.
             return isUnreachable || (isBrokenWrite && diagnosis.Reason == QuorateErrorReason.Unsupported)
                 ? diagnosis
                 : fault;

@@ -60,7 +60,7 @@ internal sealed class ClientOptions
         Describe(_dialTimeout, "The timeout for connecting to a node", "DIAL_TIMEOUT", "2s");
         _usualForm = FromEnvironment(context, "WRITE_OUT")?.ToLowerInvariant();
 
-        // Not QUORATE_DISCOVERY_SRV: that is a node's setting, and its domain may have no records for clients.
+        // QUORATE_DISCOVERY_SRV is not read: it is a node's setting, and its domain may have no records for clients.
         _usualDomain = (
             context.Environment("ETCDCTL_DISCOVERY_SRV")?.Trim(),
             context.Environment("ETCDCTL_DISCOVERY_SRV_NAME")?.Trim());
@@ -224,7 +224,7 @@ internal sealed class ClientOptions
             return (string.Join(',', urls), null);
         }
 
-        // DNS is not authenticated, so only the domain that the user typed can be checked against a certificate.
+        // Verify certificates against the domain that the user typed, because the hosts in DNS records can be forged.
         return urls.Where(static url => url.StartsWith("https:", StringComparison.Ordinal)).ToArray() is [_, ..] secure
             ? (string.Join(',', secure), domain.TrimEnd('.'))
             : throw new CommandException(

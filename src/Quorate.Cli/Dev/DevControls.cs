@@ -25,7 +25,8 @@ internal static class DevControls
             ("pause", _) when OperatingSystem.IsWindows() => new("pause is not supported on Windows; use isolate"),
             ("pause", { Paused: true }) => new($"{name} is already paused"),
 
-            // Until then the node may not have asked the kernel to kill it when its parent dies.
+            // A starting node may not yet have asked the kernel to kill it with its parent, and could stay paused
+            // forever.
             ("pause", { Started: false }) => new($"{name} is still starting; try again in a moment"),
             ("pause", _) => Pause(node, name),
             ("resume", { Paused: false }) => new($"{name} is not paused"),

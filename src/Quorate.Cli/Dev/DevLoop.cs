@@ -156,7 +156,8 @@ internal sealed class DevLoop(
         }
     }
 
-    // A leader that was paused or isolated claims its old term for a moment.
+    // Picks the leader with the highest term, because one that was paused or isolated still claims to lead for a
+    // moment.
     private (string Name, DevStatus? Status) FindLeader() => nodes.Select(node => (node.Plan.Name, node.Status))
         .OrderByDescending(node => node.Status?.Term)
         .FirstOrDefault(node => node.Status?.Role == "leader");

@@ -9,7 +9,7 @@ internal static class NodeCount
     public const int Default = 3;
     public const int Max = 7;
 
-    // Absent from the directory of a cluster of the default size.
+    // The file that stores the node count. A cluster of the default size does not have it.
     private const string FileName = "nodes";
 
     /// <summary>Parses <c>--nodes</c>, and checks it against an existing directory.</summary>

@@ -23,7 +23,7 @@ internal sealed class NodeOutput
     {
         (_node, _events, _feed) = (plan.Name, events, feed);
 
-        // A node that is killed and started at once has two writers for a moment.
+        // Share the log file, because it briefly has two writers if a node is killed and restarted at once.
         var file = new FileStream(plan.LogFile, FileMode.Append, FileAccess.Write, FileShare.ReadWrite);
         _file = new StreamWriter(file) { AutoFlush = true };
     }

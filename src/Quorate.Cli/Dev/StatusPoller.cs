@@ -54,7 +54,7 @@ internal sealed class StatusPoller : IDisposable
             catch (QuorateException e) when (!isStatusDenied
                 && e.Reason is QuorateErrorReason.Unauthenticated or QuorateErrorReason.PermissionDenied)
             {
-                // Authentication was enabled. The status is not tried again, which would fill the audit log.
+                // Authentication is on, so use the metrics from now on. Retrying the status would fill the audit log.
                 isStatusDenied = true;
                 return await AskAsync(endpoint);
             }

@@ -7,7 +7,9 @@ namespace Quorate.Cli.Offline;
 /// <summary>Prints a recovery's starting point, possible data loss and result as text.</summary>
 internal static class RecoverReport
 {
-    /// <summary>What "nothing is lost" rests on: a directory does not record that it was rolled back.</summary>
+    /// <summary>
+    /// The assumption behind "nothing is lost". It is needed because a directory does not record a rollback.
+    /// </summary>
     public const string MajorityAssumption =
         "no surveyed directory is an older copy or a restored disk image, which cannot always be detected";
 

@@ -10,12 +10,13 @@ namespace Quorate.Cli.Serve;
 /// <param name="managedHeap">The heap to collect.</param>
 internal sealed class IdleCollector(Func<LogIndex> commitIndex, IdleCollector.IManagedHeap managedHeap)
 {
-    // The node frees its cached log entries after a second without writes.
+    // How many checks without writes count as idle. By then the node has freed its cached log entries, which it does
+    // after a second without writes.
     private const int IdleChecksMin = 5;
     private const long AllocatedBytesMax = 2 << 20;
     private const long GrowthBytesMin = 16 << 20;
 
-    // The pause grows with the number of objects.
+    // A heap with more bytes of small objects is not collected, because the GC pause grows with their number.
     private const long SmallObjectBytesMax = 32 << 20;
 
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(250);

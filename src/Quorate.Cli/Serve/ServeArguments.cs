@@ -57,7 +57,7 @@ internal static class ServeArguments
 
         if (known.IsSwitch)
         {
-            // A single character, such as 1, may be the name of the data directory.
+            // A single character, such as 1, is not read as a boolean, because it may name the data directory.
             var hasValue = next is { Length: > 1 } && BoolText.Parse(next) is not null;
             words.Add(hasValue ? $"{written}={next}" : $"{written}={bool.TrueString}");
             return hasValue ? 1 : 0;

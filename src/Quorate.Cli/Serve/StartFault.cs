@@ -42,7 +42,7 @@ internal static class StartFault
             .Concat(TakenPorts("metrics", settings.Node.ListenMetricsUrls))
             .ToArray();
 
-        // If this node is running already, choosing other ports would not help.
+        // Mention a data directory that is in use: if this node is already running, other ports would not help.
         return taken.Length == 0 ? fault.Message
             : !settings.Node.InMemory && OpenFiles.FindUser(settings.DataDirectory) is not null
                 ? $"{string.Join("; ", taken)}. Also, {DirectoryInUse(settings.DataDirectory)}"

@@ -27,7 +27,7 @@ internal sealed class HistoryFile(string path)
             return [];
         }
 
-        // A control character would reach the terminal when the line is recalled.
+        // Drop lines with control characters, which would reach the terminal when the line is recalled.
         string[] all = [.. File.ReadLines(path).Where(line => line.Length > 0 && !line.Any(char.IsControl))];
         if (all.Length > LinesMax)
         {

@@ -29,14 +29,15 @@ internal sealed class ReplLoop(ReplSession session, ReplCommands commands)
     /// <exception cref="CommandException">The syntax is invalid.</exception>
     public static ParseResult Parse(ReplCommand command, IReadOnlyList<ReplWord> words)
     {
-        // The name is prepended below: the parser drops a first word that equals it, which could otherwise be a key.
+        // The command's name is put back below. The parser drops a first word that equals the name, and would otherwise
+        // drop a key of that name.
         string[] args = [.. command.ArgumentsOf([.. words.Skip(1)])];
         if (args.Length > 0 && command.Syntax.Subcommands.Count > 0 && !args[0].StartsWith('-'))
         {
             args[0] = args[0].ToLowerInvariant();
         }
 
-        // The parser drops a first word whose file name is the command's name. On Windows, \timing is a path.
+        // Prepend the name only if the parser will drop it. It compares file names, and on Windows \timing is a path.
         string[] typed = Path.GetFileName(command.Syntax.Name) == command.Syntax.Name
             ? [command.Syntax.Name, .. args]
             : args;
@@ -65,7 +66,7 @@ internal sealed class ReplLoop(ReplSession session, ReplCommands commands)
         }
         catch (Exception e) when (ErrorOf(e) is { } error)
         {
-            // The message may quote keys and script text.
+            // Escape control characters, because the message may quote keys and script text.
             (error with { Message = LogText.OneLine(error.Message) })
                 .Print(_context, lines.IsTyped ? "error" : $"error: {lines.Place}");
             if (session.Settings.ShowsStacks)
@@ -84,7 +85,7 @@ internal sealed class ReplLoop(ReplSession session, ReplCommands commands)
         }
     }
 
-    // Syntax errors quote parts of the line.
+    // Hides the details of a syntax error if the line may hold a password, because they quote parts of the line.
     private List<Call> ParseWithoutLeaking(string line)
     {
         try
@@ -103,7 +104,8 @@ internal sealed class ReplLoop(ReplSession session, ReplCommands commands)
         }
     }
 
-    // Otherwise the password would run as a command, and the error would show it.
+    // Stops a script after a command failed to read its password from the next line. That line would otherwise run as a
+    // command, and the error would show it.
     private void StopBeforeUnreadPassword(string line, bool hasReadMore)
     {
         if (!hasReadMore && !session.Lines.EndAtFailure && PasswordLines.AsksForPassword(line))
@@ -135,7 +137,7 @@ internal sealed class ReplLoop(ReplSession session, ReplCommands commands)
         return calls;
     }
 
-    // Otherwise the requests of a txn that did not start would run as commands, without their conditions.
+    // Skips the lines of a txn that did not start. They would otherwise run as commands, without their conditions.
     private async Task SkipTxnPartsAsync(IEnumerable<List<string>> notStarted, CancellationToken cancellationToken)
     {
         foreach (var words in notStarted)

@@ -66,7 +66,8 @@ internal sealed class ReplPrompt(ReplSession session)
     {
         try
         {
-            // The session's own client, so this is the node that its commands go to. --wait does not apply.
+            // Use the session's own client, so that the prompt shows the node that commands go to. --wait does not
+            // apply.
             using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
             limit.CancelAfter(_call.Options.Wait > TimeSpan.Zero ? _call.Options.Timeout : Timeout.InfiniteTimeSpan);
             var status = await _call.Client.Admin.GetStatusAsync(endpoint: null, limit.Token);

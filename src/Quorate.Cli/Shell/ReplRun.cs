@@ -101,7 +101,7 @@ internal sealed class ReplRun(ReplSettings settings, CliContext context)
                 var check = new ScriptLines(LinesOf(files[^1]), name);
                 while (await check.ReadAsync(cancellationToken) is not null)
                 {
-                    // Reading checks the encoding, before anything runs.
+                    // The lines are read only to validate their encoding before any command runs.
                 }
 
                 files[^1].Position = 0;

@@ -13,7 +13,7 @@ internal sealed class ShellCommand
 {
     public const string Name = "shell";
 
-    // Permazen's commands retry for about as long.
+    // How long a command waits for an election. Permazen's commands retry for about as long.
     private static readonly TimeSpan ElectionWait = TimeSpan.FromSeconds(5);
 
     private readonly Option<string[]> _commands = new("--command", "-c")

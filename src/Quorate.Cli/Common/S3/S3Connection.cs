@@ -93,7 +93,7 @@ internal sealed class S3Connection(Func<string, string?> environment) : IDisposa
         _ => fault.Message,
     };
 
-    // What the variables leave open, the SDK looks up in the AWS profile and in the role of the container or instance.
+    // Settings that no environment variable supplies come from the AWS profile, or the container's or instance's role.
     private AmazonS3Client CreateClient()
     {
         var config = new AmazonS3Config

@@ -8,7 +8,7 @@ namespace Quorate.Cli.Common.S3;
 internal sealed class S3Upload(S3Connection s3, S3Url url, CancellationToken cancellationToken)
     : SequentialStream(FileAccess.Write)
 {
-    // S3 allows 10,000 parts, which then hold 484 GiB.
+    // Parts start at this size and grow, so that S3's maximum of 10,000 parts holds 484 GiB.
     private const int FirstPartBytes = 8 << 20;
     private const int PartsPerDoubling = 2000;
 
@@ -69,7 +69,7 @@ internal sealed class S3Upload(S3Connection s3, S3Url url, CancellationToken can
         }
         catch (Exception fault) when (fault is IOException or OperationCanceledException)
         {
-            // The failure of the upload is the one to report. A later backup deletes the parts.
+            // Ignore a failed abort, so that the upload's own error is reported. A later backup deletes the parts.
         }
     }
 

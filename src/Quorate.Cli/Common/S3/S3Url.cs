@@ -28,7 +28,8 @@ internal sealed partial record S3Url(string Bucket, string Key)
                 + "AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and AWS_ENDPOINT_URL");
         }
 
-        // Some servers normalize such paths, and would then not list the backups under the same prefix.
+        // Reject empty, "." and ".." segments. Some servers normalize them, and would then not list the backups under
+        // the same prefix.
         var segments = parts[2].Value.Split('/');
         return segments.SkipLast(1).Contains("") || segments.Any(static segment => segment is "." or "..")
             ? throw CommandException.Usage("the path of an S3 URL must not contain '//', '.' or '..' segments")

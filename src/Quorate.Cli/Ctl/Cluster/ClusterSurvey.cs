@@ -120,7 +120,8 @@ internal sealed class ClusterSurvey(IAdminClient admin, TimeProvider time)
                 return report with { Member = member };
             }
 
-            // A URL such as http://localhost:2379 leads to a different node on every host.
+            // Another node may have responded: a URL such as http://localhost:2379 leads to a different one on each
+            // host.
             failed ??= report.Status is null
                 ? report
                 : Unreachable(report.Endpoint, $"a different node responds at its client URL {url}");

@@ -58,7 +58,7 @@ internal sealed class HealthReport
             yield return "No endpoint reports a leader.";
         }
 
-        // A member that has stopped applying entries may still show an alarm that has been cleared.
+        // Use the most up-to-date member, because one that has stopped applying entries may show a cleared alarm.
         if (following.MaxBy(status => status.Applied)?.Alarms.Contains("NOSPACE") == true)
         {
             yield return "NOSPACE alarm: puts are rejected. See docs/troubleshooting.md#puts-are-rejected.";

@@ -44,7 +44,7 @@ internal static class StatusCommand
     private static async Task<ClusterSurvey> SurveyAsync(
         ClientCall call, bool findsMembers, CancellationToken cancellationToken)
     {
-        // A member that hangs may delay a survey by --timeout, not by --wait.
+        // Use a client without --wait, so that a member that hangs delays each round by at most --timeout.
         await using var client = new QuorateClient(call.Options.WithoutWaiting().ToClientOptions());
         var time = call.Context.Time;
         var started = time.GetTimestamp();
@@ -53,7 +53,7 @@ internal static class StatusCommand
             var survey = new ClusterSurvey(client.Admin, time) { DefaultsToTls = call.Options.Tls is not null };
             await survey.RunAsync(client.Endpoints, findsMembers, cancellationToken);
 
-            // Waiting does not fix credentials or certificates.
+            // Stop waiting if all nodes reject the credentials or certificates, because time will not fix that.
             var isRejected = survey.Nodes.All(static node => node.Fault?.IsAboutSecurity == true);
             if (survey.IsAvailable || isRejected || time.GetElapsedTime(started) >= call.Options.Wait)
             {

@@ -74,7 +74,8 @@ internal static partial class CsvDump
         }
     }
 
-    // Editors convert carriage returns, and a spreadsheet that expects another separator would split the cell.
+    // Returns null if the bytes need base64. That includes carriage returns, which editors convert, and text that a
+    // spreadsheet with another separator would split into a formula.
     private static string? TextOf(Bytes bytes) =>
         PlainText.Of(bytes.Span) is { } text && !text.Contains('\r') && !EmbeddedFormula().IsMatch(text) ? text : null;
 

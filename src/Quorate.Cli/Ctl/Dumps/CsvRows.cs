@@ -26,7 +26,7 @@ internal sealed class CsvRows(TextReader text, long bytesMax)
     /// <summary>The column names in lower case; null if the file has no rows.</summary>
     public List<string>? ReadHeader()
     {
-        // Excel's "sep=;" names the separator, which the header shows anyway.
+        // Skip Excel's "sep=;" line. The separator is detected from the header anyway.
         var row = Read();
         row = row is ["sep=", ..] ? Read() : row;
         _isPadded = row?.Exists(name => name.Trim().Length < name.Length) ?? false;

@@ -56,7 +56,7 @@ internal sealed class DumpBatches(TransactionLimits limits, long count, long byt
         var (removes, puts, size) = (new List<KeyRange>(), new List<(Bytes, Bytes)>(), 0L);
         foreach (var write in writes)
         {
-            // A delete of all keys stays with the first put, so that it fails too if puts are rejected.
+            // Keep a delete of all keys in one batch with the first put, so that it fails too if puts are rejected.
             if (size > 0 && size + write.SizeIn(limits) > (puts.Count == 0 ? limits.CommitBytes : bytesMax))
             {
                 yield return new WriteBatch { Removes = removes, Puts = puts };

@@ -10,7 +10,7 @@ internal static class DumpFile
 
     private const int BufferBytes = 64 * 1024;
 
-    /// <summary>A pair that no commit could hold.</summary>
+    /// <summary>The error for a key/value pair that is too large for any commit.</summary>
     public static InvalidDataException TooLarge(long line, long bytesMax) =>
         new($"line {line}: the pair exceeds the limit of {bytesMax} bytes; raise --max-request-bytes on the members");
 
@@ -36,7 +36,7 @@ internal static class DumpFile
         }
     }
 
-    /// <summary>Writes a file beside its place, syncs it and renames it: it is whole, or as it was before.</summary>
+    /// <summary>Replaces a file atomically: writes a temporary file next to it, syncs that and renames it.</summary>
     /// <exception cref="CommandException">It cannot be written.</exception>
     public static async Task ReplaceAsync(string name, CliContext context, Func<Stream, Task> write)
     {
@@ -45,7 +45,7 @@ internal static class DumpFile
             var target = new FileInfo(HomePath.Expand(name, context.Environment));
             if (target is { Exists: true, DirectoryName: "/dev" or "/dev/fd" })
             {
-                // A rename would replace the device itself.
+                // Write to a device in place, because a rename would replace the device file itself.
                 await using var device = target.Open(FileMode.Append, FileAccess.Write, FileShare.ReadWrite);
                 await write(device);
                 return;
@@ -85,7 +85,7 @@ internal static class DumpFile
             Path.Combine(Path.GetTempPath(), Path.GetRandomFileName()), FileOptions.DeleteOnClose);
         try
         {
-            // Without a name, the copy does not outlive a process that is killed.
+            // Unlink the open file now, so that it disappears even if the process is killed.
             if (!OperatingSystem.IsWindows())
             {
                 File.Delete(copy.Name);

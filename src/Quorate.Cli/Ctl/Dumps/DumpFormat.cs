@@ -74,7 +74,7 @@ internal static partial class DumpFormats
         };
     }
 
-    // "sep=;" is the first line of some CSV files.
+    // Matches a NAME= line of a .env file, but not "sep=;", which is the first line of some CSV files.
     [GeneratedRegex(@"^(?!sep=.?$)(export\s+)?[\w.-]+\s*=")]
     private static partial Regex EnvStart();
 

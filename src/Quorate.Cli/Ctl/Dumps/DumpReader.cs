@@ -84,7 +84,7 @@ internal sealed class DumpReader
             throw Fault($"{cause}, so {deletingFlag} would delete the other keys; export all keys, or omit that flag");
         }
 
-        // A line such as "Error: timeout", left by a failed export, is valid YAML.
+        // Do not delete keys based on a guessed format: "Error: timeout", left by a failed export, is valid YAML.
         if (deletingFlag is not null && Format is DumpFormat.Yaml or DumpFormat.Env
             && (_options.Format ?? DumpFormats.OfName(_name)) is null)
         {

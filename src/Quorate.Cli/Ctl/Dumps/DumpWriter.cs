@@ -7,7 +7,10 @@ namespace Quorate.Cli.Ctl.Dumps;
 /// <summary>Writes the keys of one revision in any format, and shows the progress.</summary>
 internal sealed class DumpWriter(ClientCall call, DumpFormat format)
 {
-    /// <summary>Reading renews the pin, so that of a killed process expires soon.</summary>
+    /// <summary>
+    /// Pins the exported revision for only a minute, so that the pin expires soon if the process is killed. Each read
+    /// renews it as needed.
+    /// </summary>
     public static readonly TransactionOptions Pinned =
         new() { PinTime = TimeSpan.FromMinutes(1), TimeLimit = Timeout.InfiniteTimeSpan };
 
@@ -65,7 +68,7 @@ internal sealed class DumpWriter(ClientCall call, DumpFormat format)
                 Count++;
                 if (ShowsProgress && (bytes += pair.Key.Length + pair.Value.Length) > DumpFile.QuietBytes)
                 {
-                    // Only for the bar, so the newest revision will do.
+                    // The count is only for the progress bar, so it need not come from the exported revision.
                     var counting = new GetOptions { CountOnly = true, IsStaleAllowed = true };
                     total ??= (await call.Client.Kv.GetAsync(range, counting, cancellationToken)).Count;
                     progress.Report("saving", Count, total);

@@ -33,7 +33,7 @@ internal sealed record ImportPlan(IReadOnlyList<ImportChange> Changes, int Uncha
             {
                 var (old, wanted) = (source.Digest(stored.Value.Span), changes.GetValueOrDefault(stored.Key)?.New);
 
-                // A leased key is rewritten, or it would expire.
+                // A key with a lease counts as changed even if its value is equal. Rewriting it keeps it from expiring.
                 if (wanted?.Hash == old.Hash && stored.Lease.Value == 0)
                 {
                     changes.Remove(stored.Key);

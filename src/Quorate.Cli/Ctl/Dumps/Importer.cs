@@ -31,7 +31,8 @@ internal sealed class Importer(ClientCall call, DumpReader reader, ImportSource 
             catch (QuorateException e) when (
                 attempt < AttemptsMax && e.Reason is QuorateErrorReason.Conflict or QuorateErrorReason.Compacted)
             {
-                // Nothing was written. With priority, other writers wait for the next attempt.
+                // Nothing was written, so retry. From the third attempt on, the transaction has priority over other
+                // writers.
             }
         }
     }
@@ -52,7 +53,7 @@ internal sealed class Importer(ClientCall call, DumpReader reader, ImportSource 
             var fitsWithReads = bytes + plan.Reads.Sum(keys => DumpWrite.SizeOf(keys, limits)) <= limits.CommitBytes;
             if (!fitsWithReads)
             {
-                // Its reservation, if it has one, would hold up our own batches.
+                // End the transaction first, because its reservation, if it has one, would block our own batches.
                 await transaction.DisposeAsync();
             }
 

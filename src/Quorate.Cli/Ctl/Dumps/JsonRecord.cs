@@ -20,7 +20,7 @@ internal sealed class JsonRecord(List<JsonField> fields, long line)
 
     public bool HasLease => Find("lease")?.Integer is { } lease && lease != 0;
 
-    /// <summary>Whether it is part of a response of etcd's API or the HTTP API.</summary>
+    /// <summary>Whether the record is part of a response of etcd's API or the HTTP API.</summary>
     public bool IsInResponse { get; init; }
 
     /// <summary>Whether that response has etcd's header, and is therefore in base64.</summary>

@@ -101,7 +101,8 @@ internal sealed class JsonRecords(JsonTokens json, DumpOptions options, DumpNote
         }
     }
 
-    // etcd omits empty values, so a listing of keys would silently erase all values.
+    // Rejects a response in which no key has a value. etcd omits empty values, so the output of --keys-only would
+    // otherwise silently erase all values.
     private IEnumerable<JsonRecord> ReadRange(long line)
     {
         var (hasKeys, hasValues) = (false, false);
@@ -147,7 +148,7 @@ internal sealed class JsonRecords(JsonTokens json, DumpOptions options, DumpNote
         _ = record.Key;
         if (record.Unknown is { } unknown)
         {
-            // Without a value, the unknown field may be a misspelled "value".
+            // A record without a value is always rejected, because its unknown field may be a misspelled "value".
             if (record.Value is null || !(options.IsLenient || IsFormatGiven))
             {
                 throw record.Value is null ? JsonRecord.Invalid(record.Line) : new InvalidDataException(

@@ -99,7 +99,7 @@ internal sealed class JsonTokens(TextReader text, long bytesMax)
 
     private void Refill()
     {
-        // Escapes make text up to three times as long.
+        // Allow three times the size limit, because JSON escapes can make text that much longer.
         var kept = Pending.Length / 3 <= bytesMax ? Pending.Length : throw DumpFile.TooLarge(Line, bytesMax);
         var needed = kept + Encoding.UTF8.GetMaxByteCount(ChunkChars);
         var buffer = _buffer.Length >= needed ? _buffer : new byte[2 * needed];

@@ -10,7 +10,8 @@ namespace Quorate.Cli.Ctl.Dumps;
 /// </summary>
 internal static class NestedReader
 {
-    // The provider reads a missing key as null, whereas an empty value would fail to bind to a number.
+    // Nulls are skipped because the configuration provider reads a missing key as null, whereas an empty value would
+    // fail to bind to a number.
     private const string Skipped = "nulls, empty objects and empty arrays are not stored";
 
     public static IEnumerable<DumpPair> ReadJson(JsonTokens json, DumpNotes notes)

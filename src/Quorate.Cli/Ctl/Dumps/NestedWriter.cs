@@ -34,7 +34,8 @@ internal static partial class NestedWriter
         yaml.Emit(new StreamEnd());
     }
 
-    // A name cannot have both a value and children, so "a" and "a/b" stay side by side. YAML would merge "<<".
+    // A name cannot have both a value and children, so "a" and "a/b" stay side by side. Names under "<<" stay flat too,
+    // because YAML treats that as a merge key.
     private static JsonNode Nest(IEnumerable<Setting> settings, int depth)
     {
         var children = new OrderedDictionary<string, JsonNode?>();

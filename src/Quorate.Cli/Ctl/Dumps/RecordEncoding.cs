@@ -31,7 +31,7 @@ internal static class RecordEncodings
         JsonRecord? first = null;
         foreach (var record in records.Take(SampleRecords))
         {
-            // `kvsave --text` marks its binary pairs, and only those.
+            // `kvsave --text` marks only its binary pairs as base64, so one such mark suggests that the rest is text.
             hasMarked |= record is { StatedEncoding: RecordEncoding.Base64, IsInResponse: false };
             if (record.StatedEncoding is not null)
             {

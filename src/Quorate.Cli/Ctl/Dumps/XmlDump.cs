@@ -36,8 +36,8 @@ internal static class XmlDump
     }
 
     /// <summary>Reads pairs one at a time.</summary>
-    /// <exception cref="XmlException">It is no XML.</exception>
-    /// <exception cref="InvalidDataException">It is no dump, or a key or value is beyond the limit.</exception>
+    /// <exception cref="XmlException">The file is not valid XML.</exception>
+    /// <exception cref="InvalidDataException">The file is not a dump, or a key or value exceeds the limit.</exception>
     public static IEnumerable<DumpPair> Read(TextReader text, long bytesMax)
     {
         using var xml = XmlReader.Create(text, new XmlReaderSettings
@@ -59,7 +59,7 @@ internal static class XmlDump
             Leave(xml, "entries");
         }
 
-        // Whatever follows the end makes the reader fail.
+        // Read past the root element, so that trailing content is an error.
         xml.MoveToContent();
 
         byte[] ReadBytes(string element)
@@ -95,7 +95,7 @@ internal static class XmlDump
             : null;
     }
 
-    // Passes the start of an element; false if that was its end too.
+    // Reads the start tag of an element. Returns false if the element is empty.
     private static bool TryEnter(XmlReader xml, string element)
     {
         var isEmpty = xml.IsStartElement(element) ? xml.IsEmptyElement : throw Unexpected(xml, $"<{element}>");

@@ -16,7 +16,7 @@ internal static class ChangeKinds
     public static ChangeKind Of(KeyDifference difference) =>
         difference.After is null ? ChangeKind.Delete : difference.Before is null ? ChangeKind.Add : ChangeKind.Change;
 
-    // The previous version may be missing because it was compacted.
+    // Detects a new key by its version number, because the previous version may be missing after a compaction.
     public static ChangeKind Of(KeyChange change) =>
         change.After is null ? ChangeKind.Delete : change.After.Version == 1 ? ChangeKind.Add : ChangeKind.Change;
 }

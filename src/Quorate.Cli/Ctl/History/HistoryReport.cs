@@ -90,7 +90,7 @@ internal sealed class HistoryReport(ClientCall call, ChangesAnswer history, long
         }
     }
 
-    // The kind comes first, so that a user's name cannot pass for an address or a lease.
+    // Prefixes the author with its kind, so that a user's name cannot be mistaken for an address or a lease.
     private static string AuthorOf(KeyChange change) => TerminalText.Escape(change.AuthorKind switch
     {
         ChangeAuthorKind.User => $"user {change.Author}",

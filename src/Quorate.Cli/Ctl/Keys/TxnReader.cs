@@ -12,7 +12,8 @@ namespace Quorate.Cli.Ctl.Keys;
 /// <param name="asks">Whether to prompt for each part.</param>
 internal sealed class TxnReader(LineReader input, CliContext context, bool asks)
 {
-    // A program may keep the pipe open while it waits for the result.
+    // How long to wait for extra lines. Waiting for the end of input could hang, because a program may keep the pipe
+    // open until it gets the result.
     private static readonly TimeSpan SurplusWait = TimeSpan.FromSeconds(1);
 
     /// <exception cref="CommandException">The input is empty, or is not a transaction.</exception>
@@ -35,7 +36,8 @@ internal sealed class TxnReader(LineReader input, CliContext context, bool asks)
             : throw CommandException.Usage("standard input is empty; expected a transaction");
     }
 
-    // A stray blank line moves requests into the wrong part; what is left over is the only sign of that.
+    // Rejects lines after the third part. They are the only sign that a stray blank line has moved requests into the
+    // wrong part.
     private async Task RejectSurplusAsync(CancellationToken cancellationToken)
     {
         using var wait = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);

@@ -8,7 +8,7 @@ internal sealed class Holder(ClientCall call, string name, Interruption interrup
 {
     private Bytes? _reported;
 
-    /// <summary>Acquires it, runs <paramref name="body"/>, and returns its exit code.</summary>
+    /// <summary>Acquires the lock or leadership, runs <paramref name="body"/>, and returns its exit code.</summary>
     /// <exception cref="CommandException">The wait was interrupted, or the release failed.</exception>
     public async Task<int> RunAsync<T>(
         Func<IQuorateClient, HoldOptions, CancellationToken, Task<T>> acquire, Func<T, Task<int>> body)

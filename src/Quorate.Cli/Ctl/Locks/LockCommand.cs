@@ -7,7 +7,7 @@ namespace Quorate.Cli.Ctl.Locks;
 /// <summary><c>quorate lock NAME [-- COMMAND ARGS]</c></summary>
 internal static class LockCommand
 {
-    // etcdctl's default.
+    // The default TTL of a lock, which is the same as in etcdctl.
     private const long TimeToLiveSeconds = 10;
 
     public static Command Create(CliContext context)

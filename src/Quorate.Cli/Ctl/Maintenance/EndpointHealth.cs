@@ -26,7 +26,7 @@ internal sealed record EndpointHealth(string Endpoint, TimeSpan Took, string Err
         }
         catch (QuorateException fault) when (fault.Reason == QuorateErrorReason.PermissionDenied)
         {
-            // Some versions of etcd show alarms only to root.
+            // A denial is not a health problem: some versions of etcd show alarms only to root.
             error = "";
         }
         catch (QuorateException fault)

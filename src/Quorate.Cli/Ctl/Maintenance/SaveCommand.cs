@@ -9,7 +9,7 @@ namespace Quorate.Cli.Ctl.Maintenance;
 /// <summary><c>quorate snapshot save FILE</c>. An older file is replaced only by a whole and durable one.</summary>
 internal static class SaveCommand
 {
-    // An etcd member, or one of an earlier release, reads all its data before it sends the first piece.
+    // The timeout is long because etcd, and earlier Quorate releases, read all data before sending the first piece.
     private const string UsualTimeout = "5m";
 
     public static Argument<string> FileArgument()
@@ -37,7 +37,7 @@ internal static class SaveCommand
             {
                 using var output = new SnapshotOutput(path, context);
 
-                // A pipe leaves nothing to clean up, and a write to it may block, so signals keep their usual effect.
+                // Do not intercept signals when writing to a pipe: there is nothing to clean up, and a write may block.
                 using var stop = output.IsStream ? null : new Interruption(context, cancellationToken);
                 var saved = await SaveAsync(call, endpoint, output, stop?.Token ?? cancellationToken);
                 Print(call, output.IsStandardOutput ? context.Error : context.Out, path, saved);
@@ -81,7 +81,8 @@ internal static class SaveCommand
             }
             catch (QuorateException fault) when (hasBegun && output.IsStream)
             {
-                // A retry would append a second snapshot to the part that was sent.
+                // Throw an error that is not retried: a retry would append a second snapshot to the part already
+                // written.
                 throw new IOException(fault.Message, fault);
             }
         }

@@ -79,11 +79,11 @@ internal sealed class SnapshotOutput : IDisposable
         }
         catch (Exception fault) when (fault is IOException or OperationCanceledException)
         {
-            // The snapshot is saved, and the credentials need not allow listing.
+            // Ignore a failed cleanup: the snapshot is saved, and the credentials may not allow listing uploads.
         }
     }
 
-    // A descriptor is a link too, but its target, such as pipe:[7], is not a path.
+    // Follows symbolic links, but stops at /dev/fd/N and the like, whose target (such as pipe:[7]) is not a path.
     private static string FollowLinks(string path)
     {
         var file = new FileInfo(path);

@@ -49,8 +49,8 @@ internal sealed class MirrorCommand(CliContext context)
         return command;
     }
 
-    // Uses a temporary lease as a marker. Addresses prove nothing, and clusters started with the same flags share an
-    // id.
+    // Grants a temporary lease on one side and looks for it on the other. Comparing addresses proves nothing, and
+    // separate clusters that were started with the same flags have the same id.
     private static async Task<bool> AreOneClusterAsync(ClientCall source, ClientCall other, CancellationToken stop)
     {
         await using var mark = await other.AskAsync(client => client.Lease.KeepNewAsync(ElectionWait, stop), stop);

@@ -98,7 +98,7 @@ internal static class PolicyCommand
         command.Add(user);
         options.AddTo(command);
 
-        // This runs before --user prompts for a password.
+        // Check this in a validator, so that the error appears before --user prompts for a password.
         command.Validators.Add(result =>
         {
             if (result.GetResult(prefix) is { Tokens.Count: > 0 } == result.GetResult(user) is not null)
@@ -115,7 +115,8 @@ internal static class PolicyCommand
         return command;
     }
 
-    // A typo such as 3m for three months would discard history at once. Scripts that apply policies are not asked.
+    // Asks before shortening a retention period, because a typo such as 3m for three months would discard history at
+    // once. Scripts are not asked.
     private static async Task ConfirmShorterAsync(
         Subject subject, TimeSpan retention, ParseResult parsed, ClientCall call, CancellationToken cancellationToken)
     {

@@ -70,7 +70,7 @@ internal static class PolicyPrinter
         Count(policy.UsedWatchers), Count(policy.Settings.MaxWatchers),
         Count(policy.UsedLeases), Count(policy.Settings.MaxLeases));
 
-    // Without a space, so that scripts can split the columns.
+    // Formats a size without a space before the unit, so that scripts can split the columns.
     private static string Size(long? bytes) => bytes is { } size ? SizeText.Of(size).Replace(" ", "") : NotSet;
 
     private static string Count(long? count) => count is null ? NotSet : $"{count}";

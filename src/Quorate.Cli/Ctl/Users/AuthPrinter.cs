@@ -187,7 +187,7 @@ internal sealed class AuthPrinter(ClientCall call)
         }
     }
 
-    // Exact in a pipe, and escaped on a terminal.
+    // Prints the exact bytes to a pipe, and escapes control characters on a terminal.
     private void Line(params Bytes[] parts)
     {
         byte[] line = [.. parts.SelectMany(part => part.Span.ToArray())];

@@ -36,7 +36,8 @@ internal static class UserCommand
                 throw CommandException.Usage($"--no-password and {NewPassword.Flag} cannot be combined");
             }
 
-            // With either flag a colon is part of the name, as in the common name system:node.
+            // Do not split NAME:PASSWORD if a password flag is given. The name may then contain a colon, like
+            // system:node.
             var parts = hasNone || isGiven ? [call[name]] : call[name].Split(':', 2);
             var user = parts[0].Length > 0 ? parts[0] : throw CommandException.Usage("the user name is empty");
             var password = hasNone ? null : parts is [_, var inline] ? inline : await source.ReadAsync(call, user);

@@ -22,7 +22,7 @@ internal sealed class DevRoutes(string url, string[] nodes, TraceFeed feed, DevE
             _ when !HasLoopbackHost(request) => SendErrorAsync(
                 http, new(421, "forbidden", $"this dashboard is served on loopback only; open {url}")),
 
-            // Other pages may link to the dashboard. The files are the same for everyone.
+            // Static files skip the cross-site check: other pages may link to them, and they hold no private data.
             ["", "" or "ui"] when isRead => RedirectAsync(http),
             ["", "ui", not "api", ..] when isRead => ServeFileAsync(http, request.Path.Value!["/ui/".Length..]),
             _ when IsCrossSite(request) => SendErrorAsync(
@@ -49,7 +49,7 @@ internal sealed class DevRoutes(string url, string[] nodes, TraceFeed feed, DevE
         await response.Body.WriteAsync(error.ToJson());
     }
 
-    // Any other name may belong to a site that has pointed its DNS at this machine.
+    // Guards against DNS rebinding: any other host name may belong to a site that points its DNS at this machine.
     private static bool HasLoopbackHost(HttpRequest request) =>
         BrowserRequests.HostOf(request) is var host
         && (host.Equals("localhost", StringComparison.OrdinalIgnoreCase)

@@ -153,7 +153,7 @@ internal sealed class NodeProxy : IDisposable
                 || request.Content?.Headers.TryAddWithoutValidation(name, value) == true;
         }
 
-        // DevRoutes has checked the origin.
+        // Mark the request as the dashboard's own. That is safe, because DevRoutes has checked its origin.
         request.Headers.Add(BrowserRequests.DashboardHeader, "1");
         request.Headers.Add("Sec-Fetch-Site", "same-origin");
         return request;

@@ -26,7 +26,8 @@ internal static class DamagedSurvivor
 
         plan.AddDoubts(damage.Select(static finding => $"{finding}; no current value is lost"));
 
-        // Clients continue with the revisions that they know, so they must get an error instead of a wrong history.
+        // Compact the damaged history. Clients resume from revisions that they know, and must get an error instead of
+        // wrong data.
         if (state.Losses.Lost.Max(static lost => lost.SupersededAt) is { } revision)
         {
             state.Machine.DiscardHistoryBefore(new Mvcc.Revision(revision));

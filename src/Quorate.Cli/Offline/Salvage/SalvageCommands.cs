@@ -134,7 +134,7 @@ internal sealed class SalvageCommands(CliContext context)
                     + "with --keep-uncertain.";
         }
 
-        // Clients must not resume a watch across changes that they never saw.
+        // If changes were lost, suggest a revision bump, so that clients cannot resume a watch across them.
         string[] bump = report.Lost.Count + report.Gaps.Count + report.Uncertain.Count > 0
             ? ["--bump-revision", "1000000000", "--mark-compacted"]
             : [];

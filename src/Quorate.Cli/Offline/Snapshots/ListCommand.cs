@@ -27,7 +27,7 @@ internal static class ListCommand
                 return ExitCodes.Ok;
             }
 
-            // A path that is cut to the width of the terminal could not be restored.
+            // Use the wide format, because a truncated path could not be passed to `snapshot restore`.
             var isTable = form == OutputFormat.Usual && context.OutputIsTerminal;
             Listing().Print(context, isTable ? OutputFormat.Wide : form, backups);
             return ExitCodes.Ok;

@@ -124,7 +124,7 @@ internal sealed class SnapshotInput(CliContext context, string source, string? d
         }
     }
 
-    // A pipe has no name to go by, so this peeks at the content.
+    // Detects gzip by its first bytes, because a pipe has no file extension.
     private static Stream Decompress(Stream stored)
     {
         var reader = PipeReader.Create(stored, new StreamPipeReaderOptions(bufferSize: StepBytes, leaveOpen: true));
@@ -150,8 +150,8 @@ internal sealed class SnapshotInput(CliContext context, string source, string? d
         }
     }
 
-    // In a container, /tmp is often read-only or in memory. Windows may keep the name of a deleted file while it is
-    // open, and a new data directory must be empty.
+    // Prefers the data directory's disk, because in a container /tmp is often read-only or in memory. Windows is an
+    // exception: it may keep the name of a deleted file while it is open, and a new data directory must be empty.
     private string FindTemporaryDirectory()
     {
         var near = dataDirectory is null || OperatingSystem.IsWindows() ? null : Path.GetFullPath(dataDirectory);

@@ -100,7 +100,7 @@ internal sealed class ConfigFile
         }
     }
 
-    // A section has no value when all of its settings are commented out.
+    // An empty section is allowed, because all of its settings may be commented out.
     private void ReadSection(string name, long line, YamlNode node)
     {
         if (node is YamlNode.Map map)
@@ -113,7 +113,7 @@ internal sealed class ConfigFile
         }
     }
 
-    // Anchors need a key to live under. Such a key is allowed, unless it looks like a misspelled setting.
+    // An unknown key is allowed if it holds YAML anchors, unless it looks like a misspelled setting.
     private void RejectUnknown(string name, long line, YamlNode node)
     {
         var meant = Suggestion.For(name, _known);
@@ -125,7 +125,7 @@ internal sealed class ConfigFile
 
     private void ReadSetting(string name, long line, YamlNode node)
     {
-        // As in etcd, an empty value leaves the default; only an empty retention is a value, and means 0.
+        // As in etcd, an empty value keeps the default. The exception is the compaction retention, where it means 0.
         var text = TextOf(name, line, node);
         if (text is null || (text.Length == 0 && name != SettingTable.RetentionFlag))
         {

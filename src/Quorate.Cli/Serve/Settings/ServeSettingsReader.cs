@@ -98,7 +98,7 @@ internal sealed class ServeSettingsReader(
             $"{raw.SourceOf("name")} is longer than {NameBytesMax} bytes");
         raw.Require(!name.Any(char.IsControl), $"{raw.SourceOf("name")} has a control character, such as a line break");
 
-        // Earlier versions stored the name untrimmed, and such a directory keeps its name.
+        // If trimming changed the name, let the directory's name override it: earlier versions stored it untrimmed.
         _node.NameIsAssumed = raw.Find("name") is not { } given
             || (given.Written != given.Text && !given.Written.Any(char.IsControl));
     }
@@ -191,7 +191,8 @@ internal sealed class ServeSettingsReader(
         return cluster;
     }
 
-    // All pods of a StatefulSet share one list. A node with a mistyped name has a listed URL, or none of its own.
+    // Whether this node is new to the cluster, as when a StatefulSet is scaled up and its pods share one member list. A
+    // node whose name is just mistyped advertises a listed URL, or none.
     private bool IsAdditionalNode(IReadOnlyList<StartMember> cluster, IReadOnlyList<string> advertised) =>
         raw.Find("name") is not null && raw.Find("initial-advertise-peer-urls") is not null
         && raw.Find("initial-cluster-state") is null && _values.Bootstrap is null
@@ -199,7 +200,8 @@ internal sealed class ServeSettingsReader(
 
     private void ResolveJoin()
     {
-        // Peers may not resolve this machine's name. An address without a host makes them use the source address.
+        // Peers may be unable to resolve this machine's name, so also offer an address without a host. They then use
+        // the source address of the join request.
         var urls = _node.AdvertisePeerUrls.Select(UrlList.Parsed).ToArray();
         var hostless = urls.Where(url => _node.PeerHostIsAssumed && !url.IsUnix)
             .Select(static url => url with { Host = "" });

@@ -38,7 +38,7 @@ internal sealed class RaftdbSpelling : Spelling
         draft.IsNamedByAddress = true;
         draft.GuessesHost = true;
 
-        // A directory argument that is combined only with etcd's flags must not enable remote setup.
+        // Only this style's own flags enable remote setup. A directory argument with etcd's flags must not.
         draft.AllowsRemoteSetup = given.FirstOf(Flags) is not null;
         RefuseStartList(given, draft);
     }

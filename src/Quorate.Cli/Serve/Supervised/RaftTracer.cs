@@ -56,7 +56,8 @@ internal sealed class RaftTracer(string name, TimeProvider time, Action<TraceLin
         {
             _committedAt = fact is RaftFact.CommitAdvanced ? TraceLine.Now : _committedAt;
 
-            // These come with every write. The first few are traced at once, to keep their order with the messages.
+            // These events occur on every write, so they are sampled. The first few are traced at once, to keep their
+            // order relative to the messages.
             if (_facts.Sample(fact.GetType(), SamplesPerSecond) > 0)
             {
                 TraceState(core);
@@ -79,7 +80,8 @@ internal sealed class RaftTracer(string name, TimeProvider time, Action<TraceLin
 
         if (_narrator.HasCommits(core.Commit) && _facts.Sample(typeof(RaftNarrator), perSecondMax: 1) > 0)
         {
-            // The summary may be up to a second late, but must not appear to follow a fault that came after it.
+            // Date the summary at the commit. It may be written a second later, and must not appear after a later
+            // fault.
             var commits = _narrator.ExplainCommits(core.Commit, ReadConfig(core));
             write(new TraceLine(name) { At = _committedAt, Event = commits });
         }

@@ -102,7 +102,7 @@ internal sealed class BeginCommand : ReplCommand
             MaxAge = maxAge ?? TimeSpan.Zero,
             MinRevision = parsed.GetValue(_minRevision),
 
-            // A script's output must not depend on when a conflict notification arrives.
+            // Scripts get no early conflict notices, because their output must not depend on timing.
             EarlyConflict = session.Lines.IsTyped ? EarlyConflict.Notify : EarlyConflict.Off,
         };
         return OpenAsync(options, session, cancellationToken);

@@ -3,7 +3,7 @@ using Quorate.Cli.Common;
 
 namespace Quorate.Cli.Shell.Commands;
 
-/// <summary><c>check</c></summary>
+/// <summary>The shell's <c>check</c> command, which checks the open transaction for conflicts.</summary>
 internal sealed class CheckCommand : ReplCommand
 {
     /// <inheritdoc/>

@@ -3,7 +3,7 @@ using Quorate.Cli.Common;
 
 namespace Quorate.Cli.Shell.Commands;
 
-/// <summary><c>commit</c></summary>
+/// <summary>The shell's <c>commit</c> command, which commits the open transaction.</summary>
 internal sealed class CommitCommand : ReplCommand
 {
     /// <inheritdoc/>

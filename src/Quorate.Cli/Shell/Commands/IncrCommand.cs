@@ -76,7 +76,7 @@ internal sealed class IncrCommand(KeyArguments keys) : ReplCommand
         }
         catch (QuorateException e)
         {
-            // Not reported as an error, because the caller might then repeat the increment.
+            // Do not report this as an error, because the caller might then repeat an increment that has succeeded.
             session.Out.WriteLine($"Added at revision {commit.Revision}; the sum could not be read: {e.Message}");
         }
     }

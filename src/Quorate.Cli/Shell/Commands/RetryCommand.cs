@@ -3,7 +3,7 @@ using Quorate.Cli.Common;
 
 namespace Quorate.Cli.Shell.Commands;
 
-/// <summary><c>retry</c></summary>
+/// <summary>The shell's <c>retry</c> command, which runs a transaction's commands again.</summary>
 internal sealed class RetryCommand : ReplCommand
 {
     private readonly Option<bool> _priority = BeginCommand.Priority();

@@ -4,7 +4,7 @@ using Quorate.Client;
 
 namespace Quorate.Cli.Shell.Commands;
 
-/// <summary><c>rollback</c></summary>
+/// <summary>The shell's <c>rollback</c> command, which discards the open transaction.</summary>
 internal sealed class RollbackCommand : ReplCommand
 {
     /// <inheritdoc/>
