@@ -192,7 +192,7 @@ public sealed class QuorateClient : IQuorateClient, IDisposable
         _ => new QuorateClientOptions { Endpoints = endpoints },
     };
 
-    // The path of a socket may contain any of these characters.
+    // A Unix socket URL is not a connection string, even if its path contains ',', ';' or '='.
     private static bool IsConnectionString(string text) => text.AsSpan().ContainsAny(",;=")
         && EndpointAddress.TryParse(text, defaultsToTls: false, out _)?.SocketPath is null;
 
@@ -209,7 +209,7 @@ public sealed class QuorateClient : IQuorateClient, IDisposable
         return options with { };
     }
 
-    // Without any registration, both kinds of options resolve to their defaults.
+    // IOptions resolves to defaults even if nothing is registered, so the settings count only if they have endpoints.
     private static QuorateClientOptions FindOptions(IServiceProvider services) =>
         services.GetService<IOptions<QuorateClientSettings>>()?.Value is { HasEndpoints: true } settings
             ? settings.ToOptions()

@@ -19,7 +19,7 @@ internal sealed class AdminClient(HttpCalls http, QuorateClientOptions options) 
     public Task<TopReport> GetTopAsync(
         TopOrder order = TopOrder.Requests, int limit = 10, CancellationToken cancellationToken = default)
     {
-        // The node must give up on a member that hangs before this client gives up on the node.
+        // Send a timeout shorter than ours, so that the node gives up on a hung member before we give up on the node.
         var share = options.CallTimeout.TotalMilliseconds / Math.Max(1, options.Endpoints.Count);
         var (by, waitMs) = (order.ToString().ToLowerInvariant(), (long)Math.Clamp(share / 2, 1, TopWaitMsMax));
         return SendAsync(

@@ -69,7 +69,8 @@ internal sealed class HttpCalls(Caller caller, QuorateClientOptions options)
 
         async Task<T> AttemptAsync(Endpoint to, AdminRequest what, CallOptions limits)
         {
-            // A hung node must not use up the time of the others. A write gets all of it: it cannot move on.
+            // A read splits its timeout among the endpoints, so that one hung node cannot use it up. A write gets all
+            // of it, because it cannot be retried at another node.
             var left = limits.Deadline!.Value - DateTime.UtcNow + (what.HasServerTimeout ? Grace : TimeSpan.Zero);
             var share = endpoint is null && what.IsRead && caller.Endpoints.Count > 1
                 ? options.CallTimeout / caller.Endpoints.Count
@@ -221,7 +222,8 @@ internal sealed class HttpCalls(Caller caller, QuorateClientOptions options)
         {
             Headers = { Authorization = authorization is null ? null : Split(authorization) },
 
-            // The handler resends a request without content when the connection breaks, so every write has some.
+            // Give every write a body, even an empty one. The HTTP handler silently resends a request without one when
+            // the connection breaks.
             Content = request.Json is { } json ? new StringContent(json, Encoding.UTF8, "application/json")
                 : request.IsRead ? null
                 : new ByteArrayContent([]),

@@ -99,7 +99,7 @@ internal sealed class HttpFault(
         };
     }
 
-    /// <summary>This failure to connect, explained as the result of a redirect.</summary>
+    /// <summary>Returns this connection failure with a message that mentions the redirect that led to it.</summary>
     public HttpFault AfterRedirect(string from, string to) =>
         new(reason, $"{from} redirected to the leader; {Message}", details, InnerException)
         {

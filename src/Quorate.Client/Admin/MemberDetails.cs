@@ -35,7 +35,7 @@ public sealed record MemberDetails
     /// <summary>How many bytes it is behind the leader.</summary>
     public long? LagBytes { get; init; }
 
-    /// <summary>How far it has caught up, from 0 to 100.</summary>
+    /// <summary>How far the member has caught up, as a percentage.</summary>
     public int? Percent { get; init; }
 
     /// <summary>Milliseconds since the leader last heard from it.</summary>

@@ -196,6 +196,6 @@ public sealed class CertificateStatus
     /// <summary>The subject of the certificate.</summary>
     public string? Subject { get; init; }
 
-    /// <summary>When it expires.</summary>
+    /// <summary>When the certificate expires.</summary>
     public DateTimeOffset NotAfter { get; init; }
 }

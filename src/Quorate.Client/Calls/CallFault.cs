@@ -11,7 +11,7 @@ namespace Quorate.Client.Calls;
 internal sealed record CallFault(QuorateErrorReason Reason, bool IsNotDone, bool MayPass, RpcException Cause)
     : ICallFault
 {
-    // etcd does not send this trailer.
+    // The trailer with Quorate's own explanation of an error. etcd does not send it.
     private const string SentenceTrailer = "quorate-message-bin";
 
     private const string Stopped = "etcdserver: server stopped";
@@ -20,13 +20,18 @@ internal sealed record CallFault(QuorateErrorReason Reason, bool IsNotDone, bool
 
     private const string OldRevision = "etcdserver: revision of auth store is old";
 
-    /// <summary>Whether users or roles changed during the call. That also affects a certificate's user.</summary>
+    /// <summary>
+    /// Whether users or roles changed during the call. This can also fail a client that authenticates by certificate.
+    /// </summary>
     public bool RacedAuthChange => ServerMessage == OldRevision;
 
     /// <summary>Whether the server can no longer tell what an earlier attempt with this write id did.</summary>
     public bool IsIdForgotten => ServerMessage == "quorate: request id forgotten";
 
-    /// <summary>Whether only apply returns this error for a write. All attempts with one id then share it.</summary>
+    /// <summary>
+    /// Whether this error comes only from applying a write. It is then stored with the write id, so it is also the
+    /// result of all earlier attempts.
+    /// </summary>
     public bool IsRecorded => Reason is QuorateErrorReason.KeyNotFound or QuorateErrorReason.LeaseNotFound
         or QuorateErrorReason.Compacted or QuorateErrorReason.FutureRevision || IsPrefixLimit;
 
@@ -104,7 +109,7 @@ internal sealed record CallFault(QuorateErrorReason Reason, bool IsNotDone, bool
         "etcdserver: unhealthy cluster" or "etcdserver: re-configuration failed due to not enough started members" =>
             Refused(QuorateErrorReason.Refused, cause),
 
-        // etcd also returns this for a write that it has already proposed.
+        // Only Quorate, which adds its trailer, guarantees no effect. etcd also returns this after proposing a write.
         Stopped => Passing(QuorateErrorReason.Unreachable, cause) with { IsNotDone = SentenceOf(cause) is not null },
         "etcdserver: key not found" => Refused(QuorateErrorReason.KeyNotFound, cause),
         "etcdserver: requested lease not found" => Refused(QuorateErrorReason.LeaseNotFound, cause),
@@ -140,7 +145,7 @@ internal sealed record CallFault(QuorateErrorReason Reason, bool IsNotDone, bool
         _ => OfCode(cause),
     };
 
-    // The name of the limit follows the quoted prefix or user.
+    // Searches only after the last quote, because the quoted prefix or user could itself contain the limit's name.
     private static bool IsRateLimit(string text) =>
         text.AsSpan(text.LastIndexOf('"') + 1).Contains("max-requests-per-second", StringComparison.Ordinal);
 
@@ -153,7 +158,8 @@ internal sealed record CallFault(QuorateErrorReason Reason, bool IsNotDone, bool
         StatusCode.Aborted when IsByServer(cause) => Refused(QuorateErrorReason.Conflict, cause),
         StatusCode.DataLoss => Refused(QuorateErrorReason.DataLoss, cause),
 
-        // A stream that is reset for lack of memory may have carried the response to a write.
+        // The outcome is unknown, because a stream that was reset for lack of memory may have carried a write's
+        // response.
         StatusCode.ResourceExhausted when !IsByServer(cause) =>
             new(QuorateErrorReason.TooManyRequests, IsNotDone: false, MayPass: true, cause),
         StatusCode.ResourceExhausted => Refused(QuorateErrorReason.TooLarge, cause),
@@ -186,7 +192,7 @@ internal sealed record CallFault(QuorateErrorReason Reason, bool IsNotDone, bool
     {
         for (var fault = cause.Status.DebugException; fault is not null; fault = fault.InnerException)
         {
-            // This is the connect timeout. A call's deadline is reported as a gRPC status instead.
+            // A TimeoutException here is the connect timeout. A call's deadline is reported as a gRPC status instead.
             if (fault is TimeoutException or HttpRequestException
                 {
                     HttpRequestError: HttpRequestError.ConnectionError or HttpRequestError.NameResolutionError

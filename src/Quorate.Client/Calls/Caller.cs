@@ -52,7 +52,9 @@ internal sealed class Caller(EndpointPool endpoints, LeaderFinder leader, Quorat
         CancellationToken cancellationToken) =>
         AskAsync(attempt, what, isHarmlessTwice, logsIn: true, cancellationToken);
 
-    /// <summary>The same; without <c>logsIn</c>, the attempt handles credentials itself or needs none.</summary>
+    /// <summary>
+    /// Makes a call with retries. If <c>logsIn</c> is false, the attempt handles credentials itself or needs none.
+    /// </summary>
     public ValueTask<Answered<T>> AskAsync<TWhat, T>(
         Func<Endpoint, TWhat, CallOptions, Task<T>> attempt, TWhat what, bool isHarmlessTwice, bool logsIn,
         CancellationToken cancellationToken) => _telemetry.IsEnabled
@@ -145,7 +147,7 @@ internal sealed class Caller(EndpointPool endpoints, LeaderFinder leader, Quorat
         string name, Func<Endpoint, TWhat, CallOptions, Task<T>> attempt, TWhat what,
         CancellationToken cancellationToken) => AskOneAsync(name, attempt, what, logsIn: true, cancellationToken);
 
-    /// <summary>The same; without <c>logsIn</c>, the attempt handles credentials itself.</summary>
+    /// <summary>Calls one endpoint. If <c>logsIn</c> is false, the attempt handles credentials itself.</summary>
     public Task<Answered<T>> AskOneAsync<TWhat, T>(
         string name, Func<Endpoint, TWhat, CallOptions, Task<T>> attempt, TWhat what, bool logsIn,
         CancellationToken cancellationToken) => _telemetry.IsEnabled

@@ -123,7 +123,7 @@ internal sealed class ConnectionMonitor(EndpointPool endpoints, QuorateClientOpt
                 CallFault.Of(cause), mayProbePlaintext: false, Caller.TimeLeft(limits), CancellationToken.None)
                 .ConfigureAwait(false);
 
-            // A learner rejects the check, whether or not the cluster has a quorum.
+            // A rejection does not count as connected: a learner rejects the check even if the cluster has no quorum.
             return IsOutage(fault.Reason) ? fault.ToException(endpoint)
                 : fault.Reason == QuorateErrorReason.Refused
                     ? new(QuorateErrorReason.Unreachable, $"{endpoint.Name} serves no calls: {fault.ServerMessage}")

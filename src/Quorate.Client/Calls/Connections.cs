@@ -42,7 +42,7 @@ internal static class Connections
         handler.ConnectTimeout =
             options.CallTimeout < options.ConnectTimeout ? options.CallTimeout : options.ConnectTimeout;
 
-        // The handler silently resends a request, even a write, when a reused connection breaks.
+        // Never reuse connections: if a reused one breaks, the handler silently resends the request, even a write.
         handler.PooledConnectionIdleTimeout = TimeSpan.Zero;
         return new HttpClient(new DirectHandler(handler, address, traffic))
         {

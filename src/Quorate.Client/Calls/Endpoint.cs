@@ -41,19 +41,21 @@ internal sealed class Endpoint : IDisposable
     private Endpoint(string name, Grpc.Net.Client.GrpcChannel channel, Session? session)
         : this(name, channel.CreateCallInvoker(), session) => _connection = channel;
 
-    /// <summary>As the user wrote it.</summary>
+    /// <summary>The endpoint's address as the user wrote it.</summary>
     public string Name { get; }
 
-    /// <summary>Null for an in-process client.</summary>
+    /// <summary>The parsed address; null for an in-process client.</summary>
     public EndpointAddress? Address { get; }
 
-    /// <summary>Its connections; null for an in-process client.</summary>
+    /// <summary>The open connections to the endpoint; null for an in-process client.</summary>
     public Traffic? Traffic { get; }
 
-    /// <summary>Null if the client has no other endpoint to fail over to.</summary>
+    /// <summary>
+    /// Detects that the endpoint has stalled; null if the client has no other endpoint to fail over to.
+    /// </summary>
     public StallDetector? Detector { get; set; }
 
-    /// <summary>Whether the client has given up on it because it does not respond.</summary>
+    /// <summary>Whether the client is avoiding this endpoint because it does not respond.</summary>
     public bool IsStalled => Detector is { IsStalled: true };
 
     /// <summary>Supplies the token for calls to this endpoint; null if they carry no credentials.</summary>
@@ -98,7 +100,9 @@ internal sealed class Endpoint : IDisposable
         : fault is CallFault { ServerMessage: null } lost ? new(lost with { Explanation = "it stopped responding" })
         : new(fault);
 
-    /// <summary>Like the other overload, but returns the fault unexplained once the call's time is up.</summary>
+    /// <summary>
+    /// Diagnoses a fault like the other overload, but returns it unchanged once the call's time is up.
+    /// </summary>
     public async ValueTask<ICallFault> ExplainAsync(
         ICallFault fault, bool mayProbePlaintext, TimeSpan left, CancellationToken cancellationToken)
     {

@@ -32,7 +32,7 @@ internal sealed record EndpointAddress(Uri Url, string? SocketPath = null)
     /// <summary>Like <see cref="Parse"/>, but returns null and the reason if the text is invalid.</summary>
     public static EndpointAddress? TryParse(string text, bool defaultsToTls, out string error)
     {
-        // "unix:2379" is a host with a port.
+        // A number after the colon is a port, so "unix:2379" names the host "unix" and not a socket.
         var address = text.Split(':', 2) is [var scheme, var rest] && !ushort.TryParse(rest, out _)
             && scheme.ToLowerInvariant() is "unix" or "unixs"
                 ? ParseSocket(rest, isTls: scheme.Length > "unix".Length)

@@ -66,7 +66,8 @@ internal sealed class EndpointPool : IDisposable
         var at = Array.IndexOf(_all, failed);
         var next = (at + 1) % _all.Length;
 
-        // A frozen process still accepts connections, so a write that is sent there has an unknown outcome.
+        // Skip stalled endpoints. A frozen process still accepts connections, so a write sent there would have an
+        // unknown outcome.
         for (var skipped = 0; skipped < _all.Length && _all[next].IsStalled; skipped++)
         {
             next = (next + 1) % _all.Length;
@@ -114,7 +115,8 @@ internal sealed class EndpointPool : IDisposable
 
     private EndpointAddress Parse(string name) => EndpointAddress.Parse(name, defaultsToTls: _options.Tls is not null);
 
-    // Such names come from member lists. A member's plaintext URL must not expose credentials that TLS protects.
+    // Creates an endpoint that was not configured, such as one from a member list. A plaintext one gets no credentials
+    // if the configured endpoints protect them.
     private Endpoint CreateOther(string name)
     {
         var address = Parse(name);

@@ -39,7 +39,7 @@ internal sealed class FirstResponseStream(
             return ReadFirstAsync(buffer, cancellationToken);
         }
 
-        // The start of a read means that the previous one has completed.
+        // Count the traffic when a read starts, which implies that the previous read has received data.
         traffic.OnRead();
         return inner.ReadAsync(buffer, cancellationToken);
     }
@@ -79,7 +79,8 @@ internal sealed class FirstResponseStream(
         var count = await inner.ReadAsync(buffer, cancellationToken).ConfigureAwait(false);
         if (count > 0)
         {
-            // The HTTP/2 handler reads only a few bytes at first, too few to see what the server complains about.
+            // Report any HTTP/1 response alike: the HTTP/2 handler's first read is too short to show the server's
+            // error.
             if (isHttp2 && buffer.Span[..count].StartsWith("HTTP/"u8))
             {
                 throw new IOException("the server responded with HTTP/1, but gRPC needs HTTP/2");

@@ -10,7 +10,7 @@ namespace Quorate.Client.Calls;
 /// </summary>
 internal sealed class LeaderFinder(EndpointPool endpoints, QuorateClientOptions options) : IAsyncDisposable
 {
-    // The search is not worth its cost for a program that makes only a few calls.
+    // The search starts after this many responses. It is not worth its cost for a program that makes only a few calls.
     private const int AnswersBefore = 32;
 
     private readonly CancellationTokenSource _ends = new();
@@ -41,10 +41,10 @@ internal sealed class LeaderFinder(EndpointPool endpoints, QuorateClientOptions 
 
     private async Task FindAsync(ulong term, int moves)
     {
-        // The search is not part of the call that has triggered it.
+        // Keep the search out of the trace of the call that triggered it.
         Activity.Current = null;
 
-        // Saving a hop is no reason to leave TLS.
+        // Never move from a TLS endpoint to a plaintext one just to reach the leader directly.
         var current = endpoints.Current;
         var candidates = endpoints.All.Where(other => !other.IsStalled && !current.IsDowngradeTo(other.Address));
         foreach (var endpoint in candidates)

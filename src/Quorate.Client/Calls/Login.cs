@@ -8,13 +8,16 @@ internal sealed class Login(string? token)
     /// <summary>The value of the <c>token</c> metadata; null if the cluster had authentication disabled.</summary>
     public string? Token => token;
 
-    /// <summary>Whether it is the password itself, in HTTP's basic scheme, which only Quorate accepts.</summary>
+    /// <summary>Whether the token is the password itself, in HTTP's basic scheme, which only Quorate accepts.</summary>
     public bool IsBasic { get; private init; }
 
     /// <summary>The value of the <c>Authorization</c> header.</summary>
     public string? Authorization => token is null || IsBasic ? token : $"Bearer {token}";
 
-    /// <summary>For when no token can be issued. A member checks the password itself, even without a leader.</summary>
+    /// <summary>
+    /// Creates a login that sends the password with each call, for when no token can be issued. A member checks the
+    /// password itself, even without a leader.
+    /// </summary>
     public static Login Basic(ClientCredentials credentials)
     {
         var pair = Encoding.UTF8.GetBytes($"{credentials.User}:{credentials.Secret}");

@@ -23,7 +23,7 @@ internal abstract class PendingWrite(WriteIds ids, long startedAt) : IDisposable
     {
         if (isInDoubt)
         {
-            // Another cluster at the same address, or a server that ignores the id, would apply the write again.
+            // Check before resending: another cluster, or a server that ignores write ids, would apply the write again.
             var now = await ids.DiscoverAsync(endpoint, limits).ConfigureAwait(false);
             if (now.Floor == 0 || now.ClusterId != _support!.ClusterId)
             {
@@ -71,7 +71,8 @@ internal abstract class PendingWrite(WriteIds ids, long startedAt) : IDisposable
             && reason != QuorateErrorReason.Timeout
             && (reason != QuorateErrorReason.Unauthenticated || endpoint.Session is null))
         {
-            // A proxy may pass only etcd's own methods. If the caller is at fault, the write reports that itself.
+            // Send the write without an id, because a proxy may allow only etcd's own methods. If the caller is at
+            // fault, the write reports that itself.
             return null;
         }
     }

@@ -51,7 +51,8 @@ internal sealed class Session(ClientCredentials credentials, QuorateClientOption
     /// <param name="refreshes">How often the call has been repeated for this already.</param>
     public bool TryRefresh(Login? used, QuorateErrorReason reason, int refreshes)
     {
-        // Once authentication is enabled, a call without a token runs as the user of the client certificate.
+        // A denied call without a token also needs a login: authentication may have been enabled since, and the call
+        // then ran as the user of the client certificate.
         var isStale = reason == QuorateErrorReason.Unauthenticated
             || (reason == QuorateErrorReason.PermissionDenied && used is { Token: null } && refreshes == 0);
         if (!isStale || used is null or { IsBasic: true } || IsToken(credentials) || refreshes >= RefreshesMax)
@@ -142,7 +143,8 @@ internal sealed class Session(ClientCredentials credentials, QuorateClientOption
         catch (RpcException cause) when (CallFault.Of(cause) is { IsByQuorate: true, MayPass: true } fault
             && fault.Reason is QuorateErrorReason.NoLeader or QuorateErrorReason.Refused)
         {
-            // A login needs a leader, but status, stale reads and snapshots matter most when there is none.
+            // Fall back to basic authentication. A login needs a leader, but status, stale reads and snapshots matter
+            // most when there is none.
             return login = _basic!;
         }
         finally

@@ -96,7 +96,7 @@ internal sealed class StallDetector(
         endpoints.Logger.EndpointStalled(endpoint.Name, to.Name);
     }
 
-    // The status request ends when the member responds, exits or times out. After that it gets calls like any other.
+    // Marks the endpoint as stalled until a status request ends: the member responds, exits or times out.
     private async Task AvoidUntilRecoveredAsync()
     {
         Interlocked.Increment(ref _stalls);
@@ -114,7 +114,7 @@ internal sealed class StallDetector(
         }
         catch (Exception error) when (error is RpcException or ObjectDisposedException)
         {
-            // An error from the member is traffic too.
+            // The result does not matter: even an error response shows that the member is not frozen.
         }
     }
 
@@ -131,7 +131,7 @@ internal sealed class StallDetector(
         }
         catch (Exception error) when (error is RpcException or ObjectDisposedException)
         {
-            // The client may be unable to log in because its login is waiting for the stalled member.
+            // An authentication error counts as serving, because our login may be stuck at the stalled member.
             return error is RpcException cause && CallFault.Of(cause).Reason == QuorateErrorReason.Unauthenticated;
         }
     }

@@ -21,7 +21,10 @@ internal sealed class Tries(EndpointPool endpoints, QuorateClientOptions options
     /// <summary>Whether an attempt of a call that is not idempotent may have been applied, or may still be.</summary>
     public bool IsInDoubt => _unconfirmed is not null;
 
-    /// <summary>Whether the server plans each attempt again, so that no error resolves an earlier one.</summary>
+    /// <summary>
+    /// Whether the call is a revert, copy or move. The server plans each attempt of those again, so a later error does
+    /// not reveal the outcome of an earlier attempt.
+    /// </summary>
     public bool IsPlannedAgain { get; init; }
 
     private TimeSpan Elapsed => Stopwatch.GetElapsedTime(startedAt);
@@ -37,12 +40,12 @@ internal sealed class Tries(EndpointPool endpoints, QuorateClientOptions options
     public async ValueTask<Endpoint> AfterAsync(
         ICallFault fault, Endpoint failed, bool hasWriteId, CancellationToken cancellationToken)
     {
-        // A probe must not delay a call that can simply move on to an untried endpoint.
+        // Skip the probe for a TLS port if the call can simply move on to an untried endpoint.
         var mayProbe = !isHarmlessTwice || _count + 1 >= endpoints.Count;
         fault = await failed.ExplainAsync(fault, mayProbe, Left, cancellationToken).ConfigureAwait(false);
         _tlsFaultsInRow = fault is TlsFault ? _tlsFaultsInRow + 1 : 0;
 
-        // This also applies if the call ends here: the next call must not go to an unresponsive endpoint.
+        // Fail over even if this call is about to end, so that the next one does not go to an unresponsive endpoint.
         var next = fault.MayPass || !fault.IsNotDone ? endpoints.After(failed) : failed;
         if (fault is CallFault { IsRecorded: true } && !IsPlannedAgain)
         {
@@ -64,7 +67,7 @@ internal sealed class Tries(EndpointPool endpoints, QuorateClientOptions options
             : _error;
         _count++;
 
-        // Waiting does not fix a certificate or a scheme.
+        // Fail at once if TLS failed at every endpoint, because waiting does not fix a certificate or a scheme.
         if (_tlsFaultsInRow == endpoints.Count)
         {
             throw Fail(_error.Reason == QuorateErrorReason.TlsHandshakeFailed ? _error : fault.ToException(failed));

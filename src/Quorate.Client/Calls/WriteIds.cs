@@ -8,17 +8,18 @@ namespace Quorate.Client.Calls;
 /// <summary>A client's write slots, and whether its cluster supports them; see docs/format/write-ids.md.</summary>
 internal sealed class WriteIds
 {
-    // An eighth of the server's table, so that one client's burst does not evict the writes that are in progress.
+    // A client uses at most an eighth of the server's slot table, so that its burst does not evict writes in progress.
     private const int SlotsMax = 4096;
 
-    // The older a floor is, the likelier it is that the server has evicted slots since.
+    // How long a member's write id floor is reused. The older it is, the likelier the server is to have evicted slots
+    // since, and to reject the id.
     private static readonly TimeSpan SupportLifetime = TimeSpan.FromSeconds(30);
 
     private readonly SemaphoreSlim _available = new(SlotsMax);
     private readonly Stack<Slot> _idle = new();
     private volatile Support? _support;
 
-    /// <summary>What a member has reported recently; null if one must be asked.</summary>
+    /// <summary>The cached report of write id support; null if a member must be asked again.</summary>
     public Support? Recent =>
         _support is { Floor: >= 0 } known && Stopwatch.GetElapsedTime(known.At) < SupportLifetime ? known : null;
 
@@ -66,7 +67,9 @@ internal sealed class WriteIds
     /// <summary>A member's report at a timestamp; see <see cref="DescribeResponse.WriteIdFloor"/>.</summary>
     internal sealed record Support(ulong ClusterId, long Floor, long At);
 
-    /// <summary>Numbers writes that run one after another. Its id is secret, so other users cannot block it.</summary>
+    /// <summary>
+    /// Assigns sequence numbers to consecutive writes. Its id is secret, so that other users cannot block it.
+    /// </summary>
     internal sealed class Slot
     {
         public ulong Id { get; } = BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong))) | 1;

@@ -34,7 +34,9 @@ internal sealed class CancellationSignal(ILogger logger) : IDisposable
         Array.ForEach(parents, parent => parent.Adopt(this));
     }
 
-    /// <summary>Whether it is set. This reads the clock, so it is correct right after a pause of the process.</summary>
+    /// <summary>
+    /// Whether the signal is set. This reads the clock, so it is correct right after a pause of the process.
+    /// </summary>
     public bool IsSet
     {
         get
@@ -141,7 +143,8 @@ internal sealed class CancellationSignal(ILogger logger) : IDisposable
             return Task.CompletedTask;
         }
 
-        // CancelAsync changes the token's state at once, and needs the pool only for the callbacks.
+        // Without a thread, fall back to CancelAsync. It cancels the token at once, and needs the pool only for
+        // callbacks.
         var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         return CallbackThreads.TryRun(Cancel) ? done.Task : source.CancelAsync();
 
@@ -153,7 +156,7 @@ internal sealed class CancellationSignal(ILogger logger) : IDisposable
             }
             catch (AggregateException error)
             {
-                // A logger can throw too, which on this thread would stop the process.
+                // Log on the thread pool, because an exception from the logger on this thread would stop the process.
                 _ = Task.Run(() => _logger.CallbackFailed(error));
             }
 

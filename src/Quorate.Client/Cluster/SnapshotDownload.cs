@@ -57,7 +57,7 @@ internal sealed class SnapshotDownload(Stream destination, Action<long, long>? p
         }
         catch (IOException fault) when (DiskSync.IsUnsupported(fault))
         {
-            // A device such as /dev/null.
+            // The destination is a device such as /dev/null, which cannot be synced.
         }
     }
 
@@ -73,7 +73,8 @@ internal sealed class SnapshotDownload(Stream destination, Action<long, long>? p
         catch (RpcException cause) when (hasBegun && CallFault.Of(cause) is
         { Reason: QuorateErrorReason.Unauthenticated or QuorateErrorReason.PermissionDenied } fault)
         {
-            // Repeating the call with a new token would append a second snapshot to the destination.
+            // Throw an error that is not retried: a retry with a new token would append a second snapshot to the
+            // output.
             throw fault.ToException(endpoint);
         }
         catch (TimeoutException)

@@ -26,7 +26,8 @@ internal sealed class ObservedCall
     {
         _address = endpoint.Address;
 
-        // Without this, the server's parent would be an activity of the gRPC library that nothing exports.
+        // Send our own span as the parent. The server's span would otherwise be a child of an activity of the gRPC
+        // library, which nothing exports.
         if (_span is not { IdFormat: ActivityIdFormat.W3C, Id: { } id })
         {
             return headers;

@@ -84,7 +84,7 @@ internal sealed class HistoryClient(Caller caller) : IHistoryClient
         long revision, KeyRange? keys = null, EditOptions? options = null,
         CancellationToken cancellationToken = default)
     {
-        // The server would read an empty key as all keys.
+        // Reject an empty key, which the server would read as all keys.
         if (keys is { Key.IsEmpty: true })
         {
             throw new ArgumentException("The key must not be empty. Pass null to undo all keys.", nameof(keys));
@@ -149,7 +149,8 @@ internal sealed class HistoryClient(Caller caller) : IHistoryClient
             }
             catch (QuorateException e) when (e.Reason == QuorateErrorReason.Conflict && previews < PreviewsMax)
             {
-                // The caller never saw this preview, so a newer one is as good.
+                // The keys changed after the dry run. Repeat it, which is safe because the caller never saw its
+                // preview.
             }
         }
     }

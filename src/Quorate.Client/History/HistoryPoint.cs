@@ -110,7 +110,7 @@ public readonly partial record struct HistoryPoint : IParsable<HistoryPoint>
             : null;
     }
 
-    // Digits below a millisecond, and a space before the offset.
+    // Matches what parsing ignores in a time: digits below a millisecond, and a space before the offset.
     [GeneratedRegex(@"(?<=\.[0-9]{3})[0-9]+| (?=[Z+-])")]
     private static partial Regex Insignificant();
 }

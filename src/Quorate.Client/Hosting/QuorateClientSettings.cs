@@ -22,7 +22,8 @@ public sealed class QuorateClientSettings
         get;
         set
         {
-            // A configuration binder writes back the values that it has not changed.
+            // Parse only a new value, because a configuration binder also writes back the values that it has not
+            // changed.
             if (value is not null && value != field)
             {
                 Read(() => SettingsReader.ReadConnectionString(value, this));

@@ -132,7 +132,7 @@ internal static class SettingsReader
     private static Setting? Find(IConfiguration configuration, string key) =>
         configuration.GetSection(key) is { Value: { Length: > 0 } value } section ? new(section.Path, value) : null;
 
-    // A misspelled key here would silently weaken security.
+    // Rejects unknown keys, because a misspelled TLS or credentials setting would silently weaken security.
     private static bool HasSettings(IConfigurationSection? section, string[] known)
     {
         if (section?.Value is { Length: > 0 })

@@ -17,7 +17,7 @@ public sealed class TxnAnswersJsonConverter : JsonConverter<IReadOnlyList<Answer
             ? [.. answers.EnumerateArray().Select(one => (Answer)one.Deserialize(AnswerJson.Of(TypeOf(one), options))!)]
             : throw new JsonException("The responses of a transaction must be an array.");
 
-        // Each type but PutAnswer has a list that no other has.
+        // Infers a response's type from its properties: each type except PutAnswer has a list that no other has.
         Type TypeOf(JsonElement answer) =>
             answer.ValueKind != JsonValueKind.Object ? throw new JsonException("A response must be an object.")
             : HasList(answer, nameof(GetAnswer.KeyValues), options) ? typeof(GetAnswer)

@@ -10,21 +10,21 @@ internal static class KvAnswers
     public static KeyValue Of(Protocol.KeyValue kv) => new(
         new Bytes(kv.Key), new Bytes(kv.Value), kv.CreateRevision, kv.ModRevision, kv.Version, new LeaseId(kv.Lease));
 
-    /// <summary>An optional previous version.</summary>
+    /// <summary>Converts a previous key-value pair, which may be missing.</summary>
     public static KeyValue? OfPrevious(Protocol.KeyValue? kv) => kv is null ? null : Of(kv);
 
-    /// <summary>A read.</summary>
+    /// <summary>Converts a range response.</summary>
     public static GetAnswer Of(RangeResponse response, AnswerHeader header) =>
         new(header, Of(response.Kvs), response.Count, response.More);
 
-    /// <summary>A write.</summary>
+    /// <summary>Converts a put response.</summary>
     public static PutAnswer Of(PutResponse response, AnswerHeader header) => new(header, OfPrevious(response.PrevKv));
 
     /// <summary>Converts a delete response.</summary>
     public static DeleteAnswer Of(DeleteRangeResponse response, AnswerHeader header) =>
         new(header, response.Deleted, Of(response.PrevKvs));
 
-    /// <summary>A transaction.</summary>
+    /// <summary>Converts a transaction response.</summary>
     public static TxnAnswer Of(TxnResponse response, AnswerHeader header) =>
         new(header, response.Succeeded, [.. response.Responses.Select(Of)]);
 

@@ -44,7 +44,7 @@ internal static class KvRequests
         return request;
     }
 
-    /// <summary>A delete.</summary>
+    /// <summary>Creates a delete request.</summary>
     public static DeleteRangeRequest Of(KeyRange keys, DeleteOptions? options) =>
         new() { Key = keys.Key.Wire, RangeEnd = keys.End.Wire, PrevKv = options?.ReturnPrevious ?? false };
 

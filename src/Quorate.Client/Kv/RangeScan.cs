@@ -62,7 +62,7 @@ internal sealed class RangeScan(RangeRequest rest) : IDisposable
         rest = rest.Clone();
         rest.Key = ByteString.CopyFrom([.. piece[^1].Key.Span, 0]);
 
-        // In these cases a resumed request would read a different key, or have no limit.
+        // Stop after a single key or at the limit. Resuming would read a different key, or send limit 0 (unlimited).
         IsOver = rest.RangeEnd.IsEmpty || rest.Limit == piece.Count;
         rest.Limit -= rest.Limit == 0 ? 0 : piece.Count;
         return piece;

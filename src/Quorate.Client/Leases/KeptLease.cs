@@ -8,7 +8,8 @@ namespace Quorate.Client;
 /// </summary>
 internal sealed class KeptLease : IKeptLease
 {
-    // The rest of the TTL allows for clock drift, and gives the holder time to stop.
+    // The client relies on a lease for this share of its TTL. The rest allows for clock drift, and gives the holder
+    // time to stop.
     private const double TrustedShare = 0.9;
     private const double DeadlineSecondsMax = 40 * 86_400;
 

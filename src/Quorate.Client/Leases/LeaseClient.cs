@@ -26,7 +26,7 @@ internal sealed class LeaseClient(Caller caller, LeaseKeeper keeper, QuorateClie
     public async Task<LeaseAnswer> GrantAsync(
         TimeSpan timeToLive, LeaseId id = default, CancellationToken cancellationToken = default)
     {
-        // A duplicate grant only creates a lease that expires unused. With a chosen ID, it would fail.
+        // A grant is safe to repeat only without a chosen ID: the duplicate lease then just expires unused.
         var request = new LeaseGrantRequest { TTL = (long)Math.Ceiling(timeToLive.TotalSeconds), ID = id.Value };
         var (response, from) = await caller.AskAsync(
             static (endpoint, request, limits) => endpoint.Lease.LeaseGrantAsync(request, limits).ResponseAsync,
@@ -91,7 +91,8 @@ internal sealed class LeaseClient(Caller caller, LeaseKeeper keeper, QuorateClie
             caller.HeaderOf(from, response.Header), [.. response.Leases.Select(static lease => new LeaseId(lease.ID))]);
     }
 
-    // A grant that has waited for a leader leaves too little time for the first renewal. That lease expires unused.
+    // Grants again if the grant took half of the TTL, as after an election, because that leaves too little time for the
+    // first renewal. The slow grant's lease expires unused.
     private async Task<IKeptLease> KeepAsync(TimeSpan timeToLive, CancellationToken cancellationToken)
     {
         while (true)

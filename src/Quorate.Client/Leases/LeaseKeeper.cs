@@ -8,7 +8,7 @@ namespace Quorate.Client;
 /// <summary>Renews all leases that the client keeps, over one stream.</summary>
 internal sealed class LeaseKeeper : IAsyncDisposable
 {
-    // The shortest leases live for about two seconds.
+    // How often to check for due renewals. It must be well below the shortest TTL, which is about two seconds.
     private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(200);
 
     private readonly EndpointPool _endpoints;
@@ -128,7 +128,8 @@ internal sealed class LeaseKeeper : IAsyncDisposable
         return false;
     }
 
-    // A denied renewal ends the stream without naming its lease. That lease must not take the others with it.
+    // Renews a lease on its own stream. A denied renewal ends the shared stream without naming its lease, and must not
+    // cause the other leases to expire.
     private async Task RenewAloneAsync(Endpoint endpoint, KeptLease lease)
     {
         try
@@ -171,7 +172,8 @@ internal sealed class LeaseKeeper : IAsyncDisposable
         }
         finally
         {
-            // A late response would be mistaken for the response to the next renewal.
+            // Close the stream and wait for its reader, or a late response could be mistaken for that of the next
+            // renewal.
             stream.Dispose();
             await answers.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }

@@ -20,7 +20,7 @@ internal sealed class Release(
         }
     }
 
-    /// <summary>The same for <c>DisposeAsync</c>, which reports a failure once instead of throwing it.</summary>
+    /// <summary>Runs the release for <c>DisposeAsync</c>, and reports a failure once instead of throwing it.</summary>
     public async ValueTask RunOrReportAsync()
     {
         if (await Start(out var isFirst).ConfigureAwait(false) is { } failure && isFirst)

@@ -57,7 +57,8 @@ internal sealed class Candidates(IKvClient kv, IWatchClient watch, ILeaseClient 
                     && error.Reason is QuorateErrorReason.NotHeld or QuorateErrorReason.LeaseNotFound
                     && options.Lease is not { Lost.IsCancellationRequested: true })
                 {
-                    // The place was lost before the caller got it, for example because the response was slow.
+                    // The key or its lease was gone before the join completed, for example after a slow response.
+                    // Retry.
                 }
             }
         }
@@ -100,7 +101,7 @@ internal sealed class Candidates(IKvClient kv, IWatchClient watch, ILeaseClient 
         long? freeAt = waits ? null : 0;
         if (!waits && options.Lease is null)
         {
-            // Polling a lock that is taken writes nothing, not even a lease.
+            // Read first, so that polling a lock that is taken writes nothing, not even a lease.
             var listed = await kv.GetAsync(target.Keys, target.Listing(fence: 0), cancellationToken)
                 .ConfigureAwait(false);
             if (target.IsTaken(listed))

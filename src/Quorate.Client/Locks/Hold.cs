@@ -32,7 +32,7 @@ internal sealed class Hold : IHeldLock, ILeadership
         _release = (leases as LeaseClient)?.NewRelease($"'{Name}'", RemoveKeyAsync) ?? new Release(
             $"'{Name}'", RemoveKeyAsync, LeaseClient.OptionsOf(leases).OnReleaseFailed, CancellationToken.None);
 
-        // A caller may dispose a shared lease instead of each of its locks.
+        // Leave the table when the lease ends, because a caller may dispose a shared lease instead of each lock.
         _forgetting = leaseLost.OnSet(() => table.Remove(this));
     }
 
@@ -48,7 +48,9 @@ internal sealed class Hold : IHeldLock, ILeadership
     /// <summary>Whether the release has begun.</summary>
     public bool IsReleased { get; private set; }
 
-    /// <summary>Whether the key is left to its lost lease. The holder may still be stopping its work.</summary>
+    /// <summary>
+    /// Whether the key is left to expire with its lost lease, because the holder may still be stopping its work.
+    /// </summary>
     public bool IsAbandoned => _leaseLost.IsSet && !(IsReleased && _ownLease is not null);
 
     /// <inheritdoc/>
@@ -76,7 +78,8 @@ internal sealed class Hold : IHeldLock, ILeadership
     /// <summary>Joins the queue, as <see cref="Ticket.JoinAsync"/> does, and starts to monitor the key.</summary>
     public async Task<bool> JoinAsync(long? freeAt, CancellationToken cancellationToken)
     {
-        // With a shared lease, this caller could otherwise adopt a released key that is about to be deleted.
+        // Finish pending releases first. With a shared lease, this call could otherwise adopt a key that is about to be
+        // deleted.
         foreach (var released in _table.Add(this).Where(static other => other.IsReleased))
         {
             await released.RemoveKeyAsync(cancellationToken).ConfigureAwait(false);
@@ -184,7 +187,7 @@ internal sealed class Hold : IHeldLock, ILeadership
 
     private async Task MonitorAsync()
     {
-        // The watch outlives the request that has acquired the lock.
+        // Keep the watch out of the trace of the request that acquired the lock, which it outlives.
         Activity.Current = null;
         var deletion = Ticket.WaitForDeletionAsync(Ended);
         await deletion.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

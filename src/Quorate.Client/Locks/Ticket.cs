@@ -5,11 +5,12 @@ namespace Quorate.Client;
 /// <summary>Reads and writes one caller's key in a lock's queue. <see cref="Hold"/> manages its lifetime.</summary>
 internal sealed class Ticket(IKvClient kv, IWatchClient watch, LockTarget target, LeaseId lease)
 {
-    // A try that conflicts this often with writes that do not block it, such as those of other readers, joins the
-    // queue like a waiter. It could otherwise fail for ever on a lock that is available.
+    // After this many conflicts with writes that do not block it, such as those of other readers, a TryAcquire joins
+    // the queue like a waiter. It could otherwise fail forever on a lock that is available.
     private const int ConflictsMax = 3;
 
-    // A slower response may come from a retry, and describe a key that has been deleted since.
+    // A response slower than this does not prove that the lock is held: it may be the stored result of a retry, and
+    // describe a key that has been deleted since.
     private static readonly TimeSpan ResponseAgeMax = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan RecheckDelay = TimeSpan.FromSeconds(1);
 
@@ -31,8 +32,10 @@ internal sealed class Ticket(IKvClient kv, IWatchClient watch, LockTarget target
     /// <summary>A condition that is true for as long as the key exists.</summary>
     public Compare Exists => new Compare.CreateRevision(Key, CompareResult.Equal, Fence);
 
-    /// <summary>Puts the key, or adopts it if it exists. Returns false if a try finds the lock taken.</summary>
-    /// <param name="freeAt">For a try, a revision at which the lock was available. Null for a waiter.</param>
+    /// <summary>Puts the key, or adopts it if it exists. Returns false if a TryAcquire finds the lock taken.</summary>
+    /// <param name="freeAt">
+    /// For a TryAcquire, a revision at which the lock was available. Null for a caller that waits.
+    /// </param>
     /// <param name="cancellationToken">Cancels the wait. The key may be put nevertheless.</param>
     public async Task<bool> JoinAsync(long? freeAt, CancellationToken cancellationToken)
     {
@@ -41,7 +44,7 @@ internal sealed class Ticket(IKvClient kv, IWatchClient watch, LockTarget target
         {
             cancellationToken.ThrowIfCancellationRequested();
 
-            // The condition misses deletions, which cannot make an available lock unavailable.
+            // The condition does not detect deleted keys. That is safe, because a delete cannot make a free lock taken.
             var condition = freeAt is { } revision && conflicts < ConflictsMax
                 ? new Compare.ModRevision(target.Keys, CompareResult.Less, revision + 1)
                 : Compare.Missing(Key);
@@ -129,7 +132,7 @@ internal sealed class Ticket(IKvClient kv, IWatchClient watch, LockTarget target
             }
             catch (QuorateException)
             {
-                // During an outage, the lease decides whether the key is lost.
+                // Retry. During an outage, only the lease's expiry decides that the lock is lost.
                 await Task.Delay(isFirst ? TimeSpan.Zero : RecheckDelay, cancellationToken).ConfigureAwait(false);
             }
         }

@@ -7,7 +7,7 @@ namespace Quorate.Client;
 /// <param name="Delta">What an adjust adds; null for a put.</param>
 internal sealed record BufferedWrite(Bytes Key, Bytes Value = default, LeaseId Lease = default, long? Delta = null)
 {
-    /// <summary>How many bytes it takes in a commit.</summary>
+    /// <summary>The size of the write in a commit, in bytes.</summary>
     public long Size => (long)Key.Length + Value.Length;
 
     /// <summary>The key as the transaction reads it.</summary>

@@ -47,7 +47,7 @@ internal sealed class ConflictWatch(
                 return;
             }
 
-            // The member names the winning transaction, and counts the conflict unless a commit follows.
+            // Ask the member for the conflict's details. It also counts the conflict, unless a commit will follow.
             var check = new CheckRequest
             {
                 BaseRevision = revision,
@@ -57,7 +57,7 @@ internal sealed class ConflictWatch(
             };
             var conflict = await calls.CheckAsync(check, [keys], _stop.Token).ConfigureAwait(false)
 
-                // The responding member lags behind the one that reported the change.
+                // No conflict means that this member lags behind the one that reported the change, so ask a quorum.
                 ?? await calls.CheckAsync(new CheckRequest(check) { Local = false }, [], _stop.Token)
                     .ConfigureAwait(false);
             if (conflict is not null)
@@ -67,7 +67,7 @@ internal sealed class ConflictWatch(
         }
         catch (Exception e) when (e is QuorateException or OperationCanceledException or ObjectDisposedException)
         {
-            // The commit decides.
+            // Early detection is best effort. The commit still finds any conflict.
         }
     }
 }

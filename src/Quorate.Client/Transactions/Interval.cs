@@ -10,10 +10,10 @@ internal readonly record struct Interval(Bytes First, Bytes End)
 {
     private const int ShownBytesMax = 128;
 
-    /// <summary>Whether no key can be in it.</summary>
+    /// <summary>Whether the interval contains no keys.</summary>
     public bool IsEmpty => !End.IsEmpty && End <= First;
 
-    /// <summary>Whether it covers exactly one key.</summary>
+    /// <summary>Whether the interval covers exactly one key.</summary>
     public bool IsOneKey => End.Span is [.. var key, 0] && key.SequenceEqual(First.Span);
 
     /// <summary>How many bytes its bounds take in a commit.</summary>
@@ -24,7 +24,7 @@ internal readonly record struct Interval(Bytes First, Bytes End)
         keys.Key.IsEmpty ? KeyRange.All.Key : (Bytes)keys.Key.Span,
         keys.IsOneKey ? Successor(keys.Key) : keys.End == KeyRange.All.End ? Bytes.Empty : (Bytes)keys.End.Span);
 
-    /// <summary>A key for a message: text in quotes, anything else in hexadecimal.</summary>
+    /// <summary>Formats a key for a message: text in quotes, anything else in hexadecimal.</summary>
     public static string Show(Bytes key)
     {
         Bytes shown = key.Memory[..Math.Min(key.Length, ShownBytesMax)];
@@ -34,10 +34,10 @@ internal readonly record struct Interval(Bytes First, Bytes End)
             : $"0x{Convert.ToHexStringLower(shown.Span)}{more}";
     }
 
-    /// <summary>Whether the key is in it.</summary>
+    /// <summary>Whether the interval contains a key.</summary>
     public bool Contains(Bytes key) => First <= key && (End.IsEmpty || key < End);
 
-    /// <summary>Whether all of the other is in it.</summary>
+    /// <summary>Whether this interval contains all of another.</summary>
     public bool Covers(Interval other) => Hull(other) == this;
 
     /// <summary>Whether the two overlap or are adjacent.</summary>
@@ -55,16 +55,16 @@ internal readonly record struct Interval(Bytes First, Bytes End)
     /// <summary>The part that remains after a scan has returned this key.</summary>
     public Interval Beyond(Bytes key, bool isReverse) => isReverse ? new(First, key) : new(Successor(key), End);
 
-    /// <summary>Converts it to the public type.</summary>
+    /// <summary>Converts the interval to the public range type.</summary>
     public KeyRange ToRange() =>
         End.IsEmpty ? KeyRange.From(First)
         : IsOneKey ? new KeyRange(First, Bytes.Empty)
 
-        // As an end, the least key would mean "no end".
+        // An interval that ends at the lowest key is empty, but KeyRange would read that end as "no upper bound".
         : End == KeyRange.All.End ? default
         : KeyRange.Between(First, End);
 
-    /// <summary>Converts it to the protocol message.</summary>
+    /// <summary>Converts the interval to the protocol message.</summary>
     public KeySpan ToWire()
     {
         var range = ToRange();

@@ -10,13 +10,13 @@ internal sealed class IntervalSet
 
     private IntervalSet(ImmutableList<Interval> items, long size) => (Items, Size) = (items, size);
 
-    /// <summary>No keys.</summary>
+    /// <summary>The empty set.</summary>
     public static IntervalSet Empty { get; } = new([], 0);
 
     /// <summary>The intervals, in order.</summary>
     public ImmutableList<Interval> Items { get; }
 
-    /// <summary>How many bytes their bounds take in a commit.</summary>
+    /// <summary>The size of the intervals' bounds in a commit, in bytes.</summary>
     public long Size { get; }
 
     /// <summary>Whether the key is in it.</summary>

@@ -9,7 +9,7 @@ namespace Quorate.Client;
 /// <param name="options">The limits.</param>
 internal sealed class KeyWatches(IWatchClient watches, TransactionCalls calls, QuorateClientOptions options)
 {
-    /// <summary>The headers that ask for such a stream.</summary>
+    /// <summary>The headers that request a stream whose watches end when the member installs a snapshot.</summary>
     public static readonly Metadata UntilSnapshot = [.. Caller.LeaderNeeded, new("quorate-watch", "until-snapshot")];
 
     private const string SnapshotInstalled = "quorate: snapshot installed";

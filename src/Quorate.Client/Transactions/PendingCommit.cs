@@ -16,13 +16,15 @@ internal sealed class PendingCommit(CommitRequest request, TimeSpan remembered, 
 {
     private long? _doubtSince;
 
-    /// <summary>The revision that it has read.</summary>
+    /// <summary>The revision that the transaction has read.</summary>
     public long BaseRevision => request.BaseRevision;
 
-    /// <summary>Whether it may have been applied, or may still be.</summary>
+    /// <summary>Whether the commit may have been applied, or may still be.</summary>
     public bool IsInDoubt => _doubtSince is not null;
 
-    /// <summary>Whether the cluster still remembers the id. Half the time is a margin for delays.</summary>
+    /// <summary>
+    /// Whether the cluster still remembers the request id. Only half of its lifetime is used, to allow for delays.
+    /// </summary>
     private bool MayBeRepeated => _doubtSince is not { } since || Stopwatch.GetElapsedTime(since) < remembered / 2;
 
     /// <summary>Makes one attempt.</summary>

@@ -93,7 +93,7 @@ internal sealed class Transaction : ITransaction
                 yield return pair;
             }
 
-            // Unless its limit has ended the scan, the caller now knows that the rest is empty.
+            // Unless the limit ended the scan, the whole range counts as read: the caller knows that the rest is empty.
             if (count == 0 || count != options?.Limit)
             {
                 Pass(asked);
@@ -154,7 +154,7 @@ internal sealed class Transaction : ITransaction
         Bytes own = key.Span;
         var basis = Basis ?? await _basis.SettleAsync(toRead: null, cancellationToken).ConfigureAwait(false);
 
-        // The revisions of uncommitted entries may be reassigned to other changes.
+        // Watch from a committed revision, because those of uncommitted entries may be reassigned to other changes.
         var revision = basis.Tail.Index == 0 ? basis.Revision : Math.Min(basis.Revision, basis.Header.Revision);
         return await _keyWatches.WaitAsync(own, revision, cancellationToken).ConfigureAwait(false);
     }
@@ -250,7 +250,7 @@ internal sealed class Transaction : ITransaction
     {
         if (_hasKeyWatches || _writes.Count > 0)
         {
-            // A key watch must have its revision before the commit, and a pin must not arrive after it.
+            // Wait for pending calls: a key watch needs its revision before the commit, and a pin must not follow it.
             await _basis.DrainAsync(cancellationToken).ConfigureAwait(false);
         }
 
@@ -359,7 +359,7 @@ internal sealed class Transaction : ITransaction
 
     private void RequireOpen()
     {
-        // The timer may be late.
+        // Check the time limit here too, because its timer may fire late.
         if (Options.TimeLimit != Timeout.InfiniteTimeSpan && Stopwatch.GetElapsedTime(_begunAt) >= Options.TimeLimit)
         {
             Expire();

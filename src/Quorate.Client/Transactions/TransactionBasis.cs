@@ -6,7 +6,7 @@ namespace Quorate.Client;
 /// <summary>The revision that one transaction reads, and its claims on the cluster: a pin and a reservation.</summary>
 internal sealed class TransactionBasis(TransactionCalls calls, TransactionOptions options, ulong id)
 {
-    // Concurrent reads must agree on one basis. It has no wait handle, so there is nothing to dispose of.
+    // Makes concurrent reads agree on one snapshot. Its wait handle is never used, so it needs no disposal.
     private readonly SemaphoreSlim _turn = new(1);
     private IntervalSet _reserved = IntervalSet.Empty;
     private (long At, TimeSpan Time)? _pin;
@@ -14,14 +14,14 @@ internal sealed class TransactionBasis(TransactionCalls calls, TransactionOption
     /// <summary>The snapshot that the transaction reads; null until it is chosen.</summary>
     public BasisAnswer? Current { get; private set; }
 
-    /// <summary>Whether the cluster may hold a claim for it.</summary>
+    /// <summary>Whether the cluster may hold a pin or a reservation for the transaction.</summary>
     public bool HasClaims { get; private set; }
 
     private bool IsPinDue => options.PinTime > TimeSpan.Zero
         && (_pin is not { } pin || Stopwatch.GetElapsedTime(pin.At) > pin.Time / 2);
 
     /// <summary>Chooses the snapshot if necessary, and updates the pin and the reservation.</summary>
-    /// <param name="toRead">What is about to be read and checked, if anything is.</param>
+    /// <param name="toRead">The keys that are about to be read with conflict checking, if any.</param>
     /// <param name="cancellationToken">Cancels the call.</param>
     public async Task<BasisAnswer> SettleAsync(Interval? toRead, CancellationToken cancellationToken)
     {
@@ -79,7 +79,7 @@ internal sealed class TransactionBasis(TransactionCalls calls, TransactionOption
 
     private async Task PinAsync(BasisAnswer basis, TransactionLimits limits, CancellationToken cancellationToken)
     {
-        // No longer than the time limit, so that the pin of an abandoned transaction ends with it.
+        // Pin for no longer than the time limit, so that an abandoned transaction's pin expires with it.
         TimeSpan[] bounds = [options.PinTime, limits.PinTime, options.TimeLimit];
         var time = bounds.Where(static bound => bound != Timeout.InfiniteTimeSpan).Min();
         var asked = Stopwatch.GetTimestamp();

@@ -34,7 +34,7 @@ internal sealed class TransactionCalls(Caller caller)
         WinnerLabel = conflict.WinnerLabel,
     };
 
-    /// <summary>The caller knows of this revision, so no later transaction may read an older one.</summary>
+    /// <summary>Records a revision that the caller has seen, so that no later transaction reads an older one.</summary>
     public void OnSeen(long revision)
     {
         lock (_gate)
@@ -131,7 +131,7 @@ internal sealed class TransactionCalls(Caller caller)
         return (response, caller.HeaderOf(from, response.Header));
     }
 
-    /// <summary>The limits and the claims.</summary>
+    /// <summary>Requests the cluster's transaction limits, and its pins and reservations.</summary>
     public async Task<TransactionsAnswer> DescribeAsync(CancellationToken cancellationToken)
     {
         var (told, from) = await AskAsync(

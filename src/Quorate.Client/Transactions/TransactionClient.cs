@@ -38,7 +38,7 @@ internal sealed class TransactionClient(TransactionCalls calls, IWatchClient wat
             }
             catch (QuorateException fault) when (tries < retry.Tries && MayRunAnew(transaction, fault))
             {
-                // The backoff follows the release of the claims.
+                // Retry, but back off only after the finally block has released the pin and the reservation.
             }
             finally
             {

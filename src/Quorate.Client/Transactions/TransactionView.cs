@@ -57,7 +57,8 @@ internal sealed class TransactionView(
         }
     }
 
-    // The stored keys that are not removed. Pages grow, since the removed keys use up their limit.
+    // Reads the stored keys that the transaction has not removed. Each page asks for more keys than the last, because
+    // removed keys use up its limit.
     private async IAsyncEnumerable<KeyValue> StoredAsync(
         Interval rest, ScanOptions options, [EnumeratorCancellation] CancellationToken cancellationToken)
     {

@@ -18,7 +18,7 @@ internal sealed class WriteSet
     private WriteSet(IntervalSet removed, ImmutableList<BufferedWrite> writes, long writeBytes) =>
         (Removed, _writes, _writeBytes) = (removed, writes, writeBytes);
 
-    /// <summary>No writes.</summary>
+    /// <summary>An empty write set.</summary>
     public static WriteSet Empty { get; } = new(IntervalSet.Empty, [], 0);
 
     /// <summary>The keys whose stored versions are deleted.</summary>
@@ -27,7 +27,7 @@ internal sealed class WriteSet
     /// <summary>The number of items in a commit.</summary>
     public int Count => Removed.Items.Count + _writes.Count;
 
-    /// <summary>How many bytes their keys and values take.</summary>
+    /// <summary>The total size of the buffered keys and values, in bytes.</summary>
     public long Size => Removed.Size + _writeBytes;
 
     /// <summary>Adds a put.</summary>
@@ -64,7 +64,7 @@ internal sealed class WriteSet
         return Enumerable.Range(0, count).Select(i => _writes[start + (isReverse ? count - 1 - i : i)]);
     }
 
-    /// <summary>Adds them to a commit.</summary>
+    /// <summary>Adds the buffered writes to a commit request.</summary>
     public void WriteTo(CommitRequest commit)
     {
         commit.Removes.AddRange(Removed.Items.Select(static keys => keys.ToWire()));

@@ -136,7 +136,7 @@ public sealed class PrefixView : IAsyncDisposable, IDisposable
 
     private async Task FollowAsync()
     {
-        // The view outlives the request that has opened it.
+        // Keep the view's calls out of the trace of the request that opened it, which it outlives.
         Activity.Current = null;
         try
         {
@@ -169,7 +169,7 @@ public sealed class PrefixView : IAsyncDisposable, IDisposable
         _delay = _delay < RetryDelayMax / 2 ? 2 * _delay : RetryDelayMax;
         var loaded = await LoadAsync(_client.Kv, _keys, _closed.Token).ConfigureAwait(false);
 
-        // Readers detect a change by comparing the items by reference.
+        // Reuse the old items if nothing has changed, because readers compare them by reference.
         Publish(loaded.Values.SequenceEqual(Current.Values) ? new(Current.Items, loaded.Revision) : loaded);
         _onStatus(null);
     }

@@ -22,7 +22,7 @@ internal sealed class WatchStream(Caller caller, QuorateClientOptions options, M
 {
     private const long NoWatcher = -1;
 
-    // The last successor is reopened instead, with all its watches.
+    // The longest chain of successor streams. At the limit, the last one is reopened with all its watches instead.
     private const int SuccessorsMax = 16;
 
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);
@@ -389,7 +389,8 @@ internal sealed class WatchStream(Caller caller, QuorateClientOptions options, M
             }
             : CallFault.OfCancelReason(response.CancelReason, endpoint);
 
-    // A watch that was created once retries indefinitely. One that never was may have the wrong endpoints.
+    // Fails the watches that should not be retried. One that a member has confirmed before is retried indefinitely; one
+    // that never was times out, because the endpoints may be wrong.
     private void GiveUp(ICallFault fault, Endpoint endpoint, bool isRoundOver, TimeSpan patience)
     {
         if (fault is { MayPass: false, IsNotDone: true })

@@ -21,28 +21,28 @@ internal sealed class Watcher(KeyRange keys, WatchOptions options, int answersMa
     /// <summary>The buffered responses.</summary>
     public ChannelReader<WatchAnswer> Answers => _answers.Reader;
 
-    /// <summary>Its id on the stream; a new one each time it is created there.</summary>
+    /// <summary>The watch ID on the stream. It changes each time the watch is created there.</summary>
     public long Id { get; set; }
 
-    /// <summary>Its state on the stream.</summary>
+    /// <summary>The watch's state on its stream.</summary>
     public WatcherState State { get; set; }
 
-    /// <summary>The stream that it is on.</summary>
+    /// <summary>The stream that carries the watch.</summary>
     public WatchStream? Stream { get; set; }
 
-    /// <summary>How often its token was rejected since it was last created.</summary>
+    /// <summary>How often the watch's token was rejected since the watch was last created.</summary>
     public int Refreshes { get; set; }
 
-    /// <summary>Whether a member has ever created it.</summary>
+    /// <summary>Whether a member has ever confirmed the watch's creation.</summary>
     public bool WasCreated { get; private set; }
 
     /// <inheritdoc cref="WatchOptions.DetectsRollback"/>
     public bool DetectsRollback => options.DetectsRollback;
 
-    /// <summary>The time since it was added.</summary>
+    /// <summary>The time since the watch was added.</summary>
     public TimeSpan Age => Stopwatch.GetElapsedTime(_addedAt);
 
-    /// <summary>The request that creates it, from the first revision that it has not received.</summary>
+    /// <summary>Builds the request that creates the watch, from the first revision that it has not received.</summary>
     public WatchCreateRequest ToRequest()
     {
         _pieces.Clear();
@@ -122,7 +122,7 @@ internal sealed class Watcher(KeyRange keys, WatchOptions options, int answersMa
         return true;
     }
 
-    /// <summary>Ends it with an error, after the buffered responses.</summary>
+    /// <summary>Ends the watch with an error, after the buffered responses.</summary>
     public void Fail(Exception why) => _answers.Writer.TryComplete(
         why is QuorateException { Reason: QuorateErrorReason.PermissionDenied } denial ? NameKeys(denial) : why);
 

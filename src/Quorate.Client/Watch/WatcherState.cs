@@ -3,15 +3,17 @@ namespace Quorate.Client;
 /// <summary>The state of a watch on its stream.</summary>
 internal enum WatcherState
 {
-    /// <summary>It waits to be created.</summary>
+    /// <summary>The watch is waiting to be created on a member.</summary>
     Waiting,
 
-    /// <summary>It receives events from a member.</summary>
+    /// <summary>The watch receives events from a member.</summary>
     Standing,
 
-    /// <summary>Its buffer is full. It resumes once its reader has drained that.</summary>
+    /// <summary>
+    /// The watch is paused because its buffer is full. It resumes once its reader has drained the buffer.
+    /// </summary>
     Parked,
 
-    /// <summary>It has ended.</summary>
+    /// <summary>The watch has ended.</summary>
     Gone,
 }

@@ -24,7 +24,7 @@ internal sealed class TlsDiagnosis(EndpointAddress address, QuorateClientOptions
     public async ValueTask<ICallFault> ExplainAsync(
         ICallFault fault, bool mayProbePlaintext, CancellationToken cancellationToken)
     {
-        // Quorate responds to plaintext HTTP/1.1 on a TLS port, so silence there has another cause.
+        // A plaintext HTTP write needs no probe: Quorate's TLS port would have responded, so silence has another cause.
         var failure = Find<TlsFailure>(fault.TransportError);
         if (failure is null && Find<NoResponseException>(fault.TransportError) is not null
             && (address.IsTls || (mayProbePlaintext && fault is not HttpFault { IsWrite: true })))
@@ -32,7 +32,8 @@ internal sealed class TlsDiagnosis(EndpointAddress address, QuorateClientOptions
             failure = await ProbeAsync(cancellationToken).ConfigureAwait(false);
         }
 
-        // An HTTP/2 server sends its settings before it handles a request. An HTTP/1.1 server may have handled it.
+        // An inferred TLS failure does not prove that an HTTP/1.1 write had no effect. It does for HTTP/2, where a
+        // server sends its settings before it handles a request.
         return failure is null || (failure.IsInferred && fault is HttpFault { IsWrite: true })
             ? fault
             : new TlsFault(failure, IsHttp: fault is HttpFault);
