@@ -68,7 +68,7 @@ internal sealed class LockQueue
         await TryAcquireAsync(mode, createHandle, limit, cancellationToken).ConfigureAwait(false)
             ?? throw new TimeoutException($"Timed out waiting to acquire '{_name}'.");
 
-    // UTF-8 would give all unpaired surrogates the same bytes, and so make different names one lock.
+    // Hashes a name with unpaired surrogates. UTF-8 encodes them all alike, so different names would share a lock.
     private static string Encode(string name) => Encoding.UTF8.GetString(Encoding.UTF8.GetBytes(name)) == name
         ? name
         : "sha256-" + Convert.ToHexStringLower(SHA256.HashData(MemoryMarshal.AsBytes(name.AsSpan())));

@@ -14,10 +14,11 @@ internal readonly record struct CacheEntry(long ExpiresAt, long Limit, long Wind
     private const long Never = long.MaxValue;
     private const int HeaderBytes = 28;
 
-    // A read extends an entry at most this often per window, so the entry can expire that fraction early.
+    // Reads extend an entry at most 20 times per sliding window, so it can expire up to 1/20 of the window early.
     private const int WritesPerWindow = 20;
 
-    // Rewriting a value of this size costs no more than a lease renewal and the write of an expiry key.
+    // Values up to this size are extended by rewriting them, which costs no more than renewing a lease and writing an
+    // expiry key.
     private const int RewrittenBytesMax = 256;
 
     /// <summary>Whether reads extend this entry through a separate key, instead of by rewriting it.</summary>

@@ -25,7 +25,8 @@ internal sealed class EntryStore(IQuorateClient client)
             return null;
         }
 
-        // An older version of this package replaces a value without deleting its expiry key.
+        // Use the expiry key only if it has the value's lease. An older version of this package replaces a value
+        // without deleting that key.
         return read.Answers[1] is GetAnswer { First: { } expiry } && expiry.Lease == value.Lease
             && expiry.Lease != LeaseId.None && CacheEntry.Decode(expiry.Value.Memory) is { } header
             ? new StoredEntry(entry with { ExpiresAt = header.ExpiresAt }, value, expiry)
@@ -124,7 +125,8 @@ internal sealed class EntryStore(IQuorateClient client)
         }
     }
 
-    // Without this, an entry that is set on every request would accumulate leases. If it fails, the lease expires.
+    // Revokes an unused lease, or an entry that is set on every request would accumulate them. If the revoke fails, the
+    // lease expires by itself.
     private void Discard(LeaseId unused)
     {
         if (unused != LeaseId.None)

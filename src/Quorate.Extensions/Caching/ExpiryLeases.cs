@@ -29,7 +29,7 @@ internal sealed class ExpiryLeases(ILeaseClient leases)
             return await write(null).ConfigureAwait(false);
         }
 
-        // Powers of two let entries with different lifetimes share an end.
+        // Round the expiry up to a multiple of a power of two, so that entries with different lifetimes share a lease.
         var step = 1L << BitOperations.Log2((ulong)Math.Max(1, (due - present) / 8));
         var end = (due + step - 1) / step * step;
         for (var attempt = 1; ; attempt++)

@@ -41,7 +41,7 @@ internal static class Blocking
 
     private static bool TryAddThreads(int count)
     {
-        // This file is compiled into two assemblies, which must share the lock.
+        // Lock on a framework type, because this file is compiled into two assemblies that must share the lock.
         lock (typeof(ThreadPool))
         {
             ThreadPool.GetMinThreads(out var workers, out var ports);

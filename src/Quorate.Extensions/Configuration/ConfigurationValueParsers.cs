@@ -38,7 +38,7 @@ public static class ConfigurationValueParsers
         }
         catch (JsonException) when (!StartsLikeDocument(text))
         {
-            // It is text, such as //host/share or "Shop" <shop@example.com>.
+            // The value is plain text that only starts like JSON, such as //host/share or "Shop" <shop@example.com>.
             return [new(key, text)];
         }
     }

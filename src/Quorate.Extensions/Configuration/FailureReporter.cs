@@ -86,7 +86,7 @@ internal sealed class FailureReporter
         }
     }
 
-    // Only the channel references this loop, so it is collected with the provider.
+    // This loop needs no cancellation: only the channel references it, so it is garbage collected with the provider.
     private async Task NotifyPendingAsync()
     {
         await foreach (var error in _pending.Reader.ReadAllAsync().ConfigureAwait(false))

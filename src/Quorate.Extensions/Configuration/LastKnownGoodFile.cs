@@ -25,7 +25,7 @@ internal sealed partial class LastKnownGoodFile(string path, string prefix)
         }
         catch (JsonException error)
         {
-            // The parser's message could quote a secret.
+            // Leave out the parser's message, which could quote a secret.
             throw new InvalidDataException(
                 $"The last-known-good file {path} is damaged at line {error.LineNumber + 1}. It is replaced when the "
                 + "application next starts with the cluster available.");

@@ -44,7 +44,7 @@ public static class QuorateConfigurationBuilderExtensions
         configure(source);
         if (source is { Client: null, ClientOptions: null, ConnectionString: null })
         {
-            // A host's builder can already be read. Building any other here would load its sources twice.
+            // Only a host's builder can be read before it is built. Building any other would load its sources twice.
             source.ConnectionString = (builder as IConfiguration)?.GetConnectionString("Quorate");
         }
 

@@ -12,7 +12,8 @@ internal sealed class QuorateConfigurationProvider : ConfigurationProvider, ICon
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan ListenerTimeout = TimeSpan.FromSeconds(10);
 
-    // This bounds how long a watch can be broken unnoticed, for example behind a proxy that hides a restore.
+    // How often all keys are read again. This bounds how long a broken watch goes unnoticed, for example behind a proxy
+    // that hides a restore.
     private static readonly TimeSpan ResyncInterval = TimeSpan.FromSeconds(30);
 
     private readonly QuorateConfigurationSource _source;
@@ -70,7 +71,7 @@ internal sealed class QuorateConfigurationProvider : ConfigurationProvider, ICon
         }
         catch
         {
-            // A configuration that fails to build does not dispose its providers.
+            // Clean up here, because a configuration that fails to build does not dispose its providers.
             view?.Dispose();
             Dispose();
             throw;
@@ -183,7 +184,7 @@ internal sealed class QuorateConfigurationProvider : ConfigurationProvider, ICon
             view?.Dispose();
         }
 
-        // A host disposes its client shortly before its configuration, which is not a failure.
+        // Wait before reporting a failure: at shutdown, a host disposes its client shortly before its configuration.
         await Task.Delay(RetryDelay, stopped).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (!stopped.IsCancellationRequested)
         {

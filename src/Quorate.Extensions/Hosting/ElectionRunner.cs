@@ -101,8 +101,8 @@ internal sealed class ElectionRunner(
         var lease = await client.Lease.KeepNewAsync(options.LeaseDuration, stopping.Token).ConfigureAwait(false);
         _isFailing = false;
 
-        // Disposing the client does not release a leadership whose lease is lost, so a service that outlives the
-        // shutdown timeout is protected until the lease expires.
+        // Treat the lease as lost at the shutdown timeout. Disposing the client then does not release the leadership,
+        // so a service that is still running stays protected until the lease expires.
         using var lost = new CancellationSignal(KeptLease.SignalOf(lease), _deadline);
         try
         {

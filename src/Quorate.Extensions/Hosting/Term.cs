@@ -24,7 +24,7 @@ internal sealed class Term(LeaderContext context, ILogger logger, CancellationSi
 
     private async Task RunAsync(Type type, Func<IHostedService> create)
     {
-        // A busy thread pool can delay the start until another instance leads.
+        // Check the leadership again, because a busy thread pool may have delayed this until another instance leads.
         if (context.Lost.IsCancellationRequested)
         {
             return;

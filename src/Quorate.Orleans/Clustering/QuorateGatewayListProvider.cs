@@ -12,7 +12,7 @@ internal sealed class QuorateGatewayListProvider(QuorateMembershipTable table, I
 
     public bool IsUpdatable => true;
 
-    // The client's connection retry filter decides how long to wait for the cluster.
+    // Does not wait for Quorate: the Orleans client's connection retry filter decides how long to do that.
     public Task InitializeGatewayListProvider() => Task.CompletedTask;
 
     public async Task<IList<Uri>> GetGatewaysAsync(CancellationToken cancellationToken) =>

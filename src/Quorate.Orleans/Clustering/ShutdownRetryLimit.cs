@@ -13,7 +13,7 @@ internal sealed class ShutdownRetryLimit(IOptions<ClusterMembershipOptions> opti
 {
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(3);
 
-    // The last stage stops first.
+    // Subscribes to the last lifecycle stage, which is the first to be notified at shutdown.
     public void Participate(ISiloLifecycle lifecycle) =>
         lifecycle.Subscribe(nameof(ShutdownRetryLimit), ServiceLifecycleStage.Last, this);
 

@@ -40,7 +40,7 @@ internal sealed class ChainVerifier(X509Certificate2Collection? trusted, string[
     {
         try
         {
-            // .NET decodes names and extensions on demand, and throws if they are malformed.
+            // Read the names now, because .NET decodes them on demand and throws if they are malformed.
             _ = (certificate.CommonName, certificate.HasSans);
             return Build(certificate.Leaf, certificate.Intermediates, trusted) is { } error
                 ? Search(certificate, error)
@@ -61,7 +61,7 @@ internal sealed class ChainVerifier(X509Certificate2Collection? trusted, string[
 
     private static CertificateError? CheckStatus(X509Certificate2 leaf, X509ChainElement element, bool isAnchor)
     {
-        // Dates have their own check, and it does not matter who issued the anchor.
+        // Ignore date errors, which are checked separately, and an untrusted issuer of the trust anchor itself.
         var flags = element.ChainElementStatus.Aggregate(
             X509ChainStatusFlags.NoError, static (all, one) => all | one.Status);
         flags &= ~(X509ChainStatusFlags.NotTimeValid | (isAnchor ? NoRoot : 0));
@@ -98,7 +98,8 @@ internal sealed class ChainVerifier(X509Certificate2Collection? trusted, string[
         return error.Problem == CertificateProblem.UnknownAuthority ? CheckNamesake(certificate.Leaf) ?? error : error;
     }
 
-    // OpenSSL takes such a certificate to be self-signed, and never tries the CA's key.
+    // Explains a leaf that has its CA's subject and no key ids. OpenSSL treats it as self-signed, and never tries the
+    // CA's key.
     private CertificateError? CheckNamesake(X509Certificate2 leaf) =>
         leaf.Subject == leaf.Issuer && IssuerKeyIdOf(leaf) is null
         && trusted?.Any(ca => MayHaveIssued(ca, leaf)) == true
@@ -115,7 +116,7 @@ internal sealed class ChainVerifier(X509Certificate2Collection? trusted, string[
         (policy.VerificationTime, policy.VerificationTimeIgnored) = (now.LocalDateTime, false);
         if (anchors is null)
         {
-            // The system may trust a root for some purposes only.
+            // Pass the key usages too, because the system may trust a root for some purposes only.
             policy.TrustMode = X509ChainTrustMode.System;
             Array.ForEach(usages, usage => policy.ApplicationPolicy.Add(new Oid(usage)));
         }
@@ -125,7 +126,8 @@ internal sealed class ChainVerifier(X509Certificate2Collection? trusted, string[
         var elements = chain.ChainElements.ToList();
         try
         {
-            // X509Chain accepts only self-signed anchors, so its verdict counts only for the system's.
+            // X509Chain accepts only self-signed trust anchors, so its result is used only with the system's trust
+            // store.
             var anchor = anchors is not null ? elements.FindIndex(element => IsAnchor(element.Certificate))
                 : chain.ChainStatus.Any(static status => (status.Status & NoRoot) != 0) ? -1
                 : elements.Count - 1;

@@ -50,7 +50,7 @@ internal static class OwnCertificate
         }
     }
 
-    // There is no public way to set them. A test fails if a new runtime renames the field.
+    // .NET has no public way to set the intermediate certificates. A test fails if a new runtime renames the field.
     [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "<IntermediateCertificates>k__BackingField")]
     private static extern ref ReadOnlyCollection<X509Certificate2> IntermediatesOf(SslStreamCertificateContext context);
 
@@ -72,7 +72,7 @@ internal static class OwnCertificate
         }
         catch (CryptographicException)
         {
-            // A service account may have no user profile.
+            // Fall back to the machine's key store, because a service account may have no user profile.
             return X509CertificateLoader.LoadPkcs12(exported, password: null, X509KeyStorageFlags.MachineKeySet);
         }
         finally

@@ -41,7 +41,7 @@ internal sealed record PresentedCertificate(X509Certificate2 Leaf, X509Certifica
     /// <summary>The IP addresses among the SANs.</summary>
     public IPAddress[] Addresses => [.. Sans?.EnumerateIPAddresses().Select(Normalize) ?? []];
 
-    /// <summary>Whether it names any host.</summary>
+    /// <summary>Whether the certificate has any DNS name or IP address.</summary>
     public bool HasSans => DnsNames.Length + Addresses.Length > 0;
 
     /// <summary>The DNS names and addresses, separated by commas.</summary>

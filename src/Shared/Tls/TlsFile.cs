@@ -11,14 +11,14 @@ internal sealed partial record TlsFile(string Setting, string Path, byte[] Bytes
     /// <summary>Whether the content looks like binary DER, which includes PKCS#12.</summary>
     public bool IsDer => Bytes is [DerSequence, ..] && Bytes.AsSpan().IndexOf("-----BEGIN "u8) < 0;
 
-    /// <summary>Whether it came from a pipe, which can be read only once.</summary>
+    /// <summary>Whether the content came from a pipe, which can be read only once.</summary>
     public bool IsPipe { get; private init; }
 
     /// <summary>Reads a file, following symbolic links.</summary>
     /// <exception cref="IOException">It cannot be read.</exception>
     public static TlsFile Read(string setting, string path)
     {
-        // Errors show the path, so it must not be a private key.
+        // Reject PEM text in place of a path, because errors show the path and would reveal a private key.
         if (path.Contains("-----BEGIN", StringComparison.Ordinal))
         {
             throw new IOException($"{setting} must be given as a path, not as PEM text.");
