@@ -13,7 +13,7 @@ internal sealed class LeaseCounts(Func<LeaseTable?> readTable, TimeProvider time
     /// <summary>A sweep of this many leases is cheap enough for an I/O thread.</summary>
     public const int CheapLeasesMax = 256;
 
-    // The pause after a sweep, per lease. It keeps a caller with many leases from costing more than a few percent of a
+    // The pause after a sweep, per lease. It keeps a user with many leases from costing more than a few percent of a
     // core in sweeps.
     private static readonly TimeSpan RestPerLease = TimeSpan.FromMicroseconds(5);
 
