@@ -12,6 +12,9 @@ public sealed class ScheduledBackupTests : IAsyncLifetime
     {
         _node = RunningNode.Lone(_temp.Path, Compat.None, "n1")[0];
         _node.Backup = new BackupOptions { Directory = Backups, Interval = TimeSpan.FromSeconds(1), Keep = 2 };
+
+        // The tests list the files after a shutdown, which waits only this long for a backup in progress.
+        _node.DrainTimeout = TimeSpan.FromMinutes(1);
     }
 
     private string Backups => Path.Combine(_temp.Path, "backups");

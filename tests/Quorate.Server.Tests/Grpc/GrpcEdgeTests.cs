@@ -161,12 +161,13 @@ public sealed class GrpcEdgeTests : IAsyncLifetime
     [Fact]
     public async Task No_wait_outlasts_the_deadline_of_its_caller()
     {
+        var (limit, startedAt) = (TimeSpan.FromMilliseconds(5220), TimeProvider.System.GetTimestamp());
         await Kv.PutAsync(new PutRequest { Key = Bytes("a") });
-        var usual = _api.Member.LastTimeout;
-        await Kv.PutAsync(new PutRequest { Key = Bytes("a") }, deadline: DateTime.UtcNow.AddSeconds(2));
+        var (usual, elapsed) = (_api.Member.LastTimeout, TimeProvider.System.GetElapsedTime(startedAt));
+        await Kv.PutAsync(new PutRequest { Key = Bytes("a") }, deadline: DateTime.UtcNow.AddSeconds(4));
 
-        Assert.InRange(usual!.Value, TimeSpan.FromSeconds(4), TimeSpan.FromSeconds(5.22));
-        Assert.InRange(_api.Member.LastTimeout!.Value, TimeSpan.Zero, TimeSpan.FromSeconds(2.1));
+        Assert.InRange(usual!.Value, limit - elapsed, limit);
+        Assert.InRange(_api.Member.LastTimeout!.Value, TimeSpan.Zero, TimeSpan.FromSeconds(4.1));
     }
 
     [Theory]

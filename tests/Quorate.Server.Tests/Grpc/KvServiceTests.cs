@@ -258,6 +258,7 @@ public sealed class KvServiceTests(GrpcNode node) : IClassFixture<GrpcNode>
     [InlineData("PRI * HTTP/1", "invalid HTTP/2 connection preface")]
     public async Task First_bytes_may_come_one_by_one(string sent, string answer)
     {
+        await node.Node.Server.Ready;
         var url = new Uri(node.Node.ClientUrl);
         using var socket = new TcpClient(url.Host, url.Port) { NoDelay = true };
         var stream = socket.GetStream();

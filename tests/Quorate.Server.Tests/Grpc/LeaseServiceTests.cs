@@ -1,6 +1,7 @@
 using Google.Protobuf;
 using Grpc.Core;
 using Quorate.Protocol;
+using Quorate.Server.Tests.Nodes;
 using static Quorate.Server.Tests.Grpc.GrpcNode;
 
 namespace Quorate.Server.Tests.Grpc;
@@ -12,14 +13,19 @@ public sealed class LeaseServiceTests(GrpcNode node) : IClassFixture<GrpcNode>
     [Fact]
     public async Task Expired_lease_deletes_its_keys()
     {
-        using var watch = node.Watch.Watch();
+        var (own, clock) = (new GrpcNode(), new PausedClock());
+        own.Node.Clock = clock;
+        await own.InitializeAsync();
+        using var watch = own.Watch.Watch();
         await watch.RequestStream.WriteAsync(new WatchRequest
         {
             CreateRequest = new WatchCreateRequest { Key = Bytes("short/"), RangeEnd = Bytes("short0") },
         });
-        var lease = await node.Lease.LeaseGrantAsync(new LeaseGrantRequest { TTL = 1 });
-        await PutAsync("short/a", lease.ID);
-        await PutAsync("short/b", lease.ID);
+        Assert.True(await watch.ResponseStream.MoveNext() && watch.ResponseStream.Current.Created);
+        var lease = await own.Lease.LeaseGrantAsync(new LeaseGrantRequest { TTL = 1 });
+        await own.Kv.PutAsync(new PutRequest { Key = Bytes("short/a"), Lease = lease.ID });
+        await own.Kv.PutAsync(new PutRequest { Key = Bytes("short/b"), Lease = lease.ID });
+        clock.Resume();
 
         var gone = new List<Event>();
         while (gone.Count == 0 && await watch.ResponseStream.MoveNext(CancellationToken.None))
@@ -32,19 +38,20 @@ public sealed class LeaseServiceTests(GrpcNode node) : IClassFixture<GrpcNode>
         Assert.Equal(2, lease.TTL);
         Assert.Equal(["short/a", "short/b"], gone.Select(static change => change.Kv.Key.ToStringUtf8()));
         Assert.Single(gone.Select(static change => change.Kv.ModRevision).Distinct());
+        await own.DisposeAsync();
     }
 
     [Fact]
     public async Task Renewed_lease_does_not_expire()
     {
-        var lease = await node.Lease.LeaseGrantAsync(new LeaseGrantRequest { TTL = 2 });
+        var lease = await node.Lease.LeaseGrantAsync(new LeaseGrantRequest { TTL = 4 });
         await PutAsync("renewed", lease.ID);
         using var renewals = node.Lease.LeaseKeepAlive();
         for (var i = 0; i < 12; i++)
         {
             await renewals.RequestStream.WriteAsync(new LeaseKeepAliveRequest { ID = lease.ID });
             Assert.True(await renewals.ResponseStream.MoveNext(CancellationToken.None));
-            Assert.Equal((lease.ID, 2L), (renewals.ResponseStream.Current.ID, renewals.ResponseStream.Current.TTL));
+            Assert.Equal((lease.ID, 4L), (renewals.ResponseStream.Current.ID, renewals.ResponseStream.Current.TTL));
             await Task.Delay(TimeSpan.FromMilliseconds(500));
         }
 

@@ -112,7 +112,9 @@ public sealed class OtherSystemsTests
     [Fact]
     public async Task Shutdown_stops_the_others_first_and_reports_those_that_were_down()
     {
-        await using var other = await ApiUnderTest.StartAsync();
+        // An ephemeral port could belong to another test's node by the time of the second request.
+        await using var other = await ApiUnderTest.StartAsync(
+            new ServerOptions { ListenClientUrls = [$"http://{FreePorts.TakeAddress()}"] });
         await using var api = await LeaderBesideAsync(other);
         other.Member.Status = FakeMember.StatusOfOther();
 
@@ -234,9 +236,7 @@ public sealed class OtherSystemsTests
     [Fact]
     public async Task Setup_with_a_node_down_changes_nothing_and_names_the_node()
     {
-        await using var gone = await ApiUnderTest.StartAsync();
-        var url = gone.Client.BaseAddress!.Authority;
-        await gone.DisposeAsync();
+        var url = FreePorts.TakeAddress();
         await using var api = await ApiUnderTest.StartAsync();
         api.Member.Status = FakeMember.StatusOf(leader: 0) with { NodeState = NodeState.Alone };
 

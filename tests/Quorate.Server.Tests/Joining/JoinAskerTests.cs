@@ -89,7 +89,7 @@ public sealed class JoinAskerTests : IDisposable
     {
         Become(state);
 
-        await AskAsync(["127.0.0.1:1"], ["me:12000"]).WaitAsync(Patience);
+        await AskAsync([FreePorts.TakeAddress()], ["me:12000"]).WaitAsync(Patience);
 
         Assert.Empty(_lines.All);
     }

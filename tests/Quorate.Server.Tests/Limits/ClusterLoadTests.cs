@@ -13,7 +13,6 @@ public sealed class ClusterLoadTests
         var nodes = RunningNode.Cluster(directory.Path, "n1", "n2", "n3");
         await using RunningNode one = nodes[0], two = nodes[1], three = nodes[2];
         await RunningNode.StartWithStableLeaderAsync(nodes);
-        await Task.WhenAll(nodes.Select(static node => node.Server.Ready));
         await Eventually.HoldsAsync(async () =>
             (await one.PostAsync("/policies", """{"user":"127.0.0.1","maxLeases":1}""")).Status == HttpStatusCode.OK);
 
@@ -34,9 +33,6 @@ public sealed class ClusterLoadTests
                 .Where(member => member.TryGetProperty("error", out _)).Select(member => member.GetProperty("name"));
             return string.Concat(missing) == "n3" && top.Text.Contains($"\"{prefix}\",\"requests\":2,");
         });
-
-        // A graceful stop could wait an election timeout for a stopped member to take over.
-        await one.Server.StopAsync("the test", isGraceful: false);
 
         static Task<Answer> GrantAsync(RunningNode node, int id) =>
             node.PostAsync("/v3/lease/grant", $$"""{"ID":{{id}},"TTL":600}""");

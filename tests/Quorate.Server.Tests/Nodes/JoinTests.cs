@@ -33,7 +33,7 @@ public sealed class JoinTests : IAsyncLifetime
         Assert.Equal(HttpStatusCode.OK, (await _nodes[2].PostAsync("/key?wait=1m", "{\"a\":\"1\"}")).Status);
 
         await _servers[1].StopAsync();
-        await StartAsync(_nodes[1], ["127.0.0.1:1"]);
+        await StartAsync(_nodes[1], [FreePorts.TakeAddress()]);
         Assert.Equal(NodeState.Member, _servers[3].Member.Status().NodeState);
         Assert.Equal("{\"a\":\"1\"}", (await _nodes[1].GetAsync("/key/a?wait=1m")).Text);
         Assert.Equal(
@@ -74,7 +74,7 @@ public sealed class JoinTests : IAsyncLifetime
 
     public async Task DisposeAsync()
     {
-        await Task.WhenAll(_servers.Select(server => server.StopAsync()));
+        await Task.WhenAll(_servers.Select(server => server.StopAsync("the test", isGraceful: false)));
         foreach (var node in _nodes)
         {
             await node.DisposeAsync();
@@ -129,6 +129,7 @@ public sealed class JoinTests : IAsyncLifetime
                 StartsUnconfigured = waits ?? targets.Length > 0,
                 AdvertisePeerUrls = peers,
                 AdvertiseClientUrls = [node.ClientUrl],
+                ElectionTimeout = RunningNode.StableElectionTimeout,
             },
             NullLoggerFactory.Instance,
             meters: null,

@@ -1,4 +1,3 @@
-using System.Net;
 using Google.Protobuf;
 using Grpc.Core;
 using Grpc.Net.Client;
@@ -24,23 +23,15 @@ public sealed class LargeRequestTests
         new Random(1).NextBytes(bytes);
         var put = new PutRequest { Key = Bytes("large"), Value = UnsafeByteOperations.UnsafeWrap(bytes) };
         writer.Limits = usual with { RequestBytes = 33 << 20 };
-        await Task.WhenAll(nodes.Select(static node => node.StartAsync()));
+        await RunningNode.StartWithStableLeaderAsync([other, writer, third]);
         using var channel = GrpcChannel.ForAddress(writer.ClientUrl, Unlimited);
         using var watched = GrpcChannel.ForAddress(other.ClientUrl, Unlimited);
         using var watch = new Watch.WatchClient(watched).Watch();
         await watch.RequestStream.WriteAsync(
             new WatchRequest { CreateRequest = new() { Key = put.Key, StartRevision = 1 } });
 
-        // The put is forwarded. On a busy machine it can delay heartbeats enough to cause an election.
-        await Eventually.HoldsAsync(async () => (await writer.GetAsync("/health")).Status == HttpStatusCode.OK);
-        await Eventually.HoldsAsync(async () =>
-        {
-            // Only the leader can transfer leadership, and either of the other two may have won the election.
-            var target = other.Server.Member.Raft.Self;
-            await writer.Server.Member.TransferLeadershipAsync(target, TimeSpan.FromSeconds(5));
-            await third.Server.Member.TransferLeadershipAsync(target, TimeSpan.FromSeconds(5));
-            return writer.Server.Member.Raft.Leader == target && await TryPutAsync();
-        });
+        // The writer is a follower, so the put is forwarded.
+        await new KV.KVClient(channel).PutAsync(put);
 
         Assert.True(await watch.ResponseStream.MoveNext() && await watch.ResponseStream.MoveNext());
         Assert.True(put.Value == watch.ResponseStream.Current.Events[0].Kv.Value);
@@ -49,18 +40,6 @@ public sealed class LargeRequestTests
         writer.Limits = usual;
         await writer.StartAsync();
         await AssertStoredAsync(writer);
-
-        async Task<bool> TryPutAsync()
-        {
-            try
-            {
-                return await new KV.KVClient(channel).PutAsync(put) is not null;
-            }
-            catch (RpcException failed) when (failed.StatusCode == StatusCode.Unavailable)
-            {
-                return false;
-            }
-        }
 
         async Task AssertStoredAsync(RunningNode node)
         {

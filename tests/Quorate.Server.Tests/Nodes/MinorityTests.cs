@@ -9,7 +9,7 @@ public sealed class MinorityTests
     [Fact]
     public async Task Lone_survivor_gives_clear_errors_serves_stale_reads_and_recovers()
     {
-        var cluster = new ThreeNodes();
+        var cluster = new ThreeNodes { HasStableLeader = false };
         await cluster.InitializeAsync();
         try
         {

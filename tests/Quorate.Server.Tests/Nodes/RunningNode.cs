@@ -10,7 +10,11 @@ namespace Quorate.Server.Tests.Nodes;
 internal sealed class RunningNode(
     string name, string directory, IReadOnlyList<StartMember> cluster, string clientUrl) : IAsyncDisposable
 {
+    /// <summary>Long enough that neither a stalled thread nor a slow fsync changes the leader.</summary>
+    public static readonly TimeSpan StableElectionTimeout = TimeSpan.FromSeconds(20);
+
     private QuorateServer? _server;
+    private bool _hastensFirstElection = true;
 
     /// <summary>The compatibility mode of the HTTP API.</summary>
     public Compat Compat { get; init; }
@@ -53,6 +57,8 @@ internal sealed class RunningNode(
 
     public TimeSpan ElectionTimeout { get; set; } = TimeSpan.FromSeconds(1);
 
+    public TimeSpan DrainTimeout { get; set; } = new ServerOptions().DrainTimeout;
+
     public string Name => name;
 
     public string ClientUrl => clientUrl;
@@ -87,24 +93,26 @@ internal sealed class RunningNode(
         })];
     }
 
-    /// <summary>Starts the nodes of a cluster, and makes the first one its leader.</summary>
+    /// <summary>Starts the nodes of a cluster, and waits until all are ready with the first one as leader.</summary>
     public static async Task StartWithStableLeaderAsync(RunningNode[] nodes)
     {
-        // So that an overloaded machine causes no election.
-        Array.ForEach(nodes, static node => node.ElectionTimeout = TimeSpan.FromSeconds(20));
+        foreach (var node in nodes)
+        {
+            (node.ElectionTimeout, node._hastensFirstElection) = (StableElectionTimeout, node == nodes[0]);
+        }
+
         await Task.WhenAll(nodes.Select(static node => node.StartAsync()));
         await Eventually.HoldsAsync(async () =>
         {
-            var (member, timeout) = (nodes[0].Server.Member, TimeSpan.FromSeconds(1));
-            var leader = nodes.Select(static node => node.Server.Member)
-                .FirstOrDefault(static other => other.Raft.Leader == other.Raft.Self);
-            if (leader != member)
+            // Peers that are still bootstrapping drop a pre-vote. A candidate must not start again, or it would discard
+            // the votes that wait for an fsync.
+            var first = nodes[0].Server.Member;
+            if (first.Raft.Role is not (Raft.RaftRole.Candidate or Raft.RaftRole.Leader))
             {
-                await (leader?.TransferLeadershipAsync(member.Raft.Self, timeout)
-                    ?? member.ForceElectionAsync(timeout));
+                await first.ForceElectionAsync(StableElectionTimeout);
             }
 
-            return leader == member && nodes.All(node => node.Server.Member.Raft.Leader == member.Raft.Self);
+            return nodes.All(node => node.Server.Ready.IsCompleted && node.Server.Member.Raft.Leader == first.Self);
         });
     }
 
@@ -125,6 +133,7 @@ internal sealed class RunningNode(
         Auth = Auth,
         ConnectionsMax = ConnectionsMax,
         RequestTimeout = RequestTimeout,
+        DrainTimeout = DrainTimeout,
     };
 
     public MemberOptions MemberOptions => new()
@@ -139,6 +148,7 @@ internal sealed class RunningNode(
         SnapshotCount = SnapshotCount,
         ScrubRest = ScrubRest,
         ElectionTimeout = ElectionTimeout,
+        HastensFirstElection = _hastensFirstElection,
     };
 
     public async Task StartAsync() => _server = await QuorateServer.StartAsync(
@@ -168,6 +178,12 @@ internal sealed class RunningNode(
 
     public async ValueTask DisposeAsync()
     {
+        if (ElectionTimeout == StableElectionTimeout && _server is { } server)
+        {
+            // A graceful stop could wait an election timeout for a stopped member to take over.
+            await server.StopAsync("the test", isGraceful: false);
+        }
+
         await StopAsync();
         Client.Dispose();
     }

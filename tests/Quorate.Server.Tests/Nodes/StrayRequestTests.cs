@@ -10,6 +10,8 @@ public sealed class StrayRequestTests : IAsyncLifetime
 {
     private readonly TempDirectory _directory = new();
     private readonly List<RunningNode> _nodes = [];
+    private readonly string _closed = FreePorts.TakeAddress();
+    private TimeSpan _electionTimeout = RunningNode.StableElectionTimeout;
 
     public Task InitializeAsync() => Task.CompletedTask;
 
@@ -42,7 +44,7 @@ public sealed class StrayRequestTests : IAsyncLifetime
         var (first, second, third) = await JoinedAsync(Compat.None);
 
         var moved = await first.PostAsync("/join?x", "");
-        var dead = await first.PostAsync("/join", """{"id":"n2","addr":"127.0.0.1:1"}""");
+        var dead = await first.PostAsync("/join", $$"""{"id":"n2","addr":"{{_closed}}"}""");
         var evicting = await first.PostAsync("/join", $$"""{"id":"n9","addr":"{{first.PeerAddress}}"}""");
         var swapped = await second.PostAsync("/join", $$"""{"id":"n1","addr":"{{third.PeerAddress}}"}""");
 
@@ -90,8 +92,8 @@ public sealed class StrayRequestTests : IAsyncLifetime
     {
         var nodes = await StartLoneAsync(Compat.None, "n1");
 
-        var added = await nodes[0].PostAsync("/members?timeout=5s", """{"name":"n2","address":"127.0.0.1:1"}""");
-        var announced = await nodes[0].PostAsync("/members", """{"announce":true,"address":"127.0.0.1:1"}""");
+        var added = await nodes[0].PostAsync("/members?timeout=5s", $$"""{"name":"n2","address":"{{_closed}}"}""");
+        var announced = await nodes[0].PostAsync("/members", $$"""{"announce":true,"address":"{{_closed}}"}""");
 
         Assert.Equal("unreachable", Failure(added));
         Assert.Equal(HttpStatusCode.OK, announced.Status);
@@ -141,12 +143,13 @@ public sealed class StrayRequestTests : IAsyncLifetime
     [InlineData("\"clientIds\":[\"2\",\"3\"]", "\"clientIds\":[\"2\"]", "must have the same length")]
     [InlineData("\"clientIds\":[\"2\",\"3\"]", "\"clientIds\":[\"2\",\"2\"]", "duplicate")]
     [InlineData("\"leaderId\":\"1\"", "\"leaderId\":\"2\"", "duplicate")]
-    [InlineData("\"leaderRaftAddr\":\"", "\"leaderRaftAddr\":\"127.0.0.1:1\",\"x\":\"", "leaderRaftAddr")]
+    [InlineData("\"leaderRaftAddr\":\"", "\"leaderRaftAddr\":\"CLOSED\",\"x\":\"", "leaderRaftAddr")]
     public async Task Inconsistent_setup_changes_nothing(string right, string wrong, string words)
     {
         var nodes = await StartLoneAsync(Compat.Raftdb, "node1", "node2", "node3");
 
-        var answer = await nodes[0].PostAsync("/setup", SetupOf(nodes).Replace(right, wrong, StringComparison.Ordinal));
+        var body = SetupOf(nodes).Replace(right, wrong).Replace("CLOSED", _closed);
+        var answer = await nodes[0].PostAsync("/setup", body);
 
         Assert.Equal(HttpStatusCode.BadRequest, answer.Status);
         Assert.Contains(words, answer.Message, StringComparison.Ordinal);
@@ -159,6 +162,8 @@ public sealed class StrayRequestTests : IAsyncLifetime
     [Fact]
     public async Task Shutdown_with_a_node_down_stops_the_others_gracefully()
     {
+        // The leader may wait this long to hand over to a member that is stopping too.
+        _electionTimeout = TimeSpan.FromSeconds(1);
         var (first, second, third) = await JoinedAsync(Compat.None);
         await third.StopAsync();
 
@@ -175,6 +180,7 @@ public sealed class StrayRequestTests : IAsyncLifetime
     {
         var nodes = RunningNode.Lone(_directory.Path, compat, names);
         _nodes.AddRange(nodes);
+        Array.ForEach(nodes, node => node.ElectionTimeout = _electionTimeout);
         await Task.WhenAll(nodes.Select(node => node.StartAsync()));
         foreach (var node in nodes)
         {

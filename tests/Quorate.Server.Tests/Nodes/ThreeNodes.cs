@@ -9,10 +9,15 @@ public sealed class ThreeNodes : IAsyncLifetime
 
     internal RunningNode[] Nodes { get; private set; } = [];
 
+    /// <summary>If false, the nodes have the default election timeout, so a slow fsync can change the leader.</summary>
+    internal bool HasStableLeader { get; init; } = true;
+
     public async Task InitializeAsync()
     {
         Nodes = RunningNode.Cluster(_directory.Path, "n1", "n2", "n3");
-        await Task.WhenAll(Nodes.Select(node => node.StartAsync()));
+        await (HasStableLeader
+            ? RunningNode.StartWithStableLeaderAsync(Nodes)
+            : Task.WhenAll(Nodes.Select(node => node.StartAsync())));
         foreach (var node in Nodes)
         {
             await Eventually.HoldsAsync(async () => (await node.GetAsync("/health")).Text.Contains("\"true\""));

@@ -158,9 +158,7 @@ public sealed class TcpPeerTransportTests
     [Fact]
     public async Task Dial_to_a_closed_port_is_refused()
     {
-        var gone = TcpParts.Bind();
-        var url = TcpParts.UrlOf(gone);
-        await gone.DisposeAsync();
+        var url = $"http://{FreePorts.TakeAddress()}";
         await using var transport = TcpParts.Bind();
         var handler = new Recorder();
 
@@ -171,14 +169,14 @@ public sealed class TcpPeerTransportTests
 
     [Theory]
     [InlineData("not a url")]
-    [InlineData("https://127.0.0.1:1")]
+    [InlineData("https://CLOSED")]
     [InlineData("http://no-such-host.invalid:2380")]
     public async Task Invalid_dial_is_reported_as_closed_and_not_as_refused(string url)
     {
         await using var transport = TcpParts.Bind();
         var handler = new Recorder();
 
-        transport.Dial(url, handler);
+        transport.Dial(url.Replace("CLOSED", FreePorts.TakeAddress()), handler);
 
         var (refused, why) = await handler.WhenClosed;
         Assert.False(refused);

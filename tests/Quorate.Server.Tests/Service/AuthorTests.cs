@@ -1,8 +1,8 @@
 using Quorate.Mvcc;
 using Quorate.Node;
+using Quorate.Server.Services;
 using Quorate.Server.Tests.Http;
 using Quorate.Server.Tests.Nodes;
-using Authors = Quorate.Server.Services.Authors;
 using IPAddress = System.Net.IPAddress;
 
 namespace Quorate.Server.Tests.Service;
@@ -22,17 +22,22 @@ public sealed class AuthorTests
         var began = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
         await node.StartAsync();
 
-        await node.PostAsync("/key?wait=1m", """{"a":"1"}""");
+        // The first write waits at most a second for the feature level, measured on the clock of its deadline.
+        var (caller, limit) = (new Caller(new Credentials(IPAddress.Loopback)), TimeSpan.FromMinutes(1));
+        var first = node.Server.Services.Kv.WriteAsync(
+            new PutCommand("first"u8.ToArray(), default), new(Deadline.After(clock, limit), caller) { Wait = limit });
+        Assert.Null((await first.AsTask().WaitAsync(limit)).Refused);
+        await node.PostAsync("/key", """{"a":"1"}""");
         await node.PostAsync("/v3/lease/grant", """{"ID":1,"TTL":600}""");
         await node.PostAsync("/v3/lock/lock", """{"name":"bA==","lease":1}""");
         await node.PostAsync("/v3/lease/revoke", """{"ID":1}""");
         await node.PostAsync("/v3/lease/grant", """{"ID":255,"TTL":3}""");
         await node.PostAsync("/v3/kv/put", """{"key":"aw==","lease":255}""");
         clock.Resume();
-        await Eventually.HoldsAsync(() => Task.FromResult(Stamps().Count == 5));
+        await Eventually.HoldsAsync(() => Task.FromResult(Stamps().Count == 6));
 
         Assert.Equal(
-            [.. Enumerable.Repeat("Address 127.0.0.1", 4), "Lease 00000000000000ff"],
+            [.. Enumerable.Repeat("Address 127.0.0.1", 5), "Lease 00000000000000ff"],
             Stamps().Select(static stamp => $"{stamp.Kind} {stamp.Author}"));
         Assert.All(Stamps(), stamp => Assert.InRange(stamp.UnixMs, began, began + Hour));
 
@@ -89,15 +94,5 @@ public sealed class AuthorTests
             .FirstOrDefault(tick => corrector.Next(state, Start + tick, mayPropose, isSoleVoter) is not null, -1);
 
         Assert.Equal(expectedTick, proposedAt);
-    }
-
-    // No lease expires until it is resumed. Only monotonic time is paused.
-    private sealed class PausedClock : TimeProvider
-    {
-        private long _resumedAt = long.MaxValue;
-
-        public void Resume() => Volatile.Write(ref _resumedAt, base.GetTimestamp());
-
-        public override long GetTimestamp() => Math.Max(0, base.GetTimestamp() - Volatile.Read(ref _resumedAt));
     }
 }
