@@ -16,7 +16,7 @@ public sealed class AdministrationTests
         var (first, url) = (await nodes.StartFirstAsync(), CalmNodes.NewPeerUrl());
         var cluster = first.Client.Cluster;
 
-        var (header, added, members) = await cluster.AddMemberAsync(["http://127.0.0.1:1"], isLearner: true);
+        var (header, added, members) = await cluster.AddMemberAsync([CalmNodes.NewPeerUrl()], isLearner: true);
         Assert.Single((await cluster.UpdateMemberAsync(added.Id, [url])).Members, member => member.IsLearner);
         Assert.Equal((0, "", true, 2), (header.Revision, added.Name, added.IsLearner, members.Count));
         await RefusedAsync(
@@ -46,8 +46,9 @@ public sealed class AdministrationTests
         await nodes.NewClient(third.Endpoint, first.Endpoint).Maintenance.MoveLeaderAsync(second.Id);
         Assert.Equal(second.Id, first.Raft.Leader.Value);
 
-        var moved = await first.Client.Cluster.UpdateMemberAsync(third.Id, ["http://127.0.0.1:1"]);
-        Assert.Equal(["http://127.0.0.1:1"], moved.Members.Single(member => member.Id == third.Id).PeerUrls);
+        var url = CalmNodes.NewPeerUrl();
+        var moved = await first.Client.Cluster.UpdateMemberAsync(third.Id, [url]);
+        Assert.Equal([url], moved.Members.Single(member => member.Id == third.Id).PeerUrls);
 
         var rest = await first.Client.Cluster.RemoveMemberAsync(third.Id);
         Assert.Equal(["n1", "n2"], rest.Members.Select(member => member.Name).Order());
@@ -66,7 +67,7 @@ public sealed class AdministrationTests
         await third.Server.StopAsync();
         await Eventually.HoldsAsync(() => first.Server.Member.Status().Away.Count == 1);
 
-        await RefusedAsync(Unavailable, "unhealthy cluster", cluster.AddMemberAsync(["http://127.0.0.1:1"]));
+        await RefusedAsync(Unavailable, "unhealthy cluster", cluster.AddMemberAsync([CalmNodes.NewPeerUrl()]));
         await RefusedAsync(Unavailable, "unhealthy cluster", cluster.RemoveMemberAsync(second.Id));
         Assert.Equal(2, (await cluster.RemoveMemberAsync(gone)).Members.Count);
     }
@@ -77,9 +78,9 @@ public sealed class AdministrationTests
         await using var nodes = new CalmNodes();
         var (_, client) = await nodes.StartFirstAsync();
 
-        var added = await client.Cluster.AddMemberAsync(["http://127.0.0.1:1"]);
+        var added = await client.Cluster.AddMemberAsync([CalmNodes.NewPeerUrl()]);
 
-        await RefusedAsync(Unknown, TooFewStarted, client.Cluster.AddMemberAsync(["http://127.0.0.1:2"]));
+        await RefusedAsync(Unknown, TooFewStarted, client.Cluster.AddMemberAsync([CalmNodes.NewPeerUrl()]));
         Assert.Equal(3, (await client.Kv.PutAsync("a", "1")).Header.Revision);
         Assert.Single((await client.Cluster.RemoveMemberAsync(added.Member.Id)).Members);
     }
@@ -91,14 +92,14 @@ public sealed class AdministrationTests
         var first = await nodes.StartFirstAsync();
         var cluster = first.Client.Cluster;
 
-        for (var port = 1; port <= 4; port++)
+        for (var number = 1; number <= 4; number++)
         {
-            await cluster.AddMemberAsync([$"http://127.0.0.1:{port}"], isLearner: port > 2);
+            await cluster.AddMemberAsync([CalmNodes.NewPeerUrl()], isLearner: number > 2);
         }
 
         await RefusedAsync(
             FailedPrecondition, "too many learner members in cluster",
-            cluster.AddMemberAsync(["http://127.0.0.1:5"], isLearner: true));
+            cluster.AddMemberAsync([CalmNodes.NewPeerUrl()], isLearner: true));
         await RefusedAsync(Unknown, TooFewStarted, cluster.RemoveMemberAsync(first.Id));
     }
 

@@ -15,17 +15,18 @@ public sealed class EmbeddedNodeTests
     [Fact]
     public async Task Host_services_can_be_constructed_before_the_node_starts()
     {
+        var peerUrl = $"http://{FreePorts.TakeAddress()}";
         var builder = WebApplication.CreateSlimBuilder();
         builder.Logging.ClearProviders();
         builder.Services.AddQuorateServer(
-            new ServerOptions { ListenClientUrls = [], ListenPeerUrls = ["http://127.0.0.1:0"] },
+            new ServerOptions { ListenClientUrls = [], ListenPeerUrls = [peerUrl] },
             new MemberOptions
             {
                 Name = "n1",
                 DataDirectory = "unused",
                 InMemory = true,
-                InitialCluster = [new StartMember("n1", ["http://127.0.0.1:1"])],
-                AdvertisePeerUrls = ["http://127.0.0.1:1"],
+                InitialCluster = [new StartMember("n1", [peerUrl])],
+                AdvertisePeerUrls = [peerUrl],
             });
         builder.Services.AddSingleton<IQuorateClient>(
             services => new QuorateClient(services.GetRequiredService<EmbeddedNode>().CallInvoker));

@@ -18,7 +18,10 @@ public sealed class FailoverTests : IAsyncLifetime
         await using var client = _cluster.CreateClient();
         var leader = await _cluster.WaitForLeaderAsync();
         await Eventually.HoldsAsync(async () =>
-            (await client.Kv.GetAsync("k")).Header.Endpoint == leader.Endpoint);
+        {
+            leader = await _cluster.WaitForLeaderAsync();
+            return (await client.Kv.GetAsync("k")).Header.Endpoint == leader.Endpoint;
+        });
         var before = await client.Kv.PutAsync("k", "before");
 
         await leader.StopAsync();

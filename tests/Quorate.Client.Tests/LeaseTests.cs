@@ -52,7 +52,8 @@ public abstract class LeaseTests(QuorateClient client)
     [Fact]
     public async Task Kept_alive_lease_outlives_its_ttl_and_is_revoked_on_disposal()
     {
-        var lease = await _leases.KeepNewAsync(TimeSpan.FromSeconds(2));
+        // The client gives a lease up after a stall of about half its TTL.
+        var lease = await _leases.KeepNewAsync(TimeSpan.FromSeconds(5));
         await client.Kv.PutAsync("alive", "", new PutOptions { Lease = lease.Id });
         var other = await _leases.GrantAsync(lease.TimeToLive);
 

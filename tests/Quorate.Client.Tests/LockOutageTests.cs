@@ -92,11 +92,15 @@ public sealed class LockOutageTests(OneNode node) : IClassFixture<OneNode>
         await using var client = NewClient();
         var first = await node.InProcess.Lock.AcquireAsync("line");
 
+        // Joining the queue may need a read too, so the outage begins afterwards.
+        var queued = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var waiting = client.Lock.AcquireAsync("line", new HoldOptions { OnWaiting = _ => queued.TrySetResult() });
+        await queued.Task.WaitAsync(Eventually.Limit);
+
         _outage.Method = "Range";
-        var waiting = client.Lock.AcquireAsync("line");
-        await Eventually.HoldsAsync(() => _outage.Refused > 1 || waiting.IsCompleted);
-        _outage.Method = null;
         await first.DisposeAsync();
+        await Eventually.HoldsAsync(() => _outage.Refused > 1);
+        _outage.Method = null;
 
         await using var second = await waiting;
         Assert.Equal(first.Fence + 1, second.Fence);

@@ -64,7 +64,7 @@ public abstract class LockTests(QuorateClient client)
     [Fact]
     public async Task Locks_on_one_lease_are_lost_with_it()
     {
-        await using var lease = await client.Lease.KeepNewAsync(TimeSpan.FromSeconds(2));
+        await using var lease = await client.Lease.KeepNewAsync(TimeSpan.FromSeconds(5));
         var shared = new HoldOptions { Lease = lease };
         await using var one = await client.Lock.AcquireAsync("shared/1", shared);
         await using var two = await client.Lock.AcquireAsync("shared/2", shared);

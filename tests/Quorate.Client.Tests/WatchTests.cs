@@ -37,11 +37,12 @@ public abstract class WatchTests(QuorateClient client)
         Assert.True(await watch.MoveNextAsync());
         Assert.Empty(watch.Current.Events);
         await _kv.PutAsync("live", "1");
-        await _kv.DeleteAsync("live");
-        await _kv.PutAsync("live", "2");
-
         Assert.True(await watch.MoveNextAsync());
         Assert.Equal("Put live 1", Text(Assert.Single(watch.Current.Events)));
+
+        // Only now, because one response may carry several revisions.
+        await _kv.DeleteAsync("live");
+        await _kv.PutAsync("live", "2");
         Assert.True(await watch.MoveNextAsync());
         Assert.Equal("Put live 2", Text(Assert.Single(watch.Current.Events)));
     }

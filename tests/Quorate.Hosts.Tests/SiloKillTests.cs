@@ -39,7 +39,8 @@ public sealed class SiloKillTests(ITestOutputHelper output) : IDisposable
     {
         var addresses = _ports.Select(_ => FreePorts.TakeAddress()).ToArray();
         var members = string.Join(',', _ports.Select((_, i) => $"n{i}=http://{FreePorts.TakeAddress()}"));
-        await using var client = new QuorateClient(addresses);
+        await using var client = new QuorateClient(
+            new QuorateClientOptions { Endpoints = addresses, CallTimeout = Limit, LeaderTimeout = Limit });
         StartEmbedded(0);
         await WaitForLineAsync(_silos[0], "waiting for the Quorate cluster");
         Array.ForEach([1, 2], StartEmbedded);
@@ -47,7 +48,9 @@ public sealed class SiloKillTests(ITestOutputHelper output) : IDisposable
         await AssertSurvivesAsync(string.Join(',', addresses), async () =>
         {
             var list = (await client.Cluster.GetMembersAsync()).Members;
-            var leader = (await client.Maintenance.GetStatusAsync(addresses[0])).Leader;
+            var leader = 0UL;
+            await Cluster.WaitAsync("a leader", Limit, async () =>
+                (leader = (await client.Maintenance.GetStatusAsync(addresses[0])).Leader) != 0);
             _silos[list.Single(member => member.Id == leader).Name[^1] - '0'].Kill();
         });
 

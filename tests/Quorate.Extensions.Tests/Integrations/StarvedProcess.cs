@@ -11,7 +11,8 @@ namespace Quorate.Extensions.Tests.Integrations;
 /// </summary>
 internal static class StarvedProcess
 {
-    private const int LeaseSeconds = 10;
+    // A holder has a tenth of this to notice its deadline before a rival can win.
+    private const int LeaseSeconds = 25;
 
     public static void Main(string[] args)
     {
