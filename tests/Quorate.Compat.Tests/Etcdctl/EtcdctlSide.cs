@@ -13,6 +13,7 @@ internal sealed class EtcdctlSide(Side side, IReadOnlyList<string> urls, string 
 
     private readonly string _folder = Directory.CreateTempSubdirectory("quorate-compat-").FullName;
     private readonly Masks _masks = new();
+    private readonly Side[] _sides = [side, .. urls.Skip(1).Select(url => new Side(side.Name, url))];
     private MemberListResponse _members = new();
     private long _begin;
     private int _urls;
@@ -21,6 +22,7 @@ internal sealed class EtcdctlSide(Side side, IReadOnlyList<string> urls, string 
     public async Task BeginAsync()
     {
         await side.ClearAsync();
+        await CatchUpAsync();
         await LookAtMembersAsync();
         _begin = side.Revision;
     }
@@ -55,9 +57,14 @@ internal sealed class EtcdctlSide(Side side, IReadOnlyList<string> urls, string 
 
     public void Dispose()
     {
-        side.Dispose();
+        Array.ForEach(_sides, static member => member.Dispose());
         Directory.Delete(_folder, recursive: true);
     }
+
+    // Leases, client URLs, hashes and serializable reads come from local state, and etcdctl picks any member.
+    private Task CatchUpAsync() => Task.WhenAll(_sides.Select(static member =>
+        Eng.Cluster.WaitAsync($"linearizable read at {member.Name}", TimeSpan.FromMinutes(2), async () =>
+            await member.AskAsync(new RangeRequest { Key = ByteString.CopyFromUtf8("a") }) is ['{', ..])));
 
     private async Task LookAtMembersAsync()
     {
@@ -84,6 +91,7 @@ internal sealed class EtcdctlSide(Side side, IReadOnlyList<string> urls, string 
         var run = await EtcdctlRun.OfAsync(
             [.. words.Split(' '), "--endpoints", endpoints, "-w", shown],
             call.Input.Replace("{begin}", $"{_begin + 1}", StringComparison.Ordinal), call.Until);
+        await CatchUpAsync();
         if (call.Command is "member" or "move-leader")
         {
             await LookAtMembersAsync();
@@ -91,7 +99,6 @@ internal sealed class EtcdctlSide(Side side, IReadOnlyList<string> urls, string 
 
         // Parse the id of a newly granted lease from the output.
         lease = lease == 0 ? (await side.ReadLeasesAsync()).FirstOrDefault() : lease;
-        await side.ReadAsync(new RangeRequest { Key = ByteString.CopyFromUtf8("a") });
         var output = run.Output.Replace(_folder, "FOLDER", StringComparison.Ordinal);
         var errors = run.Errors.Split('\n').Where(static line => !line.StartsWith('{'));
         return $"{_masks.Apply(call, output, lease)}\n{_masks.Apply(call, string.Join('\n', errors), lease)}\n"

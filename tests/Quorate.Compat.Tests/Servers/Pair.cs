@@ -80,5 +80,5 @@ public abstract class Pair(int members, params string[] flags) : IAsyncLifetime
 /// <summary>Single-member clusters of etcd and Quorate.</summary>
 public sealed class LoneMembers() : Pair(members: 1);
 
-/// <summary>Three-member clusters of etcd and Quorate.</summary>
-public sealed class ThreeMembers() : Pair(members: 3);
+/// <summary>Three-member clusters of etcd and Quorate, which keep their leaders through a short stall.</summary>
+public sealed class ThreeMembers() : Pair(members: 3, "--election-timeout", "3000");
