@@ -8,9 +8,9 @@ public sealed class LeaseCommandTests(RealNode node) : IClassFixture<RealNode>
     [Fact]
     public async Task Lease_is_renewed_until_control_c()
     {
-        var lease = await GrantAsync("3");
+        var lease = await GrantAsync("9");
         using var renewing = LongRun.Start(node, "lease", "keep-alive", lease);
-        var line = $"lease {lease} keepalived with TTL(3)\n";
+        var line = $"lease {lease} keepalived with TTL(9)\n";
         await renewing.AwaitAsync($"{line}{line}");
 
         var run = await renewing.StopAsync();
@@ -21,7 +21,7 @@ public sealed class LeaseCommandTests(RealNode node) : IClassFixture<RealNode>
     [Fact]
     public async Task Keep_alive_stops_when_its_lease_ends()
     {
-        var lease = await GrantAsync("3");
+        var lease = await GrantAsync("9");
         using var renewing = LongRun.Start(node, "lease", "keep-alive", lease);
         await renewing.AwaitAsync("keepalived");
         await node.RunAsync("lease", "revoke", lease);

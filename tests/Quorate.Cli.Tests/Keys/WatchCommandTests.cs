@@ -114,6 +114,7 @@ public sealed class WatchCommandTests : IAsyncLifetime
             _node, "watch a --rev 2\n\nwatch \"b\" c --rev=2\nwatch\nwatsch a\nwatch a --rev few\n", "watch", "-i");
         await watch.AwaitAsync("PUT\na\n1\n");
         await watch.AwaitAsync("PUT\nb\n2\n");
+        await watch.AwaitErrorAsync("'few'");
 
         var run = await watch.StopAsync();
 

@@ -16,7 +16,10 @@ public sealed class RecoverProcessTests : IAsyncLifetime
     private readonly NodeCalls _calls = new();
     private readonly Eng.Cluster _cluster;
 
-    public RecoverProcessTests() => _cluster = new(_directory, FreePorts.TakeRow(30), nodes: 3, Build.UnderTest);
+    public RecoverProcessTests() => _cluster = new(_directory, FreePorts.TakeRow(30), nodes: 3, Build.UnderTest)
+    {
+        Flags = ["--election-timeout=3000"],
+    };
 
     [FactNeeding(Needs.Unix)]
     public async Task Last_directory_of_three_recovers_all_its_data_and_deleted_members_are_rejected()

@@ -60,6 +60,9 @@ internal sealed class StoredNodes : IAsyncDisposable, ILoggerFactory, ILogger
                 node.ListenClientUrls = node.AdvertiseClientUrls = [ClientUrl(name)];
                 node.ListenPeerUrls = node.AdvertisePeerUrls = [PeerUrl(name)];
                 SetClock(node, clock);
+
+                // These nodes share a real disk with other tests, and a slow fsync must not cause an election.
+                node.ElectionTimeout = TimeSpan.FromSeconds(5);
             });
         }
 
