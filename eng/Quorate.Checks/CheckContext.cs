@@ -41,6 +41,12 @@ internal sealed class CheckContext : Arguments
     /// <summary>Holds the nodes' directories and logs. It is deleted if the check passes.</summary>
     public string Folder { get; }
 
+    /// <summary>
+    /// Node flags for a check that an unplanned election would fail. Short forms share the machine, so a process or an
+    /// fsync may stall for longer than the default election timeout. A killed leader is still replaced at once.
+    /// </summary>
+    public string[] StableLeaderFlags => IsShort ? ["--election-timeout", "3000"] : [];
+
     public int Size(int full, int whenShort) => IsShort ? whenShort : full;
 
     public int Number(string name, int full, int whenShort) => Number(name, Size(full, whenShort));
@@ -81,6 +87,12 @@ internal sealed class CheckContext : Arguments
             Console.WriteLine(e);
         }
 
+        // Before the nodes are killed, which causes more warnings.
+        if (!passed)
+        {
+            PrintLastWarnings();
+        }
+
         await Task.WhenAll(_clusters.Select(cluster => cluster.DisposeAsync().AsTask()));
         if (passed && !_clusters.IsEmpty)
         {
@@ -92,6 +104,22 @@ internal sealed class CheckContext : Arguments
         }
 
         return passed;
+    }
+
+    // CI keeps no files. Lines without a level count as warnings, because startup errors and crashes have none.
+    private void PrintLastWarnings()
+    {
+        const int LinesPerNode = 5, ColumnsMax = 300;
+        foreach (var node in _clusters.SelectMany(static cluster => cluster.AllNodes))
+        {
+            var warnings = node.ReadLog().Where(static line =>
+                line.Split(' ', 3) is not (["", ..] or [_, "info" or "debug" or "trace", _]));
+            foreach (var line in warnings.TakeLast(LinesPerNode))
+            {
+                Console.WriteLine(
+                    $"  {Path.GetRelativePath(Folder, node.Data)} | {line[..Math.Min(line.Length, ColumnsMax)]}");
+            }
+        }
     }
 
     private void DeleteFolder()

@@ -20,7 +20,8 @@ public static class Checker
         foreach (var (index, some) in acknowledged.Chunk(64).Index())
         {
             var node = nodes[index % nodes.Count];
-            var found = await Task.WhenAll(some.Select(write => cluster.Client.GetAsync(node.Url, write.Key)));
+            var found = await Task.WhenAll(
+                some.Select(write => cluster.Client.GetAsync(node.Url, write.Key, waitsForLeader: true)));
             lost.AddRange(
                 some.Zip(found).Where(pair => pair.First.Value != pair.Second).Select(pair => pair.First.Key));
         }

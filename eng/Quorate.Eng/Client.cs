@@ -41,9 +41,13 @@ public sealed class Client(TimeSpan timeout, SslClientAuthenticationOptions? tls
         }
     }
 
-    public async Task<string?> GetAsync(string node, string key)
+    public Task<string?> GetAsync(string node, string key) => GetAsync(node, key, waitsForLeader: false);
+
+    /// <summary>A get that does not wait for a leader fails at once during an election.</summary>
+    public async Task<string?> GetAsync(string node, string key, bool waitsForLeader)
     {
-        using var request = new HttpRequestMessage(HttpMethod.Get, $"{node}/key/{key}");
+        var query = waitsForLeader ? "?wait=10s" : "";
+        using var request = new HttpRequestMessage(HttpMethod.Get, $"{node}/key/{key}{query}");
         request.Headers.Accept.Add(new("application/octet-stream"));
         using var answer = await _http.SendAsync(request);
         if (answer.StatusCode == HttpStatusCode.NotFound)

@@ -27,6 +27,9 @@ public sealed class Cluster : IAsyncDisposable
     /// <summary>The current members. The list is replaced, never modified.</summary>
     public IReadOnlyList<ClusterNode> Nodes => _nodes;
 
+    /// <summary>The members, former members and spares.</summary>
+    public IReadOnlyList<ClusterNode> AllNodes => _made;
+
     public Client Client { get; }
 
     /// <summary>Null for a plaintext cluster.</summary>
@@ -69,9 +72,17 @@ public sealed class Cluster : IAsyncDisposable
     {
         var node = MakeSpare();
         node.Start(["--initial-cluster-state", "existing", .. Flags]);
-        await WaitAsync($"answer of {node.Name}", TimeSpan.FromMinutes(1),
-            async () => await Client.StatusAsync(node.Url) is not null);
+        await WaitForStatusAsync(node);
         return node;
+    }
+
+    /// <summary>Returns a node's status as soon as it responds.</summary>
+    public async Task<NodeStatus> WaitForStatusAsync(ClusterNode node)
+    {
+        NodeStatus? status = null;
+        await WaitAsync($"status of {node.Name}", TimeSpan.FromMinutes(1),
+            async () => (status = await Client.StatusAsync(node.Url)) is not null);
+        return status!;
     }
 
     /// <summary>Updates the node list after a member was added, removed or replaced.</summary>

@@ -132,6 +132,10 @@ public sealed class ClusterNode(
             : [.. data.EnumerateDirectories(folder).SelectMany(below => below.EnumerateFiles(name))];
     }
 
+    /// <summary>Whether a complete checkpoint covers this entry. Its segment files exist before that.</summary>
+    public bool HasCheckpoint(long index) =>
+        FindFiles("snapshots*/*.snap").Any(root => Convert.ToInt64(root.Name[..16], 16) >= index);
+
     /// <summary>The lines that it has logged so far, over all its starts.</summary>
     public IReadOnlyList<string> ReadLog() => [.. _earlierLines, .. _process?.Lines ?? []];
 

@@ -9,6 +9,7 @@ namespace Quorate.Checks;
 /// </summary>
 internal sealed class Contention(CheckContext context) : ICheck
 {
+    private const int ReservationMs = 2000, StallsMax = 2;
     private readonly int _clientCount = Math.Max(1, context.Number("--clients", 32, whenShort: 8));
     private readonly int _adds = context.Number("--adds", 1000, whenShort: 25);
     private readonly Cluster _cluster = context.NewCluster(nodes: 3);
@@ -18,7 +19,9 @@ internal sealed class Contention(CheckContext context) : ICheck
 
     public async Task<bool> RunAsync()
     {
+        _cluster.Flags = context.StableLeaderFlags;
         await _cluster.StartAllAsync();
+        await _cluster.WaitForHealthAsync(TimeSpan.FromMinutes(1));
         _clients = [.. Enumerable.Range(0, _clientCount).Select(i => new QuorateClient(_cluster.Nodes[i % 3].Url))];
         var passed = await CountAsync("adjusts", isBlind: true) & await CountAsync("read-and-put", isBlind: false)
             & await PrevailAsync() & await FillAsync();
@@ -74,7 +77,7 @@ internal sealed class Contention(CheckContext context) : ICheck
         Volatile.Write(ref isOver, true);
         await writers;
         Console.WriteLine($"all 16 writers continued after each; {puts.Sum()} puts, none failed");
-        return won == 20 && (context.IsShort || longest < 2000);
+        return won == 20 && (context.IsShort || longest < ReservationMs);
 
         Task AwaitWritersAsync()
         {
@@ -85,8 +88,8 @@ internal sealed class Contention(CheckContext context) : ICheck
 
         async Task<(int Won, long LongestMs)> TryTwentyAsync(bool hasPriority)
         {
-            var (commits, longestMs) = (0, 0L);
-            for (var i = 0; i < 20; i++)
+            var (commits, stalls, longestMs) = (0, 0, 0L);
+            for (var i = 0; i < 20 + Math.Min(stalls, StallsMax); i++)
             {
                 await AwaitWritersAsync();
                 var clock = Stopwatch.StartNew();
@@ -95,7 +98,11 @@ internal sealed class Contention(CheckContext context) : ICheck
                 tx.Put("hot/count", $"{await tx.ScanAsync(KeyRange.Prefix("hot/")).CountAsync()}");
                 await Task.Delay(50);
                 await ((Task)tx.CommitAsync()).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-                commits += tx.State == TransactionState.Committed ? 1 : 0;
+
+                // Priority guarantees nothing to a transaction that outlasts its reservation.
+                var isCommitted = tx.State == TransactionState.Committed;
+                commits += isCommitted ? 1 : 0;
+                stalls += !isCommitted && clock.ElapsedMilliseconds >= ReservationMs ? 1 : 0;
                 longestMs = Math.Max(longestMs, clock.ElapsedMilliseconds);
             }
 

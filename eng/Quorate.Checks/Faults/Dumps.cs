@@ -16,7 +16,9 @@ internal sealed class Dumps(CheckContext context) : ICheck
 
     public async Task<bool> RunAsync()
     {
+        _cluster.Flags = context.StableLeaderFlags;
         await _cluster.StartAllAsync();
+        await _cluster.WaitForHealthAsync(TimeSpan.FromMinutes(1));
         File.WriteAllLines(
             Path.Combine(context.Folder, "first.jsonl"), Enumerable.Range(0, _mib * 1024).Select(LineOf));
         string[] commands =

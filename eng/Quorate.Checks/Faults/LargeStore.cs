@@ -60,11 +60,6 @@ internal sealed class LargeStore(CheckContext context) : ICheck
         {
             _report.Line();
             _report.Line($"Error: {e.Message}");
-            foreach (var node in _started)
-            {
-                Console.Error.WriteLine(
-                    $"The end of {node.Name}'s log:\n{string.Join('\n', node.ReadLog().TakeLast(20))}");
-            }
         }
         finally
         {

@@ -37,7 +37,9 @@ internal sealed class LeaseExpiry(CheckContext context) : ICheck
         foreach (var (name, disturb) in Faults.Where(fault => _parts.Contains(fault.Name)))
         {
             await using var cluster = context.NewCluster(nodes: 3, name);
+            cluster.Flags = context.StableLeaderFlags;
             var leader = await cluster.StartAllAsync();
+            await cluster.WaitForHealthAsync(Patience);
             using var channel = GrpcChannel.ForAddress(cluster.Nodes.First(node => node != leader).Url);
             var ends = await GrantAsync(channel);
             using var over = new CancellationTokenSource();

@@ -28,6 +28,7 @@ internal sealed class LockRelease(CheckContext context) : ICheck
     public async Task<bool> RunAsync()
     {
         await _cluster.StartAllAsync();
+        await _cluster.WaitForHealthAsync(TimeSpan.FromMinutes(1));
         var passed = true;
         if (_parts.Contains("pause"))
         {

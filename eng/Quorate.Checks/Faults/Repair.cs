@@ -19,13 +19,16 @@ internal sealed class Repair(CheckContext context) : ICheck
     public async Task<bool> RunAsync()
     {
         await using var cluster = context.NewCluster(nodes: 3);
+        cluster.Flags = context.StableLeaderFlags;
         var value = $"{Guid.NewGuid()}".PadRight(ValueBytes, '.');
         await FillAsync(cluster, await cluster.StartAllAsync(), value);
         var leader = await cluster.WaitForLeaderAsync(Patience);
         var followers = cluster.Nodes.Where(node => node != leader).ToList();
         var damaged = followers[0];
-        await cluster.WaitForCaughtUpAsync(damaged, leader, Patience);
-        await Cluster.WaitAsync("checkpoint", Patience, () => FindSegment(damaged, value) is not null);
+
+        // A follower that still lacked ten values would exceed the traffic limit. The first checkpoint has key0.
+        await cluster.WaitForHealthAsync(Patience);
+        await Cluster.WaitAsync("checkpoint", Patience, () => damaged.HasCheckpoint(index: 1));
         await followers[1].StopAsync();
 
         var (path, before) = (FindSegment(damaged, value)!, await MeasureTrafficAsync(damaged));

@@ -82,6 +82,13 @@ internal sealed class Rot(CheckContext context) : ICheck
         var leader = await cluster.WaitForLeaderAsync(Patience);
         var hurt = cluster.Nodes.First(node => node != leader);
         var value = await MarkAsync(cluster, leader);
+        if (kind.Pattern == Segments)
+        {
+            // A node that stops deletes the segments of an unfinished checkpoint.
+            var marked = (await cluster.WaitForStatusAsync(leader)).Commit;
+            await Cluster.WaitAsync("checkpoint", Patience, () => hurt.HasCheckpoint(marked));
+        }
+
         await Cluster.WaitAsync(kind.Name, Patience, () => Choose(hurt, kind, value) is not null);
         var (logged, moment) = (hurt.ReadLog().Count, Stopwatch.GetTimestamp());
         if (!isRunning)
@@ -119,7 +126,7 @@ internal sealed class Rot(CheckContext context) : ICheck
         await using var origin = NewLone(0);
         var node = await origin.StartAllAsync();
         var value = await MarkAsync(origin, node);
-        var marked = (await origin.Client.StatusAsync(node.Url))!.Applied;
+        var marked = (await origin.WaitForStatusAsync(node)).Applied;
         var writers = new Writers(origin, _connections, "write");
         writers.Start();
         await origin.WriteUntilTrimmedAsync(node, marked, Patience);
@@ -157,12 +164,11 @@ internal sealed class Rot(CheckContext context) : ICheck
     private static async Task StopAfterCheckpointAsync(Cluster lone)
     {
         var node = lone.Nodes[0];
-        var applied = (await lone.Client.StatusAsync(node.Url))!.Applied;
+        var applied = (await lone.WaitForStatusAsync(node)).Applied;
         await lone.StopAllAsync();
         lone.Flags = ["--snapshot-count", "1"];
         await lone.StartAllAsync();
-        await Cluster.WaitAsync("checkpoint", Patience, () =>
-            node.FindFiles("snapshots/*.snap").Any(root => Convert.ToInt64(root.Name[..16], 16) >= applied));
+        await Cluster.WaitAsync("checkpoint", Patience, () => node.HasCheckpoint(applied));
         await lone.StopAllAsync();
     }
 
@@ -210,15 +216,26 @@ internal sealed class Rot(CheckContext context) : ICheck
             lost == 0 && kind.IsValue && await ReadAsync(lone, node, value));
     }
 
-    // A checkpoint that merges small segments may replace the file before the scrubber reads it.
-    private static Task WaitForReportAsync(ClusterNode node, Kind kind, string value, string damaged) =>
-        Cluster.WaitAsync("report", Patience, async () =>
+    // A checkpoint that merges small segments may replace the root before the scrubber reads it. The new root has the
+    // same name if that checkpoint began before the first entry was applied.
+    private static Task WaitForReportAsync(ClusterNode node, Kind kind, string value, string damaged)
+    {
+        var damagedAt = File.GetLastWriteTimeUtc(damaged);
+        return Cluster.WaitAsync("report", Patience, async () =>
         {
-            var isReplaced = kind.Pattern != Segments && string.CompareOrdinal(Choose(node, kind, value), damaged) > 0;
+            var isReplaced = kind.Pattern != Segments
+                && (string.CompareOrdinal(Choose(node, kind, value), damaged) > 0
+                    || (new FileInfo(damaged) is { Exists: true } file && file.LastWriteTimeUtc != damagedAt));
             var isReported = FindReport(node, 0) is not null;
-            damaged = isReplaced && !isReported ? await DamageAsync(node, kind, value) : damaged;
+            if (isReplaced && !isReported)
+            {
+                damaged = await DamageAsync(node, kind, value);
+                damagedAt = File.GetLastWriteTimeUtc(damaged);
+            }
+
             return isReported;
         });
+    }
 
     // Writes a value that can be found in the files.
     private async Task<string> MarkAsync(Cluster cluster, ClusterNode node)
@@ -259,7 +276,7 @@ internal sealed class Rot(CheckContext context) : ICheck
 
                 return path is not null;
             }
-            catch (FileNotFoundException)
+            catch (IOException e) when (IsDeleted(e))
             {
                 return false;
             }
@@ -278,11 +295,14 @@ internal sealed class Rot(CheckContext context) : ICheck
                 : kind.IsOldest ? files.Find(path => WrittenBytes(path) >= kind.BytesMin)
                 : files.FindLast(path => WrittenBytes(path) >= kind.BytesMin);
         }
-        catch (FileNotFoundException)
+        catch (IOException e) when (IsDeleted(e))
         {
             return null;
         }
     }
+
+    // A node shortens a large segment in steps before it deletes the file.
+    private static bool IsDeleted(IOException e) => e is FileNotFoundException or EndOfStreamException;
 
     private static string? FindReport(ClusterNode node, int skipped) =>
         node.ReadLog().Skip(skipped).FirstOrDefault(static line => line.Contains("damage", StringComparison.Ordinal));

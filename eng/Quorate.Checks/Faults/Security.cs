@@ -43,6 +43,7 @@ internal sealed class Security(CheckContext context) : ICheck
         await _nextCa.IssueAsync();
         File.AppendAllText(_live.CaFile, File.ReadAllText(_nextCa.CaFile));
 
+        Cluster.Flags = context.StableLeaderFlags;
         foreach (var node in Cluster.Nodes)
         {
             Cluster.Start(node);
@@ -54,6 +55,8 @@ internal sealed class Security(CheckContext context) : ICheck
         _root = Accounts.Headers(await Accounts.LoginAsync(admin, Accounts.Root));
         _user = Accounts.Headers(await Accounts.LoginAsync(admin, Accounts.User));
 
+        // The health check is a linearizable read, so afterwards every node knows the users and their tokens.
+        await Cluster.WaitForHealthAsync(Patience);
         try
         {
             foreach (var part in _parts)
@@ -85,10 +88,10 @@ internal sealed class Security(CheckContext context) : ICheck
         [
             ("quorate cert --renew", () => _live.IssueAsync("--renew")),
             ("new keys, renamed into place",
-                async () => await InstallAsync(await WithNewKeysAsync("renamed"), File.Move)),
+                async () => await InstallAsync(await WithNewKeysAsync("renamed"), Rename)),
             ("new keys, overwritten in place",
-                async () => await InstallAsync(await WithNewKeysAsync("copied"), File.Copy)),
-            ("new CA", () => InstallAsync(_nextCa, File.Copy)),
+                async () => await InstallAsync(await WithNewKeysAsync("copied"), Overwrite)),
+            ("new CA", () => InstallAsync(_nextCa, Overwrite)),
         ];
         Console.WriteLine(
             "| rotation | until new connections to all client and peer ports get the new certificate, s |");
@@ -121,7 +124,7 @@ internal sealed class Security(CheckContext context) : ICheck
         // Peers keep their connections, so only a restart shows which certificates they present when they dial.
         var follower = Cluster.Nodes.Last(node => node.Name != before.Leader);
         await follower.StopAsync();
-        File.Copy(_nextCa.CaFile, _live.CaFile, overwrite: true);
+        Overwrite(_nextCa.CaFile, _live.CaFile);
         Cluster.Start(follower);
         await using var client = new Eng.Client(Patience, _live.ClientOptions());
         await Cluster.WaitAsync($"return of {follower.Name}", Patience, () => client.IsHealthyAsync(follower.Url));
@@ -141,20 +144,29 @@ internal sealed class Security(CheckContext context) : ICheck
     }
 
     // For two seconds no key matches its certificate, as when an operator copies the files one by one.
-    private async Task InstallAsync(Certificates source, Action<string, string, bool> replace)
+    private async Task InstallAsync(Certificates source, Action<string, string> replace)
     {
         foreach (var stem in Certificates.Stems)
         {
-            replace(source.KeyFile(stem), _live.KeyFile(stem), true);
+            replace(source.KeyFile(stem), _live.KeyFile(stem));
         }
 
         await Task.Delay(TimeSpan.FromSeconds(2));
         foreach (var stem in Certificates.Stems)
         {
-            replace(source.CertFile(stem), _live.CertFile(stem), true);
+            replace(source.CertFile(stem), _live.CertFile(stem));
         }
 
         _live.ReloadClient();
+    }
+
+    private static void Rename(string source, string target) => File.Move(source, target, overwrite: true);
+
+    // Unlike cp, File.Copy locks its target, so it fails if a node is reading the file for a handshake.
+    private static void Overwrite(string source, string target)
+    {
+        using var file = new FileStream(target, FileMode.Create, FileAccess.Write, FileShare.ReadWrite);
+        file.Write(File.ReadAllBytes(source));
     }
 
     private string Thumbprint(string stem)
@@ -298,7 +310,7 @@ internal sealed class Security(CheckContext context) : ICheck
             await RequestAsync(channel, isPut: false);
             await Task.WhenAll(Enumerable.Range(0, clientsPerNode).Select(async _ =>
             {
-                for (var isPut = true; !stop.IsCancellationRequested; isPut = !isPut)
+                for (var isPut = true; !stop.IsCancellationRequested || latencies.IsEmpty; isPut = !isPut)
                 {
                     var startedAt = Stopwatch.GetTimestamp();
                     await RequestAsync(channel, isPut);

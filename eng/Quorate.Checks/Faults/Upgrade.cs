@@ -85,7 +85,7 @@ internal sealed class Upgrade(CheckContext context) : ICheck
             node.Build = _old ?? PreviousRelease.Build;
         }
 
-        _cluster.Flags = ["--snapshot-count", "1000"];
+        _cluster.Flags = ["--snapshot-count", "1000", .. context.StableLeaderFlags];
         await _cluster.StartAllAsync();
 
         // By default, a channel backs off for longer and longer while its node is down.
@@ -150,12 +150,13 @@ internal sealed class Upgrade(CheckContext context) : ICheck
         var logged = to.ReadLog().Count;
         await UnderLoadAsync();
         await _cluster.Client.CompactAsync(from.Url);
-        await _cluster.WriteUntilTrimmedAsync(from, (await _cluster.Client.StatusAsync(from.Url))!.Commit, Patience);
+        await _cluster.WriteUntilTrimmedAsync(from, (await _cluster.WaitForStatusAsync(from)).Commit, Patience);
         _cluster.Start(to);
         await _cluster.WaitForCaughtUpAsync(to, from, Patience);
+        await Cluster.WaitAsync($"snapshot in the log of {to.Name}", Patience, () =>
+            to.ReadLog().Skip(logged).Any(line => line.Contains("Received a snapshot", StringComparison.Ordinal)));
         Check(
-            to.ReadLog().Skip(logged).Any(line => line.Contains("Received a snapshot", StringComparison.Ordinal))
-            && await _cluster.Client.StatusAsync(from.Url) is { IsLeader: true },
+            (await _cluster.WaitForStatusAsync(from)).IsLeader,
             $"{to.Name} did not receive a snapshot from {from.Name}");
     }
 
