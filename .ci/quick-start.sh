@@ -113,7 +113,7 @@ kill_leader() {
   for port in "${ports[@]}"; do
     [ "$port" != "$leader" ] || continue
     put_until_done "$port" "{\"after\":\"$port\"}"
-    response=$(curl -s -S --fail-with-body --max-time 15 "http://127.0.0.1:$port/key/after?timeout=10s")
+    response=$(curl -s -S --fail-with-body --max-time 15 "http://127.0.0.1:$port/key/after?wait=10s")
     [ "$response" = "{\"after\":\"$port\"}" ] || fail "port $port returned '$response' after the leader was killed"
   done
   echo "Killed the leader (process $killed). Both other nodes accept writes."

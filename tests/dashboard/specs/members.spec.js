@@ -7,7 +7,7 @@ test('the page of a follower transfers the leadership, by keyboard', async ({ pa
   const [follower, target] = cluster.nodes.filter((node) => node !== leader);
   await open(page, follower, 'members');
 
-  await page.getByRole('button', { name: `Make leader: ${target.name}` }).focus();
+  await page.getByRole('button', { name: `Make leader: ${target.name}`, disabled: false }).focus();
   await page.keyboard.press('Enter');
   await expect(side(page, 'After')).toContainText(`led by ${target.name}`);
   await page.keyboard.press('Tab');

@@ -32,7 +32,7 @@ test('the overview shows the members, their logs and this node\'s load', async (
   }).toPass();
 
   await page.setViewportSize({ width: 360, height: 740 });
-  expect(await page.evaluate(() => document.documentElement.scrollWidth)).toBe(360);
+  await expect.poll(() => page.evaluate(() => document.documentElement.scrollWidth)).toBe(360);
 });
 
 test('the overview shows the last backup, and the failures of every member', async ({ page }) => {

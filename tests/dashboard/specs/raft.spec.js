@@ -50,7 +50,8 @@ test('the view shows the real messages and log of a write', async ({ page, dev, 
   await write(page, key);
 
   await expect.poll(() => page.evaluate(() => window.seen)).toEqual(expect.arrayContaining(['append', 'stored']));
-  expect(await (await fetch(`${dev.nodeUrl('n2')}/key/${encodeURIComponent(key)}`)).json()).toEqual({ [key]: 'green' });
+  const stored = await fetch(`${dev.nodeUrl('n2')}/key/${encodeURIComponent(key)}?wait=30s`);
+  expect(await stored.json()).toEqual({ [key]: 'green' });
   await expect(page.locator('.raft-write-result')).toContainText(key);
   await expect(async () => {
     const { commit } = await statusOf(dev, 'n3');

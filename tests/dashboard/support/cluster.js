@@ -1,4 +1,5 @@
 import { execFile, spawn } from 'node:child_process';
+import { randomInt } from 'node:crypto';
 import { once } from 'node:events';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { createServer } from 'node:net';
@@ -36,11 +37,20 @@ export function startProcess(args) {
   return running;
 }
 
+// Below the ephemeral ports, so that no connection or other listener takes the port of a node that is not running.
+let nextPort = randomInt(19_000, 21_000);
+
 export async function freePorts(count) {
-  const servers = Array.from({ length: count }, () => createServer().listen(0, '127.0.0.1'));
-  await Promise.all(servers.map((server) => once(server, 'listening')));
-  const ports = servers.map((server) => server.address().port);
-  await Promise.all(servers.map((server) => once(server.close(), 'close')));
+  const ports = [];
+  while (ports.length < count) {
+    const port = nextPort++;
+    const server = createServer().listen(port, '127.0.0.1');
+    if (await once(server, 'listening').catch(() => false)) {
+      await once(server.close(), 'close');
+      ports.push(port);
+    }
+  }
+
   return ports;
 }
 
@@ -71,10 +81,11 @@ class Node {
 
   /** Starts it, and waits until it accepts connections. */
   async start() {
+    // The page does not retry a request that an election fails, so a short stall must not cause one.
     this.process = startProcess([
       'serve', '--name', this.name, '--data-dir', this.directory, '--listen-client-urls', this.url,
       '--advertise-client-urls', this.url, '--listen-peer-urls', this.peerUrl,
-      '--initial-advertise-peer-urls', this.peerUrl, '--bcrypt-cost', '4', ...this.args]);
+      '--initial-advertise-peer-urls', this.peerUrl, '--bcrypt-cost', '4', '--election-timeout', '3000', ...this.args]);
     await until(`${this.name} to start`, async () => !this.isRunning || (await fetch(`${this.url}/version`)).ok);
     if (!this.isRunning) throw new Error(`${this.name} exited at startup:\n${this.process.output}`);
   }
@@ -136,7 +147,8 @@ export class Cluster {
   leader() {
     return until('a leader', async () => {
       const { leader } = await this.http('GET', '/status');
-      return this.running.find((node) => node.name === leader.id);
+      const node = this.running.find(({ name }) => name === leader.id);
+      return node && (await this.http('GET', '/status', undefined, node)).role === 'leader' && node;
     });
   }
 
