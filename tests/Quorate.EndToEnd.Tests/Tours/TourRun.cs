@@ -38,6 +38,8 @@ internal sealed class TourRun : IDisposable
             export PATH='{PathOf("bin")}':"$PATH" QUORATE=quorate BALSA_ROOM='{PathOf("balsa")}'
             export HOME='{work}' TMPDIR='{temporary}' {TourWindows.Room}='{windows}'
             export {TourWindows.AreTerminals}={(hasTerminals ? "yes" : "no")}
+            # The pages assume that the leader changes only when they say so, even if a process or the disk stalls.
+            export QUORATE_ELECTION_TIMEOUT=3000 QUORATE_ELECTION_TIMEOUT_MAX=4000
             cd '{work}'
             ln -s '{Path.Combine(Checkout.Root, "samples")}' samples
             exec bash '{PathOf("script")}' 3>'{PathOf("reached")}' >'{PathOf("output")}' 2>&1
