@@ -14,7 +14,6 @@ public sealed class CompletionTests(RealNode node) : IClassFixture<RealNode>
     [InlineData("check perf --load=m", "--load=m --load=medium")]
     [InlineData("completion z", "zsh")]
     [InlineData("snapshot save ", "")]
-    [InlineData("get --endpoints 127.0.0.1:1 ", "")]
     [InlineData("get --timeout never ", "")]
     [InlineData("get --timeout ", "")]
     [InlineData("get -w ", "fields json simple table wide")]
@@ -23,11 +22,17 @@ public sealed class CompletionTests(RealNode node) : IClassFixture<RealNode>
         Assert.Equal(offered, string.Join(' ', await CompleteAsync(typed)));
 
     [Fact]
+    public async Task Unreachable_node_offers_no_keys() =>
+        Assert.Empty(await CompleteAsync($"get --endpoints {FreePorts.TakeAddress()} "));
+
+    [Fact]
     public async Task Keys_and_members_come_from_the_cluster_that_the_line_names()
     {
         var many = string.Concat(Enumerable.Range(0, 120).Select(static i => $"put app/many/{i} 1\n"));
         await node.RunWithAsync($"\n{many}put \"app/with blank\" 1\nput \"app/x\\ny\" 1\nput zoo 1\n\n\n", "txn");
-        var at = $"--endpoints {node.Endpoint}";
+
+        // By default, completion silently gives up after two seconds.
+        var at = $"--endpoints {node.Endpoint} --timeout 30s";
 
         Assert.Equal(["app/", "zoo"], await CompleteAsync($"get {at} --prefix "));
         Assert.Equal(["app/many/", "app/with blank"], await CompleteAsync($"{at} del app/"));

@@ -22,13 +22,10 @@ public sealed class PortOwnerTests
     [Fact]
     public void A_free_port_is_free()
     {
-        using var listener = new TcpListener(IPAddress.Loopback, 0);
-        listener.Start();
-        var port = ((IPEndPoint)listener.LocalEndpoint).Port;
-        listener.Stop();
+        var port = FreePorts.Take();
 
-        Assert.Null(PortOwner.WhyTaken(IPAddress.Loopback, port));
         Assert.Null(PortOwner.Find(port));
+        Assert.Null(PortOwner.WhyTaken(IPAddress.Loopback, port));
     }
 
     [Fact]

@@ -42,7 +42,7 @@ public sealed class S3DrillTests(ITestOutputHelper output) : IAsyncLifetime
         var serve = Documented($"serve --backup-dir {Prefix}").Replace("1h", "1s").Replace("24", $"{Keep}");
         _cluster = new Eng.Cluster(_folder, FreePorts.TakeRow(30), 3, _s3.Apply(Build.UnderTest), certificates)
         {
-            Flags = serve.Split(' ')[2..],
+            Flags = [.. serve.Split(' ')[2..], "--election-timeout=3000"],
         };
     }
 

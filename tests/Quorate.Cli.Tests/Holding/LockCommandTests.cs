@@ -67,11 +67,13 @@ public sealed class LockCommandTests(RealNode node) : IClassFixture<RealNode>
         await AwaitKeysAsync("job/", 0);
     }
 
-    [FactNeeding(Needs.Unix, "sleep")]
+    [FactNeeding(Needs.Unix, "sh", "sleep")]
     public async Task Command_is_stopped_when_the_lock_is_lost()
     {
-        using var held = LongRun.Start(node, "lock", "lost", "--", "sleep", "600");
-        await AwaitKeysAsync("lost/", 1);
+        // The key exists before the lock is acquired, so wait for the command itself.
+        var file = Path.GetTempFileName();
+        using var held = LongRun.Start(node, "lock", "lost", "--", "sh", "-c", "rm $0; exec sleep 600", file);
+        await AwaitAsync(() => Task.FromResult(!File.Exists(file)));
         var key = (await node.RunAsync("get", "lost/", "--prefix", "--keys-only")).Out.Trim();
         await node.RunAsync("lease", "revoke", key.Split('/')[1]);
 

@@ -34,17 +34,19 @@ public sealed class EndpointCommandTests(RealNode node) : IClassFixture<RealNode
     [Fact]
     public async Task Endpoint_that_is_down_fails_the_command_and_does_not_hide_the_others()
     {
+        var down = FreePorts.TakeAddress();
+
         var run = await TestRun.OfAsync(
             ["endpoint", "hashkv"],
             environment:
             [
-                $"ETCDCTL_ENDPOINTS=127.0.0.1:1,{node.Endpoint}", "ETCDCTL_COMMAND_TIMEOUT=2m",
+                $"ETCDCTL_ENDPOINTS={down},{node.Endpoint}", "ETCDCTL_COMMAND_TIMEOUT=2m",
                 "ETCDCTL_DIAL_TIMEOUT=2m", "QUORATE_WRITE_OUT=fields", "ETCDCTL_WRITE_OUT=json",
             ]);
 
         Assert.Equal(1, run.ExitCode);
         Assert.Contains("\"Hash\" : 1084519789", run.Out);
-        Assert.Contains("127.0.0.1:1", run.Error);
+        Assert.Contains(down, run.Error);
     }
 
     [Fact]

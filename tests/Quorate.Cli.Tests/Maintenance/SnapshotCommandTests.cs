@@ -224,7 +224,7 @@ public sealed class SnapshotCommandTests : IAsyncLifetime
     {
         var before = await File.ReadAllBytesAsync(Saved);
 
-        var run = await TestRun.OfAsync(["snapshot", "save", Saved, "--endpoints", "127.0.0.1:1"]);
+        var run = await TestRun.OfAsync(["snapshot", "save", Saved, "--endpoints", FreePorts.TakeAddress()]);
 
         Assert.Equal(5, run.ExitCode);
         Assert.Equal([Saved], Directory.GetFiles(_folder));

@@ -54,14 +54,14 @@ public sealed class AlertProcessTests : IDisposable
         var writers = new Writers(cluster, connections: 4, "load/");
         writers.Start();
 
-        // The second call waits until the first lease expires.
-        foreach (var lease in (int[])[1, 2])
-        {
-            await PostAsync("lease/grant", $$"""{"ID":{{lease}},"TTL":{{(lease == 1 ? 8 : 600)}} }""");
-            await PostAsync("lock/lock", $$"""{"name":"bA==","lease":{{lease}} }""");
-        }
+        // The second call waits for several seconds, which must not count as a slow request.
+        await LockAsync(lease: 1);
+        var waiting = LockAsync(lease: 2);
+        await AwaitScrapesAsync(10);
+        await PostAsync("lease/revoke", """{"ID":1}""");
+        await waiting;
 
-        await prometheus.WaitForAsync("count(count_over_time(quorate_build_info[5m]) > 15) == 3");
+        await AwaitScrapesAsync(15);
         await writers.WaitForMoreAsync(500);
         await writers.StopAsync();
 
@@ -75,6 +75,15 @@ public sealed class AlertProcessTests : IDisposable
         foreach (var query in DashboardQueries().Concat(MetricsOfRules()))
         {
             await prometheus.WaitForAsync(query);
+        }
+
+        Task AwaitScrapesAsync(int count) =>
+            prometheus.WaitForAsync($"count(count_over_time(quorate_build_info[5m]) > {count}) == 3");
+
+        async Task LockAsync(int lease)
+        {
+            await PostAsync("lease/grant", $$"""{"ID":{{lease}},"TTL":600}""");
+            await PostAsync("lock/lock", $$"""{"name":"bA==","lease":{{lease}} }""");
         }
 
         async Task PostAsync(string path, string json) =>

@@ -52,6 +52,9 @@ public sealed partial class DevProcessTests : IDisposable
         var (put, curl) = (dev.AwaitLine("  ./quorate put "), dev.AwaitLine("  curl "));
         dev.AwaitLine("ready: n");
         var written = await TestRun.OfAsync(put.Trim().Split(' ')[1..]);
+
+        // curl reads at n2, which the put does not need for its quorum.
+        await Say("color\ngreen\n", node: 1, ["get", "color", .. put[put.IndexOf("--cacert")..].Split(' ')]);
         using var read = QuorateProcess.StartScript("-c", [], curl);
 
         Assert.Equal(new TestRun(0, "OK\n", ""), written);
@@ -178,9 +181,11 @@ public sealed partial class DevProcessTests : IDisposable
     private static partial Regex DashboardOf();
 
     private QuorateProcess StartDev(params string[] flags) => QuorateProcess.StartWith(
-        [("QUORATE_CALLED_AS", "./quorate")], ["dev", "--data-dir", _directory, "--port-base", $"{_base}", .. flags]);
+        [("QUORATE_CALLED_AS", "./quorate"), ("QUORATE_ELECTION_TIMEOUT", "3000")],
+        ["dev", "--data-dir", _directory, "--port-base", $"{_base}", .. flags]);
 
+    // The "ready" line means that a leader exists. This node may not have heard from it yet.
     private async Task Say(string expected, int node, params string[] args) => Assert.Equal(
         new TestRun(0, expected, ""),
-        await TestRun.OfAsync([.. args, "--endpoints", $"127.0.0.1:{_base + (10 * node)}"]));
+        await TestRun.OfAsync([.. args, "--wait", "30s", "--endpoints", $"127.0.0.1:{_base + (10 * node)}"]));
 }

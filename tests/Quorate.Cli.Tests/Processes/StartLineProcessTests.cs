@@ -179,7 +179,7 @@ public sealed class StartLineProcessTests : IDisposable
             Sample("start.sh"),
             [
                 ("QUORATE", executable), ("BALSA_ROOM", _directory), ("HTTP_SERVER_PORT", $"{client}"),
-                ("RAFT_SERVER_PORT", $"{peer}"),
+                ("RAFT_SERVER_PORT", $"{peer}"), ("QUORATE_ELECTION_TIMEOUT", "3000"),
             ],
             $"{number}"));
     }

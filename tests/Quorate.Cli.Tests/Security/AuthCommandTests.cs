@@ -141,5 +141,6 @@ public sealed class AuthCommandTests(SecuredNode node) : IClassFixture<SecuredNo
     [InlineData("role grant-permission root r", "read\nreadwrite\n")]
     [InlineData("user add ro", "")]
     public async Task Tab_offers_existing_users_and_roles(string typed, string offered) => Assert.Equal(
-        offered, (await TestRun.OfAsync(["__complete", $"quorate {string.Join(' ', node.Flags)} {typed}"])).Out);
+        offered,
+        (await TestRun.OfAsync(["__complete", $"quorate {string.Join(' ', node.Flags)} --timeout 30s {typed}"])).Out);
 }

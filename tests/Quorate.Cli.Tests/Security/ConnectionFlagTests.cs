@@ -51,7 +51,7 @@ public sealed class ConnectionFlagTests(ConnectionFlagTests.TlsNode node) : ICla
     {
         var typed = await TestRun.OfAsync(
             ["put", "app/typed", "v", "--user", "ada", .. node.Flags], interactive: true, keys: new("s3:cret\n"));
-        var line = $"quorate get {string.Join(' ', node.Flags)} --user";
+        var line = $"quorate get {string.Join(' ', node.Flags)} --timeout 30s --user";
         var prompted = await TestRun.OfAsync(["__complete", $"{line} ada app/ty"], interactive: true);
         var completed = await TestRun.OfAsync(["__complete", $"{line} {Login} app/ty"]);
 
