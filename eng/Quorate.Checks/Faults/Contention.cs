@@ -9,7 +9,6 @@ namespace Quorate.Checks;
 /// </summary>
 internal sealed class Contention(CheckContext context) : ICheck
 {
-    private const int ReservationMs = 2000, StallsMax = 2;
     private readonly int _clientCount = Math.Max(1, context.Number("--clients", 32, whenShort: 8));
     private readonly int _adds = context.Number("--adds", 1000, whenShort: 25);
     private readonly Cluster _cluster = context.NewCluster(nodes: 3);
@@ -77,7 +76,7 @@ internal sealed class Contention(CheckContext context) : ICheck
         Volatile.Write(ref isOver, true);
         await writers;
         Console.WriteLine($"all 16 writers continued after each; {puts.Sum()} puts, none failed");
-        return won == 20 && (context.IsShort || longest < ReservationMs);
+        return won == 20 && (context.IsShort || longest < 2000);
 
         Task AwaitWritersAsync()
         {
@@ -88,8 +87,8 @@ internal sealed class Contention(CheckContext context) : ICheck
 
         async Task<(int Won, long LongestMs)> TryTwentyAsync(bool hasPriority)
         {
-            var (commits, stalls, longestMs) = (0, 0, 0L);
-            for (var i = 0; i < 20 + Math.Min(stalls, StallsMax); i++)
+            var (commits, longestMs) = (0, 0L);
+            for (var i = 0; i < 20; i++)
             {
                 await AwaitWritersAsync();
                 var clock = Stopwatch.StartNew();
@@ -98,11 +97,7 @@ internal sealed class Contention(CheckContext context) : ICheck
                 tx.Put("hot/count", $"{await tx.ScanAsync(KeyRange.Prefix("hot/")).CountAsync()}");
                 await Task.Delay(50);
                 await ((Task)tx.CommitAsync()).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-
-                // Priority guarantees nothing to a transaction that outlasts its reservation.
-                var isCommitted = tx.State == TransactionState.Committed;
-                commits += isCommitted ? 1 : 0;
-                stalls += !isCommitted && clock.ElapsedMilliseconds >= ReservationMs ? 1 : 0;
+                commits += tx.State == TransactionState.Committed ? 1 : 0;
                 longestMs = Math.Max(longestMs, clock.ElapsedMilliseconds);
             }
 

@@ -109,6 +109,7 @@ internal sealed class FullDisk(CheckContext context) : ICheck
 
     private async Task<bool> RunClusterAsync()
     {
+        _cluster.Flags = context.StableLeaderFlags;
         await _cluster.StartAllAsync();
         var writers = new Writers(_cluster, _connections, "write");
         writers.Start();

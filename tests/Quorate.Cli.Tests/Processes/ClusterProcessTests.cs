@@ -98,8 +98,8 @@ public sealed class ClusterProcessTests : IAsyncLifetime
     private Node Start()
     {
         var node = _cluster.MakeSpare();
-        node.Start(["--initial-cluster", $"{node.Name}={node.PeerUrl}", "--initial-cluster-state", "existing"])
-            .AwaitLine("Serving clients");
+        string[] flags = ["--initial-cluster-state=existing", "--election-timeout=3000"];
+        node.Start(["--initial-cluster", $"{node.Name}={node.PeerUrl}", .. flags]).AwaitLine("Serving clients");
         return new Node(new Uri(node.Url).Authority, new Uri(node.PeerUrl).Authority);
     }
 
