@@ -4,8 +4,8 @@ using System.Text;
 namespace Quorate.Load;
 
 /// <summary>
-/// A minimal gRPC client on raw HTTP/2 frames, with one stream per request. It implements only enough of RFC 9113 to
-/// send fixed headers and read each request's outcome.
+/// A minimal gRPC client on raw HTTP/2 frames, with one stream per request in flight. It implements only enough of
+/// RFC 9113 to send fixed headers and read each request's outcome.
 /// </summary>
 internal sealed class GrpcWire : IWire
 {
@@ -24,14 +24,20 @@ internal sealed class GrpcWire : IWire
     private readonly byte[][] _headers;
     private readonly byte[] _watchHeaders;
     private readonly Dictionary<int, Request> _inFlight = [];
+    private readonly bool _keepsStreamsOpen;
+    private readonly Dictionary<int, KeepAliveStream> _open = [];
+    private readonly List<KeepAliveStream> _idle = [];
 
     private WatchMessages? _watch;
     private int _lastStream = -1;
     private int _streamsMax = StreamsAtFirst;
     private long _received;
 
-    // The request data that flow control has blocked, and the send windows of the connection and its stream.
+    // The request data that flow control has blocked. It belongs to a keep-alive stream, or else to the last stream.
     private ReadOnlyMemory<byte> _unsent;
+    private KeepAliveStream? _renewing;
+
+    // The send windows of the connection and of the last stream.
     private long _window = WindowAtFirst;
     private long _streamWindow;
     private int _streamWindowAtFirst = WindowAtFirst;
@@ -39,6 +45,7 @@ internal sealed class GrpcWire : IWire
     public GrpcWire(string endpoint, LoadOptions options, byte[] value)
     {
         _requests = new GrpcRequests(options, value);
+        _keepsStreamsOpen = options.KeepsStreamsOpen;
         _headers = [
             .. Enum.GetValues<OperationKind>()
                 .Select(kind => HeadersOf(_requests.PathOf(kind), endpoint, options.Token)),
@@ -76,17 +83,23 @@ internal sealed class GrpcWire : IWire
 
     public ReadOnlyMemory<byte> Written => _output.Written;
 
+    private int SendingStream => _renewing?.Id ?? _lastStream;
+
+    private long SendWindow =>
+        Math.Min(_window, _renewing is null ? _streamWindow : _streamWindowAtFirst + _renewing.Credit);
+
     public void Clear() => _output.Clear();
 
     public void Write(Operation operation, long now)
     {
-        _lastStream += 2;
-        _inFlight.Add(_lastStream, new Request(operation, now, AnswerKind.None));
-        var headers = _headers[(int)operation.Kind];
-        AppendHead(headers.Length, FrameType.Headers, EndHeaders, _lastStream);
-        _output.Append(headers);
+        _renewing = _keepsStreamsOpen && operation.Kind == OperationKind.Renew ? TakeKeepAliveStream() : null;
+        if (_renewing is null)
+        {
+            OpenStream(_headers[(int)operation.Kind]);
+        }
+
+        _inFlight.Add(SendingStream, new Request(operation, now, AnswerKind.None));
         _unsent = _requests.Make(operation);
-        _streamWindow = _streamWindowAtFirst;
         SendOn();
     }
 
@@ -95,9 +108,7 @@ internal sealed class GrpcWire : IWire
     /// </summary>
     public WatchMessages Watch(int watchers)
     {
-        _lastStream += 2;
-        AppendHead(_watchHeaders.Length, FrameType.Headers, EndHeaders, _lastStream);
-        _output.Append(_watchHeaders);
+        OpenStream(_watchHeaders);
         for (var i = 0; i < watchers; i++)
         {
             var creation = GrpcRequests.WatchAll;
@@ -129,18 +140,59 @@ internal sealed class GrpcWire : IWire
         return true;
     }
 
+    private void OpenStream(byte[] headers)
+    {
+        _lastStream += 2;
+        _streamWindow = _streamWindowAtFirst;
+        AppendHead(headers.Length, FrameType.Headers, EndHeaders, _lastStream);
+        _output.Append(headers);
+    }
+
+    private KeepAliveStream TakeKeepAliveStream()
+    {
+        if (_idle is [.., var idle])
+        {
+            _idle.RemoveAt(_idle.Count - 1);
+            return idle;
+        }
+
+        OpenStream(_headers[(int)OperationKind.Renew]);
+        return _open[_lastStream] = new KeepAliveStream(_lastStream);
+    }
+
+    // Returns false if it is not an open keep-alive stream.
+    private bool TryForget(int stream)
+    {
+        if (!_open.Remove(stream, out var closed))
+        {
+            return false;
+        }
+
+        _idle.Remove(closed);
+        _unsent = closed == _renewing ? default : _unsent;
+        return true;
+    }
+
     private void Take(FrameType type, byte flags, int stream, ReadOnlySpan<byte> payload, out Answer answer)
     {
         answer = default;
         switch (type)
         {
             case FrameType.Data:
-                TakeData(stream, (flags & Padded) == 0 ? payload : payload[1..^payload[0]], payload.Length);
+                answer = TakeData(stream, (flags & Padded) == 0 ? payload : payload[1..^payload[0]], payload.Length);
                 break;
             case FrameType.Headers when (flags & EndStream) != 0:
+                if (TryForget(stream))
+                {
+                    // The stream counts toward the server's limit until both sides have closed it.
+                    AppendHead(4, FrameType.ResetStream, 0, stream);
+                    _output.Take(4).Clear();
+                }
+
                 answer = End(stream, payload);
                 break;
             case FrameType.ResetStream:
+                TryForget(stream);
                 answer = End(stream, "reset");
                 break;
             case FrameType.Settings when (flags & Acknowledged) == 0:
@@ -158,7 +210,7 @@ internal sealed class GrpcWire : IWire
         }
     }
 
-    private void TakeData(int stream, ReadOnlySpan<byte> data, int frameBytes)
+    private Answer TakeData(int stream, ReadOnlySpan<byte> data, int frameBytes)
     {
         _received += frameBytes;
         if (_received >= WindowStep / 2)
@@ -168,6 +220,10 @@ internal sealed class GrpcWire : IWire
         }
 
         _watch?.Take(data);
+        if (_open.TryGetValue(stream, out var open))
+        {
+            return TakeRenewal(open, data);
+        }
 
         // A message may span several frames, but the first has all the fields needed here.
         if (data.Length >= GrpcRequests.HeadBytes && _inFlight.TryGetValue(stream, out var request)
@@ -176,6 +232,20 @@ internal sealed class GrpcWire : IWire
             var (kind, revision) = GrpcRequests.Read(request.Operation.Kind, data[GrpcRequests.HeadBytes..]);
             _inFlight[stream] = request with { Answer = kind, Revision = revision };
         }
+
+        return default;
+    }
+
+    private Answer TakeRenewal(KeepAliveStream stream, ReadOnlySpan<byte> data)
+    {
+        var kind = stream.OnData(data);
+        if (kind == AnswerKind.None || !_inFlight.Remove(stream.Id, out var request))
+        {
+            return default;
+        }
+
+        _idle.Add(stream);
+        return new Answer(kind, OperationKind.Renew, request.SentAt) { Key = request.Operation.Key };
     }
 
     // A rejected call has trailers and no message.
@@ -230,19 +300,22 @@ internal sealed class GrpcWire : IWire
     {
         _window += stream == 0 ? more : 0;
         _streamWindow += stream == _lastStream ? more : 0;
+        _open.GetValueOrDefault(stream)?.Credit += more;
         SendOn();
     }
 
     private void SendOn()
     {
-        while (_unsent.Length > 0 && Math.Min(_window, _streamWindow) is > 0 and var room)
+        while (_unsent.Length > 0 && SendWindow is > 0 and var room)
         {
             var count = (int)Math.Min(room, Math.Min(_unsent.Length, FrameBytesMax));
-            AppendHead(count, FrameType.Data, count == _unsent.Length ? EndStream : (byte)0, _lastStream);
+            var endsStream = count == _unsent.Length && _renewing is null;
+            AppendHead(count, FrameType.Data, endsStream ? EndStream : (byte)0, SendingStream);
             _output.Append(_unsent.Span[..count]);
             _unsent = _unsent[count..];
             _window -= count;
             _streamWindow -= count;
+            _renewing?.Credit -= count;
         }
     }
 

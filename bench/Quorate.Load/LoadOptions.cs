@@ -39,6 +39,9 @@ internal sealed record LoadOptions
     /// <summary>The leases that are renewed, where the mix has renewals.</summary>
     public int Leases { get; init; } = 1000;
 
+    /// <summary>Whether renewals reuse their streams, as etcd's clients do, instead of opening one each.</summary>
+    public bool KeepsStreamsOpen { get; init; }
+
     public required Mix Mix { get; init; }
 
     /// <summary>Whether to use etcd's gRPC API instead of the simple HTTP/1.1 API.</summary>
@@ -109,6 +112,12 @@ internal sealed record LoadOptions
         if (!IsGrpc && (Mix.Has(OperationKind.Txn) || Mix.Has(OperationKind.Renew) || Mix.Has(OperationKind.Grant)))
         {
             yield return "txn, renew and grant need --grpc.";
+        }
+
+        // Idle keep-alive streams could use up the server's stream limit, which other operations need.
+        if (KeepsStreamsOpen && Mix.Kinds.Any(each => each.Kind != OperationKind.Renew && Mix.Has(each.Kind)))
+        {
+            yield return "--open-streams needs --mix renew=100.";
         }
 
         if (!IsGrpc && WatchStreams > 0)

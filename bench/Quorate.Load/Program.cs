@@ -31,6 +31,10 @@ var distinct = new Option<bool>("--distinct")
 var putsEach = Number("--puts-each", 0, "over gRPC: a put is a transaction that puts so many keys");
 var keysEach = Number("--keys-each", 1, "over gRPC: a get reads a range of so many keys");
 var leases = Number("--leases", 1000, "leases that renew keeps alive; granted first");
+var openStreams = new Option<bool>("--open-streams")
+{
+    Description = "renew over streams that stay open, one for each outstanding request",
+};
 var watchStreams = Number("--watch-streams", 0, "streams that watch all keys meanwhile, over gRPC");
 var watchersEach = Number("--watchers-each", 1, "watchers on each of them");
 var grpc = new Option<bool>("--grpc") { Description = "etcd's API over gRPC, instead of the simple one" };
@@ -44,12 +48,17 @@ var level = new Option<string>("--level")
 };
 var seed = new Option<ulong>("--seed") { Description = "of the keys' choice", DefaultValueFactory = _ => 1 };
 var noBackoff = new Option<bool>("--no-backoff") { Description = "do not pause after an error response" };
+var wait = new Option<bool>("--wait")
+{
+    Description = "after the setup, print \"ready\" and wait for a line on standard input before measuring",
+};
 var json = new Option<bool>("--json") { Description = "print the result as JSON" };
 
 var command = new RootCommand("Puts load on a cluster and says how it went. Progress goes to stderr.")
 {
     endpoints, grpc, connections, outstanding, keys, valueBytes, mix, leases, watchStreams, watchersEach, seconds,
     count, prefill, distinct, putsEach, keysEach, level, seed, json, caFile, certFile, keyFile, token, noBackoff,
+    openStreams, wait,
 };
 command.SetAction((parsed, cancellationToken) =>
 {
@@ -74,6 +83,7 @@ command.SetAction((parsed, cancellationToken) =>
         PutsEach = parsed.GetValue(putsEach),
         KeysEach = parsed.GetValue(keysEach),
         Leases = parsed.GetValue(leases),
+        KeepsStreamsOpen = parsed.GetValue(openStreams),
         WatchStreams = parsed.GetValue(watchStreams),
         WatchersEach = parsed.GetValue(watchersEach),
         IsGrpc = parsed.GetValue(grpc),
@@ -85,7 +95,9 @@ command.SetAction((parsed, cancellationToken) =>
         Seed = parsed.GetValue(seed),
     };
     var faults = options.Validate().ToList();
-    return faults.Count > 0 ? Usage(faults) : RunAsync(options, parsed.GetValue(json), cancellationToken);
+    return faults.Count > 0
+        ? Usage(faults)
+        : RunAsync(options, parsed.GetValue(json), parsed.GetValue(wait), cancellationToken);
 });
 var parsing = command.Parse(args);
 return parsing.Errors.Count > 0
@@ -101,7 +113,7 @@ static Task<int> Usage(IEnumerable<string> faults)
     return Task.FromResult(2);
 }
 
-static async Task<int> RunAsync(LoadOptions options, bool asJson, CancellationToken cancellationToken)
+static async Task<int> RunAsync(LoadOptions options, bool asJson, bool waits, CancellationToken cancellationToken)
 {
     LoadRun run;
     try
@@ -128,6 +140,12 @@ static async Task<int> RunAsync(LoadOptions options, bool asJson, CancellationTo
     if (options.Mix.Has(OperationKind.Txn))
     {
         TellFaults(await run.ReadRevisionsAsync(cancellationToken));
+    }
+
+    if (waits)
+    {
+        Console.WriteLine("ready");
+        Console.ReadLine();
     }
 
     var result = await run.MeasureAsync(cancellationToken);

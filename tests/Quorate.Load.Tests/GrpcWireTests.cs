@@ -41,6 +41,27 @@ public sealed class GrpcWireTests : IAsyncLifetime
         Assert.All(Mix.Kinds, kind => Assert.NotEqual(0, told.GetProperty(kind.Name).GetProperty("count").GetInt64()));
     }
 
+    [Theory]
+    [InlineData(true, 0)]
+    [InlineData(false, 200)]
+    public async Task Renewals_over_open_streams_report_whether_the_lease_exists(bool exists, int missing)
+    {
+        var options = Options("renew=100") with
+        {
+            KeepsStreamsOpen = true, Connections = 2, Outstanding = 16, Count = 200,
+        };
+        var run = new LoadRun(options, TextWriter.Null);
+        if (exists)
+        {
+            await run.GrantAsync(CancellationToken.None);
+        }
+
+        var result = JsonDocument.Parse((await run.MeasureAsync(CancellationToken.None)).ToJson()).RootElement;
+
+        Assert.Equal(200, result.GetProperty("operations").GetInt64());
+        Assert.Equal(missing, result.GetProperty("missing").GetInt64());
+    }
+
     [Fact]
     public async Task Missing_keys_and_rejections_are_reported()
     {
