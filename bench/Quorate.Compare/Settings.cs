@@ -37,6 +37,7 @@ internal sealed record Settings(
           --value-cache SIZE     --value-cache-bytes for the forms, but not for the build given by --before
           --seconds N            of one turn: 2
           --rounds N             turns of each for a row: 3; with --tls or --before 5
+          --no-syscalls          skip each row's extra turn, in which perf counts system calls
           --load PATH            a prebuilt load generator, such as {LoadFolder}/Quorate.Load from an earlier run
           --port-base N          25500
           --keep                 writes the page to bench/results
@@ -54,6 +55,9 @@ internal sealed record Settings(
 
     /// <summary>Whether there is no baseline. Ratios are then to the first contender.</summary>
     public bool IsAlone { get; private init; }
+
+    /// <summary>Whether each row gets an extra turn that counts system calls.</summary>
+    public bool CountsSyscalls { get; private init; }
 
     /// <summary>The contenders other than the baseline.</summary>
     public IReadOnlyList<Contender> Forms => [.. Contenders.Skip(IsAlone ? 0 : 1)];
@@ -94,6 +98,7 @@ internal sealed record Settings(
             arguments.Switch("--keep"))
         {
             IsAlone = isAlone,
+            CountsSyscalls = !arguments.Switch("--no-syscalls"),
         };
         arguments.RefuseOthers();
         return subject != Subject.TlsCost || settings.Rows.Any(row => row.IsSecure)

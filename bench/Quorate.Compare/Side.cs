@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Text.Json.Nodes;
 using Grpc.Core;
 using Quorate.Eng;
@@ -57,7 +56,7 @@ internal sealed class Side : IAsyncDisposable
     /// <summary>The most anonymous memory that a node has, in MB.</summary>
     public double AnonymousMegabytes => Cluster.Nodes.Max(node => node.AnonymousBytes) / 1e6;
 
-    private long WrittenBytes => Cluster.Nodes.Sum(node => node.WrittenBytes);
+    private double? WrittenBytes => Usage.Total(Cluster.Nodes.Select(WrittenBy));
 
     /// <summary>Starts the nodes that are not running, and waits until all are healthy.</summary>
     public Task StartAsync()
@@ -96,7 +95,7 @@ internal sealed class Side : IAsyncDisposable
     }
 
     /// <summary>Runs a workload once, with a user's token if authentication is enabled.</summary>
-    public async Task<LoadReport> RunAsync(Workload workload, int seconds)
+    public async Task<LoadReport> RunAsync(Workload workload, int seconds, Func<Task>? afterSetup = null)
     {
         var leader = await FindLeaderAsync();
         using var channel = Cluster.OpenChannel(leader);
@@ -106,7 +105,8 @@ internal sealed class Side : IAsyncDisposable
         var nodes = Cluster.Nodes.OrderBy(node => node != leader).Take(workload.IsAtLeader ? 1 : Cluster.Nodes.Count);
         return await Load.RunAtAsync(
             string.Join(',', nodes.Select(node => node.Url)),
-            [.. workload.Arguments(_keys, seconds, ++_runs), .. token]);
+            [.. workload.Arguments(_keys, seconds, ++_runs), .. token],
+            afterSetup);
     }
 
     /// <summary>Waits for background work to end, so that it does not slow down the next contender.</summary>
@@ -122,7 +122,8 @@ internal sealed class Side : IAsyncDisposable
             await Task.Delay(look);
 
             // Writing a snapshot uses little CPU but much disk I/O.
-            if (looks >= looksMin && Cluster.ProcessorTime - before <= look / 10 && WrittenBytes - written < 1 << 20)
+            var isWriting = WrittenBytes - written >= 1 << 20;
+            if (looks >= looksMin && Cluster.ProcessorTime - before <= look / 10 && !isWriting)
             {
                 return;
             }
@@ -148,12 +149,27 @@ internal sealed class Side : IAsyncDisposable
         return await AskAsync(await FindLeaderAsync(), "kv/compaction", request, limitMs) is not null;
     }
 
-    /// <summary>Syncs of a node's log so far.</summary>
-    public async Task<double> CountSyncsAsync(ClusterNode node)
+    /// <summary>Runs a workload, and measures what the nodes use for it and for the work that it defers.</summary>
+    public async Task<(LoadReport Load, Usage Usage)> MeasureAsync(Workload workload, int seconds)
     {
-        var lines = (await _http.GetStringAsync($"{node.Url}/metrics")).Split('\n').Select(line => line.Split(' '));
-        var count = lines.First(words => words[0] == "etcd_disk_wal_fsync_duration_seconds_count")[1];
-        return double.Parse(count, CultureInfo.InvariantCulture);
+        var leader = await FindLeaderAsync();
+        Usage? before = null;
+        var load = await RunAsync(workload, seconds, async () => before = await ReadUsageAsync(leader));
+        await SettleAsync(workload.IsWrite);
+
+        // The CPU time of serving the metrics is not part of the workload.
+        var cpu = Cluster.ProcessorTime.TotalMicroseconds;
+        var after = await ReadUsageAsync(leader);
+        return (load, (after with { CpuMicroseconds = cpu }).Since(before!));
+    }
+
+    /// <summary>Runs a workload and counts the nodes' system calls, which slows them down.</summary>
+    public async Task<(LoadReport Load, long? Calls)> CountSyscallsAsync(Workload workload, int seconds)
+    {
+        using var counter = new SyscallCounter();
+        var load = await RunAsync(workload, seconds, () => counter.StartAsync(Cluster.Nodes.Select(node => node.Pid)));
+        await SettleAsync(workload.IsWrite);
+        return (load, await counter.StopAsync());
     }
 
     /// <summary>Calls the JSON gateway. Returns null if the call is rejected or times out.</summary>
@@ -177,6 +193,28 @@ internal sealed class Side : IAsyncDisposable
         _http.Dispose();
         await Cluster.DisposeAsync();
         Directory.Delete(_folder, recursive: true);
+    }
+
+    // Every node writes at startup, so zero means that writes are not counted, as on tmpfs.
+    private static double? WrittenBy(ClusterNode node)
+    {
+        try
+        {
+            return node.WrittenBytes is > 0 and var bytes ? bytes : null;
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return null;
+        }
+    }
+
+    private async Task<Usage> ReadUsageAsync(ClusterNode leader)
+    {
+        var metrics = await Task.WhenAll(
+            Cluster.Nodes.OrderBy(node => node != leader).Select(node => _http.GetStringAsync($"{node.Url}/metrics")));
+        return new Usage(
+            Cluster.ProcessorTime.TotalMicroseconds, Usage.Total(metrics.Select(Usage.ParseAllocatedBytes)),
+            WrittenBytes, WrittenBy(leader), Usage.ParseSyncs(metrics[0]));
     }
 
     private async Task<StatusResponse?> StatusAsync(ClusterNode node)

@@ -13,11 +13,14 @@ internal sealed class Throughput(Settings settings, Report report)
     private const double ConflictShareMax = 0.01;
 
     private readonly Dictionary<(Workload Row, Contender Who), List<Turn>> _turns = [];
+    private readonly Dictionary<(Workload Row, Contender Who), double?> _syscallsEach = [];
+    private bool _countsSyscalls;
     private long _errors;
 
     /// <summary>Measures and prints. Returns false if requests failed or a limit was missed.</summary>
     public async Task<bool> MeasureAsync()
     {
+        _countsSyscalls = settings.CountsSyscalls && await SyscallCounter.IsAvailableAsync();
         report.Line($"Medians of {settings.Rounds} turns of {settings.Seconds} s. A load is named with its outstanding "
             + "requests/connections, and the nodes that are asked. CPU is that of the three nodes together, syncs are "
             + "the leader's, bytes written and memory are those of one node.");
@@ -33,6 +36,8 @@ internal sealed class Throughput(Settings settings, Report report)
             }
         }
 
+        report.Line();
+        PrintCosts();
         report.Line();
         report.Line($"- Failed requests: {_errors}.");
         var (fewConflicts, keepsRate) = (CheckTransactions(), CheckPairedRatios());
@@ -87,6 +92,17 @@ internal sealed class Throughput(Settings settings, Report report)
         }
 
         Array.ForEach(rows, Print);
+
+        // Counting slows the nodes down, so it has its own turns, after all those whose rates are reported.
+        foreach (var row in _countsSyscalls ? rows : [])
+        {
+            foreach (var side in sides)
+            {
+                var (load, calls) = await side.CountSyscallsAsync(row, settings.Seconds);
+                _errors += load.Errors;
+                _syscallsEach[(row, side.Contender)] = calls / CountOf(load);
+            }
+        }
     }
 
     private async Task MeasureSustainedAsync(Workload row)
@@ -107,14 +123,13 @@ internal sealed class Throughput(Settings settings, Report report)
 
     private async Task<Turn> TurnAsync(Side side, Workload workload, int seconds)
     {
-        var leader = await side.FindLeaderAsync();
-        var (syncs, written) = (await side.CountSyncsAsync(leader), leader.WrittenBytes);
-        var load = await side.RunAsync(workload, seconds);
+        var (load, usage) = await side.MeasureAsync(workload, seconds);
         _errors += load.Errors;
-        await side.SettleAsync(workload.IsWrite);
-        return new Turn(
-            load, await side.CountSyncsAsync(leader) - syncs, leader.WrittenBytes - written, side.ResidentMebibytes);
+        return new Turn(load, usage, side.ResidentMebibytes);
     }
+
+    // The number of events for watch workloads, and of operations otherwise.
+    private static double CountOf(LoadReport load) => load.Told > 0 ? load.Told : load.Operations;
 
     private double Rate(Workload row, Contender who) => _turns[(row, who)].Median(turn => turn.PerSecond);
 
@@ -125,18 +140,50 @@ internal sealed class Throughput(Settings settings, Report report)
         foreach (var (number, who) in settings.Contenders.Index())
         {
             var own = _turns[(row, who)];
-            var written = own.Sum(turn => turn.WrittenBytes)
+            var syncs = own.Median(turn => (turn.Usage.LeaderSyncs ?? double.NaN) / turn.Load.Seconds);
+            var written = Usage.Total(own.Select(turn => turn.Usage.LeaderDiskBytes))
                 / own.Sum(turn => turn.Load.Operations * row.KeysPut * (KeyBytes + row.ValueBytes));
             report.Line($"| {(number == 0 ? $"{row.Id} | {row}" : "|")} | {who.Name} "
                 + $"| {Rate(row, who):N0} | {Ratio(row, who):F2} "
                 + $"| {own.Median(turn => turn.Load.P50Ms):F2} | {own.Median(turn => turn.Load.P99Ms):F2} "
                 + $"| {own.Median(turn => turn.Load.NodesProcessor.TotalSeconds * 10_000 / turn.Count):F3} "
                 + $"| {own.Median(turn => turn.ClientShare):P0} "
-                + $"| {own.Median(turn => turn.Syncs / turn.Load.Seconds):N0} "
-                + $"| {(row.KeysPut > 0 ? $"{written:F1}" : "-")} | {own.Max(turn => turn.ResidentMebibytes):F0} "
+                + $"| {Usage.Format(syncs, "N0")} | {(row.KeysPut > 0 ? Usage.Format(written, "F1") : "-")} "
+                + $"| {own.Max(turn => turn.ResidentMebibytes):F0} "
                 + $"| {string.Join(' ', own.Select(turn => turn.Trend ?? $"{turn.PerSecond:F0}"))} |");
         }
     }
+
+    private void PrintCosts()
+    {
+        report.Line("Cost per operation, or per event for watches, of the three nodes together. These are means over "
+            + "all turns, each until the nodes are idle again, so they include deferred work such as checkpoints, "
+            + "and the heartbeats of that wait, which is at least 1.4 s after writes to Quorate and otherwise 0.2 s. "
+            + "Allocations are those on the .NET or Go heap. System calls are counted in an extra turn, which needs "
+            + $"perf and permission to use tracepoints. A figure that was not measured is shown as {Usage.Missing}.");
+        report.Line();
+        report.Line("| id | who | CPU µs | CPU ratio | allocated bytes | system calls | disk bytes written "
+            + "| CPU µs in each turn |");
+        report.Line("|---|---|--:|--:|--:|--:|--:|---|");
+        foreach (var row in settings.Rows)
+        {
+            var baseline = Cost(row, settings.Contenders[0], usage => usage.CpuMicroseconds);
+            foreach (var (number, who) in settings.Contenders.Index())
+            {
+                var cpu = Cost(row, who, usage => usage.CpuMicroseconds);
+                var each = _turns[(row, who)].Select(turn => turn.Usage.CpuMicroseconds / turn.Count);
+                report.Line($"|{(number == 0 ? $" {row.Id}" : "")} | {who.Name} "
+                    + $"| {Usage.Format(cpu, "N1")} | {Usage.Format(cpu / baseline, "F2")} "
+                    + $"| {Usage.Format(Cost(row, who, usage => usage.AllocatedBytes), "N0")} "
+                    + $"| {Usage.Format(_syscallsEach.GetValueOrDefault((row, who)), "N2")} "
+                    + $"| {Usage.Format(Cost(row, who, usage => usage.DiskBytes), "N0")} "
+                    + $"| {string.Join(' ', each.Select(figure => Usage.Format(figure, "F1")))} |");
+            }
+        }
+    }
+
+    private double? Cost(Workload row, Contender who, Func<Usage, double?> figure) =>
+        Usage.Total(_turns[(row, who)].Select(turn => figure(turn.Usage))) / _turns[(row, who)].Sum(turn => turn.Count);
 
     private bool CheckTransactions()
     {
@@ -167,13 +214,12 @@ internal sealed class Throughput(Settings settings, Report report)
         return lowest >= PairedRatioMin;
     }
 
-    private sealed record Turn(LoadReport Load, double Syncs, long WrittenBytes, double ResidentMebibytes)
+    private sealed record Turn(LoadReport Load, Usage Usage, double ResidentMebibytes)
     {
         /// <summary>Memory and disk use over a sustained turn.</summary>
         public string? Trend { get; init; }
 
-        /// <summary>The number of events for watch workloads, and of operations otherwise.</summary>
-        public double Count => Load.Told > 0 ? Load.Told : Load.Operations;
+        public double Count => CountOf(Load);
 
         public double PerSecond => Count / Load.Seconds;
 

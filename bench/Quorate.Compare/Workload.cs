@@ -35,14 +35,16 @@ internal sealed record Workload(string Stem, string Name, string Options, int Ke
         [
             KubernetesPuts,
             KubernetesTxns,
-            new("keep-alive", "lease keep-alives", "--mix renew=100"),
+            new("keep-alive", "lease keep-alives", "--mix renew=100 --open-streams"),
+            Extra(new("keep-alive-once", "lease renewals on a new stream each", "--mix renew=100")),
             new("grant", "lease grants", "--mix grant=100"),
         ],
         [Puts with { Stem = "put-64k", Name = "puts of 64 KiB", ValueBytes = 64 << 10, Outstanding = 16 }],
         [
             Extra(new("watch", "watch events, 10 x 10", $"{Put} --watch-streams 10 --watchers-each 10", KeysPut: 1)),
-            .. from puts in (int[])[1, 10, 100]
-                select Extra(new($"txn-of-{puts}", $"transactions of {puts}", $"{Put} --puts-each {puts}", puts)),
+            TxnsOf(1),
+            TxnsOf(10),
+            Extra(TxnsOf(100)),
         ],
         [Gets with { IsSecure = true }, Puts with { IsSecure = true }],
         [new("sustained", "sustained puts with compaction", Overwrite, KeysPut: 1) { IsSustained = true }],
@@ -86,6 +88,9 @@ internal sealed record Workload(string Stem, string Name, string Options, int Ke
 
     public override string ToString() =>
         $"{Name}: {Outstanding}/{Connections}, {(IsAtLeader ? "leader" : "all")}{(IsSecure ? ", TLS and auth" : "")}";
+
+    private static Workload TxnsOf(int puts) =>
+        new($"txn-of-{puts}", $"transactions of {puts}", $"{Put} --puts-each {puts}", puts);
 
     private static Workload Extra(Workload row) => row with { IsMain = false };
 

@@ -33,6 +33,9 @@ public sealed class ClusterNode(
 
     public bool IsRunning => _process is { IsRunning: true };
 
+    /// <summary>The id of the process that was started last.</summary>
+    public int Pid => _process!.Pid;
+
     /// <summary>Starts it with its own name, directory and addresses, and more flags.</summary>
     public ChildProcess Start(IEnumerable<string> more)
     {

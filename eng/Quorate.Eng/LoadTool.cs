@@ -31,16 +31,28 @@ public sealed class LoadTool
     public Task<LoadReport> RunAsync(params string[] options) => RunAtAsync(_cluster.Urls, options);
 
     /// <summary>Runs against only the nodes in a comma-separated list of URLs.</summary>
-    public async Task<LoadReport> RunAtAsync(string urls, params string[] options)
+    public Task<LoadReport> RunAtAsync(string urls, params string[] options) => RunAtAsync(urls, options, null);
+
+    /// <summary>Also calls back between the tool's setup, such as granting leases, and its measured phase.</summary>
+    public async Task<LoadReport> RunAtAsync(string urls, string[] options, Func<Task>? afterSetup)
     {
+        options = afterSetup is null ? options : [.. options, "--wait"];
         string[] arguments = ["--endpoints", urls, "--json", .. _cluster.Certificates?.ClientFlags ?? [], .. options];
         var start = new ProcessStartInfo(_command[0], [.. _command[1..], .. arguments])
         {
             WorkingDirectory = Checkout.Root,
+            RedirectStandardInput = afterSetup is not null,
             RedirectStandardOutput = true,
         };
         var before = _cluster.ProcessorTime;
         using var process = Process.Start(start)!;
+        if (afterSetup is not null && await process.StandardOutput.ReadLineAsync() is not null)
+        {
+            await afterSetup();
+            before = _cluster.ProcessorTime;
+            process.StandardInput.Close();
+        }
+
         var output = await process.StandardOutput.ReadToEndAsync();
         await process.WaitForExitAsync();
         if (process.ExitCode != 0)
