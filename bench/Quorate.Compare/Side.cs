@@ -110,9 +110,10 @@ internal sealed class Side : IAsyncDisposable
     }
 
     /// <summary>Waits for background work to end, so that it does not slow down the next contender.</summary>
-    public async Task SettleAsync(bool afterWrites = true)
+    /// <returns>The CPU time of the intervals in which the nodes were idle.</returns>
+    public async Task<TimeSpan> SettleAsync(bool afterWrites = true)
     {
-        var look = TimeSpan.FromMilliseconds(200);
+        var (look, idle) = (TimeSpan.FromMilliseconds(200), TimeSpan.Zero);
 
         // Quorate takes a checkpoint after a second without writes.
         var looksMin = afterWrites && !Contender.IsEtcd ? 7 : 1;
@@ -122,12 +123,20 @@ internal sealed class Side : IAsyncDisposable
             await Task.Delay(look);
 
             // Writing a snapshot uses little CPU but much disk I/O.
-            var isWriting = WrittenBytes - written >= 1 << 20;
-            if (looks >= looksMin && Cluster.ProcessorTime - before <= look / 10 && !isWriting)
+            var used = Cluster.ProcessorTime - before;
+            if (used > look / 10 || WrittenBytes - written >= 1 << 20)
             {
-                return;
+                continue;
+            }
+
+            idle += used;
+            if (looks >= looksMin)
+            {
+                break;
             }
         }
+
+        return idle;
     }
 
     public async Task<ClusterNode> FindLeaderAsync()
@@ -155,10 +164,10 @@ internal sealed class Side : IAsyncDisposable
         var leader = await FindLeaderAsync();
         Usage? before = null;
         var load = await RunAsync(workload, seconds, async () => before = await ReadUsageAsync(leader));
-        await SettleAsync(workload.IsWrite);
+        var idle = await SettleAsync(workload.IsWrite);
 
-        // The CPU time of serving the metrics is not part of the workload.
-        var cpu = Cluster.ProcessorTime.TotalMicroseconds;
+        // Neither the wait for a checkpoint nor serving the metrics is part of the workload's CPU time.
+        var cpu = (Cluster.ProcessorTime - idle).TotalMicroseconds;
         var after = await ReadUsageAsync(leader);
         return (load, (after with { CpuMicroseconds = cpu }).Since(before!));
     }
@@ -168,8 +177,9 @@ internal sealed class Side : IAsyncDisposable
     {
         using var counter = new SyscallCounter();
         var load = await RunAsync(workload, seconds, () => counter.StartAsync(Cluster.Nodes.Select(node => node.Pid)));
+        var calls = await counter.StopAsync();
         await SettleAsync(workload.IsWrite);
-        return (load, await counter.StopAsync());
+        return (load, calls);
     }
 
     /// <summary>Calls the JSON gateway. Returns null if the call is rejected or times out.</summary>

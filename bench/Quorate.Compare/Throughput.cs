@@ -157,9 +157,8 @@ internal sealed class Throughput(Settings settings, Report report)
     private void PrintCosts()
     {
         report.Line("Cost per operation, or per event for watches, of the three nodes together. These are means over "
-            + "all turns, each until the nodes are idle again, so they include deferred work such as checkpoints, "
-            + "and the heartbeats of that wait, which is at least 1.4 s after writes to Quorate and otherwise 0.2 s. "
-            + "Allocations are those on the .NET or Go heap. System calls are counted in an extra turn, which needs "
+            + "all turns, and include work that is deferred until after a turn, such as a checkpoint. Allocations are "
+            + "those on the .NET or Go heap. System calls are counted only during one extra turn, which needs "
             + $"perf and permission to use tracepoints. A figure that was not measured is shown as {Usage.Missing}.");
         report.Line();
         report.Line("| id | who | CPU µs | CPU ratio | allocated bytes | system calls | disk bytes written "
