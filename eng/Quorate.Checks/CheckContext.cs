@@ -87,7 +87,7 @@ internal sealed class CheckContext : Arguments
             Console.WriteLine(e);
         }
 
-        // Before the nodes are killed, which causes more warnings.
+        // Print the warnings first, because killing the nodes causes more of them.
         if (!passed)
         {
             PrintLastWarnings();

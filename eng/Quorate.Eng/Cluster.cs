@@ -203,7 +203,7 @@ public sealed class Cluster : IAsyncDisposable
     public static Task WaitAsync(string what, TimeSpan limit, Func<bool> holds) =>
         WaitAsync(what, limit, () => Task.FromResult(holds()));
 
-    /// <summary>The same for an asynchronous condition.</summary>
+    /// <summary>Polls an asynchronous condition until it holds, or throws after the limit.</summary>
     public static async Task WaitAsync(string what, TimeSpan limit, Func<Task<bool>> holds)
     {
         for (var clock = Stopwatch.StartNew(); !await holds();)

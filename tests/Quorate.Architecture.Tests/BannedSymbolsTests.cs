@@ -30,7 +30,7 @@ public sealed class BannedSymbolsTests
             .Where(line => line.Length > 2 && line[1] == ':')
             .Select(line => line[2..].Split(';')[0].Trim());
 
-        // A whole namespace, a type and its members, or every part of a namespace may be named.
+        // An entry may ban the symbol itself, something inside it, or its enclosing type or namespace.
         Assert.Contains(banned, name => name == symbol
             || name.StartsWith(symbol + ".", StringComparison.Ordinal)
             || name.StartsWith(symbol + "`", StringComparison.Ordinal)

@@ -3,8 +3,8 @@ using System.Text.RegularExpressions;
 namespace Quorate.Architecture.Tests;
 
 /// <summary>
-/// Sockets, HTTP handlers and URL schemes have one home in the server and one in the client, so that no connection
-/// can bypass TLS and no code can forget a scheme.
+/// Sockets, HTTP handlers and URL schemes are handled in one place in the server and one in the client, so that no
+/// connection can bypass TLS and no code can forget a scheme.
 /// </summary>
 public sealed partial class ConnectionRulesTests
 {

@@ -54,7 +54,7 @@ public sealed class DependencyArrowsTests
     }
 
     [Fact]
-    public void Only_the_server_and_the_executable_know_the_web_framework()
+    public void Only_the_server_and_the_executable_reference_the_web_framework()
     {
         var users = ProjectFile.Under("src").Where(project => project.Frameworks.Count > 0);
 

@@ -3,7 +3,7 @@ using System.Text.RegularExpressions;
 namespace Quorate.Architecture.Tests;
 
 /// <summary>
-/// The server has one home each for identity, permissions and operations; see
+/// The server implements identity, permissions and operations in one place each; see
 /// docs/adr/0027-one-authorization-policy.md.
 /// </summary>
 public sealed class ServerLayersTests
@@ -37,12 +37,12 @@ public sealed class ServerLayersTests
     [Theory]
     [InlineData("Http", "Grpc")]
     [InlineData("Grpc", "Http")]
-    public void No_api_uses_the_other(string api, string other) =>
+    public void The_grpc_and_http_apis_do_not_reference_each_other(string api, string other) =>
         AssertNone($@"\bApi\.{other}\b", Repository.FilesUnder(".cs", $"{Server}/Api/{api}"));
 
-    // So that each can be removed without a change elsewhere.
+    // This lets each compatibility API be removed without changes elsewhere.
     [Fact]
-    public void Routes_of_other_systems_are_known_only_where_the_api_is_assembled()
+    public void Compatibility_routes_are_referenced_only_where_the_api_is_assembled()
     {
         var foreign = Repository.FilesUnder(".cs", $"{Server}/Api/Http/Compat").ToList();
 
@@ -61,7 +61,7 @@ public sealed class ServerLayersTests
         AllBut("Auth/Authenticator.cs", "Auth/Caller.cs"));
 
     [Fact]
-    public void No_api_acts_as_the_node() =>
+    public void No_api_handler_uses_the_node_identity_as_its_caller() =>
         AssertNone(@"\bCaller\.Node\b", Repository.FilesUnder(".cs", $"{Server}/Api"));
 
     [Fact]
@@ -69,7 +69,7 @@ public sealed class ServerLayersTests
         @"\b(IHostedMember|NodeHost|ReadView|WatchHub|ViewAsync|ViewFromAsync)\b",
         Repository.FilesUnder(".cs", $"{Server}/Api"));
 
-    // Each of these files checks a privilege before data leaves it, or lets none out.
+    // Each of these files either checks a privilege before it returns data, or returns no data.
     [Fact]
     public void Services_reach_the_store_only_where_a_privilege_is_checked()
     {
@@ -82,7 +82,7 @@ public sealed class ServerLayersTests
             "Services/Maintenance/HealthCalls.cs"));
     }
 
-    // A node that asks to join is the caller itself.
+    // Join requests are exempt, because the joining node is itself the caller.
     [Fact]
     public void Calls_to_other_nodes_carry_the_original_caller()
     {

@@ -26,7 +26,7 @@ public sealed class CompletionTests(RealNode node) : IClassFixture<RealNode>
         Assert.Empty(await CompleteAsync($"get --endpoints {FreePorts.TakeAddress()} "));
 
     [Fact]
-    public async Task Keys_and_members_come_from_the_cluster_that_the_line_names()
+    public async Task Keys_and_members_are_completed_from_the_endpoints_on_the_command_line()
     {
         var many = string.Concat(Enumerable.Range(0, 120).Select(static i => $"put app/many/{i} 1\n"));
         await node.RunWithAsync($"\n{many}put \"app/with blank\" 1\nput \"app/x\\ny\" 1\nput zoo 1\n\n\n", "txn");

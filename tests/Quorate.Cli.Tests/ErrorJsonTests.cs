@@ -8,7 +8,7 @@ public sealed class ErrorJsonTests
 {
     private const string Url = "http://127.0.0.1:32380";
 
-    // Every command that takes --json, called as it should be.
+    // A valid command line for every command that accepts --json.
     public static TheoryData<string[]> Commands =>
     [
         ["put", "a", "1"],

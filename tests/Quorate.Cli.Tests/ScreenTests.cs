@@ -25,7 +25,7 @@ public sealed class ScreenTests
     [InlineData("get-prefix", 3, "get", "--prefix", "app/")]
     public async Task Keys_match_their_golden_screen(string file, int count, params string[] words)
     {
-        // One that fits, one that does not, and one with letters that are two cells wide and an escape sequence.
+        // The rows cover a short value, an overlong value, and double-width characters with an escape sequence.
         (string Key, string Value)[] keys =
         [
             ("app/color", "green"),

@@ -6,7 +6,7 @@ using TableColumn = Quorate.Cli.Common.TableColumn;
 
 namespace Quorate.Cli.Tests;
 
-/// <summary>Which columns fit, and that a cell is never broken.</summary>
+/// <summary>Which columns a table shows at each width. Cells are never wrapped.</summary>
 public sealed class TableTextTests
 {
     private static readonly TableColumn[] Columns =

@@ -22,7 +22,7 @@ public sealed class BytesTests
     [Theory]
     [InlineData("a", "b")]
     [InlineData("users/", "users0")]
-    public void Prefix_ends_before_the_next_one(string prefix, string end) =>
+    public void Prefix_range_ends_at_the_successor_of_the_prefix(string prefix, string end) =>
         Assert.Equal(KeyRange.Between(prefix, end), KeyRange.Prefix(prefix));
 
     [Fact]

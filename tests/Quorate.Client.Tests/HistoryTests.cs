@@ -16,7 +16,7 @@ public sealed class HistoryTests(OneNode node) : IClassFixture<OneNode>, IAsyncL
 
     private IHistoryClient History => node.OverSocket.History;
 
-    // The lease makes this wait until the new cluster has raised its feature level.
+    // Granting a lease waits until the new cluster has raised its feature level.
     public async Task InitializeAsync() =>
         _start = HistoryPoint.AtRevision((await Kv.PutAsync(_key, "old", TimeSpan.FromHours(1))).Header.Revision);
 

@@ -13,7 +13,7 @@ public abstract class KvTests(QuorateClient client)
     private readonly IKvClient _kv = client.Kv;
 
     [Fact]
-    public async Task What_was_put_is_found_with_its_history()
+    public async Task Get_returns_the_current_and_earlier_versions_of_a_key()
     {
         var first = await _kv.PutAsync("greeting", "hello");
         var second = await _kv.PutAsync("greeting", "grüß dich", new PutOptions { ReturnPrevious = true });

@@ -6,7 +6,7 @@ public sealed class LeaseOverSocketTests(OneNode node) : LeaseTests(node.OverSoc
 
 public sealed class LeaseInProcessTests(OneNode node) : LeaseTests(node.InProcess), IClassFixture<OneNode>;
 
-/// <summary>Leases, granted, renewed, lost.</summary>
+/// <summary>Granting, renewing and losing leases.</summary>
 [Collection("real nodes")]
 public abstract class LeaseTests(QuorateClient client)
 {

@@ -7,7 +7,7 @@ public sealed class LockOverSocketTests(OneNode node) : LockTests(node.OverSocke
 public sealed class LockInProcessTests(OneNode node) : LockTests(node.InProcess), IClassFixture<OneNode>
 {
     [Fact]
-    public async Task Service_and_recipe_share_a_lock_and_a_longer_name_is_another()
+    public async Task Lock_service_and_client_lock_exclude_each_other_only_for_the_same_name()
     {
         var service = new Protocol.Lock.LockClient(node.Server.CallInvoker);
         var held = await service.LockAsync(new() { Name = Google.Protobuf.ByteString.CopyFromUtf8("both") });

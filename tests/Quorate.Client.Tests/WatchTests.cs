@@ -40,7 +40,7 @@ public abstract class WatchTests(QuorateClient client)
         Assert.True(await watch.MoveNextAsync());
         Assert.Equal("Put live 1", Text(Assert.Single(watch.Current.Events)));
 
-        // Only now, because one response may carry several revisions.
+        // Write these only after the first event has arrived, because one response may carry several revisions.
         await _kv.DeleteAsync("live");
         await _kv.PutAsync("live", "2");
         Assert.True(await watch.MoveNextAsync());

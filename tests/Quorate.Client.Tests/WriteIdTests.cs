@@ -18,7 +18,7 @@ public sealed class WriteIdTests(OneNode node) : IClassFixture<OneNode>, IAsyncL
 
     public async Task InitializeAsync()
     {
-        // The lease makes this wait until the new cluster has raised its feature level.
+        // Granting a lease waits until the new cluster has raised its feature level.
         await Other.PutAsync(_key, "old", TimeSpan.FromHours(1));
         _client = new(node.Server.CallInvoker.Intercept(_proxy), SecureNode.Patient("unused") with
         {
@@ -114,7 +114,7 @@ public sealed class WriteIdTests(OneNode node) : IClassFixture<OneNode>, IAsyncL
     }
 
     [Fact]
-    public async Task Rejected_floor_is_replaced_if_no_attempt_is_in_doubt()
+    public async Task Write_is_retried_with_a_fresh_write_id_floor_after_a_definite_rejection()
     {
         _proxy.Writes = 1;
         _proxy.OnDescribe = response => response.WriteIdFloor += _proxy.Writes == 1 ? 1_000_000 : 0;

@@ -54,7 +54,7 @@ public sealed class AuditTests : IDisposable
     [InlineData(0)]
     [InlineData(1)]
     [InlineData(100)]
-    public void Flipped_bit_is_found_by_the_next_run_however_much_was_written_since(int writes)
+    public void Next_audit_finds_a_flipped_bit_regardless_of_later_writes(int writes)
     {
         Write(20);
         _store.Put("last", "value");

@@ -2,7 +2,7 @@ using System.Text;
 
 namespace Quorate.Mvcc.Tests;
 
-/// <summary>A snapshot is loaded as a whole: sorted, and built from the leaves up.</summary>
+/// <summary>Loading a snapshot sorts all its records and builds the index bottom-up.</summary>
 public sealed unsafe class BulkLoadTests
 {
     [Theory]
@@ -34,7 +34,7 @@ public sealed unsafe class BulkLoadTests
     [InlineData("a")]
     [InlineData("prefix")]
     [InlineData("z")]
-    public void A_key_that_the_sample_misses_is_sorted_too(string outlier)
+    public void A_key_without_the_common_prefix_of_the_others_is_sorted_correctly(string outlier)
     {
         using var log = new RevisionLog(new MemoryRecordChunks(1 << 16, poison: false), 1 << 16);
         var keys = Enumerable.Range(0, 1_000).Select(i => i == 1 ? outlier : $"prefix/{i}").ToArray();

@@ -4,7 +4,7 @@ using FsCheck.Fluent;
 
 namespace Quorate.Mvcc.Tests;
 
-/// <summary>docs/format/commands.md, byte by byte.</summary>
+/// <summary>Checks the exact bytes of the encoding in docs/format/commands.md.</summary>
 public sealed class CommandCodecTests
 {
     private static readonly TxnCommand Everything = new(

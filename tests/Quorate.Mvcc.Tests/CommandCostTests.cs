@@ -31,7 +31,7 @@ public sealed class CommandCostTests
     }
 
     [Fact]
-    public void A_command_that_reads_a_value_or_scans_a_range_is_not_brief()
+    public void A_command_that_reads_a_value_or_scans_a_range_is_not_applied_inline()
     {
         Command[] commands =
         [
@@ -49,7 +49,7 @@ public sealed class CommandCostTests
     }
 
     [Fact]
-    public void A_truncated_transaction_is_not_brief()
+    public void A_truncated_transaction_is_not_applied_inline()
     {
         var whole = CommandCodec.ToBytes(new TxnCommand([Unchanged], [Write, Delete("")], [Get]));
 

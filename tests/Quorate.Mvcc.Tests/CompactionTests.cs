@@ -18,7 +18,7 @@ public sealed class CompactionTests
             most = Math.Max(most, store.State.Stats.NativeBytes);
         }
 
-        // 2,000 keys of some 350 bytes live; at most half of each chunk is history.
+        // There are 2,000 live keys of about 350 bytes, and at most half of each chunk is history.
         Assert.InRange(most, 0, 4 << 20);
         Assert.Equal(2_000, store.State.Stats.Keys);
 
@@ -138,7 +138,7 @@ public sealed class CompactionTests
     }
 
     [Fact]
-    public void A_step_is_bounded_also_within_a_chunk()
+    public void A_compaction_step_respects_its_byte_limit_even_within_a_chunk()
     {
         const int step = 1 << 12;
         using var store = new StoreDriver(Small);
@@ -220,7 +220,7 @@ public sealed class CompactionTests
         store.Apply(new CompactCommand());
         store.CompactFully();
 
-        // 200 chunks were written; those that the last pass has made small are joined by the next.
+        // 200 chunks were written. Each compaction merges the chunks that the previous one left small.
         Assert.InRange(store.State.Table.Log.Count, 1, 40);
     }
 
@@ -277,7 +277,7 @@ public sealed class CompactionTests
         var random = new Random(seed);
         for (var i = 1; i <= 1_500; i++)
         {
-            // The tenth keys are written seldom, so that versions of very different age are neighbours in a chain.
+            // One write in ten picks from a larger key set, so that a chain links versions of very different ages.
             var key = random.Next(10) == 0 ? random.Next(400) : random.Next(20);
             foreach (var store in new[] { rewritten, untouched })
             {

@@ -2,7 +2,7 @@ using static Quorate.Mvcc.Tests.StoreDriver;
 
 namespace Quorate.Mvcc.Tests;
 
-/// <summary>A build of the next feature level beside one of this, on the same log.</summary>
+/// <summary>Applies the same log with this build and with one that supports the next feature level.</summary>
 public sealed class FeatureLevelTests
 {
     [Fact]

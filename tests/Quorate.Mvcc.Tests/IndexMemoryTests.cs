@@ -1,6 +1,8 @@
 namespace Quorate.Mvcc.Tests;
 
-/// <summary>The interval rule: a block made in batch b and retired in r belongs to the roots b to r - 1.</summary>
+/// <summary>
+/// A block created in batch b and retired in batch r is reachable only from the roots of batches b to r - 1.
+/// </summary>
 public sealed unsafe class IndexMemoryTests
 {
     [Theory]
@@ -8,7 +10,7 @@ public sealed unsafe class IndexMemoryTests
     [InlineData(5, true)]
     [InlineData(7, true)]
     [InlineData(8, false)]
-    public void A_block_waits_exactly_for_the_pins_that_reach_it(long pin, bool expected)
+    public void A_retired_block_is_kept_only_while_a_pinned_root_can_reach_it(long pin, bool expected)
     {
         using var memory = new IndexMemory(retiredMax: 1, poison: false);
         var pins = new PinTable();

@@ -2,7 +2,7 @@ using System.Text;
 
 namespace Quorate.Mvcc.Tests;
 
-/// <summary>The tree against a sorted dictionary, under poisoned memory.</summary>
+/// <summary>Compares the tree with a sorted dictionary. Freed memory is poisoned.</summary>
 public sealed unsafe class KeyIndexTests
 {
     public static TheoryData<string, int> Shapes => new()

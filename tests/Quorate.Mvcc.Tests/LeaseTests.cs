@@ -107,7 +107,7 @@ public sealed class LeaseTests : IDisposable
 
     // Existing logs can hold a put of the empty key, which Election.Proclaim once let through.
     [Fact]
-    public void Empty_key_on_a_lease_is_revoked_after_a_snapshot_load_as_it_is_live()
+    public void Revoking_a_lease_with_the_empty_key_has_the_same_result_after_a_snapshot_load()
     {
         Apply(new LeaseGrantCommand(7, 10));
         Put("", 7);
@@ -185,7 +185,7 @@ public sealed class LeaseTests : IDisposable
     }
 
     [Fact]
-    public void Unused_marks_are_dropped_and_ages_stay_exact()
+    public void Unused_lease_checkpoints_are_dropped_and_lease_ages_stay_exact()
     {
         Apply(new LeaseGrantCommand(1, 10_000));
         Apply(new LeaseGrantCommand(2, 10));

@@ -44,7 +44,8 @@ public sealed class PutRuleTests
             first.Error);
         Assert.Equal(first.Error, withHead.Results[^1].Error);
 
-        // If both errors apply, etcd reports the other one in a transaction, and the error affects the state hash.
+        // If both the key and the lease are missing, etcd reports the lease for a plain put but the key in a
+        // transaction. The error affects the state hash.
         var hasBoth = lease != 0 && !exists && (ignoreValue || ignoreLease);
         Assert.Equal(hasBoth ? ApplyError.KeyNotFound : first.Error, second.Error);
         Assert.Equal(!hasBoth, SnapshotOf(alone.State).SequenceEqual(SnapshotOf(inTxn.State)));

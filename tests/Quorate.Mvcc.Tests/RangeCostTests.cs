@@ -92,7 +92,7 @@ public sealed unsafe class RangeCostTests : IDisposable
         }
     }
 
-    // A leaf begins with its first key and ends before the next leaf's.
+    // Corrupts the leaves outside a key range. A leaf spans from its first key up to that of the next leaf.
     private void SpoilBut(int first, int last)
     {
         var spoilt = 0;

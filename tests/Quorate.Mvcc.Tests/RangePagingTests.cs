@@ -46,7 +46,7 @@ public sealed class RangePagingTests
     }
 
     [Fact]
-    public void Cursor_of_a_sorted_range_names_a_key_that_is_there()
+    public void Sorted_range_rejects_a_cursor_whose_key_does_not_exist()
     {
         using var store = new StoreDriver();
         store.Put("a", "1");

@@ -143,8 +143,8 @@ public sealed class ReadViewTests
         }
     }
 
-    // Freed memory is poisoned and never used again, so that a reader that comes too late finds no node, or a wrong
-    // sum. Each transaction moves one unit between accounts: every view must see the same total.
+    // Freed memory is poisoned and never reused, so a use after free shows as an invalid node or a wrong sum. Each
+    // transaction moves one unit between accounts: every view must see the same total.
     [Fact]
     public async Task Concurrent_readers_see_only_whole_batches()
     {

@@ -142,7 +142,7 @@ public sealed class SnapshotTests
     }
 
     [Fact]
-    public void Limit_on_publishing_members_comes_from_the_state_and_not_the_build()
+    public void Member_table_limit_comes_from_the_snapshot_and_not_the_build()
     {
         using var store = Filled(1);
         var bytes = StoreDriver.SnapshotOf(store.State);

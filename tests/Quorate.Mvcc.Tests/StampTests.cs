@@ -144,7 +144,7 @@ public sealed class StampTests : IDisposable
     }
 
     [Fact]
-    public void A_stamped_put_is_brief_and_every_prefix_of_it_is_malformed()
+    public void A_stamped_put_can_be_applied_inline_and_is_malformed_if_truncated()
     {
         var stamp = Stamp.OfExpiry(Start, 255);
         var bytes = CommandCodec.ToBytes(Write, default, stamp);

@@ -3,7 +3,7 @@ using static Quorate.Mvcc.Tests.TransactionStore;
 
 namespace Quorate.Mvcc.Tests;
 
-/// <summary>Write ids at apply.</summary>
+/// <summary>How the state machine deduplicates writes by write id.</summary>
 public sealed class WriteSlotsTests : IDisposable
 {
     private readonly StoreDriver _store = NewStore();
@@ -63,7 +63,7 @@ public sealed class WriteSlotsTests : IDisposable
     }
 
     [Fact]
-    public void Large_count_is_replayed_and_an_oversized_trace_is_not()
+    public void Retry_replays_a_large_delete_count_but_not_an_oversized_transaction_result()
     {
         var delete = new DeleteRangeCommand(Bytes("k"), Bytes("l"));
         var many = new TxnCommand([], [.. Enumerable.Repeat(new TxnOperation.DeleteRange(delete), 256)], []);
@@ -76,7 +76,7 @@ public sealed class WriteSlotsTests : IDisposable
     }
 
     [Fact]
-    public void Put_with_an_id_is_applied_inline_and_no_prefix_of_it_is_a_command()
+    public void Put_with_an_id_is_applied_inline_and_is_malformed_if_truncated()
     {
         var put = CommandCodec.ToBytes(Put("a"), Id(1, 1) with { Principal = "user" });
 

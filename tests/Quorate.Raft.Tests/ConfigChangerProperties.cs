@@ -28,7 +28,7 @@ public class ConfigChangerProperties
         }).QuickCheckThrowOnFailure();
 
     [Fact]
-    public void Change_ends_in_what_was_asked_for() =>
+    public void Valid_change_ends_in_the_target_configuration() =>
         Prop.ForAll<ushort, ushort>((now, next) =>
         {
             var (current, target) = Make(now, next);

@@ -194,7 +194,7 @@ public class CoreTests
     }
 
     [Fact]
-    public void A_window_wraps_and_frees_in_order()
+    public void Inflight_window_wraps_around_and_frees_in_order()
     {
         var window = new Inflights(messagesMax: 10);
         for (ulong index = 1; index <= 100; index++)

@@ -45,7 +45,7 @@ public class TermGateTests
         Assert.Equal(NodeId.None, solo.Status.Leader);
     }
 
-    // Its sender may lead our term by the time that the response arrives.
+    // The sender may have become the leader of the current term by the time the response arrives.
     [Fact]
     public void The_response_to_a_stale_snapshot_offer_does_not_claim_its_entries()
     {
@@ -98,7 +98,7 @@ public class TermGateTests
     }
 
     [Fact]
-    public void A_vote_request_of_a_lower_term_is_rejected_with_ours()
+    public void A_vote_request_of_a_lower_term_is_rejected_with_the_current_term()
     {
         var solo = new Solo(term: 4).Step(AskVote(N2, 3, Id(9, 3))).Persist();
 
@@ -159,7 +159,7 @@ public class TermGateTests
     }
 
     [Fact]
-    public void An_acknowledgement_names_what_is_matched_and_never_the_end_of_the_log()
+    public void An_append_response_reports_the_match_index_and_not_the_last_log_index()
     {
         var solo = new Solo([1, 1, 1]).Step(Append(N2, 2, Id(1, 1), 0, Entry(2, 1))).Persist();
 

@@ -3,7 +3,7 @@ using static Quorate.Raft.Tests.Cluster.Solo;
 
 namespace Quorate.Raft.Tests;
 
-/// <summary>One rule of the thesis (Ongaro, "Consensus: Bridging Theory and Practice") each.</summary>
+/// <summary>Each test checks one rule of the thesis (Ongaro, "Consensus: Bridging Theory and Practice").</summary>
 public class ThesisTests
 {
     [Fact]

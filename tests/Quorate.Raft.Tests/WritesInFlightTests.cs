@@ -57,7 +57,7 @@ public class WritesInFlightTests
     }
 
     [Fact]
-    public void Installing_lasts_until_the_last_marker_is_durable()
+    public void IsInstalling_stays_true_until_the_last_snapshot_install_is_durable()
     {
         var writes = new WritesInFlight(default, LogIndex.Zero);
         var first = writes.HandOut(State, new LogIndex(10), bytes: 0, tick: 1, installs: true);

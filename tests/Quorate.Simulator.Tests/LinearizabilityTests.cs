@@ -1,6 +1,6 @@
 namespace Quorate.Simulator.Tests;
 
-/// <summary>Histories made by hand: time runs from left to right, one line an operation.</summary>
+/// <summary>Fixed example histories, with one operation per line and time running from left to right.</summary>
 public sealed class LinearizabilityTests
 {
     [Fact]

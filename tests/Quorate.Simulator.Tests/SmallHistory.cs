@@ -26,7 +26,7 @@ internal static class SmallHistory
             }
             else
             {
-                // Sometimes a read of what was there before the last write.
+                // Sometimes inject a stale read, which returns the value from before the last write.
                 var isStale = revision > 1 && random.Chance(0.1);
                 var seenAt = isStale ? revision - 1 : revision;
                 var seen = checker.Model.Range("k", "l", seenAt);

@@ -2,7 +2,7 @@ using System.Text;
 
 namespace Quorate.Storage.Tests;
 
-/// <summary>bbolt files by themselves. That bbolt agrees is shown with real etcd, in Quorate.Compat.Tests.</summary>
+/// <summary>Reading and writing bbolt files. Quorate.Compat.Tests checks their compatibility with real etcd.</summary>
 public sealed class BoltTests
 {
     [Theory]

@@ -111,7 +111,7 @@ public sealed class DirectoryStepTests
     }
 
     [Fact]
-    public void Last_entry_of_a_log_that_is_whole_is_known()
+    public void ReadRemains_returns_the_hard_state_and_last_entry_of_an_intact_log()
     {
         var left = Wal.ReadRemains(MakeOld(), "data/wal", Old.Log, GroupId.First)!;
 

@@ -112,7 +112,7 @@ public sealed class LogArenaTests
     }
 
     [Fact]
-    public void Emptied_arena_starts_anywhere()
+    public void Emptied_arena_can_restart_at_any_index()
     {
         Fill(1, 5, term: 1);
         _arena.TruncateFrom(LogIndex.Zero);
@@ -158,7 +158,7 @@ public sealed class LogArenaTests
         private readonly LogArena _arena = new(
             new LogArenaOptions { ChunkBytes = 512, CacheBytes = seed % 3 * 700, FreeChunksMax = seed % 4 });
 
-        // What a writer or an applier holds: the memory and the bytes that must stay in it.
+        // The buffers that the log writer and the apply loop still hold, each with its expected content.
         private readonly Queue<(ulong Number, ReadOnlyMemory<byte> Memory, byte[] Bytes)> _writing = new();
         private readonly Queue<(ulong Number, ReadOnlyMemory<byte> Memory, byte[] Bytes)> _applying = new();
         private readonly SortedDictionary<ulong, ulong> _terms = [];

@@ -14,7 +14,9 @@ internal static class GoldenList
         actual,
         addsNew: Environment.GetEnvironmentVariable("QUORATE_REWRITE") == "1");
 
-    /// <summary>The same for any file; <paramref name="addsNew"/> records new entries instead of failing.</summary>
+    /// <summary>
+    /// Like <see cref="Verify"/>, for any file. <paramref name="addsNew"/> records new entries instead of failing.
+    /// </summary>
     public static void VerifyFile(string path, IEnumerable<string> actual, bool addsNew)
     {
         var current = actual.ToHashSet();

@@ -13,7 +13,7 @@ internal static class Needs
     public const string Namespaces = "permission to create Linux mount and network namespaces";
     public const string Etcd = "etcd and etcdctl, on PATH or in the folder COMPAT_ETCD";
 
-    // Unprivileged users need a user namespace. Where those are disabled, root can do without.
+    // Unprivileged users need a user namespace. Where those are disabled, root can still run unshare without one.
     private static readonly Lazy<string[]?> Unshare = new(static () => FindProgram("unshare") is null
         ? null
         : Array.Find<string[]>([["--map-root-user", "--mount", "--net"], ["--mount", "--net"]], CanUnshare));

@@ -37,7 +37,7 @@ internal sealed class FullDisk(CheckContext context) : ICheck
     {
         if (!Environment.IsPrivilegedProcess)
         {
-            // Other users can mount a tmpfs in a namespace of their own.
+            // A non-root user can mount a tmpfs only in a new namespace, so rerun the check in one.
             string[] built = context.Words.Contains("--build") ? [] : ["--build", context.Build.Executable];
             return await Checkout.RunAttachedAsync(
                 [.. Unshare, .. Commands.Self, "full-disk", .. context.Words, .. built]);

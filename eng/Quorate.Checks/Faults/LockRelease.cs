@@ -118,7 +118,7 @@ internal sealed class LockRelease(CheckContext context) : ICheck
         follower.Continue();
         await _cluster.WaitForHealthAsync(TimeSpan.FromMinutes(1));
 
-        // The follower gets time to do the wrong thing, which is to delete the key.
+        // Wait long enough that a faulty follower would have deleted the key.
         await Task.Delay(2000);
         var isHeld = await HasKeyAsync();
         Console.WriteLine($"abandoned call, {name}: the retry {(isHeld ? "still holds" : "HAS LOST")} the lock");

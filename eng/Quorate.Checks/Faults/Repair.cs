@@ -26,7 +26,8 @@ internal sealed class Repair(CheckContext context) : ICheck
         var followers = cluster.Nodes.Where(node => node != leader).ToList();
         var damaged = followers[0];
 
-        // A follower that still lacked ten values would exceed the traffic limit. The first checkpoint has key0.
+        // Wait for the followers to catch up, because replicating ten more values would exceed the traffic limit. The
+        // first checkpoint contains key0.
         await cluster.WaitForHealthAsync(Patience);
         await Cluster.WaitAsync("checkpoint", Patience, () => damaged.HasCheckpoint(index: 1));
         await followers[1].StopAsync();

@@ -372,7 +372,7 @@ internal sealed class Rot(CheckContext context) : ICheck
         /// <summary>Whether a running node can rewrite the file from memory, or from its open handle.</summary>
         public bool IsInMemory { get; init; }
 
-        /// <summary>Whether startup corrects it.</summary>
+        /// <summary>Whether the node corrects this damage at startup.</summary>
         public bool IsCorrected { get; init; }
 
         public bool IsValue { get; init; }

@@ -112,7 +112,7 @@ internal sealed class Upgrade(CheckContext context) : ICheck
         }
     }
 
-    // Runs the load under this leader, and repeats that if an election got in between.
+    // Runs the load under this leader, and starts over if the leader changed meanwhile.
     private async Task RunStepAsync(ClusterNode leader)
     {
         await Cluster.WaitAsync($"load led by {leader.Name}", 3 * Patience, async () =>

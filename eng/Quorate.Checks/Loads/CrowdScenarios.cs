@@ -12,7 +12,7 @@ internal sealed record Measurement(string Name, double Value)
     public string Text => Value < 10 ? $"{Value:N1}" : $"{Value:N0}";
 }
 
-/// <summary>Crowds that run unchanged against one node of Quorate or of etcd.</summary>
+/// <summary>Loads with many clients, which run unchanged against one node of Quorate or of etcd.</summary>
 internal sealed class CrowdScenarios(ClusterNode node) : IDisposable
 {
     private static readonly ParallelOptions Concurrently = new() { MaxDegreeOfParallelism = 64 };

@@ -60,7 +60,7 @@ public sealed class ClusterStatusTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Cluster_false_queries_only_the_given_endpoints()
+    public async Task Status_with_the_cluster_flag_off_queries_only_the_given_endpoints()
     {
         _advertised[2] = FreePorts.TakeAddress();
 
@@ -110,7 +110,7 @@ public sealed class ClusterStatusTests : IAsyncLifetime
         Assert.EndsWith(" up=2 down=n3\n", run.Out);
     }
 
-    // As in a container, whose advertised URLs mean nothing outside, or with "localhost" advertised on every host.
+    // This happens when a container advertises internal URLs, or when every host advertises "localhost".
     [Theory]
     [InlineData("closed")]
     [InlineData("another member")]
@@ -140,7 +140,7 @@ public sealed class ClusterStatusTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Follower_vouches_for_the_members_that_it_is_connected_to()
+    public async Task Members_connected_to_the_queried_follower_count_as_up()
     {
         (_advertised[0], _advertised[2], _contactMs) = (FreePorts.TakeAddress(), _nodes[1].Endpoint, 0);
         _fields[1] = "\"connected\":[\"n1\",\"n3\"],";

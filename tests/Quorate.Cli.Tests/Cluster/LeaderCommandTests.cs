@@ -106,7 +106,7 @@ public sealed class LeaderCommandTests
     }
 
     [Fact]
-    public async Task Step_down_says_who_leads_now()
+    public async Task Step_down_prints_the_new_leader()
     {
         await using var node = await FakeCluster.StartAsync(
             ("POST /leader/step-down", 200, FakeCluster.Leader(FakeCluster.N2)));

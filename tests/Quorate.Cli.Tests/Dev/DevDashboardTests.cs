@@ -31,7 +31,7 @@ public sealed class DevDashboardTests : IDisposable
     [InlineData("Host", "127.0.0.1.site.example", 421)]
     [InlineData("Host", "localhost.site.example", 421)]
     [InlineData("Host", "192.0.2.1", 421)]
-    public async Task Other_sites_reach_neither_controls_nor_trace_nor_keys(string header, string value, int status)
+    public async Task Cross_site_requests_are_rejected(string header, string value, int status)
     {
         foreach (var (method, path) in new[] { ("POST", Kill), ("GET", "/ui/api/dev/events"), ("GET", "/key/a") })
         {

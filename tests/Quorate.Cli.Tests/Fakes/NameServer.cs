@@ -22,7 +22,8 @@ internal sealed class NameServer : IDisposable
     private static byte[] Encode(string name) =>
         [.. $"{name}.".Split('.').SelectMany(label => Encoding.ASCII.GetBytes(label).Prepend((byte)label.Length))];
 
-    // The name of the question, SRV, IN, no time to live; then priority, weight, port and target.
+    // Encodes an answer: a pointer to the queried name, type SRV, class IN, TTL 0, and then the priority, weight, port
+    // and target.
     private static byte[] Encode((string Host, int Port) record)
     {
         byte[] data = [0, 0, 0, 0, (byte)(record.Port >> 8), (byte)record.Port, .. Encode(record.Host)];

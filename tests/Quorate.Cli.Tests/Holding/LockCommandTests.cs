@@ -42,7 +42,7 @@ public sealed class LockCommandTests(RealNode node) : IClassFixture<RealNode>
     }
 
     [Fact]
-    public async Task Lock_names_the_data_key_that_it_waits_behind()
+    public async Task Lock_reports_an_ordinary_key_under_its_prefix_that_blocks_it()
     {
         await node.RunAsync("put", "users/ada\u001b[2J", "1");
         using var waiting = LongRun.Start(node, "lock", "users");

@@ -111,7 +111,7 @@ public sealed class ScriptInputTests(RealNode node) : InputFixture(node)
     [InlineData("20261229", "incr day")]
     [InlineData("Köln 12", "begin --time-limit 1h; incr day; commit")]
     [InlineData("5", "incr day")]
-    public async Task Incr_leaves_text_alone(string text, string commands)
+    public async Task Incr_rejects_a_text_value_and_leaves_it_unchanged(string text, string commands)
     {
         var run = await ShellAsync($"put day '{text}'; {commands}");
 

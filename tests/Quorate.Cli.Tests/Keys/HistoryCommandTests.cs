@@ -9,7 +9,7 @@ namespace Quorate.Cli.Tests.Keys;
 /// <summary>The commands that read history, undo changes, and copy or move keys.</summary>
 public sealed class HistoryCommandTests(RealNode node) : IClassFixture<RealNode>, IAsyncLifetime
 {
-    // The lease makes this wait until the new cluster has raised its feature level.
+    // Granting a lease waits until the new cluster has raised its feature level.
     public async Task InitializeAsync()
     {
         await OutputAsync("put ready 1 --ttl 1h");
@@ -19,7 +19,7 @@ public sealed class HistoryCommandTests(RealNode node) : IClassFixture<RealNode>
     public Task DisposeAsync() => Task.CompletedTask;
 
     [Fact]
-    public async Task History_lists_a_deleted_key_with_times_that_are_points()
+    public async Task History_lists_a_deleted_key_with_timestamps_that_the_time_flags_accept()
     {
         var first = await WriteAsync("put purge red");
         await WriteAsync("put purge green");
@@ -107,7 +107,7 @@ public sealed class HistoryCommandTests(RealNode node) : IClassFixture<RealNode>
     }
 
     [Fact]
-    public async Task Revert_lists_keys_of_ended_leases_and_exact_spares_longer_keys()
+    public async Task Revert_skips_keys_of_revoked_leases_and_the_exact_flag_matches_only_one_key()
     {
         var lease = (await OutputAsync("lease grant 600")).Split(' ')[1];
         var before = await WriteAsync($"put k 1 --lease {lease}");

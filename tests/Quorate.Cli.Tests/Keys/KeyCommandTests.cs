@@ -252,7 +252,7 @@ public sealed class KeyCommandTests(RealNode node) : IClassFixture<RealNode>
     }
 
     [Fact]
-    public async Task Raft_port_says_where_clients_are_served()
+    public async Task Put_at_the_raft_port_reports_that_it_is_the_peer_port()
     {
         var run = await TestRun.OfAsync(["put", "foo", "bar", "--endpoints", node.PeerEndpoint]);
 

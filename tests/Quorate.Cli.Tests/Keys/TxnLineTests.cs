@@ -19,7 +19,7 @@ public sealed class TxnLineTests
     [InlineData("lease(\"a\") = \"694d77aa9e38260f\"", "Lease a Equal 694d77aa9e38260f")]
     [InlineData("mod(key1)>0", "ModRevision key1 Greater 0")]
     [InlineData("  val( `a\\n` ) = grün  ", "Value a\\n Equal grün")]
-    public void Condition_is_read(string line, string expected)
+    public void Comparison_line_is_parsed(string line, string expected)
     {
         var compare = CompareLine.Read(line);
 

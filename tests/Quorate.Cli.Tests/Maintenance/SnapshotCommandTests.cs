@@ -128,7 +128,7 @@ public sealed class SnapshotCommandTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Members_belong_together_only_if_they_were_restored_from_the_same_state()
+    public async Task Members_share_a_cluster_id_only_if_restored_from_the_same_state()
     {
         var (one, same) = (await ClusterOfAsync("1", "--name=a"), await ClusterOfAsync("2", "--name=b"));
         var bumped = await ClusterOfAsync("3", "--name=b", "--bump-revision=1", "--mark-compacted");
@@ -170,7 +170,7 @@ public sealed class SnapshotCommandTests : IAsyncLifetime
         BoltEntry marker = new(RevisionKey(revision), default);
         await AssertHashedAsync(version, marker);
 
-        // The marker outlasts writes and compactions, and is saved in its place.
+        // The empty entry survives writes and compactions, and the next backup has it at the same position.
         await TestRun.OfAsync(["put", "c", "1", .. at]);
         await TestRun.OfAsync(["compact", $"{revision + 1}", .. at]);
         await TestRun.OfAsync(["snapshot", "save", Saved, .. at]);

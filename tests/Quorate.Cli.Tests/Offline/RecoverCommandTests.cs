@@ -50,7 +50,7 @@ public sealed class RecoverCommandTests : IDisposable
     }
 
     [Fact]
-    public async Task Surveyed_directory_keeps_every_byte_and_its_times()
+    public async Task Directory_passed_to_the_survey_flag_is_not_modified()
     {
         var own = _made.Make(1, commit: 3, 2, 2, 3);
         var other = _made.Make(2, commit: 2, 2, 2);
@@ -158,7 +158,7 @@ public sealed class RecoverCommandTests : IDisposable
     }
 
     [Fact]
-    public async Task Nothing_changes_without_the_name()
+    public async Task Nothing_changes_unless_the_member_name_is_typed_to_confirm()
     {
         var own = _made.Make(1, commit: 2, 2);
 

@@ -14,7 +14,7 @@ public sealed class SalvageCommandTests : IDisposable
 {
     private readonly MadeDirectory _made = new();
 
-    // A restored member of two has its values only in a segment.
+    // Restores one member of a two-member cluster, so that its values exist only in a segment file.
     public SalvageCommandTests()
     {
         KeyVersion[] history = [Put("grüße", "outdated", 2), Put("grüße", "current", 3), Put("other", "1", 4)];

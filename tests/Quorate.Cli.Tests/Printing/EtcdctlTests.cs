@@ -12,8 +12,8 @@ namespace Quorate.Cli.Tests.Printing;
 /// etcdctl: <c>$</c> marks its arguments and <c>&lt;</c> its standard input.
 /// </summary>
 /// <remarks>
-/// With <c>QUORATE_ETCDCTL</c> (its path) and <c>ETCDCTL_ENDPOINTS</c> (an etcd that is empty at the start of each
-/// transcript) it plays them itself, and they are written anew.
+/// To record them again, set <c>QUORATE_ETCDCTL</c> to the path of etcdctl, and <c>ETCDCTL_ENDPOINTS</c> to an etcd
+/// that is empty at the start of each transcript.
 /// </remarks>
 public sealed partial class EtcdctlTests : IAsyncLifetime
 {

@@ -74,7 +74,7 @@ public sealed class TextStaysTextTests(RealNode node) : IClassFixture<RealNode>
     [InlineData("$(echo a)")]
     [InlineData("a\"; echo \"b")]
     [InlineData("it's `echo a` \\ $HOME!")]
-    public async Task Announced_settings_give_a_shell_exactly_the_name(string name)
+    public async Task Printed_startup_settings_quote_the_member_name_for_the_shell(string name)
     {
         await using var fake = await FakeCluster.StartAsync(
             ("POST /members", 200, FakeCluster.Member(FakeCluster.Announced)));

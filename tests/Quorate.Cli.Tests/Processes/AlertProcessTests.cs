@@ -122,7 +122,7 @@ public sealed class AlertProcessTests : IDisposable
     {
         await using var cluster = new Eng.Cluster(_folder, FreePorts.TakeRow(30), nodes: 3, Build.UnderTest);
 
-        // As with the loopback URLs of other hosts, nothing responds there.
+        // Advertise client URLs where nothing listens, as if they were the loopback URLs of other hosts.
         cluster.Nodes.ToList().ForEach(node => node.AdvertisedUrl = $"http://{FreePorts.TakeAddress()}");
         cluster.Flags = ["--election-timeout=3000"];
         var followers = cluster.Nodes.Except([await cluster.StartAllAsync()]).ToArray();

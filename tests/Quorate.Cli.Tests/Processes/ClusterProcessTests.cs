@@ -5,7 +5,7 @@ using Quorate.Eng;
 
 namespace Quorate.Cli.Tests.Processes;
 
-/// <summary>Real nodes, from one to three and down to one, by commands only.</summary>
+/// <summary>Grows a real cluster from one node to three and shrinks it to one, using only CLI commands.</summary>
 [UnsupportedOSPlatform("windows")]
 [Trait("Tier", "System")]
 public sealed class ClusterProcessTests : IAsyncLifetime

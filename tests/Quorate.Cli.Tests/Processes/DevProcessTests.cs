@@ -77,7 +77,7 @@ public sealed partial class DevProcessTests : IDisposable
     }
 
     [FactNeeding(Needs.Unix)]
-    public async Task The_pause_guard_continues_a_process_when_its_input_closes()
+    public async Task The_pause_guard_resumes_a_paused_process_when_it_is_disposed()
     {
         using var paused = QuorateProcess.StartScript(
             "-c", [], "trap 'exit 7' CONT; echo waiting; while :; do sleep 0.05; done");
@@ -90,7 +90,7 @@ public sealed partial class DevProcessTests : IDisposable
     }
 
     [FactNeeding(Needs.Unix)]
-    public async Task Conflicting_variables_are_ignored_and_an_inherited_ignored_sigint_stops_it()
+    public async Task Dev_ignores_conflicting_variables_and_stops_on_sigint_even_if_its_parent_ignores_it()
     {
         using var dev = QuorateProcess.StartScript(
             "-c",
@@ -169,7 +169,7 @@ public sealed partial class DevProcessTests : IDisposable
             }
             catch (ArgumentException)
             {
-                // It has ended already.
+                // The process has already exited.
             }
         }
     }

@@ -86,7 +86,7 @@ public sealed class StartLineProcessTests : IDisposable
     }
 
     [FactNeeding(Needs.Unix)]
-    public async Task A_permazen_node_waits_and_finds_its_client_port_again()
+    public async Task A_permazen_node_starts_unconfigured_and_reuses_its_client_port_after_a_restart()
     {
         var peer = FreePorts.Take(1)[0];
         var first = Permazen(peer);

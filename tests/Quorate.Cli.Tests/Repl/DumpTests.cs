@@ -75,7 +75,7 @@ public sealed class DumpTests(RealNode node) : IClassFixture<RealNode>, IAsyncLi
     [Theory]
     [InlineData("<entries><entry><key>")]
     [InlineData("{\"key\":\"")]
-    public async Task Endless_pair_is_not_held_in_memory(string start)
+    public async Task Key_value_pair_over_the_size_limit_is_rejected_before_its_end(string start)
     {
         await File.WriteAllTextAsync(FilePath, start + new string('a', 5 << 20));
 

@@ -41,7 +41,7 @@ public sealed class ShellScreenTests : IAsyncLifetime
         await Task.WhenAll(shells.Select(shell => shell.EnterAsync(
             "put app/color red", "begin read-committed --time-limit 1h", "get app/color", "commit")));
 
-        // On a stalled machine the two may have had another election.
+        // Mask the term, because the two nodes may have held another election on a stalled machine.
         Demand("lost-leader", shells.Select(shell => Regex.Replace(shell.TakePicture(), @"\) t\d+ ", ") t2 ")));
         await Task.WhenAll(shells.Select(shell => shell.DisposeAsync().AsTask()));
     }

@@ -231,7 +231,7 @@ public sealed class ShellTests(RealNode node) : IClassFixture<RealNode>
         var history = Path.GetTempFileName();
         await File.WriteAllTextAsync(history, "kvput 01 02\n");
 
-        // Ctrl-C comes first: typed ahead later, it could hit a command that still runs.
+        // Ctrl-C is typed first, because later it could cancel a command that is still running.
         var keys = new TypedKeys("kvput 01 \u0003^\nkvg\t01\n\u0004");
 
         var run = await TypeAsync(node.Endpoint, keys, "--kv-mode", "--history-file", history);

@@ -35,7 +35,7 @@ public sealed class AuthSettingsTests
     [Theory]
     [InlineData("--bcrypt-cost 32", "using 10")]
     [InlineData("--auth-token jwt,sign-method=ES256,privkey=k", "unknown option of --auth-token")]
-    public void What_etcd_tolerates_is_logged(string line, string note)
+    public void Invalid_setting_that_etcd_tolerates_is_accepted_with_a_note(string line, string note)
     {
         var run = StartLineRun.Of(line);
 

@@ -80,7 +80,7 @@ public sealed class ConfigValueTests : IDisposable
         });
 
     [Fact]
-    public void No_after_a_switch_is_its_value_but_a_digit_is_still_the_directory()
+    public void Boolean_flag_consumes_the_word_no_as_its_value_but_not_a_digit()
     {
         var (settings, faults) = StartLineRun.Of("-id a --insecure-admin no -inmem 0");
 

@@ -230,7 +230,7 @@ public sealed class ServeSettingsTests
     }
 
     [Fact]
-    public void One_dash_is_as_good_as_two_and_a_value_may_begin_with_one()
+    public void Flags_accept_a_single_dash_and_values_may_start_with_a_dash()
     {
         var (settings, faults) = StartLineRun.Of("-name -n1 --insecure-admin -data-dir=d");
 

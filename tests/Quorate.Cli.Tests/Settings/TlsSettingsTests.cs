@@ -31,7 +31,7 @@ public sealed class TlsSettingsTests : IDisposable
     }
 
     [Fact]
-    public void The_other_flags_and_variables_reach_their_own_side()
+    public void Client_and_peer_tls_settings_are_bound_separately()
     {
         var server = ServerOf(StartLineRun.Of(
             "--client-cert-file=a --client-key-file=b --client-crl-file=c --client-cert-allowed-hostname=d,e "

@@ -32,7 +32,7 @@ public sealed class DamagedSegmentTests
         Assert.DoesNotContain("quorate reset", inspected.Error, StringComparison.Ordinal);
         Assert.Equal(before, await TestRun.OfAsync(["db", "inspect", n1]));
 
-        // An older snapshot and the log stand in for a damaged index.
+        // If an index is damaged, the state is read from an older snapshot and the log instead.
         Assert.Equal((0, intact.Out), (older.ExitCode, older.Out));
         Assert.Contains(Path.GetFileName(index), older.Error, StringComparison.Ordinal);
         Assert.Matches(@"segments +\d+ with \d+ bytes of keys and values\n +warning +.*index", reset.Out);

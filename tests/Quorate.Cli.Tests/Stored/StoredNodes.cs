@@ -15,7 +15,7 @@ namespace Quorate.Cli.Tests.Stored;
 /// <summary>A fixture unpacked into a temporary directory, and whole nodes in this process that run on it.</summary>
 internal sealed class StoredNodes : IAsyncDisposable, ILoggerFactory, ILogger
 {
-    // The fixtures name their members' ports, 12701 and up. They belong to the process that listens on this one.
+    // The fixtures use fixed ports from 12701 up. A test process reserves them by listening on this port.
     private const int ClaimPort = 12_700;
 
     private readonly string _root = Directory.CreateTempSubdirectory("quorate-stored-").FullName;

@@ -356,7 +356,7 @@ public sealed class CredentialTests(SecureNode node) : IClassFixture<SecureNode>
             var hasNext = await inner.MoveNext(cancellationToken);
             if (hasNext && recorder.RejectsNextWatch && Current is Protocol.WatchResponse { Created: true } response)
             {
-                // As etcd words it.
+                // This is etcd's exact error text.
                 (recorder.RejectsNextWatch, response.Canceled) = (false, true);
                 response.CancelReason = "rpc error: code = Unauthenticated desc = etcdserver: invalid auth token";
             }

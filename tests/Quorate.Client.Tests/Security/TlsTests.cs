@@ -38,7 +38,7 @@ public sealed class TlsTests(SecureNode node) : IClassFixture<SecureNode>
     }
 
     [Fact]
-    public async Task Objects_work_in_place_of_files_and_a_bad_endpoint_is_skipped()
+    public async Task Certificate_objects_work_in_place_of_files_and_a_bad_endpoint_is_skipped()
     {
         var own = node.Certificates.Intermediate("Client CA").Client();
         await using var client = new QuorateClient(SecureNode.Patient(node.Plain, node.Secure) with

@@ -41,7 +41,7 @@ public sealed class ContentionTests(ContentionTests.ThreeNodes nodes) : IClassFi
     }
 
     [Fact]
-    public async Task Priority_commits_against_16_writers_who_go_on_afterwards()
+    public async Task Priority_transaction_commits_before_16_competing_writers_which_then_succeed()
     {
         var writers = new List<Task>();
 
@@ -62,7 +62,7 @@ public sealed class ContentionTests(ContentionTests.ThreeNodes nodes) : IClassFi
     }
 
     [Fact]
-    public async Task Key_watch_outlives_its_transaction_and_its_change_is_visible_at_every_level()
+    public async Task Key_watch_outlives_its_transaction_and_the_change_is_visible_at_every_isolation_level()
     {
         var (watch, _) = await nodes[1].Transactions.RunAsync(
             tx => Task.FromResult(tx.WatchKeyAsync("watched")), Stubborn);

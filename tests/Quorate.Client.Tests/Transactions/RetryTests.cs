@@ -63,7 +63,7 @@ public sealed class RetryTests : IClassFixture<OneNode>, IAsyncLifetime
     }
 
     [Fact]
-    public async Task Conflicts_are_tried_six_times_also_when_the_body_gives_up_early()
+    public async Task Transaction_is_attempted_six_times_even_if_its_conflicts_are_detected_early()
     {
         await FailsAsync(QuorateErrorReason.Conflict, () => _client.Transactions.RunAsync(
             async tx =>

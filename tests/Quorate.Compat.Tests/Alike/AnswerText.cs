@@ -71,7 +71,7 @@ internal static class AnswerText
     /// <summary>The revision in the header, or 0 without a header.</summary>
     public static long RevisionOf(IMessage response) => HeaderOf(response)?.Revision ?? 0;
 
-    // Each cluster has ids of its own, and ports of its own for the members that run.
+    // Clears member ids and the URLs of running members, because they differ between the clusters.
     private static void SettleMembers(RepeatedField<Member> members)
     {
         Assert.Equal(members.OrderBy(static member => member.ID), members.AsEnumerable());

@@ -76,8 +76,8 @@ internal sealed class Comparison(Side etcd, Side quorate, Findings findings)
         }
     }
 
-    // etcd drops compacted versions in the background. While no key is there, it also counts those that it has not
-    // dropped yet.
+    // etcd drops compacted versions in the background. If the store has no keys, its hash includes the versions that it
+    // has not dropped yet, so retry until the hashes match.
     private async Task CompareHashesAsync(HashKVRequest request)
     {
         var ours = await quorate.AskAsync(request);

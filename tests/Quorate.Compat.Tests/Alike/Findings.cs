@@ -21,7 +21,7 @@ internal sealed class Findings
     /// <summary>The count of each request kind and each error.</summary>
     public IReadOnlyDictionary<string, int> Outcomes => _outcomes;
 
-    /// <summary>Differences that are known and did not occur.</summary>
+    /// <summary>The known differences that did not occur in this run.</summary>
     public IEnumerable<string> Unused => KnownDifference.All
         .Where(known => (known.EndsWith is null || EtcdPrograms.Version < known.EndsWith) && !_used.Contains(known))
         .Select(static known => known.Reason);

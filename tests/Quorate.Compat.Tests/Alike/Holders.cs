@@ -70,7 +70,7 @@ internal sealed class Holders(Side etcd, Side quorate, Seen seen, Findings findi
     private static async Task<string> PatientlyAsync(Task<string> answer) =>
         await Task.WhenAny(answer, Task.Delay(Patience)) == answer ? await answer : "still waits";
 
-    // The revision that its key was created in; 0 when the call has ended without one.
+    // Waits for the call's key and returns its create revision, or 0 if the call ended without a key.
     private static async Task<long> FindOwnAsync(Side side, ByteString key, Task<string> answer)
     {
         var created = 0L;

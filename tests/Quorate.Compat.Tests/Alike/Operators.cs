@@ -32,7 +32,8 @@ internal sealed class Operators(Side etcd, Side quorate, Findings findings, int 
 
     private async Task AskAboutMembersAsync()
     {
-        // etcd 3.4 may drop a change that follows another at once. This goes through its log in between.
+        // etcd 3.4 may drop a membership change that directly follows another. An alarm request goes through its log,
+        // which separates the two.
         await AskAsync(new AlarmRequest());
         var (call, whom, wrong) = (_random.Next(9), _random.Next(4), WrongUrls[_random.Next(WrongUrls.Length)]);
 

@@ -18,7 +18,7 @@ internal sealed class RandomCalls(int seed, Seen seen)
         < 29 => _txns.Delete(),
         < 54 => _txns.Txn(),
 
-        // A wait may look for history that was compacted just before.
+        // Do not compact while a lock or election call is waiting, because it may still need that history.
         < 65 => seen.SomebodyWaits ? Leave() : Compact(),
         < 70 => new LeaseGrantRequest { ID = LeaseId(), TTL = Chance(12) ? TooLong : 3600 },
         < 74 => new LeaseRevokeRequest { ID = LeaseId() },

@@ -29,7 +29,7 @@ public sealed class TroubleTests(ThreeMembers pair) : IClassFixture<ThreeMembers
         var all = string.Join(',', cluster.Nodes.Append(learner).Select(node => $"{node.Name}={node.PeerUrl}"));
         learner.Start(["--initial-cluster", all, "--initial-cluster-state", "existing", .. cluster.Flags]);
 
-        // Its code differs between the versions of etcd.
+        // Match only the message, because the status code differs between etcd versions.
         await ExpectAsync(": etcdserver: rpc not supported for learner", Read, learner);
 
         // The URL is already in use, so no member is added before the loss is detected.

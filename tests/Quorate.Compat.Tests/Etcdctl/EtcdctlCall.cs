@@ -2,12 +2,12 @@ namespace Quorate.Compat.Tests.Etcdctl;
 
 /// <summary>One call of etcdctl.</summary>
 /// <param name="Words">
-/// The command with its arguments, parted by blanks. {lease} is the lease that was granted, {begin} the first revision
+/// The command with its arguments, split at spaces. {lease} is the lease that was granted, {begin} the first revision
 /// of this sequence, {revision} the newest one, {self} the first member, {own} its peer URL, {learner} the one that
 /// was added, {url} a URL that no member had before, {folder} a folder for files.
 /// </param>
 /// <param name="Input">Its standard input.</param>
-/// <param name="Until">What it prints last before it is interrupted, where it does not end by itself.</param>
+/// <param name="Until">For a command that never exits, the output after which it is interrupted.</param>
 internal sealed record EtcdctlCall(string Words, string Input = "", string? Until = null)
 {
     private const string Txn = """

@@ -68,7 +68,8 @@ internal sealed class EtcdctlSide(Side side, IReadOnlyList<string> urls, string 
 
     private async Task LookAtMembersAsync()
     {
-        // It goes through etcd's log, so that the last change is over at this member before the next one is asked for.
+        // An alarm request goes through etcd's log, so this member applies the last change before the next is
+        // requested.
         await side.AskAsync(new AlarmRequest());
         _members = await side.ReadMembersAsync();
         _masks.Learn(_members);
@@ -86,7 +87,7 @@ internal sealed class EtcdctlSide(Side side, IReadOnlyList<string> urls, string 
         var asked = call.Command is "snapshot" or "member" ? urls.Take(1) : urls;
         var endpoints = string.Join(',', asked.Select(static url => new Uri(url).Authority));
 
-        // etcd 3.4 sends alarms without the header that the other forms print.
+        // etcd 3.4 omits the header from alarm responses, and every format except "simple" would print it.
         var shown = call.Command == "alarm" ? "simple" : form;
         var run = await EtcdctlRun.OfAsync(
             [.. words.Split(' '), "--endpoints", endpoints, "-w", shown],

@@ -54,11 +54,11 @@ internal sealed partial class Masks
         {
             "endpoint" => InOrder(Figure().Replace(masked, "N")),
 
-            // A renewal whose answer is slow is sent again.
+            // etcdctl resends a renewal if the response is slow, so remove duplicate lines.
             "lease" when call.Until is not null => string.Join('\n', masked.Split('\n').Distinct()),
             "snapshot" => HashAndSize().Replace(masked, "N"),
 
-            // Members come in the order of their ids, also within a line.
+            // Members are ordered by their ids, even within a line, so split the output and sort it.
             "member" => InOrder(Punctuation().Replace(masked, "\n")),
             _ => masked,
         };

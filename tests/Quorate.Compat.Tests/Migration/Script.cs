@@ -15,7 +15,7 @@ internal sealed class Script : IAsyncDisposable
 
     private const string Done = "all commands have run";
 
-    // An alias, so that a job is the program itself.
+    // Uses an alias, so that a background job is the program's own process.
     private const string Head = """
         set -e
         shopt -s expand_aliases

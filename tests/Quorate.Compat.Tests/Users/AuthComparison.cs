@@ -156,7 +156,7 @@ internal sealed partial class AuthComparison(Side etcd, Side quorate, Findings f
     private Task<string> AskEtcdAsync(IMessage request, Session session) =>
         etcd.AskAsync(request, HeadersOf(_isEnabled ? session.Etcd : null));
 
-    // 3.4.23 lists them for anyone.
+    // etcd 3.4.23 lists the keys of a lease without checking permissions.
     private async Task<ByteString[]> KeysOfAsync(long? lease)
     {
         var keys = new List<ByteString>();

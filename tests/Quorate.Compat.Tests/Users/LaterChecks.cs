@@ -157,7 +157,7 @@ internal sealed class LaterChecks(
 
     private static string? ErrorOf(string response) => response.StartsWith('{') ? null : response;
 
-    // etcd authorizes both branches, and takes the empty one.
+    // The probe has no effect: etcd authorizes both branches, but runs only the empty success branch.
     private async Task<string?> ProbeAsync(RequestOp operation) =>
         ErrorOf(await ask(new TxnRequest { Failure = { operation } }));
 

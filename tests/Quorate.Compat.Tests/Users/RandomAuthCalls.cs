@@ -113,7 +113,7 @@ internal sealed class RandomAuthCalls(Random random)
 
     private DeleteRangeRequest Delete() => new() { Key = Key(out var end), RangeEnd = end, PrevKv = Chance(2) };
 
-    // A transaction puts distinct keys or, without any, deletes: so none has a duplicate key.
+    // To avoid duplicate keys, a transaction either puts distinct keys or, if keys is null, deletes.
     private TxnRequest Txn(int depth, Queue<string>? keys) => new()
     {
         Compare = { UpTo(1, () => new Compare { Key = Key(out var end), RangeEnd = Chance(3) ? end : Nothing }) },

@@ -2,7 +2,7 @@ using System.Runtime.Versioning;
 
 namespace Quorate.EndToEnd.Tests.Tours;
 
-/// <summary>A page that is wrong does not pass.</summary>
+/// <summary>The tour runner fails on a page that is wrong.</summary>
 [SupportedOSPlatform("linux")]
 public sealed class TourRunTests
 {

@@ -185,7 +185,7 @@ public sealed class ConfigurationProviderTests(ConfigurationProviderTests.Shared
     [InlineData("{\"prefix\":\"bad/\",\n\"revision\":1,\"settings\":{\"A\":\"", "is damaged at line 2")]
     [InlineData("""{"prefix":"bad/","revision":1,"settings":null}""", "is damaged at line 1")]
     [InlineData("""{"prefix":"other/","revision":1,"settings":{}}""", "was not written for the prefix 'bad/'")]
-    public void Damaged_file_is_an_error_without_the_cluster_and_is_replaced_with_it(string contents, string expected)
+    public void Damaged_fallback_file_fails_offline_and_is_replaced_online(string contents, string expected)
     {
         Directory.CreateDirectory(Path.GetDirectoryName(FilePath)!);
         File.WriteAllText(FilePath, contents);

@@ -245,7 +245,7 @@ public sealed class CacheTests : IClassFixture<OneNode>
     [Theory]
     [InlineData(10)]
     [InlineData(1000)]
-    public async Task A_full_cache_rejects_new_entries_but_slides_and_replaces_old_ones(int length)
+    public async Task A_full_cache_rejects_new_entries_but_extends_and_replaces_existing_ones(int length)
     {
         var (client, value) = (_node.Client, new string('v', length));
         await _cache.SetStringAsync("k", value, Sliding);

@@ -11,7 +11,7 @@ namespace Quorate.Extensions.Tests.Integrations;
 /// </summary>
 internal static class StarvedProcess
 {
-    // A holder has a tenth of this to notice its deadline before a rival can win.
+    // A lock holder has a tenth of this TTL to notice its deadline before another client can get the lock.
     private const int LeaseSeconds = 25;
 
     public static void Main(string[] args)

@@ -75,7 +75,7 @@ public sealed class TestClusterTests
     }
 
     [Fact]
-    public async Task A_killed_leader_hands_nothing_over_and_a_stopped_one_does()
+    public async Task Leadership_is_transferred_on_a_graceful_stop_but_not_on_a_kill()
     {
         var logs = new LogLines();
         await using var cluster = await TestCluster.StartAsync(3, new() { LoggerFactory = logs });

@@ -28,7 +28,7 @@ internal sealed class PeerTarget : IFuzzTarget
         // Frame bodies. The harness adds the checksums, which the fuzzer could not guess.
         Bodies,
 
-        // The same, after a successful handshake.
+        // Frame bodies that follow a successful handshake.
         BodiesAfterHandshake,
 
         // The payloads of proposals.

@@ -149,7 +149,7 @@ public sealed class AuthTableTests : IDisposable
     [InlineData("recreate", ApplyError.AuthFailed, 1)]
     [InlineData("disable", ApplyError.AuthNotEnabled, 0)]
     [InlineData("role", ApplyError.None, 3)]
-    public void Change_drops_tokens_and_stops_a_login_in_flight(string change, ApplyError expected, int tokens)
+    public void Credential_change_revokes_tokens_and_pending_logins(string change, ApplyError expected, int tokens)
     {
         _store.Administer(_store.Login("alice", 1), _store.Login("root", 2));
         var inFlight = _store.Login("alice", 3);

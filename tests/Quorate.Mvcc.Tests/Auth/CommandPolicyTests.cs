@@ -200,7 +200,7 @@ public sealed class CommandPolicyTests : IDisposable
     }
 
     [Fact]
-    public void Tail_view_denies_what_apply_denies_because_of_a_key_that_the_tail_does_not_touch()
+    public void View_of_uncommitted_entries_checks_permissions_on_all_keys_of_a_lease()
     {
         using var before = _store.State.OpenView();
         var head = new CommandHead("alice", before.Auth.Revision);
@@ -217,7 +217,7 @@ public sealed class CommandPolicyTests : IDisposable
     }
 
     [Fact]
-    public void Authorized_put_is_brief_and_allocates_no_more_than_a_plain_one()
+    public void Authorized_put_can_be_applied_inline_and_allocates_no_more_than_a_plain_one()
     {
         var put = CommandCodec.ToBytes(Put("w"), new CommandHead("alice", _store.Auth().Revision));
         using var open = NewStore();

@@ -64,7 +64,7 @@ public sealed class PolicyTableTests : IDisposable
     }
 
     [Fact]
-    public void Uncommitted_policy_counts_the_keys_that_the_other_entries_do_not_touch()
+    public void Uncommitted_key_limit_counts_the_keys_that_already_exist()
     {
         _store.Put("/a/1", "v");
         using var view = _store.State.OpenView();

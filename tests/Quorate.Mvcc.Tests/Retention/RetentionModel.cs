@@ -10,7 +10,10 @@ internal sealed class RetentionModel
 
     private readonly Dictionary<string, long> _policies = [];
 
-    /// <summary>It also has a key from every gap that a purge or a policy can create between the real ones.</summary>
+    /// <summary>
+    /// The revision that each key is compacted to. Extra keys cover every gap that a purge or a policy can create
+    /// between the real ones.
+    /// </summary>
     public Dictionary<string, long> Floors { get; } = CommandMaker.Keys.Concat(Prefixes)
         .SelectMany(static key => new[] { key, key + "\0", Text(KeyRange.PrefixEnd(Bytes(key).Span)) })
         .Distinct().ToDictionary(static key => key, static _ => -1L);

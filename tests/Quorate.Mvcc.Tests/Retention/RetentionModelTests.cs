@@ -29,7 +29,7 @@ public sealed class RetentionModelTests : IDisposable
 
     [Theory]
     [MemberData(nameof(Seeds))]
-    public void Floors_keep_exactly_what_the_model_keeps(int seed)
+    public void Retained_history_matches_the_model(int seed)
     {
         var (random, program) = (new Random(seed), new byte[12_000]);
         random.NextBytes(program);

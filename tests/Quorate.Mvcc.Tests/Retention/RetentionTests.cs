@@ -4,7 +4,9 @@ using static Quorate.Mvcc.Tests.StoreDriver;
 
 namespace Quorate.Mvcc.Tests;
 
-/// <summary>A policy keeps 30 days of key "a", which is written at revisions 2 and 4. All five are compacted.</summary>
+/// <summary>
+/// A policy keeps 30 days of key "a", which is written at revisions 2 and 4. All five revisions are compacted.
+/// </summary>
 public sealed class RetentionTests : IDisposable
 {
     internal const long StartMs = 1_900_000_000_000;
@@ -55,7 +57,7 @@ public sealed class RetentionTests : IDisposable
     }
 
     [Fact]
-    public void The_start_of_the_window_is_readable_after_the_record_at_its_floor_is_gone()
+    public void Start_of_the_retention_window_resolves_to_a_revision_even_if_that_was_compacted()
     {
         Run(PolicyCommand.ForPrefix(Bytes("a"), 10), afterMs: 15_000);
         Run(new PutCommand(Bytes("b"), default), afterMs: 15_000);

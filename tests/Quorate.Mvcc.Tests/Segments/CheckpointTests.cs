@@ -2,7 +2,7 @@ using Shared;
 
 namespace Quorate.Mvcc.Tests;
 
-/// <summary>Values move to segment files, and nothing but memory and disk use shows it.</summary>
+/// <summary>Moving values to segment files changes nothing observable except memory and disk usage.</summary>
 public sealed class CheckpointTests
 {
     private static readonly string Value = new('v', 200);
@@ -214,7 +214,7 @@ public sealed class CheckpointTests
     }
 
     [Fact]
-    public void A_probe_never_waits_and_leaves_resident_values_in_the_cache()
+    public void IsCold_never_waits_for_the_disk_and_caches_values_found_in_the_page_cache()
     {
         using var store = Filled(keys: 4);
         using var view = store.State.OpenView();
@@ -262,7 +262,7 @@ public sealed class CheckpointTests
     }
 
     [Fact]
-    public void The_cache_gives_up_shared_memory_as_the_keys_grow_and_a_view_keeps_its_own()
+    public void Value_cache_shrinks_as_keys_are_added_and_an_open_view_keeps_the_old_cache()
     {
         using var store = new StoreDriver(StoreDriver.Tiny.WithStore(_files, 4096, sharedCacheBytes: 1 << 15));
         store.Put("first", Value);

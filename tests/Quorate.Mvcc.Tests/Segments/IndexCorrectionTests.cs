@@ -18,7 +18,7 @@ public sealed class IndexCorrectionTests
     }
 
     [Fact]
-    public void Every_single_bit_is_corrected_and_no_pair_with_the_first_bit()
+    public void Any_single_bit_flip_is_corrected_and_a_double_flip_is_not()
     {
         for (var bit = 0; bit < 8 * _index.Length; bit++)
         {

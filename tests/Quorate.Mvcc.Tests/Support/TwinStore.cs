@@ -22,7 +22,7 @@ internal sealed class TwinStore
 
     public long Compact { get; private set; } = -1;
 
-    /// <summary>The revision that the running command reads at: its own, once it has changed something.</summary>
+    /// <summary>The revision that the current command reads at. It includes the command's own changes.</summary>
     public long Visible => _changes > 0 ? Revision + 1 : Revision;
 
     public static string Text(ReadOnlyMemory<byte> bytes) => Encoding.Latin1.GetString(bytes.Span);
@@ -93,8 +93,8 @@ internal sealed class TwinStore
     }
 
     // "If ignore_value is set, etcd updates the key using its current value. Returns an error if the key does not
-    // exist." The same for ignore_lease. A lease must exist; there are none here.
-    /// <summary>There are no leases here. In a transaction a missing key is told before a missing lease.</summary>
+    // exist." The same holds for ignore_lease. A lease must exist, and this model has none. In a transaction, a missing
+    // key is reported before a missing lease.
     public ApplyError JudgePut(PutCommand put, bool inTxn = false)
     {
         var lacksKey = (put.IgnoreValue || put.IgnoreLease) && Find(put.Key) is null;

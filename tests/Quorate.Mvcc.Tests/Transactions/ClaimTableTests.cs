@@ -3,7 +3,7 @@ using static Quorate.Mvcc.Tests.TransactionStore;
 
 namespace Quorate.Mvcc.Tests;
 
-/// <summary>Pins and reservations.</summary>
+/// <summary>Compaction pins and key range reservations.</summary>
 public sealed class ClaimTableTests : IDisposable
 {
     private readonly StoreDriver _store = NewStore();
@@ -29,7 +29,7 @@ public sealed class ClaimTableTests : IDisposable
     }
 
     [Fact]
-    public void Asking_again_renews_a_pin_but_not_a_reservation()
+    public void Repeating_a_claim_renews_a_compaction_pin_but_not_a_range_reservation()
     {
         _store.Apply(Claim(1));
         _store.Apply(Claim(1, Span("a")));

@@ -3,7 +3,7 @@ using static Quorate.Mvcc.Tests.TransactionStore;
 
 namespace Quorate.Mvcc.Tests;
 
-/// <summary>Request ids.</summary>
+/// <summary>Deduplication of writes by request id.</summary>
 public sealed class SessionTableTests : IDisposable
 {
     private readonly StoreDriver _store = NewStore();

@@ -70,7 +70,7 @@ public sealed class FullDiskTests : IDisposable
     }
 
     [Fact]
-    public void Directory_that_was_filled_without_a_ballast_gives_up_its_old_log()
+    public void Member_recovers_from_a_full_disk_without_a_ballast_file()
     {
         Start(members: 1);
         _disks[0].TotalBytes = 1L << 40;

@@ -4,7 +4,7 @@ using Quorate.Node.Tests.Store;
 
 namespace Quorate.Node.Tests.Checks;
 
-/// <summary>A pass of the scrubber, which takes 1,000 ticks here, reaches its end whatever interrupts it.</summary>
+/// <summary>A scrub pass, which takes 1,000 ticks here, completes despite interruptions.</summary>
 public sealed class ScrubTests : IDisposable
 {
     private const int Keys = 100, Bytes = 500;
@@ -62,7 +62,7 @@ public sealed class ScrubTests : IDisposable
     }
 
     [Fact]
-    public void Pass_continues_after_a_damaged_value_and_its_end_is_remembered()
+    public void Scrub_continues_after_a_damaged_value_and_persists_its_completion_time()
     {
         Damage(key: 3);
         Damage(key: 90);

@@ -94,7 +94,7 @@ public sealed class StoreLimitTests
     }
 
     [Fact]
-    public void Tombstones_that_no_compaction_can_free_yet_allow_only_a_tenth_more()
+    public void Memory_may_grow_by_ten_percent_while_tombstones_cannot_be_compacted()
     {
         var options = new MemberOptions { Name = "n1", DataDirectory = "/data", InitialCluster = [] };
         var monitor = new MemoryMonitor(options, GiB, new LineLogger());
@@ -115,7 +115,7 @@ public sealed class StoreLimitTests
     [InlineData(false, 16 * MiB, false)]
     [InlineData(true, 16 * MiB, true)]
     [InlineData(false, 512 * MiB, true)]
-    public void Value_cache_counts_and_so_do_segments_in_memory(bool inMemory, long cacheBytes, bool isShort)
+    public void Value_cache_and_in_memory_segments_count_as_used(bool inMemory, long cacheBytes, bool isShort)
     {
         var options = new MemberOptions
         {

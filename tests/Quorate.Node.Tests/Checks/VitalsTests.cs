@@ -53,7 +53,7 @@ public sealed class VitalsTests
     [InlineData("a--", false, false)]
     [InlineData("abb--", false, true)]
     [InlineData("abbbc", true, false)]
-    public void Only_a_majority_of_all_voters_outvotes(string hashes, bool isOutvoted, bool isDeadlock)
+    public void Only_a_majority_of_voters_outvotes_a_state_hash(string hashes, bool isOutvoted, bool isDeadlock)
     {
         var all = hashes.Select(static (hash, at) => Of(at + 1, hash)).ToArray();
 

@@ -170,7 +170,7 @@ public sealed class LeaseExpiryTests
     }
 
     [Fact]
-    public void Lease_that_is_granted_again_with_a_shorter_ttl_expires_by_that()
+    public void Lease_that_is_granted_again_expires_after_its_new_shorter_ttl()
     {
         using var cluster = new LeaseCluster(count: 1);
         cluster.Grant(1, seconds: 1000);

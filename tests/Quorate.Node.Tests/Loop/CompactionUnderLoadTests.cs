@@ -38,7 +38,7 @@ public sealed class CompactionUnderLoadTests
             Assert.True(i < 10 || node.Member.Status().UnappliedBytes > 0);
         }
 
-        // 600 values would be 38 MiB; 50 of them are written between two compactions.
+        // Without reclaiming, the 600 values would use 38 MiB. Only 50 are written between two compactions.
         Assert.InRange(node.Member.Machine.Stats.RecordBytesAllocated, 1, 150 * ValueBytes);
     }
 }

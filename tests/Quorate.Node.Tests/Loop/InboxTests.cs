@@ -103,7 +103,7 @@ public sealed class InboxTests
     }
 
     [Fact]
-    public void A_turn_takes_one_heartbeats_worth_of_ticks()
+    public void One_loop_iteration_dequeues_at_most_a_heartbeat_interval_of_ticks()
     {
         for (var i = 0; i < 7; i++)
         {
@@ -135,7 +135,7 @@ public sealed class InboxTests
     }
 
     [Fact]
-    public void The_loop_is_woken_once_for_what_one_turn_takes()
+    public void The_loop_is_signaled_only_once_until_it_drains_the_inbox()
     {
         var wakes = 0;
         _inbox.Signal = _ => wakes++;

@@ -10,7 +10,7 @@ public sealed class AllMovedTests
 
     [Theory]
     [InlineData(false)]
-    [InlineData(true)] // each one where another was
+    [InlineData(true)] // the members swap addresses
     public void Members_find_each_other_by_the_list_that_they_are_started_with(bool isRotated)
     {
         string[] urls = isRotated

@@ -57,7 +57,7 @@ public sealed class AutoCompactorTests
     }
 
     [Fact]
-    public void Nothing_is_compacted_where_all_is_kept_or_nothing_was_written()
+    public void Nothing_is_compacted_if_retention_is_unlimited_or_there_are_no_new_revisions()
     {
         var all = new AutoCompactor(HistoryKept.All, Ticks);
         var idle = new AutoCompactor(new HistoryKept(TimeSpan.FromSeconds(100)), Ticks);

@@ -41,7 +41,7 @@ public sealed class CopyOnWriteTests
         Assert.Equal(!restarts, node.Holds("stalled"));
     }
 
-    // This disk has no uncached reads, so nothing shows that the last frame is more than a page in the cache.
+    // This disk cannot bypass the page cache, so the node cannot verify that the last frame is durable.
     [Fact]
     public void Single_node_serves_no_linearizable_read_while_its_last_frame_is_unconfirmed()
     {
@@ -85,7 +85,7 @@ public sealed class CopyOnWriteTests
     }
 
     [Fact]
-    public void Leader_whose_seal_found_the_disk_full_hands_over_at_the_next_write()
+    public void Leader_whose_disk_filled_while_idle_gives_up_leadership_at_the_next_write()
     {
         using var cluster = TestCluster.OfList(3);
         FullDisk[] disks = [.. cluster.Running.Select(static _ => new FullDisk { IsCopyOnWrite = true })];

@@ -27,7 +27,7 @@ public sealed class DamageTests
         Assert.True(leader.Files.FileExists(damage!.Latest));
     }
 
-    // Nothing is left in memory of what was written before the restart.
+    // The restart clears the entries from memory, so the leader must read them from disk.
     [Fact]
     public void Laggard_that_needs_a_damaged_entry_of_the_log_gets_a_snapshot()
     {
@@ -54,9 +54,9 @@ public sealed class DamageTests
         Assert.Equal(new DamageReport(1, segment), leader.Member.Status().Damage);
     }
 
-    // The next start would read the whole log, and stop at the damage.
+    // Otherwise the next startup would read the whole log and fail at the damage.
     [Fact]
-    public void Damaged_segment_leaves_the_log_as_soon_as_a_snapshot_holds_its_entries()
+    public void Damaged_wal_segment_is_set_aside_once_a_snapshot_covers_its_entries()
     {
         using var cluster = TestCluster.OfList(3);
         cluster.UntilLed();
@@ -113,7 +113,7 @@ public sealed class DamageTests
         Assert.Equal(1, hurt.Member.Status().Damage!.Files);
         Assert.All(files, path => Assert.True(hurt.Files.FileExists(path)));
 
-        // It counts toward the quorum again, so the other follower is not needed.
+        // The repaired member counts toward the quorum again, so the other follower is not needed.
         cluster.Others(hurt).First(node => !node.Leads).Stop();
         cluster.Write(cluster.UntilLed(), "after");
         hurt.Stop();

@@ -28,7 +28,7 @@ public sealed class InMemoryTests
         Assert.True(node.Member.Status().InMemory);
     }
 
-    // A thousand frames of at least 512 bytes each: many segments, if they stayed.
+    // Writes a thousand frames of at least 512 bytes, which would fill many segments if none were freed.
     private (long Bytes, int Snapshots) Run(bool inMemory)
     {
         using var cluster = new TestCluster();

@@ -175,7 +175,7 @@ public sealed class JoiningTests
     }
 
     [Fact]
-    public void Adding_a_member_again_is_done_at_once_and_a_wrong_address_costs_nothing()
+    public void Adding_an_existing_member_or_an_unreachable_address_appends_no_entry()
     {
         using var cluster = TestCluster.OfList(3);
         var leader = cluster.UntilLed();
@@ -240,7 +240,7 @@ public sealed class JoiningTests
         Assert.Contains(two.Name, told.Words, StringComparison.Ordinal);
     }
 
-    // The number of the newcomer's turns until it was a voter.
+    // Returns how many turns the new member took to become a voter.
     private static int Join(TestCluster cluster, int stopAt)
     {
         cluster.UntilLed();
@@ -277,7 +277,7 @@ public sealed class JoiningTests
         cluster.Until(() => told.IsTold);
         if (told.Outcome.Refused == ChangeRefusal.Unreachable)
         {
-            // It stopped before it could respond, so nothing changed.
+            // The new node stopped before it could respond, so nothing changed.
             Assert.Equal(3, cluster.Leader.Member.Status().Members.Count);
             told = cluster.Leader.Change(add);
         }

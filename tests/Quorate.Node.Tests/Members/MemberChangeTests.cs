@@ -86,7 +86,7 @@ public sealed class MemberChangeTests
         var asIs = new MemberChange.Update(self.Id, self.PeerUrls);
         Assert.Equal(self.Id, cluster.Change(leader, asIs).Member);
 
-        // Others may have changed it meanwhile.
+        // An isolated leader cannot know whether the others have changed the configuration.
         foreach (var other in cluster.Others(leader))
         {
             other.IsPaused = true;

@@ -98,7 +98,7 @@ public sealed class MemberChangerTests
     {
         var found = Found(NodeState.Member, Cluster, member: 2, directory: 200);
 
-        // One of the two has answered, and it is not known which.
+        // The probe does not show which of the two URLs responded.
         var both = new MemberChange.Update(new NodeId(2), ["http://127.0.0.1:4", "http://127.0.0.1:3"]);
         Assert.Equal(ChangeRefusal.UrlTaken, Changer().Plan(both, found, NewId).Refused);
 
@@ -279,7 +279,7 @@ public sealed class MemberChangerTests
     }
 
     [Fact]
-    public void Voter_is_not_promoted_and_the_last_one_not_removed()
+    public void Promoting_a_voter_and_removing_the_last_voter_are_rejected()
     {
         var promote = Changer().Plan(new MemberChange.Promote(new NodeId(3)), null, default);
         Assert.Equal(ChangeRefusal.NotALearner, promote.Refused);

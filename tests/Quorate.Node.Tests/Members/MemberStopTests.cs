@@ -16,7 +16,7 @@ public sealed class MemberStopTests
     [Theory]
     [MemberData(nameof(Changes))]
     [Trait("Tier", "Simulator")]
-    public void Change_is_done_or_not_done_wherever_the_leader_stops(string kind)
+    public void Membership_change_is_atomic_at_whichever_step_the_leader_stops(string kind)
     {
         var steps = Run.Undisturbed(kind);
         var phases = new SortedSet<string>(StringComparer.Ordinal);

@@ -6,7 +6,7 @@ namespace Quorate.Node.Tests.Members;
 public sealed class MembershipStateTests
 {
     [Fact]
-    public void Acknowledged_write_is_known_before_the_loop_has_published_it()
+    public void Lone_node_reports_that_it_has_data_as_soon_as_a_write_is_applied()
     {
         using var machine = new StateMachine(new StateMachineOptions());
         var standing = new MembershipState(new PeerNotes([]), new StateInUse(machine)) { State = NodeState.Alone };
@@ -21,7 +21,7 @@ public sealed class MembershipStateTests
     [InlineData(NodeState.Member)]
     [InlineData(NodeState.Unconfigured)]
     [InlineData(NodeState.Starting)]
-    public void Other_states_do_not_depend_on_data(NodeState state)
+    public void A_write_changes_no_state_except_that_of_an_empty_lone_node(NodeState state)
     {
         using var machine = new StateMachine(new StateMachineOptions());
         var standing = new MembershipState(new PeerNotes([]), new StateInUse(machine)) { State = state };

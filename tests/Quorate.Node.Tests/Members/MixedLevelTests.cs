@@ -77,7 +77,7 @@ public sealed class MixedLevelTests
         old.Build = new StateMachineOptions();
         old.Start();
 
-        // Its own log records that the upgrade is committed.
+        // The old build's own log records that the upgrade is committed.
         var refused = Assert.Throws<UnknownCommandException>(() => cluster.Tick(50));
 
         Assert.Contains(

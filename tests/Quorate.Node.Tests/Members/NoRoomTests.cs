@@ -89,7 +89,7 @@ public sealed class NoRoomTests
         cluster.Until(() => Rot.FilesOf(node, "snapshots", ".snap").Length == 1);
     }
 
-    // Otherwise it would exit at every startup while the disk is full.
+    // If recording peers were required, the member would exit at every startup while the disk is full.
     [Fact]
     public void Member_starts_on_a_full_disk_and_records_its_peers_once_there_is_space()
     {

@@ -76,7 +76,7 @@ public sealed class RemovalTests
         cluster.Until(() => told.IsTold && leaving.Member.Status().NodeState == NodeState.Removed);
         cluster.Tick(20);
 
-        // Its log may no longer hold any configuration that includes it.
+        // The removed member's log may no longer hold any configuration that includes it.
         Assert.Equal(snapshotCount > 100, IsNamedByItsLog(leaving.Member));
         AssertKnowsThatItIsRemoved(cluster, leaving);
         leaving.Stop();
@@ -85,7 +85,7 @@ public sealed class RemovalTests
         AssertKnowsThatItIsRemoved(cluster, leaving);
     }
 
-    // Its own log still lists it as a voter, and will never be updated.
+    // The removed member's log still lists it as a voter, and will never be updated.
     [Fact]
     public void Member_that_was_removed_while_offline_learns_of_it_and_does_not_campaign()
     {
@@ -109,7 +109,7 @@ public sealed class RemovalTests
         Assert.Contains($"`quorate member add {away.Name} --peer-urls {away.Url}`", told, StringComparison.Ordinal);
     }
 
-    // It will never learn the outcome of these writes.
+    // The removed leader will never learn the outcome of these writes.
     [Fact]
     public void Removed_leader_immediately_completes_the_writes_after_its_removal()
     {

@@ -66,7 +66,7 @@ public sealed class ReplacedSystemsTests
         Assert.True(again.IsDone);
         Assert.Equal(newest, leader.Member.Raft.ConfigIndex);
 
-        // It is added, and never follows the invitation: three voters decide, as before.
+        // The new node is added but never joins, so the quorum is still two of the three voters.
         var newcomer = cluster.Add(4);
         newcomer.StartUnconfigured();
         cluster.MustChange(leader, new MemberChange.Add("n4", [newcomer.Url], StaysLearner: false));

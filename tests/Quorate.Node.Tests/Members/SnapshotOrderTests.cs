@@ -47,14 +47,14 @@ public sealed class SnapshotOrderTests
             applies = false;
             node.Member.PumpBackground(16);
 
-            // Adopting a finished checkpoint is a unit of its own.
+            // Adopting a finished checkpoint takes one more unit of work.
             node.Member.PumpApply(2);
         }
 
         Assert.All(told, put => Assert.True(put.Outcome.IsDone));
         Assert.True(node.Member.Core.First > Quorate.Raft.LogIndex.Zero.Next);
 
-        // The background thread wakes, and is quicker than the apply thread that woke it.
+        // Simulates a background thread that finishes before the apply thread that woke it continues.
         void RunBackground()
         {
             if (applies)

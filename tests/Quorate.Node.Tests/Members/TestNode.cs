@@ -8,7 +8,7 @@ using Quorate.Storage;
 
 namespace Quorate.Node.Tests.Members;
 
-/// <summary>One machine: its disk, which stays, and the host that runs a member on it.</summary>
+/// <summary>One test machine: a disk that survives restarts, and the host that runs a member on it.</summary>
 internal sealed class TestNode(TestCluster cluster, int number, StartMember[] list)
 {
     public const string Path = "data";
@@ -25,7 +25,7 @@ internal sealed class TestNode(TestCluster cluster, int number, StartMember[] li
     /// <summary>Wraps the file system for its next process.</summary>
     public Func<IFileSystem, IFileSystem> Seen { get; set; } = static files => files;
 
-    /// <summary>How full its disk says it is.</summary>
+    /// <summary>The free and total space that the disk reports.</summary>
     public DiskRoom? Room { get; set; }
 
     /// <summary>The quota of its next start.</summary>
@@ -183,7 +183,7 @@ internal sealed class TestNode(TestCluster cluster, int number, StartMember[] li
     /// <summary>Simulates a failed fsync of the log.</summary>
     public void SyncFails() => _disk!.Fail(new StorageException("wal", "the sync failed", inner: null));
 
-    /// <summary>Options by which a snapshot leaves no entry in the log.</summary>
+    /// <summary>Options under which a snapshot trims the whole log.</summary>
     public MemberOptions KeepingNoEntries(int snapshotCount, int snapshotsKept = 3) => new()
     {
         Name = Name, DataDirectory = Path, InitialCluster = list, SegmentBytes = 64 * 1024,

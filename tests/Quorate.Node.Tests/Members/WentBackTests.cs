@@ -98,7 +98,7 @@ public sealed class WentBackTests
     }
 
     [Fact]
-    public void Of_two_processes_on_copies_of_one_directory_the_one_that_has_run_longer_stays()
+    public void Older_process_stays_the_member_when_another_starts_on_a_copy_of_its_directory()
     {
         using var cluster = ThreeWithLogs();
         var leader = cluster.UntilLed();
@@ -120,7 +120,7 @@ public sealed class WentBackTests
         Array.ForEach(_logs, log => log.Usual.Clear());
         cluster.Tick(1000);
 
-        // No member has lost a link, and each has logged it once.
+        // No member has lost a link, and each has logged the duplicate process once.
         Assert.All(_logs, log => Assert.Single(log.Usual));
         Assert.Contains("another process, at ", _logs[original.Number - 1].Usual[0]);
         Assert.Contains("two processes are running as", _logs[3].Usual[0]);

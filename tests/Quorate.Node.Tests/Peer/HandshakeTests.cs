@@ -75,7 +75,7 @@ public sealed class HandshakeTests
     }
 
     [Fact]
-    public void Dialer_that_reaches_another_member_rejects()
+    public void Dialer_rejects_a_peer_with_an_unexpected_member_id()
     {
         var refusal = HandshakeValidator.Check(Own with { Expected = new NodeId(3) }, Good, knownDirectory: null);
 
@@ -153,7 +153,7 @@ public sealed class HandshakeTests
     }
 
     [Fact]
-    public void Node_that_is_empty_at_a_higher_level_follows_an_invitation_to_a_lower_one()
+    public void Empty_node_accepts_an_invitation_from_a_cluster_at_a_lower_feature_level()
     {
         var lone = Newcomer(NodeState.Alone) with { FeatureLevel = 3, LevelInForce = 3 };
 

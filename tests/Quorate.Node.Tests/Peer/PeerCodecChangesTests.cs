@@ -196,7 +196,7 @@ public sealed class PeerCodecChangesTests
 
     [Theory]
     [InlineData(ChangeVerdict.Refused, 0)] // without a reason
-    [InlineData(ChangeVerdict.Taken, 3)] // taken, and a reason why not
+    [InlineData(ChangeVerdict.Taken, 3)] // accepted, but with a rejection reason
     [InlineData((ChangeVerdict)4, 0)]
     [InlineData((ChangeVerdict)0, 0)]
     public void Invalid_response_is_rejected(ChangeVerdict verdict, byte why)
@@ -242,7 +242,7 @@ public sealed class PeerCodecChangesTests
         var isRead = false;
         if (PeerCodec.TryReadChange(body, out var request))
         {
-            // The sender is checked by the link; here any will do.
+            // The link validates the sender, so any member id works here.
             var again = request with { Proposal = request.Proposal with { Member = Samples.Other } };
             Assert.True(PeerCodec.TryReadChange(BodyOf(again), out var read));
             Assert.Equal(Printed(again), Printed(read));
@@ -259,7 +259,7 @@ public sealed class PeerCodecChangesTests
         return isRead;
     }
 
-    // Lists inside of records compare by reference; printed, they compare by content.
+    // Records compare their lists by reference, so compare the printed text instead.
     private static string Printed(ChangeRequest request)
     {
         var urls = request.Change switch

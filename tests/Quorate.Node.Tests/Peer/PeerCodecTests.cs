@@ -63,8 +63,8 @@ public sealed class PeerCodecTests
     }
 
     [Theory]
-    [InlineData(8, 42, 8, 43)] // a gap behind 40
-    [InlineData(8, 41, 8, 43)] // a gap within
+    [InlineData(8, 42, 8, 43)] // a gap after index 40
+    [InlineData(8, 41, 8, 43)] // a gap between the two entries
     [InlineData(8, 41, 7, 42)] // a falling term
     [InlineData(3, 41, 8, 42)] // a term below that of the entry before
     [InlineData(8, 41, 10, 42)] // a term above the leader's
@@ -254,7 +254,7 @@ public sealed class PeerCodecTests
         };
     }
 
-    // Lists inside of records compare by reference; printed, they compare by content.
+    // Records compare their lists by reference, so compare the printed text instead.
     private static string Printed(Message message) => message switch
     {
         Message.ProposalsRefused refused =>

@@ -95,7 +95,7 @@ public sealed class PeerHubAddressTests
     }
 
     [Fact]
-    public void Peer_that_has_moved_is_found_by_one_that_it_has_never_heard_of()
+    public void New_member_finds_a_moved_peer_that_does_not_know_it_yet()
     {
         var moved = new HubMember(_network, 1);
         var (two, newcomer) = (new HubMember(_network, 2), new HubMember(_network, 3));
@@ -149,7 +149,7 @@ public sealed class PeerHubAddressTests
         one.Link.SetPeers([two.Info]);
         _network.Tick(200, one, two);
 
-        // Its host does not answer any more, and that of the other address does.
+        // Dials to the peer's own address now hang, while the hinted address refuses them.
         _network.Silence(two.Url);
         _network.Connections.ForEach(static connection => connection.Dialer.Close());
         _network.Tick(1000, one);

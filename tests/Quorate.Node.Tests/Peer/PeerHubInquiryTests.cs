@@ -220,7 +220,7 @@ public sealed class PeerHubInquiryTests
     }
 
     [Fact]
-    public void Changes_and_answers_are_handed_to_the_other_side()
+    public void Membership_change_requests_and_responses_reach_the_peer()
     {
         var one = new HubMember(_network, 1);
         var two = new HubMember(_network, 2);

@@ -46,7 +46,7 @@ public sealed class PeerHubSuccessionTests
     }
 
     [Fact]
-    public void Process_that_has_run_longer_wins_also_where_it_comes_later()
+    public void Older_process_wins_even_if_it_connects_later()
     {
         var one = new HubMember(_network, 1);
         var older = Process(boot: 10, one, dials: false);
@@ -62,7 +62,7 @@ public sealed class PeerHubSuccessionTests
         Assert.Equal(["n1 up", "n1 down"], younger.News);
     }
 
-    // It may be the leader by then, and the election waits for that notification.
+    // The peer may have become the leader, and a fast election depends on detecting its exit.
     [Theory]
     [InlineData(5)]
     [InlineData(95)]

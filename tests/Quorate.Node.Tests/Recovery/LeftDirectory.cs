@@ -32,7 +32,9 @@ internal sealed class LeftDirectory(int number)
     /// <summary>The members whose directory ids it has recorded.</summary>
     public IReadOnlyList<PeerNote> Met { get; init; } = [];
 
-    /// <summary>If set, it lost a log that may have reached this entry, and has been sent its entries since.</summary>
+    /// <summary>
+    /// If set, the member once lost a log that may have reached this entry. It received its current entries afterwards.
+    /// </summary>
     public EntryId? LastHeld { get; init; }
 
     public static UInt128 DirectoryOf(int number) => (UInt128)(ulong)number << 64;

@@ -47,7 +47,7 @@ public sealed class RecoveryPlanTests
     }
 
     [Fact]
-    public void What_another_directory_knows_to_be_committed_counts()
+    public void Commit_index_from_another_directory_is_taken_into_account()
     {
         var own = new LeftDirectory(1) { Commit = 2 }.Puts(2, 2, 2);
         var other = new LeftDirectory(2) { Commit = 3 }.Puts(2, 2);
@@ -208,7 +208,7 @@ public sealed class RecoveryPlanTests
     }
 
     [Fact]
-    public void Only_voter_of_an_outdated_configuration_is_not_told_to_start()
+    public void Sole_voter_of_an_outdated_configuration_is_not_advised_to_start_normally()
     {
         var alone = LeftDirectory.Voters(1);
         var own = new LeftDirectory(1) { LastHeld = new EntryId(new Term(5), LogIndex.Zero) }.Config(2, alone);
@@ -219,7 +219,7 @@ public sealed class RecoveryPlanTests
     }
 
     [Fact]
-    public void Last_write_that_is_truncated_may_have_been_acknowledged_and_a_survey_keeps_the_evidence()
+    public void Directory_with_a_torn_last_write_is_reported_and_does_not_count_toward_a_majority()
     {
         var own = new LeftDirectory(1).Puts(2).On(_files);
         using (var segment = _files.Open($"/data/n1/wal/{_files.List("/data/n1/wal")[0]}", writable: true))
@@ -304,7 +304,7 @@ public sealed class RecoveryPlanTests
     }
 
     [Fact]
-    public void Member_that_has_its_quorum_and_one_without_entries_are_rejected()
+    public void Recovery_is_rejected_for_a_sole_voter_and_for_an_empty_log()
     {
         var lone = new LeftDirectory(1).Config(2, LeftDirectory.Voters(1));
         var empty = new LeftDirectory(2);

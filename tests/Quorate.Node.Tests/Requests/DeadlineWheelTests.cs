@@ -20,7 +20,7 @@ public sealed class DeadlineWheelTests
     }
 
     [Fact]
-    public void A_deadline_beyond_one_turn_of_the_wheel_waits_for_its_turn()
+    public void A_deadline_beyond_one_rotation_of_the_wheel_does_not_fire_early()
     {
         _wheel.Add(new Item { DeadlineTick = 5000 });
 

@@ -89,7 +89,7 @@ public sealed class ProposalTableTests
     }
 
     [Fact]
-    public void A_forward_that_is_not_in_our_log_when_its_leader_is_gone_is_unknown()
+    public void Forwarded_proposal_missing_from_the_log_has_an_unknown_outcome_after_a_leader_change()
     {
         var lost = new Waiter();
         var arrived = new Waiter();

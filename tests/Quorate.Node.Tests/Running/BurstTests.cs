@@ -48,7 +48,7 @@ public sealed class BurstTests
     }
 
     [Fact]
-    public void A_turn_that_is_taken_out_does_not_run_but_the_other_work_does()
+    public void TakeTurn_removes_the_pump_from_the_burst_and_other_deferred_work_still_runs()
     {
         var done = new List<string>();
         var pump = new SharedPump("test", _ => throw new InvalidOperationException("It ran."), fault => throw fault);

@@ -109,7 +109,7 @@ public sealed class NodeStarterTests
     private static StartMember[] ListOf(params string[] names) =>
         [.. names.Select(name => new StartMember(name, [$"http://{name}:2380"]))];
 
-    // With that the bootstrap of the two members is complete.
+    // Records contact with the peer, which completes the bootstrap of the two-member cluster.
     private void MeetPeer()
     {
         using var directory = DataDirectory.Open(_files, Path);

@@ -30,7 +30,7 @@ public sealed class CheckpointPacerTests
     }
 
     [Fact]
-    public void It_is_not_paced_once_two_segments_are_waiting()
+    public void A_checkpoint_is_not_throttled_once_two_segments_are_waiting()
     {
         var options = new MemberOptions { Name = "n1", DataDirectory = "data", InitialCluster = [] };
         var pacer = new CheckpointPacer(options, 16 * MiB);

@@ -33,7 +33,7 @@ public sealed class SnapshotScheduleTests
     }
 
     [Fact]
-    public void Large_state_waits_for_its_size_in_log_bytes_or_an_eighth_of_it_with_many_entries()
+    public void Snapshot_of_a_large_state_is_postponed_until_the_log_has_grown_in_proportion()
     {
         _schedule.Applied(1001);
         Assert.False(_schedule.IsDue(new LogIndex(51), snapshotBytes: 80_000));

@@ -82,7 +82,7 @@ public sealed class DiskStoreTests
             cluster.Tick();
         }
 
-        // The sixteenth put reaches four segments' worth.
+        // Apply pauses after 16 puts, which fill four segments.
         Assert.Equal(16, puts.Count(put => put.IsTold));
         node.IsBackgroundPaused = false;
         cluster.Until(() => puts.TrueForAll(put => put.IsTold));

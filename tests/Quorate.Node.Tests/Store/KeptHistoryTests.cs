@@ -34,7 +34,7 @@ public sealed class KeptHistoryTests
     }
 
     [Fact]
-    public void It_expires_on_an_idle_member()
+    public void Retained_history_expires_on_an_idle_member()
     {
         using var cluster = new TestCluster { Clock = new TestClock() };
         var node = cluster.Add(1, new StartMember("n1", [TestCluster.UrlOf(1)]));

@@ -7,7 +7,7 @@ internal sealed class MeteredDisk(IFileSystem files) : IFileSystem
 {
     public long TotalBytes { get; set; } = 1L << 40;
 
-    /// <summary>A test raises it to stand for the files of other programs.</summary>
+    /// <summary>A test can increase this to simulate the files of other programs.</summary>
     public long UsedBytes { get; set; }
 
     public DiskRoom Room => new(TotalBytes - UsedBytes, TotalBytes);

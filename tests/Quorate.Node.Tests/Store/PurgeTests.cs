@@ -13,7 +13,7 @@ public sealed class PurgeTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void All_members_erase_it_including_one_that_was_stopped(bool isBusy)
+    public void All_members_erase_a_purged_value_including_one_that_was_stopped(bool isBusy)
     {
         using var cluster = StartWithSecret(members: 3);
         var stopped = cluster.Follower;

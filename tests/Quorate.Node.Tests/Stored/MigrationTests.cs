@@ -84,7 +84,7 @@ public sealed class MigrationTests
     }
 
     [Fact]
-    public void Retry_after_a_failed_switch_does_not_remove_what_the_new_identity_names()
+    public void Retry_after_a_failed_identity_switch_keeps_the_migrated_files()
     {
         var old = Load(Lone, "n1");
         for (var calls = 1; ; calls++)
@@ -171,7 +171,7 @@ public sealed class MigrationTests
     }
 
     [Fact]
-    public void Log_that_ends_before_its_slot_is_damaged()
+    public void Log_that_ends_before_the_frame_recorded_in_its_slots_is_reported_as_damaged()
     {
         var disk = Load(Faults, "trimmed");
         var (segment, offset) = Frames(disk)[^1];
@@ -235,7 +235,7 @@ public sealed class MigrationTests
     }
 
     [Fact]
-    public void Recovery_from_before_the_migration_can_still_be_taken_back()
+    public void Quorum_recovery_from_before_the_migration_can_still_be_undone()
     {
         var disk = Load(Faults, "recovered");
         Migrate(disk, "recovered");
@@ -286,7 +286,7 @@ public sealed class MigrationTests
            select (path, block * 512),
     ];
 
-    /// <summary>Slots of format 1 that name no frame.</summary>
+    /// <summary>Builds a format 1 slots file that refers to no WAL frame.</summary>
     private static byte[] EmptySlots(DirectoryIdentity identity)
     {
         var slots = new byte[1024];

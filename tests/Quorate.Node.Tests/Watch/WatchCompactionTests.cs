@@ -120,7 +120,7 @@ public sealed class WatchCompactionTests : IDisposable
             Assert.Equal(change.Kv.ModRevision.Value - 1, change.Before?.ModRevision.Value));
     }
 
-    // One batch frees what no view holds, and the next one reports that.
+    // Writes twice: the first batch frees the chunks that no view holds, and the second publishes the count.
     private long RetiredChunks()
     {
         for (var i = 0; i < 2; i++)

@@ -17,7 +17,7 @@ public sealed class WatchRoomTests
         Assert.False(_room.IsFull());
     }
 
-    // One watcher is refused, something is read, and then another one asks.
+    // One watcher finds the buffer full, the client reads part of it, and then a second watcher checks.
     [Fact]
     public void Later_check_does_not_clear_the_full_state()
     {

@@ -52,7 +52,7 @@ internal sealed partial class FuzzRun
         }
     }
 
-    /// <summary>Heals everything: within twenty election timeouts all agree.</summary>
+    /// <summary>Heals all faults. The members must converge within twenty election timeouts.</summary>
     public void Calm()
     {
         Array.Clear(_cut);

@@ -16,7 +16,7 @@ internal sealed class SafetyLaws
 
     public void OnApply(TestMember member, EntryHeader header)
     {
-        // Durable here: as an entry, or as part of a snapshot that came meanwhile.
+        // An applied entry must be durable on this member, in its log or in a snapshot received since.
         Assert.True(
             header.Id.Index <= member.Disk.Before.Index || member.Disk.Entries.Contains(header),
             $"{member.Id} applies {header.Id}, which is not on its disk");

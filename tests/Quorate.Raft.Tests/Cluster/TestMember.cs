@@ -201,7 +201,7 @@ internal sealed class TestMember(RaftOptions options, IRandomSource random, Test
         }
         else
         {
-            // The write they wait for is durable already, only the core has not been told.
+            // The write that these messages wait for is already durable, although the core has not been notified.
             Outbox.AddRange(ready.HeldMessages);
         }
 

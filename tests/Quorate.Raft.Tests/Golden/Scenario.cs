@@ -4,15 +4,24 @@ namespace Quorate.Raft.Tests.Golden;
 
 /// <summary>A cluster driven by a golden file. Disks, apply and the network advance only on its commands.</summary>
 /// <remarks>
-/// <c>cluster voters=3 learners=0 election=10 heartbeat=3</c> makes members n1, n2 ... whose log holds the
-/// configuration as 1@1 (with <c>haste=1</c> their first election is soon, with <c>stagger=1</c> they time out in
-/// turn); <c>log 2 1 2 2</c> gives n2 entries of these terms behind it; <c>hard 2 3 1</c> term and vote.
-/// Members are numbers, lists (<c>1,2</c>) or <c>*</c>. A message filter is <c>[1->2] [Kind]</c>, either end may be
-/// <c>*</c>. <c>sync</c> makes writes durable and sends what was held, <c>tell</c> tells the core of one of them,
-/// <c>persist</c> does both. <c>elect 1</c> lets n1 time out first and win, until all is quiet, and says nothing;
-/// <c>lose 2</c> takes log and snapshot from the disk of n2 while it is down;
-/// <c>force 1</c> asks for an election at once. <c>spare=1</c> makes members with an empty log;
-/// <c>config 1 voters=1,2 learners=4</c> proposes a configuration. A leading <c>-</c> mutes a command.
+/// A command selects members by number, by list (<c>1,2</c>) or with <c>*</c>. It selects messages with the filter
+/// <c>[1->2] [Kind]</c>, where either end may be <c>*</c>. A leading <c>-</c> suppresses a command's output.
+/// <list type="bullet">
+/// <item>
+/// <c>cluster voters=3 learners=0 election=10 heartbeat=3</c> creates n1, n2 and so on, with the configuration at
+/// index 1, term 1. <c>haste=1</c> shortens the first election timeout, <c>stagger=1</c> gives the followers distinct
+/// timeouts, and <c>spare=1</c> adds one node with an empty log.
+/// </item>
+/// <item><c>log 2 1 2 2</c> appends entries of terms 1, 2 and 2 to the log of n2.</item>
+/// <item><c>hard 2 3 1</c> sets the hard state of n2 to term 3 with a vote for n1.</item>
+/// <item><c>sync</c> makes pending writes durable and sends the messages that waited for them.</item>
+/// <item><c>tell</c> notifies the core of the oldest synced write.</item>
+/// <item><c>persist</c> syncs each pending write and notifies the core.</item>
+/// <item><c>elect 1</c> makes n1 time out and win, and runs until the cluster is idle. It prints nothing.</item>
+/// <item><c>force 1</c> requests an immediate election at n1.</item>
+/// <item><c>lose 2</c> erases the log and snapshot of n2 while it is down.</item>
+/// <item><c>config 1 voters=1,2 learners=4</c> proposes a configuration at n1.</item>
+/// </list>
 /// </remarks>
 internal sealed class Scenario
 {

@@ -18,7 +18,7 @@ public sealed class BackupExtrasTests : IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void Backup_and_salvage_restore_them_with_the_same_history_for_etcd(bool salvages)
+    public void Backup_and_salvage_keep_stamps_policies_and_retained_history(bool salvages)
     {
         using var run = Write("app/", compacts: true);
         using var saved = run.State.Machine.OpenView();
@@ -41,7 +41,7 @@ public sealed class BackupExtrasTests : IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void Bump_compacts_only_what_no_policy_keeps(bool compacts)
+    public void Revision_bump_compacts_only_history_that_no_policy_retains(bool compacts)
     {
         using var run = Write("app/", compacts);
         using var saved = run.State.Machine.OpenView();
@@ -55,7 +55,7 @@ public sealed class BackupExtrasTests : IDisposable
     [Theory]
     [InlineData("", 1, "2 app/a=1")]
     [InlineData("app/", 6, "7 tmp=3")]
-    public void Restore_reaches_back_to_the_highest_floor(string prefix, long oldest, string next)
+    public void Restore_can_target_the_oldest_fully_retained_history(string prefix, long oldest, string next)
     {
         using var run = Write(prefix, compacts: true);
         using var saved = run.State.Machine.OpenView();
@@ -70,7 +70,7 @@ public sealed class BackupExtrasTests : IDisposable
     [Theory]
     [InlineData("key", "00000000000000085f000000000000000074", "0a03746d70")]
     [InlineData("meta", "7363686564756c6564436f6d70616374526576", "00000000000000075f0000000000000000")]
-    public void They_are_ignored_after_etcd_has_deleted_or_compacted(string bucket, string key, string value)
+    public void Stamps_and_policies_are_ignored_if_etcd_changed_the_file(string bucket, string key, string value)
     {
         using var run = Write("app/", compacts: true);
         using var saved = run.State.Machine.OpenView();

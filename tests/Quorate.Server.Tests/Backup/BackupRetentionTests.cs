@@ -101,7 +101,7 @@ public sealed class BackupRetentionTests : IAsyncLifetime
 
     // The disk has 100 MiB, of which 5 are the reserve and 25 the headroom for the data.
     [Fact]
-    public void Backups_on_the_data_disk_yield_to_the_data_but_the_newest_stays()
+    public void Old_backups_are_deleted_when_the_data_needs_their_space_but_the_newest_stays()
     {
         var catalog = NewCatalog(keep: 24, _ => new DiskRoom(FreeBytes, 100 * MiB));
         for (var revision = 1; revision <= 6; revision++)

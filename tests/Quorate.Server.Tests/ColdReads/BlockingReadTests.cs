@@ -10,7 +10,7 @@ namespace Quorate.Server.Tests.ColdReads;
 public sealed class BlockingReadTests(ColdCluster.OfOne cluster) : IClassFixture<ColdCluster.OfOne>
 {
     [Fact]
-    public void Cold_read_in_a_burst_fails()
+    public void Inline_read_that_needs_the_disk_throws()
     {
         using var view = cluster.Node.Server.Member.OpenView();
         using var burst = Burst.Begin();

@@ -6,7 +6,9 @@ using static Quorate.Server.Tests.Grpc.GrpcNode;
 
 namespace Quorate.Server.Tests.ColdReads;
 
-/// <summary>Damage that stops mattering. Each test has its own node, because a repair replaces files.</summary>
+/// <summary>
+/// Damage that is transient, repaired or overwritten. Each test has its own node, because a repair replaces files.
+/// </summary>
 [Collection("real nodes")]
 public sealed class PassingDamageTests : IAsyncLifetime
 {
@@ -62,7 +64,8 @@ public sealed class PassingDamageTests : IAsyncLifetime
     [Fact]
     public async Task Range_that_is_cut_short_resumes_at_the_damaged_key()
     {
-        // In the middle of the second piece. The flipped bit is in the padding, so the value can be found again.
+        // This key is in the middle of the response's second piece. The flipped bit is in the padding, so the value can
+        // be found again.
         _cluster.Flip("page-20.", skip: 100);
         var first = await _cluster.Node.GetAsync("/range?prefix=page/");
         _cluster.Flip("page-20.", skip: 100);

@@ -23,7 +23,7 @@ internal sealed class SlowDisk : IFileSystem
     /// <summary>Whether reads for clients fail with an I/O error.</summary>
     public bool Fails { get; set; }
 
-    /// <summary>Whether background reads do.</summary>
+    /// <summary>Whether background reads fail with an I/O error.</summary>
     public bool FailsInBackground { get; set; }
 
     public void Hold() => _hold = new TaskCompletionSource();

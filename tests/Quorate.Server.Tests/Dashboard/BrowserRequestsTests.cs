@@ -63,7 +63,7 @@ public sealed class BrowserRequestsTests
     [InlineData("*", $"{Page}|Host: rebound.example|Origin: http://rebound.example", false)]
     [InlineData("*", $"{Browser}|Host: 10.0.0.1:2379|Origin: http://10.0.0.1:2379", false)]
     [InlineData("*", $"{Page}|Host: 10.0.0.1:2379|Origin: https://ops.example.com", false)]
-    public async Task Of_all_pages_only_the_dashboard_under_a_trusted_name_may_administer(
+    public async Task Browser_admin_requests_are_allowed_only_from_the_dashboard_on_a_trusted_host(
         string hosts, string headers, bool isAllowed)
     {
         await using var api = await ApiUnderTest.StartAsync(new ServerOptions

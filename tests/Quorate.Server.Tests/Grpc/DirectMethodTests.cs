@@ -6,7 +6,7 @@ using static Quorate.Server.Tests.Grpc.GrpcNode;
 
 namespace Quorate.Server.Tests.Grpc;
 
-/// <summary>A caller cannot tell whether the gRPC package has served it.</summary>
+/// <summary>Methods that bypass the gRPC library behave the same as those that use it.</summary>
 [Collection("real nodes")]
 public sealed class DirectMethodTests(GrpcNode node) : IClassFixture<GrpcNode>
 {

@@ -73,7 +73,7 @@ public sealed class GrpcEdgeTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Learner_serves_stale_reads_its_status_and_our_transactions()
+    public async Task Learner_serves_only_stale_reads_status_and_the_Transactions_service()
     {
         const string Words = "etcdserver: rpc not supported for learner";
         var status = FakeMember.StatusOf(FakeMember.Other);

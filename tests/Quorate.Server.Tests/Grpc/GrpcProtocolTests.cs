@@ -73,7 +73,7 @@ public sealed class GrpcProtocolTests(GrpcNode node) : IClassFixture<GrpcNode>
     {
         using var wire = await ConnectAsync(node.Node.ClientUrl);
 
-        // The first has expired when it arrives; the body of the others never does.
+        // The first call has already expired when it arrives. The other two never send a body.
         await wire.SendAsync(
             Frame(Headers, EndHeaders, 1, HeadersOf(Put, ("grpc-timeout", "1n"))),
             Frame(Data, EndStream, 1, Message(new PutRequest { Key = Bytes("late") }.ToByteArray())),

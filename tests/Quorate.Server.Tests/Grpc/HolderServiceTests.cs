@@ -24,7 +24,7 @@ public sealed class HolderServiceTests(GrpcNode node) : IClassFixture<GrpcNode>
         var heldNext = await next;
         Assert.False(last.IsCompleted);
 
-        // Whoever loses its lease loses the lock.
+        // A holder that loses its lease also loses the lock.
         await node.Lease.LeaseRevokeAsync(new LeaseRevokeRequest { ID = second });
         Assert.Equal($"job/{second:x}", heldNext.Key.ToStringUtf8());
         Assert.Equal($"job/{third:x}", (await last).Key.ToStringUtf8());

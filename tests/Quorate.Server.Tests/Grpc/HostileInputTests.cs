@@ -196,7 +196,7 @@ public sealed class HostileInputTests(GrpcNode node) : IClassFixture<GrpcNode>
 
         await wire.RepeatAsync(headers, body, UnreadCalls);
 
-        // Give a node without backpressure time to show that.
+        // Wait long enough that a node without backpressure would have built all the responses.
         await Task.Delay(TimeSpan.FromSeconds(1));
         await AssertOthersAreServedAsync();
         await AssertAllComeOnceReadAsync(wire);

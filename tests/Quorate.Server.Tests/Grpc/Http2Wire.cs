@@ -5,7 +5,7 @@ using System.Text.RegularExpressions;
 
 namespace Quorate.Server.Tests.Grpc;
 
-/// <summary>HTTP/2 by hand, for what no client library would send.</summary>
+/// <summary>A raw HTTP/2 client, for frames that no client library would send.</summary>
 public sealed partial class Http2Wire : IDisposable
 {
     public const byte Data = 0, Headers = 1, Reset = 3, Settings = 4, GoAway = 7, WindowUpdate = 8, Continuation = 9;
@@ -23,8 +23,8 @@ public sealed partial class Http2Wire : IDisposable
 
     /// <summary>Connects and sends the HTTP/2 preface.</summary>
     /// <param name="url">The server's URL.</param>
-    /// <param name="window">How much may be sent on a stream before its client has taken some.</param>
-    /// <param name="takesAll">Whether any number of answers may be sent on all of them together.</param>
+    /// <param name="window">The initial flow-control window of each stream.</param>
+    /// <param name="takesAll">Whether to enlarge the connection's flow-control window by 1 GiB.</param>
     public static async Task<Http2Wire> ConnectAsync(string url, int window = 65_535, bool takesAll = true)
     {
         var wire = new Http2Wire();
@@ -150,7 +150,9 @@ public sealed partial class Http2Wire : IDisposable
         return said;
     }
 
-    /// <summary>The status at the end of a stream, or of any; -1 when it is reset, or the connection ends.</summary>
+    /// <summary>
+    /// Returns the gRPC status of a stream (of any stream if null), or -1 if it is reset or the connection closes.
+    /// </summary>
     public async Task<int> StatusOfAsync(int? stream)
     {
         while (await ReadAsync() is { } frame)

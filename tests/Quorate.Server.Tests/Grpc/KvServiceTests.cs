@@ -298,7 +298,7 @@ public sealed class KvServiceTests(GrpcNode node) : IClassFixture<GrpcNode>
     }
 
     [Fact]
-    public async Task Stream_ends_when_a_compaction_passes_it()
+    public async Task Range_stream_fails_when_its_revision_is_compacted()
     {
         await node.PutAsync("passed/1", new string('x', 1 << 20));
         await node.PutAsync("passed/2", new string('x', 1 << 20));

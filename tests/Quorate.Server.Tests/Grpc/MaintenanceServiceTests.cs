@@ -11,7 +11,7 @@ public sealed class MaintenanceServiceTests(GrpcNode node) : IClassFixture<GrpcN
     private readonly Maintenance.MaintenanceClient _maintenance = new(node.Channel);
 
     [Fact]
-    public async Task Snapshot_counts_down_and_ends_with_its_digest_whatever_is_written_meanwhile()
+    public async Task Snapshot_reports_remaining_bytes_and_ends_with_its_digest_despite_concurrent_writes()
     {
         for (var i = 0; i < 4; i++)
         {
@@ -32,7 +32,7 @@ public sealed class MaintenanceServiceTests(GrpcNode node) : IClassFixture<GrpcN
     }
 
     [Fact]
-    public async Task Status_has_the_fields_of_3_7_and_never_a_size_of_0()
+    public async Task Status_has_the_etcd_3_7_fields_and_a_nonzero_database_size()
     {
         var status = await _maintenance.StatusAsync(new StatusRequest());
 

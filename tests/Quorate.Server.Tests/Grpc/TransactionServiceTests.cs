@@ -41,7 +41,7 @@ public sealed class TransactionServiceTests(GrpcNode node) : IClassFixture<GrpcN
     }
 
     [Fact]
-    public async Task Reads_stay_at_their_basis_and_end_at_a_limit_or_a_mebibyte()
+    public async Task Reads_use_the_base_revision_and_stop_at_the_limit_or_at_one_mebibyte()
     {
         foreach (var key in "abc")
         {

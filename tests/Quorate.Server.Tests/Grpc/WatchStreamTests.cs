@@ -35,7 +35,7 @@ public sealed class WatchStreamTests
     }
 
     [Fact]
-    public async Task Every_snapshot_cancels_the_watchers_of_a_stream_that_wants_it()
+    public async Task Each_snapshot_install_cancels_the_watchers_of_a_stream_that_opted_in()
     {
         await using var api = await ApiUnderTest.StartAsync();
         var (client, hub) = (new Client(), api.Member.Watches);

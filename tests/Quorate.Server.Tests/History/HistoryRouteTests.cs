@@ -34,7 +34,7 @@ public sealed class HistoryRouteTests : IAsyncLifetime
     [Theory]
     [InlineData(false, HttpStatusCode.OK, "b/1 b/2 b/3")]
     [InlineData(true, HttpStatusCode.Conflict, "a/1 a/2 a/3")]
-    public async Task Conflict_is_planned_again_only_without_a_preview(
+    public async Task Conflicting_move_is_retried_only_if_it_was_not_previewed(
         bool hasPreview, HttpStatusCode status, string keys)
     {
         var target = hasPreview ? await PreviewAsync(Move) : Move;

@@ -130,7 +130,7 @@ internal sealed class FakeMember : IHostedMember, IDisposable
 
     public RaftStatus Raft => Status.Raft;
 
-    /// <summary>What the host was asked for, as in <c>begin 1 http://127.0.0.1:7151</c>.</summary>
+    /// <summary>The calls made to the host, as in <c>begin 1 http://127.0.0.1:7151</c>.</summary>
     public List<string> Asked { get; } = [];
 
     public ChangeOutcome Become { get; set; } = ChangeOutcome.Done(new NodeId(Self));

@@ -294,7 +294,7 @@ public sealed class OtherSystemsTests
         Assert.Equal((HttpStatusCode.Conflict, "unknown"), (answer.Status, answer.Outcome));
     }
 
-    // It knows the other node's address as that of "n2".
+    // Starts a leader that lists the other node's URL as the client URL of "n2".
     private static async Task<ApiUnderTest> LeaderBesideAsync(ApiUnderTest other)
     {
         var api = await ApiUnderTest.StartAsync();

@@ -381,7 +381,7 @@ public sealed class WriteTests
     }
 
     [Fact]
-    public async Task Web_pages_may_not_compact_unless_everyone_may()
+    public async Task Cross_origin_compaction_is_forbidden_unless_insecure_admin_is_set()
     {
         await using var guarded = await ApiUnderTest.StartAsync();
         await using var open = await ApiUnderTest.StartAsync(

@@ -22,7 +22,7 @@ public sealed class HeaderCodingTests
     [Fact]
     public void Oldest_field_leaves_a_full_table()
     {
-        // A table of 68 bytes holds two of them.
+        // A dynamic table of 68 bytes holds two of these three fields.
         Assert.Equal("a=1 b=2 c=3", Read("3f25" + "4001610131" + "4001620132" + "4001630133"));
 
         Assert.Equal("c=3 b=2", Read("bebf"));

@@ -11,7 +11,7 @@ public sealed class SocketThreadQueueTests
     {
         using var queue = new SocketThreadQueue();
 
-        // Each sender waits for its item, so a lost signal is not covered up by its next one.
+        // Each sender waits for its work item to run, so that its next item cannot mask a lost wakeup.
         var senders = Enumerable.Range(0, 3).Select(_ => Task.Run(async () =>
         {
             for (var sent = 0; sent < 300; sent++)

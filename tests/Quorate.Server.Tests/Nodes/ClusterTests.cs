@@ -37,7 +37,7 @@ public sealed class ClusterTests(ThreeNodes cluster) : IClassFixture<ThreeNodes>
     }
 
     [Fact]
-    public async Task Delete_says_once_that_the_key_existed()
+    public async Task Only_the_first_delete_reports_that_the_key_existed()
     {
         await cluster.Nodes[0].PostAsync("/key?wait=1m", "{\"gone\":\"1\"}");
 
@@ -69,7 +69,7 @@ public sealed class ClusterTests(ThreeNodes cluster) : IClassFixture<ThreeNodes>
     }
 
     [Fact]
-    public async Task Stale_reads_follow_and_carry_index_and_age()
+    public async Task Stale_reads_catch_up_and_report_their_index_and_age()
     {
         await cluster.Nodes[0].PostAsync("/key?wait=1m", "{\"stale\":\"1\"}");
 

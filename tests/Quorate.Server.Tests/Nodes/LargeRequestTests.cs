@@ -14,7 +14,7 @@ public sealed class LargeRequestTests
     private static readonly GrpcChannelOptions Unlimited = new() { MaxReceiveMessageSize = null };
 
     [Fact]
-    public async Task Value_of_32_MiB_reaches_members_with_a_lower_limit_and_survives_a_restart_with_one()
+    public async Task Value_of_32_MiB_is_replicated_and_recovered_despite_a_lower_request_limit()
     {
         using var directory = new TempDirectory();
         var nodes = RunningNode.Cluster(directory.Path, "n1", "n2", "n3");

@@ -38,7 +38,7 @@ public sealed class StartupTests : IDisposable
         var status = first.Server.Member.Status();
         await Task.WhenAll(first.StopAsync(), second.StopAsync());
 
-        // Its URLs are published already, but alone it has no quorum.
+        // The restarted member has already published its URLs, but has no quorum on its own.
         first.Loggers = afterRestart;
         await first.StartAsync();
         await first.GetAsync("/key/a?wait=300ms&timeout=300ms");

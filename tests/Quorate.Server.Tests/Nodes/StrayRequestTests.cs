@@ -106,7 +106,7 @@ public sealed class StrayRequestTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Setup_may_be_sent_twice_and_lets_the_others_elect_when_its_leader_dies()
+    public async Task Setup_is_idempotent_and_the_cluster_survives_the_loss_of_its_first_leader()
     {
         var nodes = await StartLoneAsync(Compat.Raftdb, "node1", "node2", "node3");
 

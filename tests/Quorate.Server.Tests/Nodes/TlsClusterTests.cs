@@ -41,7 +41,7 @@ public sealed class TlsClusterTests : IAsyncLifetime
             {
                 await UpdateAsync(member, url);
 
-                // It must not move itself back while it waits for its restart.
+                // The member must not revert to its old peer URL while it waits for its restart.
                 await member.Log.AwaitAsync($"The cluster has the peer URL {url} for this member");
             }
 

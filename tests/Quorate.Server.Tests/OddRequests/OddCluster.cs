@@ -104,7 +104,8 @@ internal sealed class OddCluster : IAsyncDisposable
         _directory.Dispose();
     }
 
-    // Leases and claims expire at any time. An image counts only if the log has nothing that apply could have begun.
+    // Leases and claims expire at any time. The images are valid only if no entry was pending or applied while they
+    // were read.
     private static (StateImage Live, StateImage Rebuilt)? TryRead(Node.Member member)
     {
         var index = member.Machine.Applied.Index;

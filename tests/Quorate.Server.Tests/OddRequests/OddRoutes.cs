@@ -107,7 +107,7 @@ internal sealed class OddRoutes(OddValues values)
         "/join" => (Most("nodeId", "raftPort", "host"), null),
         "/setup" => (Some(OfCluster), Json(Plan())),
 
-        // These bodies always name another node: without that, stopping would be the correct result.
+        // These bodies always name another node, because a request for this node would correctly stop it.
         "/shutdown" => (Some(OfCluster), Plan(leader: $"other{values.Text()}").ToJsonString()),
         "/kill" => (Some(OfCluster), new JsonObject
         {

@@ -89,7 +89,7 @@ public sealed class AuditedDenialTests(SecuredNode node) : IClassFixture<Secured
     }
 
     [Fact]
-    public async Task End_of_a_flood_is_counted_with_the_certificate_of_its_connection()
+    public async Task Last_record_of_a_denial_flood_has_the_dropped_count_and_the_client_certificate()
     {
         var path = $"{node.Node.AuditLogFile}.flood";
         var credentials = Credentials.Of(IPAddress.Loopback, new("shop", IsPeer: true), null, forwarded: "user=root");

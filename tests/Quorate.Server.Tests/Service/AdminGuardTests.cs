@@ -48,7 +48,7 @@ public sealed class AdminGuardTests
     }
 
     [Fact]
-    public async Task Stored_peer_url_that_no_resolver_accepts_belongs_to_no_caller()
+    public async Task Unresolvable_peer_url_grants_no_caller_admin_access()
     {
         await using var api = await ApiUnderTest.StartAsync();
         var tooLong = $"http://{string.Concat(Enumerable.Repeat("a.", 150))}invalid:2380";

@@ -7,7 +7,9 @@ using Quorate.Server.Tests.Http;
 
 namespace Quorate.Server.Tests.Service;
 
-/// <summary>What each level reads at a member that has applied "a", holds "b" in its log, and is cut off.</summary>
+/// <summary>
+/// What each isolation level reads at a partitioned member that has applied "a" and has only appended "b".
+/// </summary>
 public sealed class IsolationLevelTests : IAsyncLifetime
 {
     private const long HourMs = 3_600_000;

@@ -20,7 +20,7 @@ public sealed class MemoryBudgetTests
     }
 
     [Fact]
-    public void Connection_that_has_used_up_one_share_keeps_the_others()
+    public void Connection_that_has_exhausted_its_watch_and_data_budgets_can_still_make_calls()
     {
         var account = new MemoryAccount(_budget);
         Fill(account, MemoryUse.Watches);
@@ -30,7 +30,7 @@ public sealed class MemoryBudgetTests
     }
 
     [Fact]
-    public async Task One_response_may_take_three_quarters_and_the_next_waits_for_it()
+    public async Task One_response_may_use_three_quarters_of_the_budget_and_the_next_one_waits()
     {
         var first = new MemoryReservation(new MemoryAccount(_budget));
         var second = new MemoryReservation(new MemoryAccount(_budget));

@@ -78,7 +78,7 @@ public sealed class PlightTests
     {
         await using var api = await ApiUnderTest.StartAsync();
 
-        // It still believes that it is the leader.
+        // The member still believes that it is the leader.
         api.Member.Status = FakeMember.StatusOf(FakeMember.Self) with { Away = [new PeerAway(Other, null, false)] };
         api.Member.Propose = static () => ProposeOutcome.Unknown();
 

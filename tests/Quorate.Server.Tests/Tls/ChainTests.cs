@@ -84,7 +84,7 @@ public sealed class ChainTests : IDisposable
     }
 
     [FactNeeding(Needs.Linux)]
-    public async Task Both_sides_send_the_whole_file()
+    public async Task Client_and_server_send_every_certificate_in_their_chain_file()
     {
         var (other, middle) = (Create("CN=other", null, Ca), Create(_middle, _root, Ca));
         var options = Options(Create("CN=a", middle), Create(_middle, other, Ca, middle.Key), middle);

@@ -110,7 +110,7 @@ public sealed class HandshakeLimitTests : IDisposable
     }
 
     [Fact]
-    public async Task Handshake_leaves_the_thread_that_completes_a_read()
+    public async Task Handshake_does_not_run_on_the_thread_that_completes_a_socket_read()
     {
         var end = new TlsEnd(TlsEnd.Options(_ca.Node(), _ca));
         var (server, client) = await TlsEnd.PairAsync();
@@ -126,7 +126,7 @@ public sealed class HandshakeLimitTests : IDisposable
     }
 
     [Fact]
-    public async Task Check_detects_a_burst_and_a_socket_thread()
+    public async Task CheckNotInline_throws_in_a_burst_and_outside_the_thread_pool()
     {
         await Assert.ThrowsAsync<InvariantViolationException>(static () => Task.Run(static () =>
         {

@@ -17,7 +17,7 @@ public sealed class AuthServiceTests(GrpcNode node) : IClassFixture<GrpcNode>, I
     private readonly Auth.AuthClient _auth = new(node.Channel);
     private Metadata _root = [];
 
-    // The first test also shows that a new cluster accepts these calls at once.
+    // Before the first test, this also checks that a new cluster accepts auth calls immediately.
     public async Task InitializeAsync()
     {
         if (!(await _auth.AuthStatusAsync(new())).Enabled)

@@ -285,7 +285,7 @@ public sealed class AuthenticatorTests : IDisposable
         return SimpleTokenTracker.Format(Secret, (ulong)_member.Log.Count);
     }
 
-    // The cluster has committed them, but this member has not applied them yet.
+    // Adds commands that the cluster has committed but this member has not applied yet.
     private void Commit(params AuthCommand[] commands)
     {
         foreach (var command in commands)

@@ -61,7 +61,7 @@ public sealed class PasswordTests
         using var gone = new CancellationTokenSource();
         var hasRun = false;
 
-        // Work of one user starts in order, and there are fewer threads than this.
+        // Occupy all hashing threads. There are fewer of them than this, and one user's work starts in order.
         var busy = Enumerable.Range(0, Environment.ProcessorCount)
             .Select(_ => RunAsync(release.Wait, CancellationToken.None)).ToArray();
         var dropped = RunAsync(() => hasRun = true, gone.Token);

@@ -101,7 +101,7 @@ internal sealed class DurableLog
         core.Log.Last == EntryId.Zero && core.HardState.Term > HardState.Term && core.LastHeld >= Last
         && core.LastHeld != EntryId.Zero;
 
-    /// <summary>A copy of this one, or the other one if that holds later entries.</summary>
+    /// <summary>Returns the other log if it has later entries, and otherwise a copy of this log.</summary>
     public DurableLog OrNewer(DurableLog? other) => other is null || Last >= other.Last ? Copy() : other;
 
     public bool IsPrefixOf(TermList leader) =>

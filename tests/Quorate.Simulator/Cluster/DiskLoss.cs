@@ -95,8 +95,7 @@ internal sealed class DiskLoss(SimCluster cluster, SimRandom random)
         && VoterMachines().All(node => node is { IsUp: true } && !node.Member!.Core.IsChanging
             && cluster.KnowsMembers(node.Member) && IsWhereItIsSaidToBe(node));
 
-    // A member that is moving is known at its new address by one other member only, and that one must not lose its
-    // disk.
+    // While a member is moving, only one peer knows its new address, and that peer must not lose its disk.
     private bool IsWhereItIsSaidToBe(SimNode node) =>
         Roster.Of(cluster.Checker.CommittedConfig).Find(node.Member!.Self)!.PeerUrls.Contains(node.Url);
 

@@ -11,7 +11,7 @@ internal sealed partial class SimNode
     /// <summary>Whether it starts, or has started, the build of the next feature level.</summary>
     public bool IsNextBuild { get; private set; }
 
-    // It was given another build, and has not started since.
+    // Whether another build has been installed but not started yet.
     private bool IsReplaced { get; set; }
 
     // Memory settings differ between nodes, because replicated state must not depend on them.

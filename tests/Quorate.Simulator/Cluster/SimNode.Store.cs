@@ -26,7 +26,7 @@ internal sealed partial class SimNode
         return TryRead(view.Root, () => read(view));
     }
 
-    /// <summary>The same, for a root that the caller has pinned.</summary>
+    /// <summary>Like the other overload, but reads a root that the caller has pinned.</summary>
     public bool TryRead(StoreRoot root, Action read)
     {
         if (root.IsUnloaded)
@@ -99,7 +99,8 @@ internal sealed partial class SimNode
         }
     }
 
-    // A crash before a read leaves the same files as one before the next change. Installing has hardly any changes.
+    // Reads are skipped, because a crash before a read leaves the same files as one before the next write. Snapshot
+    // installs are the exception, because they make very few writes.
     private StorePhase? PhaseOf(StoreCall call)
     {
         if (_isStarting)

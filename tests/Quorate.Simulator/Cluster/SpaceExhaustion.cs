@@ -93,7 +93,7 @@ internal sealed class SpaceExhaustion(SimCluster cluster, SimRandom random, long
         }
     }
 
-    // Returns whether the NOSPACE alarm has rejected one.
+    // Writes one or two keys, and returns whether the NOSPACE alarm rejected any.
     private bool PutSome()
     {
         var puts = Enumerable.Range(_keys, random.Between(1, 2)).Select(key => (key, Propose(PutOf(key)))).ToList();

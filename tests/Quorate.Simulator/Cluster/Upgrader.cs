@@ -8,7 +8,7 @@ internal sealed class Upgrader(SimCluster cluster, SimRandom random)
 {
     private const long PollUs = 1000;
 
-    // The features of a real level need most of the run.
+    // Upgrade faster to a real feature level, so that most of the run exercises its features.
     private int Speed => cluster.Checker.Features.IsNextMadeUp ? 1 : 8;
 
     private bool IsAsked => cluster.Plan.Has(FaultKind.MachineUpgraded);

@@ -208,7 +208,7 @@ internal sealed class WatchClient(SimCluster cluster, SimRandom random)
         }
     }
 
-    // It continues after the client has heard all, because an expiring lease may add a revision.
+    // Keeps requesting progress after the client has caught up, because an expiring lease may add a revision.
     private void AskAgain()
     {
         if (_core is not null)

@@ -151,7 +151,7 @@ internal sealed class SimFile(
         }
     }
 
-    // The write fails part of the way, or only its sync does, or it finds the last free blocks.
+    // There are three outcomes: the write fails partway, only its sync fails, or it fits in the last free blocks.
     private void DemandRoomToOverwrite(long offset, ReadOnlySpan<byte> bytes)
     {
         if (!faults.Strikes(0.9, FaultKind.NoSpace))

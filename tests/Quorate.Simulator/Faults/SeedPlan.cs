@@ -56,7 +56,7 @@ internal sealed class SeedPlan
 
     public int Voters { get; }
 
-    /// <summary>Machines that begin without a cluster; 0 when nobody changes the members.</summary>
+    /// <summary>The number of machines that start unconfigured; 0 if the seed has no membership changes.</summary>
     public int Spares { get; }
 
     public int Machines => Voters + Spares;

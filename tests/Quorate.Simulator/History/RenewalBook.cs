@@ -1,8 +1,9 @@
 namespace Quorate.Simulator;
 
 /// <summary>
-/// Renewals of one lease have equal bytes, and several may share an entry, so the log does not show whose they are. A
-/// client whose renewal succeeds names its index; any other renewal must be one whose outcome is unknown.
+/// Matches committed lease renewals to client requests. The log does not identify the client, because renewals of one
+/// lease have equal bytes and may share an entry. A successful renewal reports its log index, and every other committed
+/// renewal must match a request with an unknown outcome.
 /// </summary>
 internal sealed class RenewalBook
 {

@@ -31,7 +31,8 @@ internal sealed class HistoryClients(SimCluster cluster, int count, SimRandom ra
         Repeat(100_000 / count, Send);
         Repeat(5_000_000, () =>
         {
-            // Of two clocks that disagree, members without any stamp choose the earlier one.
+            // If two clocks disagree, a member without stamps picks the earlier one. So jump back only once all have
+            // stamps.
             var sign = cluster.Nodes.TrueForAll(HasStamps) ? random.Pick([1, -1]) : 1;
             SetClockError(TimeSpan.FromDays(_clockError == TimeSpan.Zero ? sign * random.Between(3, 400) : 0));
         });

@@ -100,8 +100,8 @@ internal sealed class RevisionChecker(SimCluster cluster, SimRandom random)
         }
     }
 
-    // Above its floor a key has all changes. At or below it, only a put that was current at the floor, or a delete in
-    // that very revision.
+    // A key keeps all changes above its floor (the revision that it is compacted to). At or below the floor, it keeps
+    // only the put that was current there, or a delete at exactly that revision.
     private void CheckChanges(ReadView view, RevisionState state, string at)
     {
         var author = random.Chance(0.2) ? state[state.DrawRevision(random)].Stamp.Author ?? "" : "";

@@ -116,7 +116,8 @@ internal sealed class RevisionModel(FaultTable table)
         };
     }
 
-    // A floor may rise to the start of the longest window that covers its key. After a clock jump it may lag behind.
+    // A compaction floor may rise to the start of the longest retention window that covers its key. After a clock jump
+    // it may lag behind.
     private void Expire(long nowMs, bool isRequired)
     {
         _times = nowMs > 0 ? (Math.Min(_times.MinMs, nowMs), Math.Max(_times.MaxMs, nowMs)) : _times;
@@ -133,7 +134,8 @@ internal sealed class RevisionModel(FaultTable table)
         }
     }
 
-    // The least compaction that leaves only current versions: it drops a put once replaced, and a delete once passed.
+    // Finds the lowest compact revision that leaves only current versions. A put is dropped at the revision that
+    // replaces it, and a delete at the next revision.
     private void Purge(KeySpan keys)
     {
         table.Count(FaultKind.HistoryPurged);

@@ -103,7 +103,8 @@ internal sealed class SeedRunner(RunOptions options, ulong from, int count)
             return null;
         }
 
-        // Repair is too quick for a watcher to meet the rare damage of these seeds. The damage workload covers that.
+        // WatchFailed is exempt: in these seeds, damage is rare and is repaired before a watcher reads it. The damage
+        // workload covers that fault.
         var missing = _faults.NeverFired.Where(kind => !FaultTable.IsAskedFor(kind) && kind != FaultKind.WatchFailed)
             .Select(FaultTable.NameOf).ToArray();
         if (missing.Length > 0)

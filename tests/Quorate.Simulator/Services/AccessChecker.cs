@@ -5,8 +5,8 @@ namespace Quorate.Simulator;
 
 /// <summary>
 /// Checks what the service layer grants against the model. A write needs valid credentials at its own log index. A read
-/// must be both permitted and correct at one index that its member has applied, and that is not before the member
-/// joined, before a change of users that it has ever applied or, if linearizable, before the request.
+/// must be both permitted and correct at one index that its member has applied. That index must not precede the
+/// member's join, any user change that it has ever applied or, for a linearizable read, the request.
 /// </summary>
 internal sealed class AccessChecker
 {
@@ -47,7 +47,7 @@ internal sealed class AccessChecker
         return value;
     }
 
-    /// <summary>The least index that a read which starts now may use. No index will do at a removed member.</summary>
+    /// <summary>The lowest index that a read starting now may use. No index is valid at a removed member.</summary>
     public ulong FloorOf(SimServer server, bool isLinearizable) => server.Host.Member.NodeState == NodeState.Removed
         ? ulong.MaxValue
         : Math.Max(_floors[_identities[server.Node.Number]], isLinearizable ? _appliedAnywhere : 0);

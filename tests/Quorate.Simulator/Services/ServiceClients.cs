@@ -41,7 +41,7 @@ internal sealed class ServiceClients(SimCluster cluster, int count, SimRandom ra
             _servers[node.Number] = new SimServer(node, host, cluster.OptionsOf(node.Number), threads);
         }
 
-        // Catching up takes too little time for the regular requests to fall into it often.
+        // Send extra requests, because the regular ones rarely hit the short catch-up after startup.
         for (var request = 0; request < RequestsAtStartup; request++)
         {
             cluster.Events.After(random.Below(100 << request), () => Send(node));

@@ -118,7 +118,7 @@ internal sealed class ServiceRead(AccessChecker checker, SimServer server, Login
 
     private static string Text(ReadOnlySpan<byte> bytes) => Encoding.Latin1.GetString(bytes);
 
-    // A step that starts now, and uses only the member's own state.
+    // Creates a follow-up read that starts now and uses only the member's local state.
     private ServiceRead Now() => new(checker, server, login, options with { Level = ReadLevel.Stale });
 
     private Failure? Check(Failure? error, string what, string prefix)

@@ -183,7 +183,8 @@ internal sealed class SpreadDamage(SimCluster cluster, SimRandom random)
         return [.. lost];
     }
 
-    // Startup can correct only one bit of an index, so an index is struck once, and is lost only on a running member.
+    // Startup can correct only one bit of an index, so an index is damaged only once, and is lost only on a running
+    // member.
     private void Strike(SimNode node, bool mayLoseIndex, Func<ValueId, bool> mayHit)
     {
         if (!node.IsUp || new StoreProbe(node.Member!).Segments is not [_, ..] segments)

@@ -44,7 +44,7 @@ internal static class WholeSnapshots
         }
     }
 
-    // Null if it is a whole state already.
+    // Returns null if the snapshot is already a single file with the whole state.
     private static ArrayBufferWriter<byte>? Export(CheckpointStore store, SnapshotMetadata root)
     {
         using var stored = store.Open(root.Last)!;

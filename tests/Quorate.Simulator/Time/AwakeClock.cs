@@ -11,7 +11,7 @@ internal sealed class AwakeClock(EventQueue events, long toldAfterSuspendUs)
 
     public long Now => (_suspendedSince < 0 ? events.Now : _suspendedSince) - _sleptUs;
 
-    /// <summary>Machines were suspended, ended or started.</summary>
+    /// <summary>Called when machines are suspended, stopped or started.</summary>
     public void Note(bool doesAnyRun)
     {
         if (!doesAnyRun && _suspendedSince < 0)

@@ -125,7 +125,7 @@ internal sealed class TxnClient(SimCluster cluster, int number, SimRandom random
             _program.Decide(_txn);
             if (_txn.Writes)
             {
-                // Some are detached, and commit much later.
+                // A few transactions act as detached ones, and commit much later.
                 After(random.Exponential(random.Chance(0.03) ? 1_500_000 : 50_000), Commit);
                 return;
             }

@@ -29,11 +29,11 @@ public sealed record TxnProgram(string Name, TxnSpan[] Reads, Action<TxnRecord> 
             txn.Puts.AddRange((from, ValueOf(txn, from) - amount), (to, ValueOf(txn, to) + amount)));
     }
 
-    // Write skew: one of two may go away if the other is there. They write different keys.
+    // Detects write skew: each of two parties may leave only if the other is present. They write different keys.
     private static TxnProgram Leave(int who) => new("leave", [TxnSpan.Key($"t/away/{1 - who}")], txn =>
         txn.Puts.Add(($"t/away/{who}", txn.Seen.Any(static row => row.Value == 1) ? 0 : txn.Base % 2)));
 
-    // Phantoms: a room takes two guests, and is cleared when it is full.
+    // Detects phantoms: a room holds at most two guests, and is cleared when it is full.
     private static TxnProgram Book(string room, int guest) => new("book", [TxnSpan.Prefix(room)], txn =>
     {
         if (txn.Seen.Count() < 2)

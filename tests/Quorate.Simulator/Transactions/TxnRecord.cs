@@ -50,7 +50,7 @@ public sealed class TxnRecord
 
     public long Returned { get; set; }
 
-    /// <summary>Whether its base has all that was acknowledged before it began.</summary>
+    /// <summary>Whether the base revision must include every write acknowledged before the transaction began.</summary>
     public bool IsFresh { get; set; }
 
     public long Base { get; set; }

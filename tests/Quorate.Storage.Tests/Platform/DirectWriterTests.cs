@@ -17,7 +17,7 @@ public sealed class DirectWriterTests : IDisposable
     [InlineData(Page, 300 * Page)]
     [InlineData(512, Page)]
     [InlineData(Page, 512)]
-    public void Read_sees_what_was_written_over_pages_that_it_had_read_before(int offset, int length)
+    public void Read_after_an_overwrite_does_not_return_stale_cached_pages(int offset, int length)
     {
         var (expected, written) = (new byte[offset + length + Page], new byte[length]);
         new Random(1).NextBytes(written);
@@ -33,7 +33,7 @@ public sealed class DirectWriterTests : IDisposable
     }
 
     [Fact]
-    public void Whole_pages_go_to_the_file_that_is_open_though_another_has_its_name()
+    public void Direct_write_goes_to_the_open_file_even_after_it_is_renamed()
     {
         using var handle = Create();
         using var writer = new DirectWriter(handle);
@@ -51,7 +51,7 @@ public sealed class DirectWriterTests : IDisposable
     [Theory]
     [InlineData(512, Page)]
     [InlineData(0, 512)]
-    public void Parts_of_pages_are_left_to_the_caller(int offset, int length)
+    public void Direct_writer_declines_writes_that_are_not_page_aligned(int offset, int length)
     {
         using var handle = Create();
         using var writer = new DirectWriter(handle);

@@ -60,7 +60,7 @@ public sealed class SnapshotTests
     }
 
     [Fact]
-    public void Name_that_a_killed_process_left_unsynced_is_made_durable()
+    public void Open_syncs_a_snapshot_rename_that_a_killed_process_left_unsynced()
     {
         var snapshots = Open();
         var writer = snapshots.Create(WalHarness.Snapshot(3, 1));

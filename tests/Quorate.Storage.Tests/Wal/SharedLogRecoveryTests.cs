@@ -2,7 +2,7 @@ using Quorate.Raft;
 
 namespace Quorate.Storage.Tests;
 
-/// <summary>A frame of two groups, torn by a crash or damaged later: all of it is there or nothing.</summary>
+/// <summary>A frame shared by two groups is all-or-nothing, whether a crash tears it or it is damaged later.</summary>
 public sealed class SharedLogRecoveryTests
 {
     private const string First = "data/wal/0000000000000001.wal";

@@ -23,7 +23,7 @@ public sealed class SharedLogTests
     }
 
     [Fact]
-    public void Each_group_is_truncated_and_installed_alone()
+    public void Truncation_and_snapshot_install_affect_only_their_own_group()
     {
         var log = new SharedLog();
         log.Begin(A, 1).Add(A, 1, 1).Add(A, 2, 1).Begin(B, 1).Add(B, 1, 1).Add(B, 2, 1).Write();

@@ -13,7 +13,8 @@ public sealed class WalRecoveryTests
     [Fact]
     public void Unsynced_frame_is_there_whole_or_not_at_all_wherever_it_was_cut()
     {
-        // Frames of one block and of several, plain and doubled: cut at every 31st byte and around each block.
+        // Cuts single-block and multi-block frames, written once or twice, at every 31st byte and near block
+        // boundaries.
         foreach (var (payload, term) in new[] { (40, 1ul), (40, 2ul), (1300, 1ul), (1300, 2ul) })
         {
             for (var cut = 0; cut <= 2 * 1536; cut += cut % 512 is < 8 or > 504 ? 1 : 31)
@@ -186,7 +187,7 @@ public sealed class WalRecoveryTests
     }
 
     [Fact]
-    public void Slot_that_was_torn_leaves_the_other_one()
+    public void Torn_hard_state_slot_is_recovered_from_the_other_slot()
     {
         for (var block = 0; block < 2; block++)
         {
@@ -434,7 +435,7 @@ public sealed class WalRecoveryTests
 
     // A valid record at the wrong position.
     [Fact]
-    public void Record_of_another_entry_in_its_place_is_damage()
+    public void Valid_record_at_the_wrong_position_is_reported_as_damage()
     {
         var log = new WalHarness();
         log.WriteOne(1, 1);

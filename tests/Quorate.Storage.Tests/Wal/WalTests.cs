@@ -115,7 +115,7 @@ public sealed class WalTests
     }
 
     [Fact]
-    public void Install_marker_voids_the_log()
+    public void Snapshot_install_marker_discards_the_earlier_log()
     {
         var log = new WalHarness();
         log.Begin(term: 1).Add(1, 1).Add(2, 1).Write();
