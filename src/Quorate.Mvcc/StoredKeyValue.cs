@@ -1,8 +1,24 @@
+using System.Runtime.CompilerServices;
+
 namespace Quorate.Mvcc;
 
 /// <summary>One version of one key, not copied. Its bytes are valid only during the call that receives it.</summary>
 public readonly ref struct StoredKeyValue
 {
+    /// <summary>The version in a record. Unlike an initializer, this needs no temporary copy.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    internal unsafe StoredKeyValue(Record* record, ReadOnlySpan<byte> value, int unreadLength)
+    {
+        var lifetime = record->Lifetime;
+        Key = Record.Key(record);
+        Value = value;
+        CreateRevision = new Revision(lifetime.CreateRevision);
+        ModRevision = new Revision(record->ModRevision);
+        Version = lifetime.Version;
+        Lease = lifetime.Lease;
+        UnreadLength = unreadLength;
+    }
+
     /// <summary>The key.</summary>
     public ReadOnlySpan<byte> Key { get; init; }
 

@@ -47,6 +47,14 @@ internal static unsafe class Crc32CLanes
                 state = Zeros.MoveOverLane(Zeros.MoveOverLane(state) ^ second) ^ third;
             }
 
+            for (; end - at >= 4 * sizeof(ulong); at += 4 * sizeof(ulong))
+            {
+                state = T.Add(state, Unsafe.ReadUnaligned<ulong>(at));
+                state = T.Add(state, Unsafe.ReadUnaligned<ulong>(at + sizeof(ulong)));
+                state = T.Add(state, Unsafe.ReadUnaligned<ulong>(at + (2 * sizeof(ulong))));
+                state = T.Add(state, Unsafe.ReadUnaligned<ulong>(at + (3 * sizeof(ulong))));
+            }
+
             for (; end - at >= sizeof(ulong); at += sizeof(ulong))
             {
                 state = T.Add(state, Unsafe.ReadUnaligned<ulong>(at));

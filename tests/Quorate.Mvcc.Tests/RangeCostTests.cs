@@ -65,6 +65,43 @@ public sealed unsafe class RangeCostTests : IDisposable
         Assert.Equal((PageKeys, true), (page.Kvs.Count, page.More));
     }
 
+    [Theory]
+    [InlineData(512, 0, false)]
+    [InlineData(513, 0, true)]
+    [InlineData(300, 212, false)]
+    [InlineData(300, 213, true)]
+    public void Ranges_are_expensive_if_together_they_visit_more_than_512_keys(int first, int second, bool isHigh)
+    {
+        using var view = _store.State.OpenView();
+
+        Assert.Equal(isHigh, RangeCost.IsHigh(view, [Between(7, 7 + first), Between(5_000, 5_000 + second)]));
+    }
+
+    [Fact]
+    public void Page_of_a_long_range_is_expensive_only_if_the_range_is_counted()
+    {
+        using var view = _store.State.OpenView();
+        var page = Between(0, Keys) with { Limit = PageKeys };
+
+        Assert.True(RangeCost.IsHigh(view, [page]));
+        Assert.False(RangeCost.IsHigh(view, [page with { NoCount = true }]));
+    }
+
+    [Fact]
+    public void Count_leaves_out_deleted_keys_wherever_the_range_ends_in_a_leaf()
+    {
+        var before = _store.State.CurrentRevision.Value;
+        _store.Delete(Key(50), Key(200));
+        using var view = _store.State.OpenView();
+
+        for (var end = 7; end < 300; end++)
+        {
+            var query = Between(7, end) with { CountOnly = true };
+            Assert.Equal(end - 7 - Math.Clamp(end - 50, 0, 150), view.Range(query).Count);
+            Assert.Equal(end - 7, view.Range(query with { Revision = before }).Count);
+        }
+    }
+
     public void Dispose()
     {
         foreach (var (leaf, _) in _leaves)
@@ -76,6 +113,9 @@ public sealed unsafe class RangeCostTests : IDisposable
     }
 
     private static string Key(int number) => $"key{number:d6}";
+
+    private static RangeQuery Between(int first, int end) =>
+        new(StoreDriver.Bytes(Key(first)), StoreDriver.Bytes(Key(end)));
 
     private void FindLeaves(IndexNode* node)
     {

@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace Quorate.Mvcc;
 
 /// <summary>A cursor over the entries of one root, in key order. The root must stay pinned.</summary>
@@ -54,13 +56,17 @@ internal unsafe struct KeyCursor
     }
 
     /// <summary>Whether two cursors of the same root are at the same position.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public readonly bool IsAt(in KeyCursor other) => _leaf == other._leaf && (_leaf is null || _at == other._at);
 
     /// <summary>Moves to the next entry.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public void MoveNext()
     {
-        _at++;
-        SkipEnd();
+        if (++_at >= _leaf->Head.Count)
+        {
+            SkipEnd();
+        }
     }
 
     /// <summary>

@@ -162,19 +162,7 @@ internal unsafe struct Record
 
     /// <summary>The version as a reader sees it, with the given value or none.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    public static StoredKeyValue Show(Record* record, ReadOnlySpan<byte> value)
-    {
-        var lifetime = record->Lifetime;
-        return new StoredKeyValue
-        {
-            Key = Key(record),
-            Value = value,
-            CreateRevision = new Revision(lifetime.CreateRevision),
-            ModRevision = new Revision(record->ModRevision),
-            Version = lifetime.Version,
-            Lease = lifetime.Lease,
-        };
-    }
+    public static StoredKeyValue Show(Record* record, ReadOnlySpan<byte> value) => new(record, value, unreadLength: 0);
 
     /// <summary>Stores a lifetime after the record, where <see cref="LifetimeBytesMax"/> must be free.</summary>
     public void Extend(in KeyLifetime lifetime)

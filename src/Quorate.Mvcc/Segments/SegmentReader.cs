@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Runtime.CompilerServices;
 using System.Text;
 
 namespace Quorate.Mvcc;
@@ -20,6 +21,7 @@ internal struct SegmentReader(int readAheadBytes) : IDisposable
         $"the value of key \"{Escape(row.Version.Key)}\" at revision {row.Version.ModRevision}";
 
     /// <summary>The buffer, for the caller's own use until the next read.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public Span<byte> Borrow(int length)
     {
         _loaded = default;

@@ -1,4 +1,5 @@
 using System.Numerics;
+using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 
 namespace Quorate.Mvcc;
@@ -87,6 +88,7 @@ internal sealed unsafe class ValueCache : IDisposable
     }
 
     // A slot may be torn by concurrent writers, so the entry repeats its row.
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private byte* Find(long row, long ageMax, out long position)
     {
         var isMatch = Volatile.Read(ref _slots[row & _mask].Row) == row;

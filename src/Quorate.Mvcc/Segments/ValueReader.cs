@@ -65,32 +65,32 @@ internal sealed unsafe class ValueReader : IDisposable
         segments.Cache.TryRead(record->Row, record->Checksum, target) || TryReadFromPageCache(segments, record, target);
 
     /// <summary>The value of a record.</summary>
-    public ReadOnlySpan<byte> Read(Record* record)
-    {
-        if (TryReadFromMemory(_segments, record, out var value))
-        {
-            return value;
-        }
+    public ReadOnlySpan<byte> Read(Record* record) =>
+        TryReadFromMemory(_segments, record, out var value) ? value : ReadStored(record);
 
-        var cache = _isScan ? null : _segments!.Cache;
-        if (cache is not null
-            && _files.Borrow(record->ValueLength) is var copy
-            && cache.TryRead(record->Row, record->Checksum, copy))
-        {
-            return copy;
-        }
-
-        var (segment, offset) = _segments!.Locate(record->Row);
-        value = _files.Read(segment.File, offset, SegmentRow.Of(record));
-        Cache(cache, segment, record->Row, value);
-        return value;
-    }
+    /// <summary>The value of a record for which <see cref="TryReadFromMemory"/> has failed.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public ReadOnlySpan<byte> ReadStored(Record* record) =>
+        !_isScan && _files.Borrow(record->ValueLength) is var copy
+        && _segments!.Cache.TryRead(record->Row, record->Checksum, copy)
+            ? copy
+            : ReadFile(record);
 
     /// <summary>A version with its value.</summary>
     public StoredKeyValue Show(Record* record) => Record.Show(record, Read(record));
 
     /// <inheritdoc cref="SegmentReader.Dispose"/>
     public void Dispose() => _files.Dispose();
+
+    // Inlined, its large stack frame would be cleared for every cached value too.
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private ReadOnlySpan<byte> ReadFile(Record* record)
+    {
+        var (segment, offset) = _segments!.Locate(record->Row);
+        var value = _files.Read(segment.File, offset, SegmentRow.Of(record));
+        Cache(_isScan ? null : _segments.Cache, segment, record->Row, value);
+        return value;
+    }
 
     private static bool TryReadFromPageCache(SegmentSet segments, Record* record, Span<byte> target)
     {

@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace Quorate.Mvcc;
 
 /// <summary>
@@ -45,26 +47,31 @@ internal readonly unsafe struct KvReader(
             : null;
 
     /// <summary>The version at a revision that a leaf's value leads to, or null.</summary>
-    public Record* VersionAt(ulong value, long revision)
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public Record* VersionAt(ulong value, long revision) =>
+        !SeesNewest(revision) ? FollowChain(value, revision)
+        : (value & KeyIndex.TombstoneBit) != 0 ? null
+        : index.RecordOf(value);
+
+    /// <summary>How many keys of a range exist at a revision. For the newest one it reads no records.</summary>
+    public long Count(ReadOnlySpan<byte> key, ReadOnlySpan<byte> rangeEnd, long revision)
     {
-        if (revision == Newest && endRevision == Newest)
+        var count = 0L;
+        var (place, end) = Seek(key, rangeEnd);
+        while (!place.IsAt(end))
         {
-            return (value & KeyIndex.TombstoneBit) != 0 ? null : index.RecordOf(value);
-        }
-
-        var record = index.RecordOf(value);
-        while (record->ModRevision > revision || IsHidden(record))
-        {
-            var previous = Volatile.Read(ref record->Previous);
-            if (previous == 0)
+            if (SeesNewest(revision))
             {
-                return null;
+                count += place.PassLeaf(end, out _);
             }
-
-            record = index.RecordOf(previous);
+            else
+            {
+                count += FollowChain(place.Value, revision) is null ? 0 : 1;
+                place.MoveNext();
+            }
         }
 
-        return record->IsTombstone ? null : record;
+        return count;
     }
 
     /// <summary>Cursors at the start of a range and just after its end. They are equal if it is empty.</summary>
@@ -87,6 +94,26 @@ internal readonly unsafe struct KvReader(
     public KeyCursor SeekLast(ReadOnlySpan<byte> rangeEnd) => KeyRange.IsFromKey(rangeEnd)
         ? KeyCursor.SeekLast(root)
         : KeyCursor.SeekBelow(index, root, rangeEnd);
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private bool SeesNewest(long revision) => revision == Newest && endRevision == Newest;
+
+    private Record* FollowChain(ulong value, long revision)
+    {
+        var record = index.RecordOf(value);
+        while (record->ModRevision > revision || IsHidden(record))
+        {
+            var previous = Volatile.Read(ref record->Previous);
+            if (previous == 0)
+            {
+                return null;
+            }
+
+            record = index.RecordOf(previous);
+        }
+
+        return record->IsTombstone ? null : record;
+    }
 
     private ulong FindInScope(ReadOnlySpan<byte> key) =>
         scope is null || scope.CanRead(key, []) ? index.Find(root, key) : 0;

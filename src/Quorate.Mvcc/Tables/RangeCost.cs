@@ -15,6 +15,11 @@ internal static class RangeCost
             var limit = query.Limit > 0 ? query.Limit : long.MaxValue;
             var stopsAtLimit = query is { NoCount: true, CountOnly: false, Filters: false, OrderBy: SortTarget.Key };
             var (place, end) = reader.Seek(query.Key.Span, query.RangeEnd.Span);
+            if (!stopsAtLimit && HasMoreEntries(place, end, KeysMax - keys))
+            {
+                return true;
+            }
+
             for (; !place.IsAt(end) && (limit > 0 || !stopsAtLimit); place.MoveNext())
             {
                 var record = reader.VersionAt(place.Value, KvReader.Newest);
@@ -31,5 +36,17 @@ internal static class RangeCost
         }
 
         return false;
+    }
+
+    // Reads only the index, so a long range is recognized without a cache miss for each record.
+    private static bool HasMoreEntries(KeyCursor place, in KeyCursor end, int count)
+    {
+        while (count >= 0 && !place.IsAt(end))
+        {
+            _ = place.PassLeaf(end, out var passed);
+            count -= passed;
+        }
+
+        return count < 0;
     }
 }

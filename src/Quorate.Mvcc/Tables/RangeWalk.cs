@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace Quorate.Mvcc;
 
 /// <summary>
@@ -8,6 +10,7 @@ internal unsafe ref struct RangeWalk(KvReader reader, RangeQuery query, long rev
 {
     private readonly long _limit = query.Limit > 0 ? query.Limit : long.MaxValue;
     private readonly ValueUse _use = query.KeysOnly ? ValueUse.None : sink.Values;
+    private readonly bool _filters = query.Filters;
     private ValueReader? _values;
     private Record* _single;
     private Record* _seen;
@@ -40,14 +43,7 @@ internal unsafe ref struct RangeWalk(KvReader reader, RangeQuery query, long rev
             return _single is null ? 0 : 1;
         }
 
-        var count = 0L;
-        var (place, end) = reader.Seek(query.Key.Span, query.RangeEnd.Span);
-        for (; !place.IsAt(end); place.MoveNext())
-        {
-            count += reader.VersionAt(place.Value, revision) is null ? 0 : 1;
-        }
-
-        return count;
+        return reader.Count(query.Key.Span, query.RangeEnd.Span, revision);
     }
 
     // Returns false if the cursor is invalid.
@@ -117,6 +113,7 @@ internal unsafe ref struct RangeWalk(KvReader reader, RangeQuery query, long rev
     }
 
     // Returns whether to continue.
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private bool Visit(Record* record)
     {
         if (record is null || !Passes(record) || TryTake(record))
@@ -132,25 +129,32 @@ internal unsafe ref struct RangeWalk(KvReader reader, RangeQuery query, long rev
 
     private bool TryTake(Record* record)
     {
-        if (_taken == _limit || !sink.TryTake(Show(record)))
+        if (_taken == _limit)
         {
             return false;
         }
 
-        _taken++;
-        return true;
+        ReadOnlySpan<byte> value = [];
+        var unreadLength = 0;
+        if (_use != ValueUse.Bytes)
+        {
+            unreadLength = UnreadLengthOf(record);
+        }
+        else if (!ValueReader.TryReadFromMemory(reader.Segments, record, out value))
+        {
+            value = Values.ReadStored(record);
+        }
+
+        var kv = new StoredKeyValue(record, value, unreadLength);
+        var isTaken = sink.TryTake(in kv);
+        _taken += isTaken ? 1 : 0;
+        return isTaken;
     }
 
-    private StoredKeyValue Show(Record* record) => _use switch
-    {
-        ValueUse.Bytes when ValueReader.TryReadFromMemory(reader.Segments, record, out var value) =>
-            Record.Show(record, value),
-        ValueUse.Bytes => Values.Show(record),
-        ValueUse.Length => Record.Show(record, []) with { UnreadLength = record->ValueLength },
-        ValueUse.Prefetch when !ValueReader.TryPrefetch(reader.Segments, record) =>
-            Record.Show(record, []) with { UnreadLength = record->ValueLength },
-        _ => Record.Show(record, []),
-    };
+    private int UnreadLengthOf(Record* record) =>
+        _use == ValueUse.Length || (_use == ValueUse.Prefetch && !ValueReader.TryPrefetch(reader.Segments, record))
+            ? record->ValueLength
+            : 0;
 
     // The cursor is the shortest key between the last and the next result, so it stays small even for long keys. An
     // ascending read resumes at it, and a descending read below it.
@@ -220,7 +224,8 @@ internal unsafe ref struct RangeWalk(KvReader reader, RangeQuery query, long rev
         return found.InOrder();
     }
 
-    private bool Passes(Record* record) => !query.Filters
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private bool Passes(Record* record) => !_filters
         || (IsWithin(record->ModRevision, query.MinModRevision, query.MaxModRevision)
             && IsWithin(record->CreateRevision, query.MinCreateRevision, query.MaxCreateRevision));
 

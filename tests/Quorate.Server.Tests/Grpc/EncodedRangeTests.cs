@@ -9,7 +9,7 @@ namespace Quorate.Server.Tests.Grpc;
 
 public sealed class EncodedRangeTests
 {
-    private static readonly long[] Numbers = [0, 1, 127, 128, 16_384, int.MaxValue, long.MaxValue, -1];
+    private static readonly long[] Numbers = [0, 1, 127, 128, 16_383, 16_384, int.MaxValue, long.MaxValue, -1];
     private static readonly int[] Lengths = [0, 1, 127, 128, 16_384, 100_000];
 
     [Fact]

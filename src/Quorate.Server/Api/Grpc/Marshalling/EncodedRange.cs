@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using Google.Protobuf;
 using Grpc.Core;
@@ -192,21 +193,27 @@ internal sealed class EncodedRange(long bytesMax, MemoryReservation? memory = nu
         GiveBack();
     }
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private Span<byte> Take(int count)
     {
         _length += count;
         if (!HasRoomFor(count))
         {
-            ReadPacing.Yield();
-            var size = _pieces.Count == 0 ? count : Math.Max(count, PieceBytes);
-            _pieces.Add(size == PieceBytes || _length <= PooledBytesMax
-                ? (ArrayPool<byte>.Shared.Rent(size), 0, true)
-                : (GC.AllocateUninitializedArray<byte>(size), 0, false));
+            AddPiece(count);
         }
 
         ref var piece = ref CollectionsMarshal.AsSpan(_pieces)[^1];
         piece.Length += count;
         _free = piece.Rented.Length - piece.Length;
         return piece.Rented.AsSpan(piece.Length - count, count);
+    }
+
+    private void AddPiece(int count)
+    {
+        ReadPacing.Yield();
+        var size = _pieces.Count == 0 ? count : Math.Max(count, PieceBytes);
+        _pieces.Add(size == PieceBytes || _length <= PooledBytesMax
+            ? (ArrayPool<byte>.Shared.Rent(size), 0, true)
+            : (GC.AllocateUninitializedArray<byte>(size), 0, false));
     }
 }

@@ -32,21 +32,24 @@ internal ref struct KvEncoder(Span<byte> output)
 
     public void Write(in StoredKeyValue kv, int fieldsLength)
     {
-        WriteNumber(Kvs, fieldsLength);
-        WriteBytes(Key, kv.Key);
-        WriteUnlessZero(CreateRevision, kv.CreateRevision.Value);
-        WriteUnlessZero(ModRevision, kv.ModRevision.Value);
-        WriteUnlessZero(Version, kv.Version);
-        WriteBytes(Value, kv.Value);
-        WriteUnlessZero(Lease, kv.Lease);
+        // Local variables stay in registers.
+        var bytes = _output;
+        var at = WriteNumber(bytes, _at, Kvs, fieldsLength);
+        at = WriteBytes(bytes, at, Key, kv.Key);
+        at = WriteUnlessZero(bytes, at, CreateRevision, kv.CreateRevision.Value);
+        at = WriteUnlessZero(bytes, at, ModRevision, kv.ModRevision.Value);
+        at = WriteUnlessZero(bytes, at, Version, kv.Version);
+        at = WriteBytes(bytes, at, Value, kv.Value);
+        _at = WriteUnlessZero(bytes, at, Lease, kv.Lease);
     }
 
     /// <summary>Writes a tag and a varint.</summary>
+    public void WriteNumber(byte tag, long number) => _at = WriteNumber(_output, _at, tag, number);
+
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    public void WriteNumber(byte tag, long number)
+    private static int WriteNumber(Span<byte> bytes, int at, byte tag, long number)
     {
-        var bytes = _output;
-        var (at, left) = (_at, (ulong)number);
+        var left = (ulong)number;
         bytes[at++] = tag;
         for (; left >= 0x80; left >>= 7)
         {
@@ -54,11 +57,15 @@ internal ref struct KvEncoder(Span<byte> output)
         }
 
         bytes[at] = (byte)left;
-        _at = at + 1;
+        return at + 1;
     }
 
+    // Neighboring keys have similar numbers, so the branches are predictable and cheaper than the logarithm.
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private static int VarintLength(long number) => (int)((uint)BitOperations.Log2((ulong)number) / 7) + 1;
+    private static int VarintLength(long number) =>
+        (ulong)number < 1 << 7 ? 1
+        : (ulong)number < 1 << 14 ? 2
+        : (int)((uint)BitOperations.Log2((ulong)number) / 7) + 1;
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static int LengthOf(ReadOnlySpan<byte> bytes) => LengthOf(bytes.Length) + bytes.Length;
@@ -67,22 +74,14 @@ internal ref struct KvEncoder(Span<byte> output)
     private static int LengthOf(long number) => number == 0 ? 0 : 1 + VarintLength(number);
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private void WriteUnlessZero(byte tag, long number)
-    {
-        if (number != 0)
-        {
-            WriteNumber(tag, number);
-        }
-    }
+    private static int WriteUnlessZero(Span<byte> bytes, int at, byte tag, long number) =>
+        number == 0 ? at : WriteNumber(bytes, at, tag, number);
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private void WriteBytes(byte tag, ReadOnlySpan<byte> bytes)
+    private static int WriteBytes(Span<byte> bytes, int at, byte tag, ReadOnlySpan<byte> field)
     {
-        if (!bytes.IsEmpty)
-        {
-            WriteNumber(tag, bytes.Length);
-            bytes.CopyTo(_output[_at..]);
-            _at += bytes.Length;
-        }
+        at = WriteUnlessZero(bytes, at, tag, field.Length);
+        field.CopyTo(bytes[at..]);
+        return at + field.Length;
     }
 }
