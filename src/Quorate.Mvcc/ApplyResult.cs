@@ -22,13 +22,17 @@ public readonly struct ApplyResult
     public Lease Lease { get; init; }
 
     /// <summary>The outcome of a transaction; null for any other command.</summary>
-    public TxnResult? Txn { get => Rest.Txn; init => _details = Rest with { Txn = value }; }
+    public TxnResult? Txn { get => Rest.Txn; init => _details = value == Txn ? _details : Rest with { Txn = value }; }
 
     /// <summary>For <see cref="ApplyError.Conflict"/>, the change that invalidated the reads.</summary>
     public Conflict? Conflict { get => Rest.Conflict; init => _details = Rest with { Conflict = value }; }
 
     /// <summary>If a pin or reservation blocked the command, the claims at that time.</summary>
-    public ClaimTable? Claims { get => Rest.Claims; init => _details = Rest with { Claims = value }; }
+    public ClaimTable? Claims
+    {
+        get => Rest.Claims;
+        init => _details = value == Claims ? _details : Rest with { Claims = value };
+    }
 
     /// <summary>
     /// Whether the command was a duplicate and was not applied again. Only the error, the revision and the number of
@@ -43,7 +47,11 @@ public readonly struct ApplyResult
     internal Lease[]? Renewed { get => Rest.Renewed; init => _details = Rest with { Renewed = value }; }
 
     /// <summary>The unread part of <see cref="Txn"/> or <see cref="PrevKvs"/>, which are not set yet.</summary>
-    internal PendingResult? Pending { get => Rest.Pending; init => _details = Rest with { Pending = value }; }
+    internal PendingResult? Pending
+    {
+        get => Rest.Pending;
+        init => _details = value == Pending ? _details : Rest with { Pending = value };
+    }
 
     /// <summary>For <see cref="ApplyError.LimitExceeded"/>, the limit. It is also set in a replayed result.</summary>
     internal ExceededLimit? Exceeded

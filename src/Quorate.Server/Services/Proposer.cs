@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Runtime.CompilerServices;
 using Quorate.Mvcc;
 using Quorate.Node;
@@ -30,7 +29,13 @@ internal sealed class Proposer(
     /// <see cref="ApplyResult.Pending"/>.
     /// </summary>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
-    public async ValueTask<Outcome<ApplyResult>> ProposeAsync(ValidCommand valid, CallOptions options)
+    public async ValueTask<Outcome<ApplyResult>> ProposeAsync(ValidCommand valid, CallOptions options) =>
+        (await PrepareAsync(valid, options)).TryGet(out var proposal, out var failure)
+            ? await FinishAsync(proposal, await SubmitAsync(proposal))
+            : failure;
+
+    /// <summary>Authorizes a command, and waits until it can be proposed.</summary>
+    public async ValueTask<Outcome<Proposal>> PrepareAsync(ValidCommand valid, CallOptions options)
     {
         if (await attempts.WaitUntilServingAsync(options) is { } unavailable)
         {
@@ -65,19 +70,30 @@ internal sealed class Proposer(
             await WaitForStampsAsync(options);
         }
 
-        // The member responds only after it has copied or rejected the bytes, so the buffer can be reused then.
-        var length = CommandCodec.EncodedLength(command, head);
-        var encoded = ArrayPool<byte>.Shared.Rent(length + Stamp.FixedBytes + (author?.Name.Length ?? 0));
-        var proposal = new Proposal(command, head, author, encoded, length);
-        var outcome = await attempts.SettleAsync(
-            proposal, await attempts.FirstAsync<Proposal, ProposeOutcome>(proposal, options), options);
-        ArrayPool<byte>.Shared.Return(encoded);
+        if (member.Raft.Leader == NodeId.None)
+        {
+            await attempts.WaitForLeaderAsync(options);
+        }
+
+        return new Proposal(valid, options, head, author);
+    }
+
+    /// <summary>Makes the first attempt. Pass its outcome to <see cref="FinishAsync"/>.</summary>
+    public ValueTask<ProposeOutcome> SubmitAsync(Proposal proposal) =>
+        new Attempt(proposal).OnceAsync(member, proposal.Options.Deadline.Left);
+
+    /// <summary>Retries while attempts definitely have no effect, and records the final outcome.</summary>
+    public async ValueTask<Outcome<ApplyResult>> FinishAsync(Proposal proposal, ProposeOutcome outcome)
+    {
+        var options = proposal.Options;
+        outcome = outcome.IsDone ? outcome : await attempts.SettleAsync(new Attempt(proposal), outcome, options);
+        proposal.Release();
         if (outcome.IsDone)
         {
             Freshness.OnProved(options.Deadline);
         }
 
-        monitor.Proposed(command, outcome, options);
+        monitor.Proposed(proposal.Valid.Command, outcome, options);
         return Failures.Of(outcome) is { } refused
             ? causes.Note(refused, options.Deadline.Elapsed)
             : outcome.Result;
@@ -95,19 +111,10 @@ internal sealed class Proposer(
         }
     }
 
-    // Each attempt is encoded again, because the time and the feature level change while it waits for a leader.
-    private readonly struct Proposal(Command command, CommandHead head, CallerAuthor? author, byte[] buffer, int length)
-        : IAttempt<ProposeOutcome>
+    private readonly struct Attempt(Proposal proposal) : IAttempt<ProposeOutcome>
     {
-        public ValueTask<ProposeOutcome> OnceAsync(IHostedMember member, TimeSpan timeout)
-        {
-            var stamp = author is null || member.FeatureLevel < Stamp.FirstLevel
-                ? default
-                : new Stamp(member.ClusterTimeMs, author.Kind, author.Name);
-            var encoded = buffer.AsMemory(0, length + stamp.Length);
-            CommandCodec.Write(command, head, stamp, encoded.Span);
-            return member.ProposeDeferredAsync(encoded, timeout);
-        }
+        public ValueTask<ProposeOutcome> OnceAsync(IHostedMember member, TimeSpan timeout) =>
+            member.ProposeDeferredAsync(proposal.Encode(member), timeout);
 
         public bool WasRefused(in ProposeOutcome outcome, out RefusalReason? why)
         {

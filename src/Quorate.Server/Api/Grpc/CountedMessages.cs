@@ -12,6 +12,7 @@ internal static class CountedMessages
     /// <summary>The encoded size of a request or response.</summary>
     public static int SizeOf(object message) => message switch
     {
+        RequestBytes request => request.Length,
         EncodedRange range => range.MessageLength,
         EncodedEvents events => events.MessageLength,
         _ => ((IMessage)message).CalculateSize(),

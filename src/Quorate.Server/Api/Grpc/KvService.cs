@@ -118,8 +118,12 @@ internal sealed class KvService(ServiceLayer services, GrpcCalls calls) : KV.KVB
     public Services.CallOptions OptionsOfRead(ServerCallContext context, bool isSerializable) =>
         calls.OptionsOf(context, isSerializable ? ReadLevel.Stale : ReadLevel.Default, GrpcCalls.UnsentOf(context));
 
+    /// <summary>The options of a call that writes. A transaction may also read.</summary>
+    public Services.CallOptions OptionsOfWrite(ServerCallContext context, Command command) => WithWriteId(
+        command is TxnCommand ? OptionsOfRead(context, isSerializable: false) : calls.OptionsOf(context), context);
+
     private ValueTask<Outcome<ApplyResult>> WriteAsync(Command command, ServerCallContext context) =>
-        services.Kv.WriteAsync(command, WithWriteId(calls.OptionsOf(context), context));
+        services.Kv.WriteAsync(command, OptionsOfWrite(context, command));
 
     private static Services.CallOptions WithWriteId(Services.CallOptions options, ServerCallContext context) =>
         context.RequestHeaders.GetValue(WriteIds.Header) is { } id ? options with { WriteId = id } : options;

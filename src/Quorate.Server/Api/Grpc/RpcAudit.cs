@@ -2,6 +2,7 @@ using Google.Protobuf;
 using Grpc.Core;
 using Quorate.Node;
 using Quorate.Protocol;
+using Quorate.Server.Api.Grpc.Marshalling;
 using Quorate.Server.Services;
 using V1 = Quorate.Protocol.V1;
 
@@ -99,6 +100,7 @@ internal static class RpcAudit
 
     private static string? KeysOf(object? message) => message switch
     {
+        RequestBytes request => KeysOf(request.Message),
         RangeRequest range => Keys(range.Key, range.RangeEnd),
         PutRequest put => Keys(put.Key),
         DeleteRangeRequest delete => Keys(delete.Key, delete.RangeEnd),

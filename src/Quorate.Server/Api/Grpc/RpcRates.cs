@@ -1,4 +1,5 @@
 using Quorate.Protocol;
+using Quorate.Server.Api.Grpc.Marshalling;
 using Quorate.Server.Services;
 using V1 = Quorate.Protocol.V1;
 
@@ -7,7 +8,7 @@ namespace Quorate.Server.Api.Grpc;
 /// <summary>How a user's request rate applies to each RPC.</summary>
 internal static class RpcRates
 {
-    public static OverRate Of(in GrpcEdge.Call call) => call.Request switch
+    public static OverRate Of(in GrpcEdge.Call call) => ((call.Request as RequestBytes)?.Message ?? call.Request) switch
     {
         null when call.Stats.Name == nameof(Lease.LeaseBase.LeaseKeepAlive) => OverRate.Ignore,
         DeleteRangeRequest or LeaseRevokeRequest or UnlockRequest or ResignRequest or V1.ReleaseRequest

@@ -39,7 +39,17 @@ internal sealed class KvCalls(
     /// <param name="command">The command, which must not change until the call completes.</param>
     /// <param name="options">The caller and the options of the call.</param>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
-    public async ValueTask<Outcome<ApplyResult>> WriteAsync(Command command, CallOptions options)
+    public async ValueTask<Outcome<ApplyResult>> WriteAsync(Command command, CallOptions options) =>
+        (await AdmitAsync(command, options)).TryGet(out var write, out var failure)
+            ? await FinishAsync(write, await SubmitAsync(write))
+            : failure;
+
+    /// <summary>
+    /// The first of the three steps of <see cref="WriteAsync"/>: validation, quota and authorization. An admitted write
+    /// must be submitted and finished. Usually only the second step waits, so a frontend that runs the steps itself
+    /// keeps no async state in this layer.
+    /// </summary>
+    public async ValueTask<Outcome<AdmittedWrite>> AdmitAsync(Command command, CallOptions options)
     {
         if (!Validate(command, options).TryGet(out var valid, out var fault))
         {
@@ -65,25 +75,52 @@ internal sealed class KvCalls(
             return full;
         }
 
-        Outcome<ApplyResult> outcome;
+        Proposal? proposal = null;
         try
         {
-            var unavailable = await attempts.WaitUntilServingAsync(options);
-            if ((unavailable ?? await ApplyPrefetch.RunAsync(reads, command, options)) is { } error)
-            {
-                return error;
-            }
-
-            do
-            {
-                outcome = await proposer.ProposeAsync(valid, options);
-            }
-            while (outcome.Refused is { Code: FailureCode.Reserved, Result.Claims: { } claims }
-                && await ClaimsChangeAsync(claims, options));
+            var error = await attempts.WaitUntilServingAsync(options)
+                ?? await ApplyPrefetch.RunAsync(reads, command, options);
+            return error is null && (await proposer.PrepareAsync(valid, options)).TryGet(out proposal, out error)
+                ? new AdmittedWrite(proposal, reserved)
+                : error;
         }
         finally
         {
-            _quota.Release(reserved);
+            _quota.Release(proposal is null ? reserved : 0);
+        }
+    }
+
+    /// <summary>The second step of a write: proposes it, and completes with the outcome of that attempt.</summary>
+    public ValueTask<ProposeOutcome> SubmitAsync(AdmittedWrite write)
+    {
+        try
+        {
+            return proposer.SubmitAsync(write.Proposal);
+        }
+        catch
+        {
+            _quota.Release(write.ReservedBytes);
+            throw;
+        }
+    }
+
+    /// <summary>The last step of a write: retries it if necessary, and reads the values that it returns.</summary>
+    public async ValueTask<Outcome<ApplyResult>> FinishAsync(AdmittedWrite write, ProposeOutcome first)
+    {
+        var options = write.Proposal.Options;
+        Outcome<ApplyResult> outcome;
+        try
+        {
+            outcome = await proposer.FinishAsync(write.Proposal, first);
+            while (outcome.Refused is { Code: FailureCode.Reserved, Result.Claims: { } claims }
+                && await ClaimsChangeAsync(claims, options))
+            {
+                outcome = await proposer.ProposeAsync(write.Proposal.Valid, options);
+            }
+        }
+        finally
+        {
+            _quota.Release(write.ReservedBytes);
         }
 
         return outcome.TryGet(out var result, out _) && result.Pending is not null
@@ -193,6 +230,9 @@ internal sealed class KvCalls(
         return false;
     }
 }
+
+/// <summary>A write that has passed all checks, and the bytes of the quota that it holds until it ends.</summary>
+internal readonly record struct AdmittedWrite(Proposal Proposal, long ReservedBytes);
 
 /// <summary>The hash of a store.</summary>
 /// <param name="Hash">The hash, and what it covers.</param>

@@ -33,14 +33,18 @@ internal class DirectMethod<TRequest, TResponse>(
         start.Length < HeadBytes ? 0 : HeadBytes + (long)BinaryPrimitives.ReadUInt32BigEndian(start[1..]);
 
     /// <inheritdoc/>
-    public bool TryAnswer(Http2Client client, Http2Stream stream, ReadOnlySpan<byte> body)
+    public bool TryAnswer(Http2Client client, Http2Stream stream, ReadOnlySpan<byte> body) =>
+        body is [0, _, _, _, _, .. var message] && BinaryPrimitives.ReadInt32BigEndian(body[1..]) == message.Length
+        && TryStart(client, new DirectContext(client, stream), message);
+
+    /// <summary>Starts to serve a request, unless it is malformed. Its bytes are valid only during this call.</summary>
+    protected virtual bool TryStart(Http2Client client, DirectContext call, ReadOnlySpan<byte> message)
     {
-        if (Parse(body) is not { } request)
+        if (Parse(message) is not { } request)
         {
             return false;
         }
 
-        var call = new DirectContext(client, stream);
         if (isBrief(request))
         {
             Start(request, call);
@@ -51,6 +55,18 @@ internal class DirectMethod<TRequest, TResponse>(
         }
 
         return true;
+    }
+
+    /// <summary>Ends a call that the client no longer waits for. Returns whether it did.</summary>
+    protected static bool RejectIfLate(DirectContext call)
+    {
+        var isLate = call.IsExpired || call.IsGivenUp;
+        if (isLate)
+        {
+            call.Refuse(new RpcException(OwnContext.TooLate));
+        }
+
+        return isLate;
     }
 
     /// <summary>Writes the prefix of a message.</summary>
@@ -86,14 +102,11 @@ internal class DirectMethod<TRequest, TResponse>(
     private void StartInTurn(Http2Client client, TRequest request, DirectContext call) =>
         client.Work.Add(() => Start(request, call));
 
-    private TRequest? Parse(ReadOnlySpan<byte> body)
+    private TRequest? Parse(ReadOnlySpan<byte> message)
     {
         try
         {
-            return body is [0, _, _, _, _, .. var message]
-                && BinaryPrimitives.ReadInt32BigEndian(body[1..]) == message.Length
-                ? parser.ParseFrom(message)
-                : null;
+            return parser.ParseFrom(message);
         }
         catch (InvalidProtocolBufferException)
         {
@@ -103,11 +116,7 @@ internal class DirectMethod<TRequest, TResponse>(
 
     private void Start(TRequest request, DirectContext call)
     {
-        if (call.IsExpired || call.IsGivenUp)
-        {
-            call.Refuse(new RpcException(OwnContext.TooLate));
-        }
-        else
+        if (!RejectIfLate(call))
         {
             _ = ServeAsync(request, call);
         }

@@ -35,7 +35,7 @@ internal sealed class DirectMethods(
         switch (method)
         {
             case Method<PutRequest, PutResponse> put:
-                Add(put, kv.Put, PutRequest.Parser, isBrief: static request => !request.PrevKv);
+                Add(put, kv.Put, PutRequest.Parser, isBrief: static request => !request.PrevKv, new PutCodec());
                 break;
             case Method<RangeRequest, RangeResponse> range:
                 _byPath[range.FullName] = new DirectRange(WireMethods.Encoded(range), kv, store, calls, edge, logger);
@@ -79,8 +79,11 @@ internal sealed class DirectMethods(
 
     private void Add<TRequest, TResponse>(
         Method<TRequest, TResponse> method, UnaryServerMethod<TRequest, TResponse> handler,
-        MessageParser<TRequest> parser, Func<TRequest, bool> isBrief)
+        MessageParser<TRequest> parser, Func<TRequest, bool> isBrief, IWriteCodec<TResponse>? codec = null)
         where TRequest : class, IMessage<TRequest>
-        where TResponse : class => _byPath[method.FullName] = new DirectMethod<TRequest, TResponse>(
-            parser, isBrief, edge.Around(method, handler), method.ResponseMarshaller, logger);
+        where TResponse : class => _byPath[method.FullName] = codec is null
+            ? new DirectMethod<TRequest, TResponse>(
+                parser, isBrief, edge.Around(method, handler), method.ResponseMarshaller, logger)
+            : new DirectWrite<TRequest, TResponse>(
+                method, parser, isBrief, handler, codec, kv, store, calls, edge, logger);
 }

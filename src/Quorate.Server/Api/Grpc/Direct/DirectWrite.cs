@@ -1,0 +1,146 @@
+using Google.Protobuf;
+using Grpc.Core;
+using Microsoft.Extensions.Logging;
+using Quorate.Mvcc;
+using Quorate.Protocol;
+using Quorate.Server.Api.Grpc.Marshalling;
+using Quorate.Server.Services;
+using Quorate.Server.Transport.Http2;
+
+namespace Quorate.Server.Api.Grpc.Direct;
+
+/// <summary>
+/// A write method whose usual requests need no message objects, and wait in a single async method. They pass through
+/// the same steps of <see cref="GrpcEdge"/> and <see cref="KvCalls"/> as the others, which the general handler serves.
+/// </summary>
+internal sealed class DirectWrite<TRequest, TResponse>(
+    Method<TRequest, TResponse> method, MessageParser<TRequest> parser, Func<TRequest, bool> isBrief,
+    UnaryServerMethod<TRequest, TResponse> handler, IWriteCodec<TResponse> codec, KvService kv, KvCalls store,
+    GrpcCalls calls, GrpcEdge edge, ILogger logger)
+    : DirectMethod<TRequest, TResponse>(
+        parser, isBrief, edge.Around(method, handler), method.ResponseMarshaller, logger)
+    where TRequest : class, IMessage<TRequest>
+    where TResponse : class
+{
+    private const byte HeaderTag = (PutResponse.HeaderFieldNumber << 3) | 2;
+
+    // A header is shorter than 128 bytes, so its tag and length take two.
+    private const int HeaderStart = HeadBytes + 2;
+
+    private readonly MessageParser _parser = parser;
+    private readonly GrpcEdge.Rpc _rpc = edge.RpcOf(method);
+
+    /// <inheritdoc/>
+    protected override bool TryStart(Http2Client client, DirectContext call, ReadOnlySpan<byte> message)
+    {
+        var request = new RequestBytes(_parser, message);
+        if (codec.Decode(request.Fields) is not { } command)
+        {
+            request.Release();
+            return base.TryStart(client, call, message);
+        }
+
+        if (codec.IsBrief(command))
+        {
+            _ = WriteAsync(request, command, call);
+        }
+        else
+        {
+            StartInTurn(client, request, command, call);
+        }
+
+        return true;
+    }
+
+    private void StartInTurn(Http2Client client, RequestBytes request, Command command, DirectContext context) =>
+        client.Work.Add(() => _ = WriteAsync(request, command, context));
+
+    private async Task WriteAsync(RequestBytes request, Command command, DirectContext context)
+    {
+        if (RejectIfLate(context))
+        {
+            return;
+        }
+
+        var call = edge.Begin(context, _rpc, request);
+        try
+        {
+            await edge.AdmitAsync(call);
+            var admitted = await store.AdmitAsync(command, kv.OptionsOfWrite(context, command));
+            if (admitted.TryGet(out var write, out var failure))
+            {
+                var first = await store.SubmitAsync(write);
+                _ = RespondAsync(request, context, call, write, first);
+            }
+            else
+            {
+                _ = ContinueAsync(request, context, call, failure);
+            }
+        }
+        catch (Exception fault)
+        {
+            edge.Fail(call, fault);
+            Fail(context, fault);
+        }
+    }
+
+    // A separate method, because it usually completes synchronously and then allocates no state.
+    private async Task RespondAsync(
+        RequestBytes request, DirectContext context, GrpcEdge.Call call, AdmittedWrite write,
+        Node.ProposeOutcome first)
+    {
+        ByteChain response;
+        try
+        {
+            var outcome = await store.FinishAsync(write, first);
+            if (!outcome.TryGet(out var result, out _) || Encode(result) is not { } encoded)
+            {
+                _ = ContinueAsync(request, context, call, outcome);
+                return;
+            }
+
+            response = encoded;
+            edge.Succeed(call, (int)response.Length - HeadBytes);
+        }
+        catch (Exception fault)
+        {
+            edge.Fail(call, fault);
+            Fail(context, fault);
+            return;
+        }
+
+        // The buffer is reused only after a success, when no retry, disk read or audit record can still need it.
+        request.Release();
+        context.Answer(response);
+    }
+
+    // GrpcEdge may relay a failed call to the leader, and it charges a large response to the memory budget.
+    private Task ContinueAsync(
+        RequestBytes request, DirectContext context, GrpcEdge.Call call, Outcome<ApplyResult> outcome)
+    {
+        var message = (TRequest)request.Message;
+        return ServeAsync(message, context, (_, _) => edge.AnswerAsync(
+            method, _rpc, message, context, (_, _) => Task.FromResult(ToMessage(calls.Settle(outcome))), call));
+    }
+
+    private TResponse ToMessage(in ApplyResult result) => codec.ToMessage(result, calls.HeaderAt(result.Revision));
+
+    private ByteChain? Encode(in ApplyResult result)
+    {
+        var header = calls.HeaderAt(result.Revision);
+        var end = HeaderStart + header.CalculateSize();
+        if (end + codec.BytesMaxOf(result) is not { } bytesMax || bytesMax >= SendBacklog.LargeBytes)
+        {
+            return null;
+        }
+
+        var response = new ByteChain();
+        var buffer = response.GetSpan(bytesMax);
+        (buffer[HeadBytes], buffer[HeadBytes + 1]) = (HeaderTag, (byte)(end - HeaderStart));
+        header.WriteTo(buffer[HeaderStart..end]);
+        end += codec.Encode(result, buffer[end..]);
+        WriteHead(buffer, end - HeadBytes);
+        response.Advance(end);
+        return response;
+    }
+}

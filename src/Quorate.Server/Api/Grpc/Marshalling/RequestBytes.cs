@@ -1,0 +1,39 @@
+using Google.Protobuf;
+using Quorate.Server.Services;
+
+namespace Quorate.Server.Api.Grpc.Marshalling;
+
+/// <summary>A copy of a request's bytes. It stands in for the message, which is parsed only if it is needed.</summary>
+internal sealed class RequestBytes
+{
+    private readonly MessageParser _parser;
+    private byte[] _buffer;
+
+    public RequestBytes(MessageParser parser, ReadOnlySpan<byte> bytes)
+    {
+        (_parser, Length) = (parser, bytes.Length);
+        _buffer = IsPooled ? WriteBuffers.Rent(Length) : GC.AllocateUninitializedArray<byte>(Length);
+        bytes.CopyTo(_buffer);
+    }
+
+    public int Length { get; }
+
+    /// <summary>Reads the fields. What it returns is valid until <see cref="Release"/>.</summary>
+    public FieldReader Fields => new(_buffer, 0, Length);
+
+    public IMessage Message => field ??= _parser.ParseFrom(_buffer, 0, Length);
+
+    // A pool would round a large request up to as much as twice what the memory budget was charged.
+    private bool IsPooled => Length <= WriteBuffers.SmallBytesMax;
+
+    /// <summary>Lets another request reuse the buffer. Without this call, it is garbage collected.</summary>
+    public void Release()
+    {
+        if (IsPooled)
+        {
+            WriteBuffers.Return(_buffer);
+        }
+
+        _buffer = [];
+    }
+}

@@ -1,0 +1,37 @@
+using Quorate.Mvcc;
+using Quorate.Node;
+
+namespace Quorate.Server.Services;
+
+/// <summary>A command that <see cref="Proposer"/> has authorized, and the buffer that it is encoded into.</summary>
+internal sealed class Proposal(ValidCommand valid, CallOptions options, CommandHead head, CallerAuthor? author)
+{
+    private byte[]? _buffer;
+
+    public ValidCommand Valid => valid;
+
+    public CallOptions Options => options;
+
+    /// <summary>Encodes it for one attempt. The time and the feature level change between attempts.</summary>
+    public ReadOnlyMemory<byte> Encode(IHostedMember member)
+    {
+        var stamp = author is null || member.FeatureLevel < Stamp.FirstLevel
+            ? default
+            : new Stamp(member.ClusterTimeMs, author.Kind, author.Name);
+        var length = CommandCodec.EncodedLength(valid.Command, head);
+        _buffer ??= WriteBuffers.Rent(length + Stamp.FixedBytes + (author?.Name.Length ?? 0));
+        var encoded = _buffer.AsMemory(0, length + stamp.Length);
+        CommandCodec.Write(valid.Command, head, stamp, encoded.Span);
+        return encoded;
+    }
+
+    /// <summary>
+    /// Returns the buffer to its pool. Call it only after the last attempt's outcome, because only then has the member
+    /// copied or rejected the bytes.
+    /// </summary>
+    public void Release()
+    {
+        WriteBuffers.Return(_buffer!);
+        _buffer = null;
+    }
+}
