@@ -61,10 +61,10 @@ internal readonly struct ApplyInputs
 
     private static void Collect(IReadOnlyList<TxnOperation> operations, ref List<TxnCompare>? reads)
     {
-        for (var i = 0; i < operations.Count; i++)
+        foreach (var operation in operations.ToSpan())
         {
-            Collect((operations[i] as TxnOperation.Put)?.Command, ref reads);
-            Collect((operations[i] as TxnOperation.Txn)?.Command, ref reads);
+            Collect((operation as TxnOperation.Put)?.Command, ref reads);
+            Collect((operation as TxnOperation.Txn)?.Command, ref reads);
         }
     }
 

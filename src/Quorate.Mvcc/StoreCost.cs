@@ -28,7 +28,7 @@ public static class StoreCost
     private static long Of(IReadOnlyList<TxnOperation> operations, ReadView? view)
     {
         var bytes = 0L;
-        foreach (var operation in operations)
+        foreach (var operation in operations.ToSpan())
         {
             bytes += operation switch
             {

@@ -86,7 +86,7 @@ public static partial class CommandValidator
             return TooManyOperations;
         }
 
-        foreach (var compare in txn.Compares)
+        foreach (var compare in txn.Compares.ToSpan())
         {
             if (JudgeCompare(compare) is { } fault)
             {
@@ -107,7 +107,7 @@ public static partial class CommandValidator
     private static CommandFault? JudgeOperations(
         IReadOnlyList<TxnOperation> operations, int nestedMax, int depth)
     {
-        foreach (var operation in operations)
+        foreach (var operation in operations.ToSpan())
         {
             var fault = operation switch
             {

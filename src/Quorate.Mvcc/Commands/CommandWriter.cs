@@ -167,7 +167,7 @@ internal ref partial struct CommandWriter(Span<byte> target)
     private static int TxnLength(TxnCommand txn)
     {
         var length = CommandFormat.TxnFixedBytes;
-        foreach (var compare in txn.Compares)
+        foreach (var compare in txn.Compares.ToSpan())
         {
             length = checked(length + CompareLength(compare));
         }
@@ -181,7 +181,7 @@ internal ref partial struct CommandWriter(Span<byte> target)
     private static int OperationsLength(IReadOnlyList<TxnOperation> operations)
     {
         var length = 0;
-        foreach (var operation in operations)
+        foreach (var operation in operations.ToSpan())
         {
             length = checked(length + CommandFormat.OperationFixedBytes + OperationLength(operation));
         }
@@ -225,17 +225,17 @@ internal ref partial struct CommandWriter(Span<byte> target)
         Int32(txn.Compares.Count);
         Int32(txn.Success.Count);
         Int32(txn.Failure.Count);
-        foreach (var compare in txn.Compares)
+        foreach (var compare in txn.Compares.ToSpan())
         {
             WriteCompare(compare);
         }
 
-        foreach (var operation in txn.Success)
+        foreach (var operation in txn.Success.ToSpan())
         {
             WriteOperation(operation);
         }
 
-        foreach (var operation in txn.Failure)
+        foreach (var operation in txn.Failure.ToSpan())
         {
             WriteOperation(operation);
         }

@@ -10,6 +10,8 @@ namespace Quorate.Mvcc;
 /// </remarks>
 internal sealed class DuplicateKeyCheck
 {
+    private const int PairwiseMax = 16;
+
     private readonly ReadOnlyMemory<byte>[] _keys;
     private readonly int[] _tree;
     private readonly List<(int From, int To)> _writes = [];
@@ -24,7 +26,7 @@ internal sealed class DuplicateKeyCheck
     /// <summary>Whether some path through the transaction puts a key that it has already put or deleted.</summary>
     public static bool HasDuplicate(TxnCommand txn)
     {
-        if (TxnSize.Of(txn.Success).Operations < 2 && TxnSize.Of(txn.Failure).Operations < 2)
+        if (IsPlainlyUnique(txn.Success.ToSpan()) && IsPlainlyUnique(txn.Failure.ToSpan()))
         {
             return false;
         }
@@ -32,6 +34,29 @@ internal sealed class DuplicateKeyCheck
         var putKeys = new List<ReadOnlyMemory<byte>>();
         CollectPutKeys(txn, putKeys);
         return !new DuplicateKeyCheck(putKeys).TryAdd(txn);
+    }
+
+    // Most branches have a single operation or a few puts, for which comparing every pair is cheaper than sorting.
+    private static bool IsPlainlyUnique(ReadOnlySpan<TxnOperation> branch)
+    {
+        for (var at = 0; at < branch.Length; at++)
+        {
+            if (branch.Length > PairwiseMax || branch[at] is not TxnOperation.Put put)
+            {
+                return branch is [not TxnOperation.Txn];
+            }
+
+            var key = put.Command.Key.Span;
+            foreach (var earlier in branch[..at])
+            {
+                if (key.SequenceEqual(((TxnOperation.Put)earlier).Command.Key.Span))
+                {
+                    return false;
+                }
+            }
+        }
+
+        return true;
     }
 
     private static void CollectPutKeys(TxnCommand txn, List<ReadOnlyMemory<byte>> keys)

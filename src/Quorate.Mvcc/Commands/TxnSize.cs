@@ -26,9 +26,9 @@ internal readonly record struct TxnSize(long Operations, long Ranges)
     public static TxnSize Of(IReadOnlyList<TxnOperation> operations)
     {
         var size = default(TxnSize);
-        for (var i = 0; i < operations.Count; i++)
+        foreach (var operation in operations.ToSpan())
         {
-            size += operations[i] switch
+            size += operation switch
             {
                 TxnOperation.Range range => One(range.Query.RangeEnd),
                 TxnOperation.DeleteRange delete => One(delete.Command.RangeEnd),

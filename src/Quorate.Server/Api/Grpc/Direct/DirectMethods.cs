@@ -17,8 +17,6 @@ internal sealed class DirectMethods(
     KvService kv, LeaseService leases, KvCalls store, GrpcCalls calls, GrpcEdge edge, ILogger logger)
     : ServiceBinderBase
 {
-    private const int BriefTxnPartsMax = 4;
-
     private readonly Dictionary<string, IDirectMethod> _byPath = new(StringComparer.Ordinal);
 
     /// <summary>Returns the fast-path handler for a request, or null if it has none.</summary>
@@ -41,7 +39,7 @@ internal sealed class DirectMethods(
                 _byPath[range.FullName] = new DirectRange(WireMethods.Encoded(range), kv, store, calls, edge, logger);
                 break;
             case Method<TxnRequest, TxnResponse> txn:
-                Add(txn, kv.Txn, TxnRequest.Parser, IsBrief);
+                Add(txn, kv.Txn, TxnRequest.Parser, IsBrief, new TxnCodec());
                 break;
             case Method<LeaseGrantRequest, LeaseGrantResponse> grant:
                 Add(grant, leases.LeaseGrant, LeaseGrantRequest.Parser, isBrief: static _ => true);
@@ -68,7 +66,7 @@ internal sealed class DirectMethods(
 
     // A few operations on single keys, as in every write of Kubernetes.
     private static bool IsBrief(TxnRequest request) =>
-        request.Compare.Count + request.Success.Count + request.Failure.Count <= BriefTxnPartsMax
+        request.Compare.Count + request.Success.Count + request.Failure.Count <= TxnCodec.BriefPartsMax
         && request.Compare.All(static compare => compare.RangeEnd.IsEmpty)
         && request.Success.All(IsBrief) && request.Failure.All(IsBrief);
 

@@ -1,0 +1,161 @@
+using Google.Protobuf;
+using Quorate.Mvcc;
+using Quorate.Protocol;
+using Quorate.Server.Api.Grpc.Marshalling;
+
+namespace Quorate.Server.Api.Grpc.Direct;
+
+/// <summary>
+/// Handles a transaction that writes, and whose compares and operations are on single keys and have no options.
+/// </summary>
+internal sealed class TxnCodec : IWriteCodec<TxnResponse>
+{
+    /// <summary>The most compares and operations of a transaction that an I/O thread handles.</summary>
+    public const int BriefPartsMax = 4;
+
+    // A put reads nothing, so several count as one part.
+    private const int PutsPerPart = 4;
+
+    // Three nested tags with their lengths, and a tagged revision.
+    private const int PutBytesMax = (3 * 2) + 11;
+    private const byte SucceededTag = TxnResponse.SucceededFieldNumber << 3;
+    private const byte ResponsesTag = (TxnResponse.ResponsesFieldNumber << 3) | 2;
+    private const byte PutTag = (ResponseOp.ResponsePutFieldNumber << 3) | 2;
+    private const byte HeaderTag = (PutResponse.HeaderFieldNumber << 3) | 2;
+    private const byte RevisionTag = ResponseHeader.RevisionFieldNumber << 3;
+
+    /// <inheritdoc/>
+    public Command? Decode(FieldReader fields) =>
+        DecodeList(fields, TxnRequest.SuccessFieldNumber, DecodeOperation) is { } success
+        && DecodeList(fields, TxnRequest.FailureFieldNumber, DecodeOperation) is { } failure
+        && DecodeList(fields, TxnRequest.CompareFieldNumber, DecodeCompare) is { } compares
+        && new TxnCommand(compares, success, failure) is var txn && !txn.OnlyReads()
+            ? txn
+            : null;
+
+    /// <inheritdoc/>
+    public bool IsBrief(Command command) => command is TxnCommand txn
+        && (txn.Compares.Count * PutsPerPart) + CostOf(txn.Success) + CostOf(txn.Failure)
+            <= BriefPartsMax * PutsPerPart;
+
+    /// <inheritdoc/>
+    public int? BytesMaxOf(in ApplyResult result) =>
+        result.Txn!.Responses is var responses && responses.All(static response => response is PutOperationResult)
+            ? 2 + (responses.Count * PutBytesMax)
+            : null;
+
+    /// <inheritdoc/>
+    public int Encode(in ApplyResult result, Span<byte> output)
+    {
+        var (succeeded, puts, revision) = (result.Txn!.Succeeded, result.Txn.Responses.Count, result.Revision.Value);
+        var headerBytes = 1 + CodedOutputStream.ComputeInt64Size(revision);
+        var encoder = new KvEncoder(output);
+        if (succeeded)
+        {
+            encoder.WriteNumber(SucceededTag, 1);
+        }
+
+        for (var i = 0; i < puts; i++)
+        {
+            encoder.WriteNumber(ResponsesTag, headerBytes + 4);
+            encoder.WriteNumber(PutTag, headerBytes + 2);
+            encoder.WriteNumber(HeaderTag, headerBytes);
+            encoder.WriteNumber(RevisionTag, revision);
+        }
+
+        return (succeeded ? 2 : 0) + (puts * (headerBytes + 6));
+    }
+
+    /// <inheritdoc/>
+    public TxnResponse ToMessage(in ApplyResult result, ResponseHeader header) =>
+        KvResponses.OfTxn(result.Txn!, result.Revision, header);
+
+    private static int CostOf(IReadOnlyList<TxnOperation> operations)
+    {
+        var cost = 0;
+        foreach (var operation in operations.ToSpan())
+        {
+            cost += operation is TxnOperation.Put ? 1 : PutsPerPart;
+        }
+
+        return cost;
+    }
+
+    private static T[]? DecodeList<T>(FieldReader fields, int number, Func<FieldReader, T?> decode)
+        where T : class
+    {
+        var count = 0;
+        for (var ahead = fields; !ahead.IsAtEnd; count += ahead.Field.Number == number ? 1 : 0)
+        {
+            if (!ahead.TryNext() || ahead.Field is not { Number: > 0 and <= TxnRequest.FailureFieldNumber }
+                || !ahead.Field.HasBytes)
+            {
+                return null;
+            }
+        }
+
+        T[] items = count == 0 ? [] : new T[count];
+        for (var at = 0; at < count && fields.TryNext();)
+        {
+            if (fields.Field.Number == number)
+            {
+                if (decode(fields.Nested) is not { } item)
+                {
+                    return null;
+                }
+
+                items[at++] = item;
+            }
+        }
+
+        return items;
+    }
+
+    private static TxnOperation? DecodeOperation(FieldReader fields) => ReadSingleField(ref fields) switch
+    {
+        RequestOp.RequestPutFieldNumber when PutCodec.DecodePut(fields.Nested) is { } put => new TxnOperation.Put(put),
+        RequestOp.RequestRangeFieldNumber when fields.Nested is var range
+            && ReadSingleField(ref range) == RangeRequest.KeyFieldNumber =>
+            new TxnOperation.Range(new RangeQuery(range.Bytes)),
+        RequestOp.RequestDeleteRangeFieldNumber when fields.Nested is var delete
+            && ReadSingleField(ref delete) == DeleteRangeRequest.KeyFieldNumber =>
+            new TxnOperation.DeleteRange(new DeleteRangeCommand(delete.Bytes, default)),
+        _ => null,
+    };
+
+    // Returns the field's number if the message consists of one length-delimited field, and otherwise 0.
+    private static int ReadSingleField(ref FieldReader fields) =>
+        fields.TryNext() && fields.IsAtEnd && fields.Field.HasBytes ? fields.Field.Number : 0;
+
+    private static TxnCompare? DecodeCompare(FieldReader fields)
+    {
+        var (key, operand) = (ReadOnlyMemory<byte>.Empty, default(FieldReader));
+        var (target, relation) = (default(CompareTarget), default(CompareRelation));
+        while (fields.TryNext())
+        {
+            switch (fields.Field)
+            {
+                case (Compare.ResultFieldNumber, HasBytes: false) when fields.Value is >= 0 and <= byte.MaxValue:
+                    relation = (CompareRelation)fields.Value;
+                    break;
+                case (Compare.TargetFieldNumber, HasBytes: false) when fields.Value is >= 0 and <= byte.MaxValue:
+                    target = (CompareTarget)fields.Value;
+                    break;
+                case (Compare.KeyFieldNumber, HasBytes: true):
+                    key = fields.Bytes;
+                    break;
+                case { Number: >= Compare.VersionFieldNumber and <= Compare.LeaseFieldNumber } given
+                    when given.HasBytes == (given.Number == Compare.ValueFieldNumber):
+                    operand = fields;
+                    break;
+                default:
+                    return null;
+            }
+        }
+
+        // The operands' fields are numbered in the order of their targets.
+        return !fields.IsAtEnd || operand.Field.Number != Compare.VersionFieldNumber + (int)target ? null
+            : target == CompareTarget.Value ? new TxnCompare(key, default, target, relation, Value: operand.Bytes)
+            : new TxnCompare(key, default, target, relation, operand.Value);
+    }
+}
