@@ -21,7 +21,7 @@ internal readonly struct ApplyInputs
         var state = new TxnJudge(view.UnrestrictedReader, view.Revision, view.CompactRevision, usesChecksums: true);
         foreach (var read in _reads!)
         {
-            _ = state.Holds([read]);
+            _ = state.Holds(CompareReader.Of(read));
         }
     }
 

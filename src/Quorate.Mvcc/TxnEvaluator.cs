@@ -1,102 +1,84 @@
+using Step = Quorate.Mvcc.TxnPlan.Step;
+
 namespace Quorate.Mvcc;
 
 /// <summary>
-/// Applies one transaction atomically. It first evaluates the compares against the previous state, then checks the
-/// chosen branches for errors, and only then writes.
+/// Applies one well-formed transaction atomically, in place from its bytes. It first evaluates the compares against the
+/// previous state, then checks the chosen branches for errors, and only then writes.
 /// </summary>
-internal sealed class TxnEvaluator(WriteBatch batch, WriteTrace trace, bool wantsResult)
+internal struct TxnEvaluator(
+    WriteBatch batch, WriteTrace trace, TxnPlan plan, ReadOnlyMemory<byte> body, bool wantsResult)
 {
-    // The branch chosen for each transaction, including nested ones, in execution order.
-    private readonly List<bool> _taken = [];
+    private static readonly PutOperationResult PlainPut = new([]);
+
     private Queue<byte[]>? _storedValues;
     private int _at;
     private bool _hasPendingReads;
 
     // This is the state before the transaction, because nothing is written until all checks have passed.
-    private TxnJudge Before => new(batch.Reader, batch.Revision, batch.CompactRevision, usesChecksums: true);
+    private readonly TxnJudge Before => new(batch.Reader, batch.Revision, batch.CompactRevision, usesChecksums: true);
 
-    public ApplyResult Evaluate(TxnCommand txn)
+    public ApplyResult Evaluate()
     {
-        Choose(txn);
-        if (Judge(txn) is var error and not ApplyError.None)
+        plan.Choose(body.Span, Before);
+        if (Check() is var error and not ApplyError.None)
         {
             return new ApplyResult { Error = error };
         }
 
-        _at = 0;
-        if (batch.Usage.HasLimits && LimitCheck.Of(batch, CollectWrites(txn, [])) is { } exceeded)
+        if (batch.Usage.HasLimits && LimitCheck.Of(batch, DecodeWrites()) is { } exceeded)
         {
             return exceeded.ToResult();
         }
 
-        _at = 0;
-        ReadStoredValues(txn);
-        _at = 0;
-        var result = Run(txn);
+        ReadStoredValues();
+        var result = RunTxn(plan.Steps[_at++]);
         return _hasPendingReads ? new ApplyResult { Pending = new(result!) } : new ApplyResult { Txn = result };
     }
 
-    private static IReadOnlyList<TxnOperation> Branch(TxnCommand txn, bool succeeded) =>
-        succeeded ? txn.Success : txn.Failure;
-
-    private void Choose(TxnCommand txn)
-    {
-        var succeeded = Before.Holds(txn.Compares);
-        _taken.Add(succeeded);
-        foreach (var operation in Branch(txn, succeeded))
-        {
-            if (operation is TxnOperation.Txn nested)
-            {
-                Choose(nested.Command);
-            }
-        }
-    }
-
     // If there are several errors, etcd reports the first failing put, and otherwise the first failing read.
-    private ApplyError Judge(TxnCommand txn)
+    private readonly ApplyError Check()
     {
-        _at = 0;
-        var error = Judge(txn, ofPuts: true);
-        _at = 0;
-        return error == ApplyError.None ? Judge(txn, ofPuts: false) : error;
-    }
-
-    private ApplyError Judge(TxnCommand txn, bool ofPuts)
-    {
-        foreach (var operation in Branch(txn, _taken[_at++]))
+        var readError = ApplyError.None;
+        foreach (var step in plan.Steps)
         {
-            var error = operation switch
-            {
-                _ when ofPuts && IsReserved(operation) => ApplyError.Reserved,
-                TxnOperation.Put put when ofPuts => PutApplier.JudgeInTxn(batch, PutReader.Of(put.Command)),
-                TxnOperation.Range range when !ofPuts => Before.JudgeRevision(range.Query.Revision),
-                TxnOperation.Txn nested => Judge(nested.Command, ofPuts),
-                _ => ApplyError.None,
-            };
-            if (error != ApplyError.None)
+            if (CheckWrite(step) is var error and not ApplyError.None)
             {
                 return error;
             }
+
+            if (step.Kind == CommandFormat.Range && readError == ApplyError.None)
+            {
+                readError = Before.JudgeRevision(RangeOf(step).Revision);
+            }
         }
 
-        return ApplyError.None;
+        return readError;
     }
 
-    private List<Command> CollectWrites(TxnCommand txn, List<Command> writes)
+    private readonly ApplyError CheckWrite(Step step)
     {
-        foreach (var operation in Branch(txn, _taken[_at++]))
+        var claims = batch.Tables.Claims;
+        if (step.Kind == CommandFormat.Put)
         {
-            switch (operation)
+            var put = PutOf(step);
+            return claims.IsReserved(put.Key, []) ? ApplyError.Reserved : PutApplier.JudgeInTxn(batch, put);
+        }
+
+        return step.Kind == CommandFormat.DeleteRange && Decode(step) is DeleteRangeCommand delete
+            && claims.IsReserved(delete.Key.Span, delete.RangeEnd.Span)
+                ? ApplyError.Reserved
+                : ApplyError.None;
+    }
+
+    private readonly List<Command> DecodeWrites()
+    {
+        List<Command> writes = [];
+        foreach (var step in plan.Steps)
+        {
+            if (step.Kind is CommandFormat.Put or CommandFormat.DeleteRange)
             {
-                case TxnOperation.Put put:
-                    writes.Add(put.Command);
-                    break;
-                case TxnOperation.DeleteRange delete:
-                    writes.Add(delete.Command);
-                    break;
-                case TxnOperation.Txn nested:
-                    CollectWrites(nested.Command, writes);
-                    break;
+                writes.Add(Decode(step));
             }
         }
 
@@ -104,70 +86,61 @@ internal sealed class TxnEvaluator(WriteBatch batch, WriteTrace trace, bool want
     }
 
     // A read may fail, and the entry can be rolled back only while it has written nothing.
-    private void ReadStoredValues(TxnCommand txn)
+    private void ReadStoredValues()
     {
-        var operations = Branch(txn, _taken[_at++]);
-        for (var i = 0; i < operations.Count; i++)
+        foreach (var step in plan.Steps)
         {
-            if (operations[i] is TxnOperation.Put { Command: { IgnoreValue: true } put })
+            if (step.Kind == CommandFormat.Put && PutOf(step) is { IgnoreValue: true } put)
             {
-                (_storedValues ??= new()).Enqueue(PutApplier.ReadStored(batch, put.Key.Span));
-            }
-            else if (operations[i] is TxnOperation.Txn nested)
-            {
-                ReadStoredValues(nested.Command);
+                (_storedValues ??= new()).Enqueue(PutApplier.ReadStored(batch, put.Key));
             }
         }
     }
 
-    private bool IsReserved(TxnOperation operation) => operation switch
+    private TxnResult? RunTxn(Step txn)
     {
-        TxnOperation.Put { Command: var put } => batch.Tables.Claims.IsReserved(put.Key.Span, []),
-        TxnOperation.DeleteRange { Command: var delete } =>
-            batch.Tables.Claims.IsReserved(delete.Key.Span, delete.RangeEnd.Span),
-        _ => false,
-    };
-
-    private TxnResult? Run(TxnCommand txn)
-    {
-        var succeeded = _taken[_at++];
-        trace.Add(succeeded ? 1 : 0);
-        var responses = wantsResult ? new List<OperationResult>() : null;
-        foreach (var operation in Branch(txn, succeeded))
+        trace.Add(txn.Succeeded ? 1 : 0);
+        var responses = wantsResult ? new OperationResult[txn.Count] : null;
+        for (var i = 0; i < txn.Count; i++)
         {
-            var response = Run(operation);
+            var response = Run(plan.Steps[_at++]);
             _hasPendingReads |= response is PendingRead;
-            if (response is not null)
-            {
-                responses?.Add(response);
-            }
+            responses?[i] = response!;
         }
 
-        return responses is null ? null : new TxnResult(succeeded, responses);
+        return responses is null ? null : new TxnResult(txn.Succeeded, responses);
     }
 
     // Reads have no effect, so only the node whose client waits records them.
-    private OperationResult? Run(TxnOperation operation)
+    private OperationResult? Run(Step step)
     {
         var position = batch.Position;
-        switch (operation)
+        switch (step.Kind)
         {
-            case TxnOperation.Put { Command: var put }:
+            case CommandFormat.Put:
+                var put = PutOf(step);
                 var stored = put.IgnoreValue ? _storedValues!.Dequeue() : null;
-                OperationResult? previous = PutApplier.Put(batch, PutReader.Of(put), wantsResult, stored);
-                return wantsResult ? previous ?? new PutOperationResult([]) : null;
-            case TxnOperation.DeleteRange { Command: var delete }:
+                OperationResult? previous = PutApplier.Put(batch, put, wantsResult, stored);
+                return previous ?? PlainPut;
+            case CommandFormat.DeleteRange:
+                var delete = (DeleteRangeCommand)Decode(step);
                 var deleted = batch.DeleteRange(delete.Key.Span, delete.RangeEnd.Span);
                 trace.Add(deleted);
                 return !wantsResult ? null
                     : delete.PrevKv ? PendingRead.OfDelete(delete, position)
                     : new DeleteRangeOperationResult(deleted, []);
-            case TxnOperation.Range { Query: var query }:
-                return wantsResult ? PendingRead.OfRange(query, position) : null;
-            case TxnOperation.Txn nested:
-                return Run(nested.Command);
+            case CommandFormat.Range:
+                return wantsResult ? PendingRead.OfRange(RangeOf(step), position) : null;
             default:
-                throw new StoreInvariantException("a transaction holds only operations that the reader knows");
+                return RunTxn(step);
         }
     }
+
+    private readonly PutReader PutOf(Step step) => PutReader.TryRead(body.Span[step.Body], out var put)
+        ? put
+        : throw new StoreInvariantException("only well-formed transactions are applied");
+
+    private readonly RangeQuery RangeOf(Step step) => new CommandReader(body[step.Body]).ReadWholeRange()!.Value;
+
+    private readonly Command Decode(Step step) => new CommandReader(body[step.Body]).ReadWhole(step.Kind)!;
 }

@@ -15,7 +15,7 @@ internal readonly unsafe struct TxnJudge(
     {
         for (var i = 0; i < compares.Count; i++)
         {
-            if (!Holds(compares[i]))
+            if (!Holds(CompareReader.Of(compares[i])))
             {
                 return false;
             }
@@ -43,7 +43,7 @@ internal readonly unsafe struct TxnJudge(
         return revision < compact.Value ? ApplyError.Compacted : ApplyError.None;
     }
 
-    private bool Holds(TxnCompare compare, Record* record)
+    private bool Holds(in CompareReader compare, Record* record)
     {
         if (compare.Target == CompareTarget.Value)
         {
@@ -60,13 +60,13 @@ internal readonly unsafe struct TxnJudge(
         return Holds(compare.Relation, number.CompareTo(compare.Number));
     }
 
-    private int CompareValue(TxnCompare compare, Record* record)
+    private int CompareValue(in CompareReader compare, Record* record)
     {
         if (usesChecksums && compare.Relation is not (CompareRelation.Greater or CompareRelation.Less)
             && !ValueReader.TryReadFromMemory(reader.Segments, record, out _))
         {
             var stored = ValueId.Of(SegmentRow.Of(record));
-            if (!stored.Matches(compare.Value.Span))
+            if (!stored.Matches(compare.Value))
             {
                 return 1;
             }
@@ -81,7 +81,7 @@ internal readonly unsafe struct TxnJudge(
         }
 
         using var values = new ValueReader(reader.Segments);
-        return values.Read(record).SequenceCompareTo(compare.Value.Span);
+        return values.Read(record).SequenceCompareTo(compare.Value);
     }
 
     private static bool Holds(CompareRelation relation, int order) => relation switch
@@ -92,15 +92,16 @@ internal readonly unsafe struct TxnJudge(
         _ => order != 0,
     };
 
-    private bool Holds(TxnCompare compare)
+    /// <summary>Whether one compare holds.</summary>
+    public bool Holds(in CompareReader compare)
     {
-        if (KeyRange.IsSingle(compare.RangeEnd.Span))
+        if (KeyRange.IsSingle(compare.RangeEnd))
         {
-            return Holds(compare, reader.Find(compare.Key.Span, KvReader.Newest));
+            return Holds(compare, reader.Find(compare.Key, KvReader.Newest));
         }
 
         var any = false;
-        var (cursor, end) = reader.Seek(compare.Key.Span, compare.RangeEnd.Span);
+        var (cursor, end) = reader.Seek(compare.Key, compare.RangeEnd);
         for (; !cursor.IsAt(end); cursor.MoveNext())
         {
             var record = reader.VersionAt(cursor.Value, KvReader.Newest);

@@ -10,6 +10,7 @@ namespace Quorate.Mvcc;
 internal sealed class CommandApplier(WriteBatch batch)
 {
     private readonly WriteTrace _trace = new();
+    private readonly TxnPlan _plan = new();
 
     /// <summary>The transaction's label if the last entry was a commit; otherwise null.</summary>
     public string? CommitLabel { get; private set; }
@@ -164,6 +165,13 @@ internal sealed class CommandApplier(WriteBatch batch)
             return ApplyToTable(kind, entry.Payload[headBytes..], entry.Id.Index, principal);
         }
 
+        var hasPuts = false;
+        if (headBytes > 0 && kind == CommandFormat.Txn && TxnPlan.IsWellFormed(entry.Payload[headBytes..], ref hasPuts))
+        {
+            return ApplyTxn(entry.Payload[headBytes..], hasPuts, entry.WantsResult);
+        }
+
+        // For any other transaction, this decides whether it is malformed or from a newer version.
         if (!CommandCodec.TryRead(entry.Payload, out var command, out _))
         {
             return new ApplyResult { Error = ApplyError.Malformed };
@@ -173,7 +181,6 @@ internal sealed class CommandApplier(WriteBatch batch)
         {
             PutCommand put => ApplyPut(PutReader.Of(put), entry.WantsResult),
             DeleteRangeCommand delete => ApplyDeleteRange(delete, entry.WantsResult),
-            TxnCommand txn => ApplyTxn(txn, entry.WantsResult),
             CompactCommand compact => new ApplyResult { Error = new FloorApplier(batch).Compact(compact) },
             MemberPublishCommand publish => new ApplyResult { Error = Publish(publish) },
             FeatureLevelCommand level => new ApplyResult { Error = RaiseLevel(level) },
@@ -226,15 +233,15 @@ internal sealed class CommandApplier(WriteBatch batch)
         return new ApplyResult { Deleted = deleted, Pending = previous };
     }
 
-    private ApplyResult ApplyTxn(TxnCommand txn, bool wantsResult)
+    private ApplyResult ApplyTxn(ReadOnlyMemory<byte> body, bool hasPuts, bool wantsResult)
     {
         // As etcd: a put on a branch that would not be taken counts as well.
-        if (batch.Tables.Alarms.StopsPuts && StoreCost.Of(txn) > 0)
+        if (batch.Tables.Alarms.StopsPuts && hasPuts)
         {
             return new ApplyResult { Error = ApplyError.NoSpace };
         }
 
-        var result = new TxnEvaluator(batch, _trace, wantsResult).Evaluate(txn);
+        var result = new TxnEvaluator(batch, _trace, _plan, body, wantsResult).Evaluate();
         batch.Work.Txns++;
         return result;
     }

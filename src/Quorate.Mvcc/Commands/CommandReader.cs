@@ -39,6 +39,9 @@ internal partial struct CommandReader(ReadOnlyMemory<byte> source)
     /// <summary>Reads the body of a member publish that fills the source exactly.</summary>
     public MemberPublishCommand? ReadMemberPublish() => ReadWhole(CommandFormat.MemberPublish) as MemberPublishCommand;
 
+    /// <summary>Reads the body of a range operation that fills the source exactly; null if it is malformed.</summary>
+    public RangeQuery? ReadWholeRange() => ReadRange() is var query && Error is null && _rest.IsEmpty ? query : null;
+
     private Command ReadBody(byte kind) => kind switch
     {
         CommandFormat.Put => ReadPut(),
