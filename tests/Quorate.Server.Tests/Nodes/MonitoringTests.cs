@@ -95,6 +95,25 @@ public sealed class MonitoringTests(GrpcNode node) : IClassFixture<GrpcNode>
     }
 
     [Fact]
+    public async Task Calls_end_with_an_error_if_a_trace_listener_throws()
+    {
+        var (trace, key) = (ActivityTraceId.CreateRandom(), GrpcNode.Bytes("t"));
+        using var listener = new ActivityListener
+        {
+            ShouldListenTo = static source => source.Name == ServerTraces.SourceName,
+            Sample = (ref options) => options.TraceId == trace ? throw new InvalidOperationException() : default,
+        };
+        ActivitySource.AddActivityListener(listener);
+        var headers = new Metadata { { "traceparent", $"00-{trace}-00000000000000a1-01" } };
+        var deadline = DateTime.UtcNow.AddSeconds(20);
+
+        var put = GrpcNode.RefusalOfAsync(node.Kv.PutAsync(new PutRequest { Key = key }, headers, deadline));
+        var get = GrpcNode.RefusalOfAsync(node.Kv.RangeAsync(new RangeRequest { Key = key }, headers, deadline));
+
+        Assert.Equal((StatusCode.Unknown, StatusCode.Unknown), ((await put).Code, (await get).Code));
+    }
+
+    [Fact]
     public async Task Traced_write_has_a_span_for_each_step_under_its_caller()
     {
         var (trace, spans) = (ActivityTraceId.CreateRandom(), new ConcurrentQueue<Activity>());

@@ -60,6 +60,9 @@ internal sealed class GrpcEdge(
     /// <summary>Starts to count and trace a call. End it with <see cref="Succeed"/> or <see cref="Fail"/>.</summary>
     public Call Begin(ServerCallContext context, Rpc rpc, object? request)
     {
+        var span = ServerTraces.AreWanted
+            ? ServerTraces.Begin(context.Method[1..], context.RequestHeaders.GetValue(HeaderNames.TraceParent))
+            : null;
         rpc.Stats.Begin();
         var bytes = request is null ? 0 : CountedMessages.SizeOf(request);
         if (request is not null)
@@ -67,9 +70,6 @@ internal sealed class GrpcEdge(
             rpc.Stats.Receive(bytes);
         }
 
-        var span = ServerTraces.AreWanted
-            ? ServerTraces.Begin(context.Method[1..], context.RequestHeaders.GetValue(HeaderNames.TraceParent))
-            : null;
         return new Call(
             context, rpc.Stats, RpcAccess.Of(request, rpc.Access), request, bytes, span, time.GetTimestamp());
     }

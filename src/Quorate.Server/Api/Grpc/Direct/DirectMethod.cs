@@ -99,6 +99,23 @@ internal class DirectMethod<TRequest, TResponse>(
     /// <summary>Ends a call with an error.</summary>
     protected void Fail(DirectContext call, Exception fault) => call.Fail(fault, logger);
 
+    /// <summary>Begins a call, or ends it with an error if the host's trace listener throws.</summary>
+    protected bool TryBegin(
+        GrpcEdge edge, GrpcEdge.Rpc rpc, DirectContext context, object request, out GrpcEdge.Call call)
+    {
+        try
+        {
+            call = edge.Begin(context, rpc, request);
+            return true;
+        }
+        catch (Exception fault)
+        {
+            Fail(context, fault);
+            call = default;
+            return false;
+        }
+    }
+
     private void StartInTurn(Http2Client client, TRequest request, DirectContext call) =>
         client.Work.Add(() => Start(request, call));
 

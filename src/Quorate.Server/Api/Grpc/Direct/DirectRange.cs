@@ -35,7 +35,11 @@ internal sealed class DirectRange(
 
     private async Task GetAsync(RangeRequest request, DirectContext context)
     {
-        var call = edge.Begin(context, _rpc, request);
+        if (!TryBegin(edge, _rpc, context, request, out var call))
+        {
+            return;
+        }
+
         try
         {
             await edge.AdmitAsync(call);

@@ -57,12 +57,11 @@ internal sealed class DirectWrite<TRequest, TResponse>(
 
     private async Task WriteAsync(RequestBytes request, Command command, DirectContext context)
     {
-        if (RejectIfLate(context))
+        if (RejectIfLate(context) || !TryBegin(edge, _rpc, context, request, out var call))
         {
             return;
         }
 
-        var call = edge.Begin(context, _rpc, request);
         try
         {
             await edge.AdmitAsync(call);
@@ -119,6 +118,11 @@ internal sealed class DirectWrite<TRequest, TResponse>(
         RequestBytes request, DirectContext context, GrpcEdge.Call call, Outcome<ApplyResult> outcome)
     {
         var message = (TRequest)request.Message;
+        if (outcome.Refused is null)
+        {
+            request.Release();
+        }
+
         return ServeAsync(message, context, (_, _) => edge.AnswerAsync(
             method, _rpc, message, context, (_, _) => Task.FromResult(ToMessage(calls.Settle(outcome))), call));
     }
