@@ -2,7 +2,10 @@ using Quorate.Eng;
 
 namespace Quorate.Compare;
 
-/// <summary>Every workload at every contender, in turns whose order changes with each round.</summary>
+/// <summary>
+/// Runs every workload against every contender. A turn is one such run, and the contenders' order changes with each
+/// round.
+/// </summary>
 internal sealed class Throughput(Settings settings, Report report)
 {
     private const int KeyBytes = 16;

@@ -2,7 +2,7 @@ using Quorate.Eng;
 
 namespace Quorate.Compare;
 
-/// <summary>Each contender with mutual TLS and a user's token, beside the same contender in plaintext.</summary>
+/// <summary>Compares each contender with mutual TLS and a user's token against itself in plaintext.</summary>
 internal sealed class TlsCost(Settings settings, Report report)
 {
     private const int WarmUpSeconds = 3;

@@ -17,7 +17,7 @@ internal sealed record Workload(string Stem, string Name, string Options, int Ke
     public static Workload KubernetesPuts { get; } =
         new("put-2k", "puts of 2 KiB", Overwrite, KeysPut: 1) { ValueBytes = 2048, Keys = 2000 };
 
-    /// <summary>Compare the mod revision, put, else get.</summary>
+    /// <summary>Transactions that put a key if its mod revision is unchanged, and otherwise get it.</summary>
     public static Workload KubernetesTxns { get; } =
         KubernetesPuts with { Stem = "k8s-txn", Name = "Kubernetes transactions of 2 KiB", Options = "--mix txn=100" };
 
@@ -52,7 +52,7 @@ internal sealed record Workload(string Stem, string Name, string Options, int Ke
 
     public static IEnumerable<Workload> All => Series.SelectMany(series => series);
 
-    /// <summary>What <c>--only</c> selects it by.</summary>
+    /// <summary>The name by which <c>--only</c> selects this workload.</summary>
     public string Id => IsSustained ? Stem
         : $"{Stem}-{Outstanding}{(IsAtLeader && Outstanding > 1 ? "-leader" : "")}{(IsSecure ? "-tls" : "")}";
 

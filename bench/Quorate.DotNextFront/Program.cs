@@ -30,7 +30,7 @@ await using var log = new WriteAheadLog(
     {
         Location = Path.Combine(Flag("data-dir"), "wal"),
 
-        // The default is one page of memory: a new file for every few puts.
+        // The default chunk size is one memory page, which would create a new file every few puts.
         ChunkSize = 4 << 20,
         ConcurrencyLevel = 256,
 

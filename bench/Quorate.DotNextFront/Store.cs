@@ -53,7 +53,7 @@ internal sealed class Store(DirectoryInfo snapshots) : SimpleStateMachine(snapsh
         await writer.WriteAsync(all.WrittenMemory, null, token);
     }
 
-    // Keys are never deleted, so a snapshot covers all that is here.
+    // Keys are never deleted, so the snapshot overwrites every existing key and nothing needs to be cleared first.
     protected override async ValueTask RestoreAsync(FileInfo snapshotFile, CancellationToken token)
     {
         var all = await File.ReadAllBytesAsync(snapshotFile.FullName, token);

@@ -35,10 +35,10 @@ internal sealed class Mix
         return mix._shares.Sum(share => share.Percent) == 100;
     }
 
-    /// <summary>Whether any operation is of a kind.</summary>
+    /// <summary>Whether the mix includes operations of this kind.</summary>
     public bool Has(OperationKind kind) => _shares.Any(share => share.Kind == kind && share.Percent > 0);
 
-    /// <summary>The kind for a number below a hundred.</summary>
+    /// <summary>Maps a number from 0 to 99 to a kind of operation, according to the percentages.</summary>
     public OperationKind KindAt(int number)
     {
         foreach (var (kind, percent) in _shares)

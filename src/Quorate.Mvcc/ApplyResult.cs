@@ -3,7 +3,8 @@ namespace Quorate.Mvcc;
 /// <summary>The result of applying one committed entry. For a plain put it allocates nothing.</summary>
 public readonly struct ApplyResult
 {
-    // A result is copied many times on its way to the client, so what a put does not need is kept apart.
+    // A result is copied many times on its way to the client. The fields that a plain put does not need are in a
+    // separate object, to keep the struct small.
     private readonly Details? _details;
 
     /// <summary>Why the command failed, or <see cref="ApplyError.None"/>.</summary>

@@ -40,7 +40,7 @@ internal sealed unsafe class Compactor(KvTable table)
     /// </summary>
     public bool IsPassOwed => _isPassOwed;
 
-    /// <summary>The newest compaction for which it may have dropped records; -1 if there is none.</summary>
+    /// <summary>The newest compact revision for which records may have been dropped; -1 if there is none.</summary>
     public long ReclaimedUpTo => _floors.Compact > 0 ? _floors.Compact : Revision.NeverCompacted.Value;
 
     /// <summary>

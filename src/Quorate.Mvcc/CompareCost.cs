@@ -38,7 +38,8 @@ internal unsafe struct CompareCost
     private static bool DependsOnStore(TxnOperation operation) =>
         operation is TxnOperation.Txn nested && DependsOnStore(nested.Command);
 
-    // A test for equality reads a value only if it is as long as the one in the request.
+    // An equality compare reads a stored value only if it has the operand's length, so for a single key the size of the
+    // request already bounds the cost.
     private static bool DependsOnStore(TxnCompare compare) => compare.Target == CompareTarget.Value
         && (!KeyRange.IsSingle(compare.RangeEnd.Span)
             || compare.Relation is CompareRelation.Greater or CompareRelation.Less);

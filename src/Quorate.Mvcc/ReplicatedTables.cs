@@ -18,7 +18,7 @@ internal sealed class ReplicatedTables
     /// <summary>The index of <see cref="Clock"/>.</summary>
     public static int ClockAt { get; } = All.ToList().IndexOf(ClockTable.Empty);
 
-    /// <summary>The replicated corrections of stamps.</summary>
+    /// <summary>The replicated table of clock corrections for commands' timestamps.</summary>
     public ClockTable Clock => (ClockTable)_tables[ClockAt];
 
     public int Count => _tables.Length;

@@ -117,7 +117,7 @@ public sealed class StateMachine : IDisposable
         _board.ThrowIfClosed();
         DemandWhole();
 
-        // A throw leaves half a batch behind, which is never published.
+        // The flag stays set if an entry throws, so that the partly applied batch is never published.
         _isBroken = true;
         _table.BeginBatch(NextBatch);
         _batch.LeaseChanges.Clear();
@@ -138,8 +138,8 @@ public sealed class StateMachine : IDisposable
             hasPendingReads |= result.Pending is not null;
             if (_batch.HasRaisedFloors)
             {
-                // Earlier entries may read this batch's root below the new compact revision. Its views must then keep
-                // the history, as views from before the compaction do.
+                // Pending reads of earlier entries may read this batch's root below the new compact revision. Views of
+                // that root must then keep the history, as views from before the compaction do.
                 _compactor.Note(_batch.Floors, hasPendingReads ? NextBatch + 1 : NextBatch);
             }
 
@@ -181,7 +181,7 @@ public sealed class StateMachine : IDisposable
     /// </summary>
     public bool Allows(ReadOnlySpan<byte> encodedCommand)
     {
-        // A member of an earlier level would apply such a command twice, or stop.
+        // A member at an earlier feature level would apply a command with these header fields twice, or stop.
         if ((CommandHead.NamesRequest(encodedCommand) && FeatureLevel < SessionTable.Empty.Level)
             || (CommandHead.HasStamp(encodedCommand) && FeatureLevel < Stamp.FirstLevel)
             || (CommandHead.HasWriteId(encodedCommand) && FeatureLevel < WriteSlots.FirstLevel))
@@ -308,7 +308,7 @@ public sealed class StateMachine : IDisposable
     public override string ToString() =>
         $"applied={Applied} revision={CurrentRevision} compact={CompactRevision} hash={Hash:x16}";
 
-    // Half a batch must not be published by whatever comes next.
+    // Throws if a batch was only partly applied, so that no later operation publishes it.
     private void DemandWhole() => StoreInvariant.Holds(
         !_isBroken, "nothing is done to the state behind an entry that could not be applied");
 

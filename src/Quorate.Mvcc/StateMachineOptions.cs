@@ -8,7 +8,9 @@ namespace Quorate.Mvcc;
 /// </summary>
 public sealed class StateMachineOptions
 {
-    /// <summary>The greatest size of a chunk, since a position gives 20 bits to the offset.</summary>
+    /// <summary>
+    /// The maximum size of a chunk. A record's position has only 20 bits for the offset in its chunk.
+    /// </summary>
     internal const int ChunkBytesMax = 1 << 20;
 
     private const int ChunkBytesMin = 1 << 10;

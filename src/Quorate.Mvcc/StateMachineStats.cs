@@ -18,7 +18,9 @@ public sealed record StateMachineStats
     /// </summary>
     public required long KeptBytes { get; init; }
 
-    /// <summary>The part of <see cref="KeptBytes"/> that is compacted for etcd's API.</summary>
+    /// <summary>
+    /// The part of <see cref="KeptBytes"/> that is still stored although etcd's API treats it as compacted.
+    /// </summary>
     internal long RetainedBytes { get; init; }
 
     /// <summary>Bytes of all records in memory, history and what compaction has not rewritten yet included.</summary>

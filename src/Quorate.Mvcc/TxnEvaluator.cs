@@ -85,7 +85,8 @@ internal struct TxnEvaluator(
         return writes;
     }
 
-    // A read may fail, and the entry can be rolled back only while it has written nothing.
+    // Reads the values for puts with ignore_value before any write. A read may fail, and the entry can be rolled back
+    // only while it has written nothing.
     private void ReadStoredValues()
     {
         foreach (var step in plan.Steps)

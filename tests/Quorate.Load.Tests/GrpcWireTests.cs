@@ -3,7 +3,7 @@ using Quorate.Testing;
 
 namespace Quorate.Load.Tests;
 
-/// <summary>The frames that the tool writes by hand, at a real node.</summary>
+/// <summary>Tests the load generator's own HTTP/2 framing against a real node.</summary>
 public sealed class GrpcWireTests : IAsyncLifetime
 {
     private TestCluster _cluster = null!;

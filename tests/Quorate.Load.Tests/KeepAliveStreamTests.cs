@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 
 namespace Quorate.Load.Tests;
 
-/// <summary>The frames of renewals over open streams, without a server.</summary>
+/// <summary>Tests the frames of renewals over open streams, without a server.</summary>
 public sealed class KeepAliveStreamTests
 {
     private const byte Data = 0, Headers = 1, Reset = 3, Settings = 4, WindowUpdate = 8;

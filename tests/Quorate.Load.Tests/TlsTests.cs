@@ -4,7 +4,7 @@ using Quorate.Testing;
 
 namespace Quorate.Load.Tests;
 
-/// <summary>The load generator at a real node with mutual TLS and authentication.</summary>
+/// <summary>Tests the load generator against a real node with mutual TLS and authentication.</summary>
 public sealed class TlsTests
 {
     [Fact]

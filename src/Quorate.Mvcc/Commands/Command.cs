@@ -44,10 +44,10 @@ public sealed record TxnCommand(
     IReadOnlyList<TxnOperation> Success,
     IReadOnlyList<TxnOperation> Failure) : Command
 {
-    /// <summary>Whether both branches do nothing but read: then a read view can answer it.</summary>
+    /// <summary>Whether both branches only read, so that a read view can serve the transaction.</summary>
     public bool OnlyReads() => Success.All(IsRange) && Failure.All(IsRange);
 
-    // As in etcd a nested transaction does not count as one that only reads, whatever is in it.
+    // As in etcd, a nested transaction never counts as read-only, whatever it contains.
     private static bool IsRange(TxnOperation operation) => operation is TxnOperation.Range;
 }
 
@@ -74,19 +74,21 @@ public sealed record CommitCommand : Command
     /// <summary>The transaction's name in conflict reports.</summary>
     public string Label { get; init; } = "";
 
-    /// <summary>What it has read, absent keys and gaps included.</summary>
+    /// <summary>The keys and ranges that the transaction read, including absent keys and gaps.</summary>
     public IReadOnlyList<KeySpan> Reads { get; init; } = [];
 
     /// <summary>The conditions that the state must meet before the commit.</summary>
     public IReadOnlyList<TxnCompare> Conditions { get; init; } = [];
 
-    /// <summary>What it deletes.</summary>
+    /// <summary>The keys and ranges to delete.</summary>
     public IReadOnlyList<KeySpan> Removes { get; init; } = [];
 
-    /// <summary>What it writes: keys, values and leases, without options. Of two for one key the later wins.</summary>
+    /// <summary>
+    /// The keys, values and leases to put, without options. If a key is put twice, the later put wins.
+    /// </summary>
     public IReadOnlyList<PutCommand> Puts { get; init; } = [];
 
-    /// <summary>What it adds to counters.</summary>
+    /// <summary>The amounts to add to counters.</summary>
     public IReadOnlyList<Adjustment> Adjusts { get; init; } = [];
 
     internal IEnumerable<KeySpan> WrittenSpans() => Removes

@@ -73,15 +73,17 @@ internal sealed class CommandApplier(WriteBatch batch)
                 : new ApplyResult { Error = ApplyError.RequestIdReused };
         }
 
-        // An earlier copy has an index above the floor, so its row may be gone if evictions have passed the floor.
-        // A floor in the future is from another log, as after a restore.
+        // The floor is a log index from before the first attempt, so any earlier attempt was applied above it. If rows
+        // above the floor have been evicted, a missing row does not prove that this write is new. A floor at or beyond
+        // this entry comes from another log, for example from before a restore.
         if (head.Floor >= write.Index
             || (latest is null ? head.Floor < slots.EvictedUpTo : latest.Sequence > write.Sequence))
         {
             return new ApplyResult { Error = ApplyError.RequestIdForgotten };
         }
 
-        // Errors are recorded too, so that a late copy fails as well. A write that meets a reservation is retried.
+        // Errors are recorded too, so that a delayed duplicate fails as well. The exception is a write that a
+        // reservation blocked, because it will be retried.
         var result = ApplyCommand(entry);
         if (result.Error != ApplyError.Reserved)
         {
@@ -100,7 +102,7 @@ internal sealed class CommandApplier(WriteBatch batch)
             return ApplyCommand(entry);
         }
 
-        // Retries of a commit may differ only in the first field.
+        // Retries of a commit may differ only in the first field, FirstTriedAfter, so the fingerprint omits it.
         var body = entry.Payload.Span[headBytes..];
         var triedAfter = 0L;
         if (kind == CommandFormat.Commit && BinaryPrimitives.TryReadInt64LittleEndian(body, out triedAfter))
@@ -116,7 +118,8 @@ internal sealed class CommandApplier(WriteBatch batch)
         batch.HashEffect(head.Session);
         batch.HashEffect(head.Request);
 
-        // The first attempt may have been applied before the feature level rose, or before auth was enabled.
+        // Also look up the id without its user scope: the first attempt may have been applied before the feature level
+        // rose, or before auth was enabled.
         if (request.Id != id && batch.Tables.Sessions.Replay(request with { Id = id }) is { IsReplayed: true } earlier)
         {
             return earlier;
@@ -171,7 +174,8 @@ internal sealed class CommandApplier(WriteBatch batch)
             return ApplyTxn(entry.Payload[headBytes..], hasPuts, entry.WantsResult);
         }
 
-        // For any other transaction, this decides whether it is malformed or from a newer version.
+        // Well-formed transactions were handled above. For any other, the decoder returns false if it is malformed, and
+        // throws if it is from a newer version.
         if (!CommandCodec.TryRead(entry.Payload, out var command, out _))
         {
             return new ApplyResult { Error = ApplyError.Malformed };
@@ -235,7 +239,7 @@ internal sealed class CommandApplier(WriteBatch batch)
 
     private ApplyResult ApplyTxn(ReadOnlyMemory<byte> body, bool hasPuts, bool wantsResult)
     {
-        // As etcd: a put on a branch that would not be taken counts as well.
+        // As in etcd, the alarm rejects a transaction with a put in any branch, even one that would not be taken.
         if (batch.Tables.Alarms.StopsPuts && hasPuts)
         {
             return new ApplyResult { Error = ApplyError.NoSpace };

@@ -56,14 +56,15 @@ internal static class CommandCost
         return Math.Max(1, count);
     }
 
-    // 0 unless it compares a number of one key.
+    // Returns the encoded length of a compare on a numeric field of one key, and 0 for any other compare.
     private static long MeasureBriefCompare(ReadOnlySpan<byte> compare) =>
         compare.Length >= CommandFormat.CompareFixedBytes && compare[0] != (byte)CompareTarget.Value
         && compare[CompareLengthsOffset..] is var lengths && NumberAt(lengths, 1) + NumberAt(lengths, 2) == 0
             ? CommandFormat.CompareFixedBytes + NumberAt(lengths, 0)
             : 0;
 
-    // 0 unless it writes one key or is a read, which apply leaves to the member that responds.
+    // Returns the encoded length of a plain put, a single-key delete or a read, and 0 for any other operation. Reads
+    // are cheap for apply, because the member that responds runs them afterwards.
     private static long MeasureBriefOperation(ReadOnlySpan<byte> operation) => operation switch
     {
         [CommandFormat.Put, _, _, _, _, .. var put] when IsPlainPut(put) => MeasureOperation(operation),

@@ -21,7 +21,7 @@ internal static class CommandFormat
     public const byte MemberPublish = 5;
     public const byte FeatureLevel = 6;
 
-    /// <summary>The highest kind of feature level 1. What is above belongs to tables of later levels.</summary>
+    /// <summary>The highest command kind of feature level 1. Higher kinds belong to tables of later levels.</summary>
     public const byte LastOfFirstLevel = FeatureLevel;
 
     public const byte Range = 7;

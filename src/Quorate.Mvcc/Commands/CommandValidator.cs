@@ -77,7 +77,7 @@ public static partial class CommandValidator
             : null;
     }
 
-    // As etcd does, a nested transaction gets what its parent's longest list has left over.
+    // As in etcd, a nested transaction's limit is its parent's limit minus the length of the parent's longest list.
     private static CommandFault? JudgeTxn(TxnCommand txn, int operationsMax, int depth)
     {
         var most = Math.Max(txn.Compares.Count, Math.Max(txn.Success.Count, txn.Failure.Count));

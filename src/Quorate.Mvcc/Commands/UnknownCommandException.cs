@@ -1,8 +1,8 @@
 namespace Quorate.Mvcc;
 
 /// <summary>
-/// A command of a version or kind that this node does not know. Others may know it, so this node must stop: it
-/// cannot compute their state.
+/// A command has a version or kind that this node does not know. Other members may have applied it, and this node
+/// cannot reach the same state, so it must stop.
 /// </summary>
 public sealed class UnknownCommandException(string message) : Exception(message)
 {

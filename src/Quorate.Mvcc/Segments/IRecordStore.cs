@@ -13,7 +13,9 @@ internal interface IRecordStore
     /// <summary>Opens a complete file. Each call must be matched by one <see cref="IDisposable.Dispose"/>.</summary>
     ISegmentFile Open(ulong id);
 
-    /// <summary>Records that a value has changed in memory before it was written. Returns what to throw.</summary>
+    /// <summary>
+    /// Records that a value was corrupted in memory before it was written. Returns the exception to throw.
+    /// </summary>
     Exception ChangedInMemory(long revision);
 }
 

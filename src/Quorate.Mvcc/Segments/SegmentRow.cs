@@ -23,11 +23,11 @@ internal readonly ref struct SegmentRow
     /// <summary>The length of this entry.</summary>
     public int Length => OwnBytes + Version.HeadLength;
 
-    /// <summary>What a version without a stamp takes in a segment file: its entry and its value.</summary>
+    /// <summary>The bytes that a version without a stamp occupies in a segment file: index entry and value.</summary>
     public static int BytesOf(int keyLength, int valueLength) =>
         OwnBytes + StateFormat.KvFixedBytes + keyLength + valueLength;
 
-    /// <summary>What a record takes in a segment file.</summary>
+    /// <summary>The bytes that a record occupies in a segment file.</summary>
     public static unsafe int BytesOf(Record* record, AuthorNames authors) =>
         BytesOf(record->KeyLength, record->ValueLength) + authors.Unpack(record).Length;
 

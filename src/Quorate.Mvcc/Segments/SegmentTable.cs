@@ -58,7 +58,7 @@ internal sealed class SegmentTable(RevisionLog log, StateMachineOptions options)
         Use(files, [], TailEnd.Row, meta, tables);
     }
 
-    /// <summary>Takes ownership of the segments of a durable checkpoint, in place of what they replace.</summary>
+    /// <summary>Takes ownership of a durable checkpoint's segments, and retires the storage they replace.</summary>
     public void Adopt(StateCheckpoint checkpoint)
     {
         StoreInvariant.Holds(checkpoint.Base == Current.Files, "one checkpoint is under way at a time");

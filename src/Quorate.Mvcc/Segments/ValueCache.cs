@@ -17,7 +17,7 @@ internal sealed unsafe class ValueCache : IDisposable
     private const int BytesPerSlot = 256;
     private const int LargestValueBytes = 128 << 10;
 
-    // No entry takes more than this share of the ring.
+    // No entry may occupy more than 1/Shares of the ring.
     private const int Shares = 16;
 
     private readonly long _size;
@@ -87,7 +87,7 @@ internal sealed unsafe class ValueCache : IDisposable
         NativeMemory.Free(_ring);
     }
 
-    // A slot may be torn by concurrent writers, so the entry repeats its row.
+    // Concurrent writers may tear a slot, so the ring entry also stores its row number for the reader to check.
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private byte* Find(long row, long ageMax, out long position)
     {

@@ -82,7 +82,7 @@ internal sealed unsafe class ValueReader : IDisposable
     /// <inheritdoc cref="SegmentReader.Dispose"/>
     public void Dispose() => _files.Dispose();
 
-    // Inlined, its large stack frame would be cleared for every cached value too.
+    // If this method were inlined, its large stack frame would be zeroed on every cache hit too.
     [MethodImpl(MethodImplOptions.NoInlining)]
     private ReadOnlySpan<byte> ReadFile(Record* record)
     {

@@ -13,7 +13,10 @@ internal sealed class WriteReplay(WriteSlots.Row first, Revision compact)
     private bool _hasReads;
     private bool _isLost;
 
-    /// <summary>The original result. Its error is the same on all members, whether they want the rest or not.</summary>
+    /// <summary>
+    /// Rebuilds the original result. The error is the same on all members, whether or not a caller waits for the result
+    /// there.
+    /// </summary>
     public ApplyResult Run(Command? command, bool wantsResult)
     {
         var plan = first.Error != ApplyError.None ? null : command switch

@@ -105,7 +105,7 @@ internal sealed class WriteSlots : ReplicatedTable
         return new WriteSlots(_bySlot.Add(write), evictedUpTo: 0);
     }
 
-    // Evicting in bulk saves every write from maintaining a second order, by age.
+    // Evicts many rows at once, so that writes need not maintain a second index ordered by age.
     private WriteSlots Evict()
     {
         var upTo = _bySlot.Select(static row => row.Index).Order().ElementAt((SlotsMax / 4) - 1);

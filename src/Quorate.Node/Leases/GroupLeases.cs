@@ -39,13 +39,13 @@ internal sealed class GroupLeases
         }
     }
 
-    /// <summary>Called by the node loop when ticks have passed. Adds what is due to the turn's proposals.</summary>
+    /// <summary>Called by the node loop after ticks. Adds the lease commands that are due to its proposals.</summary>
     public void Tick(Queue<ProposalRequest> proposals, long clusterTimeMs)
     {
         var state = _store.Root;
         _clock.Advance(state, _status.Raft);
 
-        // Until it has applied an entry of its own term, a leader may not have seen every checkpoint.
+        // Until it has applied an entry of its own term, a leader may not have seen every lease checkpoint.
         if (_core.Leader != _context.Self || state.Applied.Term != _core.Term.Value)
         {
             _expirer.Deactivate();

@@ -10,7 +10,9 @@ namespace Quorate.Node;
 /// <remarks>Advanced by the node loop, read by any thread.</remarks>
 internal sealed class LeaseClock(MemberTime time, MemberOptions options)
 {
-    /// <summary>The longest time between two checkpoints while leases exist.</summary>
+    /// <summary>
+    /// The longest time between two lease checkpoints (log entries that replicate this clock) while leases exist.
+    /// </summary>
     public const int CheckpointMs = 500;
 
     /// <summary>The time between two checkpoints while leases are granted or renewed.</summary>
@@ -19,7 +21,7 @@ internal sealed class LeaseClock(MemberTime time, MemberOptions options)
     // Keeps a lease's deadline, and the sum of that and the clock, from overflowing.
     private const long SecondsMax = long.MaxValue / 4000;
 
-    // The longest silence that is not an outage.
+    // The longest time without contact with the leader (on the leader, with a majority) that is not an outage.
     private readonly int _contactTicks = Math.Max(3 * options.HeartbeatTicks, options.Ticks(TimeSpan.FromSeconds(0.2)));
     private readonly EntryAges _entries = new();
     private long _nowMs;
@@ -40,13 +42,13 @@ internal sealed class LeaseClock(MemberTime time, MemberOptions options)
         var realMs = time.NowMs;
         _progress = state.Applied.Index == _progress.Index ? _progress : (state.Applied.Index, realMs);
 
-        // Checkpoints keep the log moving. If it stands still, renewals cannot commit either: the disks are stalled
-        // or full, or the leader that this member hears has no quorum.
+        // While leases exist, lease checkpoints keep the applied index advancing. If it stops, renewals cannot commit
+        // either: the disks are stalled or full, or this member's leader has no quorum.
         var isStalled = state.FeatureLevel >= LeaseCheckpoints.Empty.Level && state.Tables.Leases.Leases.Count > 0
             && realMs - _progress.RealMs > 2 * CheckpointMs;
         IsRunning = !isStalled && IsInContact(raft);
 
-        // A long gap between two ticks is a pause of this process.
+        // A long gap between two ticks means that this process was paused, so the excess counts as an outage.
         var passedMs = realMs - _realMs;
         var contactMs = (long)(_contactTicks * options.TickInterval).TotalMilliseconds;
         var countedMs = IsRunning ? Math.Min(passedMs, contactMs) : 0;
@@ -61,17 +63,22 @@ internal sealed class LeaseClock(MemberTime time, MemberOptions options)
         _entries.Record(state.Applied.Index, _nowMs);
     }
 
-    /// <summary>On a leader whose clock runs: the length of the outage that has just ended, once; else 0.</summary>
+    /// <summary>
+    /// Returns the length of the outage that has just ended, or 0, and resets it. Call it on the leader while the clock
+    /// is running.
+    /// </summary>
     public long TakeOutageMs(LeaseCheckpoints checkpoints)
     {
-        // Only the wall clock knows how long all members were down.
+        // Monotonic time does not survive a restart, so use the wall clock for the time that all members were down.
         var downMs = _knowsOutage || checkpoints.Index == 0 ? 0 : time.WallMs - checkpoints.WallMs;
         var outageMs = Math.Max(_outageMs, downMs);
         (_outageMs, _knowsOutage) = (0, true);
         return outageMs;
     }
 
-    /// <summary>The time on the replicated clock: the last checkpoint, and what has passed here since.</summary>
+    /// <summary>
+    /// The replicated clock's time: that of the last lease checkpoint, plus the time elapsed here since.
+    /// </summary>
     public long ReplicatedMs(LeaseCheckpoints checkpoints) =>
         checkpoints.ClockMs + _entries.AgeMs(checkpoints.Index, NowMs);
 
@@ -81,7 +88,8 @@ internal sealed class LeaseClock(MemberTime time, MemberOptions options)
         var ageMs = _entries.AgeMs(lease.RenewedAt, NowMs);
         if (checkpoints.AgeMs(lease) is { } checkpointedMs)
         {
-            // All members agree on this age. The local one only corrects for the delay of the mark.
+            // All members agree on the replicated age, but it counts from the checkpoint that followed the renewal. The
+            // locally measured age may add at most MarkMs to make up for that delay.
             var replicatedMs = checkpointedMs + ReplicatedMs(checkpoints) - checkpoints.ClockMs;
             ageMs = Math.Clamp(ageMs, replicatedMs, replicatedMs + MarkMs);
         }

@@ -9,10 +9,11 @@ namespace Quorate.Node;
 /// </summary>
 internal sealed class LeaseExpirer(LeaseClock clock) : IProposalWaiter
 {
-    // A holder counts from the response, which a follower sends after the leader has applied the renewal.
+    // Expiry is delayed by this margin. A client counts the TTL from the response, which a follower sends some time
+    // after the leader has applied the renewal.
     private const int MarginMs = 50;
 
-    // Well below the apply backlog at which the writes of clients are rejected.
+    // Keeps the expiries in flight well below the apply backlog at which client writes are rejected.
     private const int InFlightMax = 2048;
     private const int LeasesPerTick = 8192;
     private const int RetryMs = 250;
@@ -27,10 +28,10 @@ internal sealed class LeaseExpirer(LeaseClock clock) : IProposalWaiter
     /// <summary>Whether this member is the one that expires leases. Thread-safe.</summary>
     public bool IsActive => Volatile.Read(ref _term) != 0;
 
-    /// <summary>A grant was applied, and is visible in the state. Thread-safe.</summary>
+    /// <summary>Queues a new lease for expiry. Call it once the grant is visible in the state. Thread-safe.</summary>
     public void OnGranted(long id)
     {
-        // Either this thread sees the leader active, or the leader's first scan sees the lease.
+        // The barrier ensures that either this thread sees IsActive, or the new leader's first scan sees the lease.
         Interlocked.MemoryBarrier();
         if (IsActive)
         {
@@ -38,7 +39,9 @@ internal sealed class LeaseExpirer(LeaseClock clock) : IProposalWaiter
         }
     }
 
-    /// <summary>This member is not the leader.</summary>
+    /// <summary>
+    /// Stops expiring leases and clears the queue. Called while this member cannot act as the leader.
+    /// </summary>
     public void Deactivate()
     {
         if (IsActive)
@@ -57,7 +60,8 @@ internal sealed class LeaseExpirer(LeaseClock clock) : IProposalWaiter
         var state = store.Root;
         var (leases, checkpoints) = (state.Tables.Leases, state.Tables.LeaseCheckpoints);
 
-        // Revoked leases stay queued until they are due, or until they outnumber the others.
+        // Rebuild the queue in a new term, after an outage, or when revoked leases outnumber the live ones. Otherwise a
+        // revoked lease stays queued until it is due.
         var outageMs = clock.IsRunning ? clock.TakeOutageMs(checkpoints) : 0;
         if (isNewTerm || outageMs >= 1000 || _queue.Count > (2 * leases.Leases.Count) + SpareEntries)
         {
@@ -85,7 +89,8 @@ internal sealed class LeaseExpirer(LeaseClock clock) : IProposalWaiter
 
     private void BeginScan(LeaseTable leases, long outageMs) => (_queue, _scan) = (new(), (leases, 0, outageMs));
 
-    // After an outage longer than its TTL a lease starts over, because its holder may need as long to reconnect.
+    // Queues the next leases of the scan. After an outage at least as long as its TTL, a lease gets its full TTL again,
+    // because its holder may need that long to reconnect.
     private void Scan(StoreRoot state, List<byte[]> commands)
     {
         var (leases, next, outageMs) = _scan;
@@ -128,7 +133,8 @@ internal sealed class LeaseExpirer(LeaseClock clock) : IProposalWaiter
                 commands.Add(CommandCodec.ToBytes(new LeaseRevokeCommand(id, lease.RenewedAt), head: default, stamp));
             }
 
-            // An expiry may be lost, or a renewal may overtake it.
+            // Keep the lease queued even after proposing its expiry: the proposal may be lost, or a renewal may be
+            // applied first.
             _queue.DequeueEnqueue(id, nowMs + (waitMs > 0 ? waitMs : RetryMs));
         }
     }

@@ -10,17 +10,19 @@ namespace Quorate.Node;
 /// </summary>
 internal sealed class RenewalBatcher(GroupContext context, StateInUse store)
 {
-    // All waiters of an entry are completed by one thread, which may be an I/O thread.
+    // Limits the renewals per entry, because one thread completes all their waiters, and it may be an I/O thread.
     private const int RenewalsMax = 512;
 
-    // As many as the leader has appends in flight.
+    // Matches the number of appends that the leader keeps in flight.
     private const int InFlightMax = 2;
 
     private readonly List<ProposalRequest> _waiting = [];
     private long _proposedTick;
     private int _inFlight;
 
-    /// <summary>Takes the renewals out of a turn's proposals, and adds the batches that are due.</summary>
+    /// <summary>
+    /// Removes the renewals from the node loop's queued proposals, and adds the batches that are due.
+    /// </summary>
     public void Merge(Queue<ProposalRequest> proposals)
     {
         if (HasRenewal(proposals) && store.FeatureLevel >= LeaseTable.BatchLevel)
@@ -47,7 +49,7 @@ internal sealed class RenewalBatcher(GroupContext context, StateInUse store)
         _proposedTick = context.Clock.Now;
     }
 
-    /// <summary>Returns the renewals that were not proposed to the queue, for the node is stopping.</summary>
+    /// <summary>Puts the waiting renewals back in the proposal queue, because the node is stopping.</summary>
     public void Stop(Queue<ProposalRequest> proposals)
     {
         _waiting.ForEach(proposals.Enqueue);
@@ -94,7 +96,7 @@ internal sealed class RenewalBatcher(GroupContext context, StateInUse store)
         }
     }
 
-    // An empty acknowledgement wakes the loop, which then proposes the waiting renewals.
+    // Posts an empty "applied" notification only to wake the node loop, which then proposes the waiting renewals.
     private void OnCompleted()
     {
         Interlocked.Decrement(ref _inFlight);

@@ -30,7 +30,8 @@ internal sealed class PendingReads(LogIndex applied, int readsMax)
     }
 
     /// <summary>
-    /// Adds one turn's reads under a new request id. Returns false, and adds none, if they exceed the limit.
+    /// Adds the reads of one node loop iteration under a new request id. Returns false, and adds none, if they exceed
+    /// the limit.
     /// </summary>
     public bool TryBegin(Queue<ReadRequest> reads, out ReadId question)
     {

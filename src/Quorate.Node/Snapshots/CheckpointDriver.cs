@@ -23,7 +23,7 @@ internal sealed class CheckpointDriver(
     // memory is low, one is enough, because the checkpoint keeps compacted records from being freed.
     private const int ThrottleSegments = 4;
 
-    // An idle member saves this share of a segment, so that a restart has little to replay.
+    // An idle member takes a checkpoint once 1/IdleShare of a segment is unsaved, so a restart has little to replay.
     private const int IdleShare = 16;
 
     private readonly SnapshotSchedule _schedule = new(options, new LogIndex(state.Machine.Applied.Index));
@@ -40,7 +40,10 @@ internal sealed class CheckpointDriver(
     /// <summary>Whether <see cref="Step"/> would do something. Thread-safe.</summary>
     public bool HasWork => _isWanted || _isCheckDue || snapshots.HasFinished;
 
-    /// <summary>Whether apply must wait. Any thread. If checkpoints fail, the size of the log is the limit.</summary>
+    /// <summary>
+    /// Whether apply must wait for a checkpoint. It does not wait for failing checkpoints; the size of the log is then
+    /// the only limit. Thread-safe.
+    /// </summary>
     public bool IsThrottling => _isOverLimit && (snapshots.IsFlushing || snapshots.HasFinished);
 
     /// <summary>Whether disk space is still being reclaimed after a compaction. Thread-safe.</summary>
@@ -55,7 +58,7 @@ internal sealed class CheckpointDriver(
     /// <inheritdoc cref="SnapshotSchedule.Applied"/>
     public void Count(long entryBytes) => _schedule.Applied(entryBytes);
 
-    /// <summary>The state has been replaced by a snapshot.</summary>
+    /// <summary>Called after a snapshot has replaced the state.</summary>
     public void Installed(SnapshotMetadata snapshot)
     {
         Config = new ConfigEntry(snapshot.ConfigIndex, snapshot.Config);
@@ -63,7 +66,10 @@ internal sealed class CheckpointDriver(
         BeginIfDue();
     }
 
-    /// <summary>Adopts a finished checkpoint and does what was asked for. False if there was nothing.</summary>
+    /// <summary>
+    /// Adopts a finished checkpoint, and runs any requested checkpoint or idle check. Returns false if there was no
+    /// work.
+    /// </summary>
     public bool Step()
     {
         if (!HasWork)
@@ -74,7 +80,7 @@ internal sealed class CheckpointDriver(
         var machine = state.Machine;
         using (var finished = snapshots.TakeFinished())
         {
-            // A snapshot from the leader may have replaced its state.
+            // Discard the checkpoint if a snapshot from the leader has replaced the state machine it was taken from.
             if (finished?.Owner == machine)
             {
                 machine.Adopt(finished);

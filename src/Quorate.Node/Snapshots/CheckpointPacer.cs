@@ -11,7 +11,7 @@ internal sealed class CheckpointPacer(MemberOptions options, int segmentBytes)
     // The size ratio between normal and slow steps, and between unpaced and normal steps.
     private const int Gear = 4;
 
-    // With this many segments' worth of values in memory it is not paced at all.
+    // With this many segments' worth of values in memory, the checkpoint is written at full speed.
     private const int UnpacedSegments = 2;
 
     // A checkpoint may have to rewrite two bytes for each new one that it writes.
@@ -26,7 +26,7 @@ internal sealed class CheckpointPacer(MemberOptions options, int segmentBytes)
     private long _written;
     private int _ticksSinceArrival = options.HeartbeatTicks;
 
-    /// <summary>Whether disk space or memory is waiting for the checkpoint, so that it is not paced.</summary>
+    /// <summary>Whether the checkpoint must run at full speed, because disk space or memory is low.</summary>
     public bool IsUrgent { get; set; }
 
     /// <summary>Whether a step may be taken now.</summary>

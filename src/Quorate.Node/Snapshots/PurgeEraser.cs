@@ -58,7 +58,8 @@ internal sealed class PurgeEraser(CheckpointStore store, StateInUse state, Wal w
             ? null
             : (new LogIndex(checkpoint.Applied.Index), [.. root.Segments.Select(static segment => segment.Id)]);
 
-        // One checkpoint rewrites only a few segments. Anything else waits for the WAL, a reader or a repair.
+        // One checkpoint rewrites only a few segments, so request the next at once if this one made progress and more
+        // remain. Otherwise back off: erasing is waiting for the WAL, a reader or a repair.
         if (_clean is null && checkpoint.ReplacedBytes > 0)
         {
             _backOff.Succeeded();
@@ -88,7 +89,8 @@ internal sealed class PurgeEraser(CheckpointStore store, StateInUse state, Wal w
         }
         catch (StorageException)
         {
-            // The next checkpoint reports a full or failing disk, or else this is tried again after it.
+            // If the disk is full or failing, the next checkpoint reports it. Otherwise this step is retried after that
+            // checkpoint.
             _clean = null;
         }
     }

@@ -80,7 +80,8 @@ internal sealed class SnapshotSender(
         }
         catch (StorageException fault)
         {
-            // The leader offers it again until a new checkpoint replaces it. A segment has reported its own damage.
+            // The leader keeps offering this snapshot until a new checkpoint replaces it. Only a damaged snapshot file
+            // is set aside here; a segment file has already reported its own damage.
             if (fault.Path.EndsWith(SnapshotFormat.Extension, StringComparison.Ordinal))
             {
                 store.Snapshots.SetAside(transfer.Id.Last, fault);
@@ -88,7 +89,8 @@ internal sealed class SnapshotSender(
 
             End(transfer, succeeded: false);
 
-            // The repairer requests a checkpoint for a damaged segment, once that can help.
+            // Request a new checkpoint unless a segment is damaged. In that case the repairer requests one when it can
+            // help.
             if (!store.Segments.Damaged.Any(file => file.Path == fault.Path))
             {
                 damaged();

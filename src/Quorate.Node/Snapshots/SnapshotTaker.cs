@@ -131,7 +131,8 @@ internal sealed class SnapshotTaker(
             _rewriteBackOff.Succeeded();
         }
 
-        // Older checkpoints would keep the segments that this one has replaced.
+        // Older checkpoints keep the replaced segments on disk, so drop them if that frees much space, if space is low,
+        // or if a purge is being erased.
         var freesMuch = checkpoint.ReplacedBytes >= store.StateOptions.SegmentBytes / 4
             || space.Pressure != DiskPressure.None || eraser.IsErasing;
         var before = freesMuch ? metadata.Last.Index : SecondNewest(metadata);
@@ -154,7 +155,7 @@ internal sealed class SnapshotTaker(
             return;
         }
 
-        // Logged once, however often it is retried.
+        // Log only the first failure, however often the checkpoint is retried.
         if (_rewriteBackOff.Failures == 0)
         {
             facts.SnapshotHadNoRoom(full);
@@ -167,7 +168,7 @@ internal sealed class SnapshotTaker(
         }
     }
 
-    // Frees the checkpoints and the WAL before the newest checkpoint, which takes no write.
+    // Frees the checkpoints and the WAL before the newest checkpoint. This needs no write, so it works on a full disk.
     private void KeepOnlyNewest()
     {
         var applied = new LogIndex(state.Root.Applied.Index);
@@ -188,7 +189,7 @@ internal sealed class SnapshotTaker(
         }
         catch (StorageException)
         {
-            // The scrubber reports it.
+            // The scrubber reports the damage.
             return false;
         }
     }

@@ -68,7 +68,8 @@ internal static class CountedMessages
                     throw GrpcErrors.Of(memory.Reject());
                 }
 
-                // A handler may keep a message until it sends the next one. Encoded ranges move to the transport.
+                // A handler may hold a message until it sends the next one, so the message stays charged. An encoded
+                // range hands its buffers to the transport, so its charge ends when it is sent.
                 if (message is EncodedRange)
                 {
                     memory.ReleaseWhenSent();

@@ -163,7 +163,7 @@ internal sealed class GrpcEdge(
 
     private static RpcException Refused(StatusCode code, string words) => new(new Status(code, words));
 
-    // Our own services work at a learner too, as the HTTP API does.
+    // Tells etcd's services from Quorate's own, which a learner serves too, as it does the HTTP API.
     private static bool IsEtcds(ServerCallContext context) =>
         !context.Method.StartsWith("/quorate.", StringComparison.Ordinal);
 
@@ -245,7 +245,7 @@ internal sealed class GrpcEdge(
         var elapsed = time.GetElapsedTime(call.StartedAt);
         if (GrpcCallers.FindCaller(context) is { } caller)
         {
-            // The time of these calls is mostly spent waiting for other clients.
+            // These calls mostly wait for other clients, so their duration does not count toward the caller's load.
             var waits = call.Request is null or LockRequest or CampaignRequest
                 || call.Stats.Name is "Observe" or "Watch";
             elapsed -= caller.Usage.Delay;

@@ -56,7 +56,7 @@ internal sealed class KvService(ServiceLayer services, GrpcCalls calls) : KV.KVB
                 return new EncodedRange(bytesMax: 0) { SentBytes = sent };
             }
 
-            // The range may have grown by the time that its memory is reserved.
+            // Reserve the memory and read again. The range may have grown meanwhile, so this can take several attempts.
             await (attempt < RangeAttemptsMax
                 ? ReserveAsync(answer.NeededBytes, options)
                 : throw GrpcErrors.Of(options.Memory!.Reject()));

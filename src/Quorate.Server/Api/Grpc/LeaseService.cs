@@ -47,7 +47,8 @@ internal sealed class LeaseService(ServiceLayer services, GrpcCalls calls, Leade
         using var over = CancellationTokenSource.CreateLinkedTokenSource(ends);
         using var memory = GrpcCalls.MemoryOf(context) is { } call ? new MemoryReservation(call.Account) : null;
 
-        // One loop, so that no renewal waits for the thread pool. Responses keep the order of the requests.
+        // One loop both reads requests and writes responses, so that no renewal waits for the thread pool. Responses
+        // keep the order of the requests.
         var inProgress = new Queue<Task<LeaseKeepAliveResponse>>();
         var next = requestStream.MoveNext(over.Token);
         try

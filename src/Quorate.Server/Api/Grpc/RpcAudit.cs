@@ -19,7 +19,7 @@ internal static class RpcAudit
             return;
         }
 
-        // A password that was abandoned or dropped from the queue counts as a failed login.
+        // A password check that the client abandoned, or that was dropped from the queue, counts as a failed login.
         var (caller, credentials) = (GrpcCallers.FindCaller(context), GrpcCallers.CredentialsOf(context));
         var isUnchecked = status.StatusCode is StatusCode.Cancelled or StatusCode.ResourceExhausted
             && (request is AuthenticateRequest || (credentials.Basic is not null && caller is not { Error: null }));
@@ -61,7 +61,7 @@ internal static class RpcAudit
     private static bool IsAlwaysRecorded(Access access, object? request) =>
         access == Access.Admin || HistoryService.IsEdit(request);
 
-    // Only listed fields are recorded, so that no password or value can be.
+    // Only the fields listed here are recorded, so that no password or value can reach the audit log.
     private static string? TargetOf(object? request) => request switch
     {
         AuthenticateRequest login => $"user {login.Name}",

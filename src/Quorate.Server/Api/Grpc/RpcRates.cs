@@ -15,12 +15,13 @@ internal static class RpcRates
             or V1.CommitRequest { Removes.Count: > 0, Puts.Count: 0, Adjusts.Count: 0 } => OverRate.Delay,
         TxnRequest txn when CountDeletes(txn) > 0 => OverRate.Delay,
 
-        // Clients probe members with these, and would take a rejection for an outage.
+        // Clients use these calls as health probes, and would mistake a rejection for an outage.
         MemberListRequest or V1.DescribeRequest => OverRate.Delay,
         _ => UserLimits.DefaultFor(call.Access),
     };
 
-    // Null if it does more than delete. It may read single keys, as a conditional delete does when it fails.
+    // Counts a transaction's deletes, or returns null if it has other operations. Single-key reads are allowed, because
+    // a conditional delete reads the key when its compare fails.
     private static int? CountDeletes(TxnRequest txn) => CountDeletes(txn.Success) + CountDeletes(txn.Failure);
 
     private static int? CountDeletes(Google.Protobuf.Collections.RepeatedField<RequestOp> operations)

@@ -109,7 +109,10 @@ internal sealed class WatchStream(
         return _room.IsFull() ? waiting.Task.WaitAsync(cancellationToken) : Task.CompletedTask;
     }
 
-    /// <summary>A watcher that starts in the past is a read, and is subject to the same admission.</summary>
+    /// <summary>
+    /// Waits while the connection has many unsent responses, if the request creates a watcher with a start revision.
+    /// Such a watcher reads history, so it gets the same backpressure as a read.
+    /// </summary>
     public Task TurnAsync(WatchRequest request, CancellationToken cancellationToken) =>
         unsent is { AreMany: true } && request.CreateRequest is { StartRevision: > 0 }
             ? unsent.TurnAsync(cancellationToken)

@@ -4,8 +4,9 @@ using Quorate.Storage;
 namespace Quorate.Server.Services;
 
 /// <summary>
-/// Reads the stored values that a command needs before it is proposed. A committed entry cannot fail for a lost value,
-/// and would block all later ones. This also keeps the disk reads out of this member's apply loop.
+/// Reads the stored values that a command needs before it is proposed. Once committed, an entry that needs a lost value
+/// cannot be rejected, so it would block all later entries. Prefetching also keeps the disk reads out of this member's
+/// apply loop.
 /// </summary>
 internal static class ApplyPrefetch
 {

@@ -51,7 +51,9 @@ internal sealed class RangeReading
     private RangeQuery NextPiece =>
         _rest.OrderBy == SortTarget.Key ? _rest : _rest with { Limit = Math.Min(_rest.Limit, SortedPieceKeysMax) };
 
-    /// <summary>Passes all keys that will be read to a sink that needs no values. It must still be pinned.</summary>
+    /// <summary>
+    /// Passes all keys that will be read to a sink that needs no values. The view must still be pinned.
+    /// </summary>
     public ValueTask<Outcome<RangeResult>> MeasureAsync(IResponseSink sink)
     {
         // The order matters only if a limit leaves keys out.

@@ -15,7 +15,7 @@ internal enum ReadCost
     Expensive,
 }
 
-/// <summary>Estimates a <see cref="ReadCost"/> in microseconds, without reading any value.</summary>
+/// <summary>Estimates a <see cref="ReadCost"/>. This takes only microseconds, and reads no value.</summary>
 internal static class ReadCosts
 {
     /// <summary>The cost of running all these queries.</summary>

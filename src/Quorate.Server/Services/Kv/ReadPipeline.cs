@@ -49,7 +49,10 @@ internal sealed class ReadPipeline(
             ? new(Confirmed)
             : attempts.FirstAsync<ReadIndexRequest, ReadOutcome>(default, options);
 
-    /// <summary>The second half. It completes synchronously for a small read of values that are in memory.</summary>
+    /// <summary>
+    /// The second half of a read, after the read index request. It completes synchronously for a small read of values
+    /// that are in memory.
+    /// </summary>
     public async ValueTask<Outcome<T>> ContinueAsync<TRead, T>(TRead read, ReadOutcome readIndex, CallOptions options)
         where TRead : struct, IRead<T>
     {
@@ -61,7 +64,7 @@ internal sealed class ReadPipeline(
         var error = options.IsConfirmed ? null : RecordConfirmation(readIndex, read.Needed.FirstKeys, options);
         error ??= await attempts.WaitUntilServingAsync(options);
 
-        // No view stays open while the read waits. A later view is just as fresh.
+        // No view stays open while the read waits. Reopening is safe, because a later view is at least as fresh.
         for (bool hasCaughtUp = false, hasTurn = false; error is null;)
         {
             var age = TRead.ReportsAge ? ReadPoint.AgeOf(member, options.Level) : null;

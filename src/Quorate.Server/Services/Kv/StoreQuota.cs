@@ -43,8 +43,8 @@ internal sealed class StoreQuota(
             {
                 var (size, cost, alarms) = Measure(command);
 
-                // Apply would reject it too, but only after it has taken space in the WAL. A retry must reach apply,
-                // which may have its result.
+                // Apply would reject the write too, but only after it has taken space in the WAL. A write with a
+                // request id must still reach apply, because it may be a retry whose result is stored there.
                 if (alarms.StopsPuts && options.RequestId.IsEmpty && IsShortage(alarms))
                 {
                     return await auth.AuthorizeAsync(options.Caller, Privilege.Run(command)) ?? Failures.OfSize;
@@ -57,8 +57,8 @@ internal sealed class StoreQuota(
                         return denial;
                     }
 
-                    // A write that its prefix rejects must not raise an alarm. If apply accepts it after all, the store
-                    // overshoots as it can with concurrent writes, and the next put raises the alarm.
+                    // A write that a prefix limit will reject must not raise the alarm. If apply accepts it after all,
+                    // the store exceeds the quota as it can with concurrent writes, and the next put raises the alarm.
                     if (size < max && cost == requestCost && MayExceedPrefixLimit(command))
                     {
                         return 0;
@@ -74,7 +74,7 @@ internal sealed class StoreQuota(
                     return kept;
                 }
 
-                // Whether it fits depends on writes in flight.
+                // Whether the write fits depends on the writes in flight, so wait and check again.
                 if (!await attempts.PauseAsync(options))
                 {
                     return Failures.Of(RefusalReason.Overloaded);
@@ -101,8 +101,8 @@ internal sealed class StoreQuota(
         }
     }
 
-    // Only alarms that clear themselves count. After an operator disarms one, the next put must succeed even if this
-    // member has not applied the disarm yet.
+    // Only self-clearing alarms count. The others are disarmed by an operator, and the next put must then succeed even
+    // if this member has not applied the disarm yet.
     private static bool IsShortage(AlarmTable alarms) =>
         alarms.Alarms.Any(alarm => alarm.Kind == AlarmKind.NoSpace && alarms.ClearsItself(alarm));
 
@@ -124,7 +124,8 @@ internal sealed class StoreQuota(
         return (view.Stats.KeptBytes, StoreCost.Of(command, view), view.Alarms);
     }
 
-    // A write is released after it is applied, so it counts in the store's size or in the reservations, or in both.
+    // A write's reservation is released only after it is applied. Its bytes therefore always count in the store's size,
+    // in the reservations, or in both.
     private bool TryReserve(long bytes, long max)
     {
         lock (_gate)

@@ -111,7 +111,7 @@ internal sealed class Http2Connection
         _sender.Drain();
     }
 
-    /// <summary>The member's availability has changed. Calls must not overlap.</summary>
+    /// <summary>Called when the member's availability changes. Calls must not overlap.</summary>
     public void OnAvailability(Availability next)
     {
         if (next == Availability.Serving)

@@ -10,7 +10,9 @@ namespace Quorate.Server.Transport.Http2;
 internal sealed record Http2Handlers(
     RequestDelegate Answer, Func<RequestHead, IDirectMethod?> FindDirect, ILogger Logger)
 {
-    /// <summary>Where a busy connection postpones the node loop's turn; null to run it at once.</summary>
+    /// <summary>
+    /// The queue to which a busy connection defers the node loop's next iteration; null to run it at once.
+    /// </summary>
     public SocketThreadQueue? Turns { get; } = SocketThreadQueue.Shared;
 
     /// <summary>Applied to each header and trailer that a handler has set, before it is sent.</summary>

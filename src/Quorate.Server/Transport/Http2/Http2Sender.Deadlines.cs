@@ -6,7 +6,7 @@ namespace Quorate.Server.Transport.Http2;
 /// </content>
 internal sealed partial class Http2Sender
 {
-    // Each expiry scans all open streams.
+    // Limits how often the timer fires, because it scans all open streams each time.
     private static readonly TimeSpan ScanIntervalMin = TimeSpan.FromMilliseconds(20);
 
     private Timer? _expiry;
@@ -55,7 +55,7 @@ internal sealed partial class Http2Sender
 
     private void EndExpired(Http2Stream stream)
     {
-        // A status cannot follow part of a message.
+        // A gRPC status cannot follow a partial message, so reset a stream whose response has begun.
         if (stream.HasResponded)
         {
             Reset(stream, Http2Error.Cancel);

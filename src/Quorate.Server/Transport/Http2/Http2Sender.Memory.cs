@@ -6,7 +6,8 @@ internal sealed partial class Http2Sender
     /// <summary>The memory limit for all unfinished requests of a connection.</summary>
     public const long HeldBytesMax = 256 << 20;
 
-    // The state of a call, with headers and a body of up to MemoryReservation.FreeBytes.
+    // The memory charged per call. It covers the call's state, its headers, and a body of up to
+    // MemoryReservation.FreeBytes.
     private const int DirectCallBytes = 3 << 10;
     private const int ExchangeBytes = 10 << 10;
 
@@ -95,7 +96,8 @@ internal sealed partial class Http2Sender
         return false;
     }
 
-    // Small bodies count as calls, so that they still pass while their connection holds much data.
+    // Small bodies are charged to the budget for calls, so that they are still accepted while their connection holds
+    // much data.
     private bool TryChargeBody(Http2Stream stream, long bytes)
     {
         var held = stream.Held + bytes;

@@ -214,7 +214,7 @@ internal sealed partial class Http2Sender
     // done.
     private void Drop(Http2Stream stream) => Reset(stream, Http2Error.EnhanceYourCalm);
 
-    // Keeps no state for the stream, so a body that the windows do not allow now is left out.
+    // No state is kept for a rejected stream, so the response body is omitted if flow control would delay it.
     private void Reject(Http2Stream stream, Failure rejection)
     {
         var (headers, body) = _handlers.RejectStream(stream.Head, rejection);

@@ -11,7 +11,9 @@ internal interface IDirectMethod
     /// </summary>
     bool IsStreaming => false;
 
-    /// <summary>The length that a request announces in its first bytes; 0 if they do not say.</summary>
+    /// <summary>
+    /// The length that a request declares in its first bytes; 0 if it cannot be determined from them.
+    /// </summary>
     long AnnouncedLength(ReadOnlySpan<byte> start) => 0;
 
     /// <summary>When a call that begins now expires; null for never.</summary>

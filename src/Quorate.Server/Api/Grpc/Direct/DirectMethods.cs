@@ -64,7 +64,7 @@ internal sealed class DirectMethods(
         }
     }
 
-    // A few operations on single keys, as in every write of Kubernetes.
+    // Whether a transaction has only a few operations, all on single keys, as Kubernetes' writes do.
     private static bool IsBrief(TxnRequest request) =>
         request.Compare.Count + request.Success.Count + request.Failure.Count <= TxnCodec.BriefPartsMax
         && request.Compare.All(static compare => compare.RangeEnd.IsEmpty)

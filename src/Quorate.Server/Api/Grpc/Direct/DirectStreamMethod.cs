@@ -62,7 +62,8 @@ internal sealed class DirectStreamMethod<TRequest, TResponse>(
 
         public TRequest Current { get; private set; } = null!;
 
-        // A caller that cancels ends the requests without an exception: most keep-alive streams end that way.
+        // If the client cancels, the request stream ends without an exception, because most keep-alive streams end that
+        // way.
         public async Task<bool> MoveNext(CancellationToken cancellationToken)
         {
             while (!call.IsGivenUp && !TryParse())

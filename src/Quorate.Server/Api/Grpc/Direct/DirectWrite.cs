@@ -10,8 +10,9 @@ using Quorate.Server.Transport.Http2;
 namespace Quorate.Server.Api.Grpc.Direct;
 
 /// <summary>
-/// A write method whose usual requests need no message objects, and wait in a single async method. They pass through
-/// the same steps of <see cref="GrpcEdge"/> and <see cref="KvCalls"/> as the others, which the general handler serves.
+/// The fast path of a write method: common requests need no protobuf message objects, and wait in a single async
+/// method. The general handler serves all other requests. Both paths run the same steps of <see cref="GrpcEdge"/> and
+/// <see cref="KvCalls"/>.
 /// </summary>
 internal sealed class DirectWrite<TRequest, TResponse>(
     Method<TRequest, TResponse> method, MessageParser<TRequest> parser, Func<TRequest, bool> isBrief,
@@ -24,7 +25,7 @@ internal sealed class DirectWrite<TRequest, TResponse>(
 {
     private const byte HeaderTag = (PutResponse.HeaderFieldNumber << 3) | 2;
 
-    // A header is shorter than 128 bytes, so its tag and length take two.
+    // A ResponseHeader is shorter than 128 bytes, so its tag and length prefix take two bytes.
     private const int HeaderStart = HeadBytes + 2;
 
     private readonly MessageParser _parser = parser;

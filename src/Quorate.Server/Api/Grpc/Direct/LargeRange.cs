@@ -74,7 +74,8 @@ internal sealed class LargeRange(KvCalls store, GrpcCalls calls, DirectContext c
             await WaitAsync(sending, reading);
             if (!(await ReadPieceAsync(reading, pieceBytes, hasStarted: true)).TryGet(out var next, out var error))
             {
-                // A status cannot follow part of a message. Clients report REFUSED_STREAM as UNAVAILABLE, and retry.
+                // A gRPC status cannot follow a partial message, so reset the stream. Transient errors use
+                // REFUSED_STREAM, which clients report as UNAVAILABLE and retry.
                 var mayPass = error.Code is FailureCode.Compacted or FailureCode.ShuttingDown or FailureCode.NoLeader;
                 call.Reset(mayPass ? Http2Error.RefusedStream : Http2Error.Internal);
                 throw GrpcErrors.Of(error);

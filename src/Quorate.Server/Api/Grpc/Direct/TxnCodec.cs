@@ -13,10 +13,10 @@ internal sealed class TxnCodec : IWriteCodec<TxnResponse>
     /// <summary>The most compares and operations of a transaction that an I/O thread handles.</summary>
     public const int BriefPartsMax = 4;
 
-    // A put reads nothing, so several count as one part.
+    // A put reads nothing, so this many puts count as one operation toward BriefPartsMax.
     private const int PutsPerPart = 4;
 
-    // Three nested tags with their lengths, and a tagged revision.
+    // The largest encoded result of a put: three nested tags with their lengths, and a tagged revision.
     private const int PutBytesMax = (3 * 2) + 11;
     private const byte SucceededTag = TxnResponse.SucceededFieldNumber << 3;
     private const byte ResponsesTag = (TxnResponse.ResponsesFieldNumber << 3) | 2;

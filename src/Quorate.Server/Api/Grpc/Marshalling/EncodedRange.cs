@@ -133,7 +133,8 @@ internal sealed class EncodedRange(long bytesMax, MemoryReservation? memory = nu
     private bool TryReserve(MemoryReservation reservation) =>
         _charge <= MessageBytesMax && reservation.TryReserve(_charge + (_pieces.Count > 0 ? PieceBytes : 0));
 
-    // A piece of a stream just ends early. A whole range continues without copying, to measure its size.
+    // Called when the memory reservation fails. A streamed piece just ends early. A whole range continues without
+    // copying, to measure the memory that it needs. Returns whether to continue.
     private bool Measure(MemoryReservation reservation)
     {
         var isWhole = bytesMax == long.MaxValue;
@@ -176,7 +177,7 @@ internal sealed class EncodedRange(long bytesMax, MemoryReservation? memory = nu
         var chain = output as ByteChain;
         foreach (ref var piece in CollectionsMarshal.AsSpan(_pieces))
         {
-            // A piece that is mostly empty would hold more memory than is charged for it.
+            // Hand over only nearly full buffers. A mostly empty one would hold more memory than is charged for it.
             if (chain is not null && piece is { IsPooled: true, Rented.Length: PieceBytes, Length: > FullBytes })
             {
                 keys.End();

@@ -32,7 +32,7 @@ internal ref struct KvEncoder(Span<byte> output)
 
     public void Write(in StoredKeyValue kv, int fieldsLength)
     {
-        // Local variables stay in registers.
+        // Work on local copies of the fields, which the compiler can keep in registers.
         var bytes = _output;
         var at = WriteNumber(bytes, _at, Kvs, fieldsLength);
         at = WriteBytes(bytes, at, Key, kv.Key);

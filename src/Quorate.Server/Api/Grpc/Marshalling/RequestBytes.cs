@@ -23,7 +23,7 @@ internal sealed class RequestBytes
 
     public IMessage Message => field ??= _parser.ParseFrom(_buffer, 0, Length);
 
-    // A pool would round a large request up to as much as twice what the memory budget was charged.
+    // Large requests are not pooled: a pooled buffer could be up to twice the size charged to the memory budget.
     private bool IsPooled => Length <= WriteBuffers.SmallBytesMax;
 
     /// <summary>Lets another request reuse the buffer. Without this call, it is garbage collected.</summary>
