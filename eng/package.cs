@@ -54,7 +54,7 @@ catch (Exception e) when (e is InvalidOperationException or Win32Exception or IO
     return 1;
 }
 
-// Fails before the long builds, not after them.
+// Checks for the required tools first, so that a missing one is reported before the long builds.
 void CheckTools()
 {
     const string links = """

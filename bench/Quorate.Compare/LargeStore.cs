@@ -86,7 +86,7 @@ internal sealed class LargeStore(Settings settings, Report report)
     {
         var (leader, fresh) = (await side.FindLeaderAsync(), side.Cluster.MakeSpare());
 
-        // The request is rejected until all members have been connected for a while.
+        // The cluster rejects a new member until all members have been connected for a while, so retry.
         await Cluster.WaitAsync("added member", Side.Patience, async () =>
             await side.AskAsync(leader, "cluster/member/add", $$"""{"peerURLs":["{{fresh.PeerUrl}}"]}""") is not null);
         var list = string.Join(',', side.Cluster.Nodes.Append(fresh).Select(node => $"{node.Name}={node.PeerUrl}"));
@@ -100,7 +100,8 @@ internal sealed class LargeStore(Settings settings, Report report)
     private Task TimeFirstReadAsync(string what, Side side, ClusterNode node) =>
         TimeAsync(what, side, node, "kv/range");
 
-    // Probes overlap, so one that hangs in a starting node, or went to the old leader, does not delay the next.
+    // Measures the time until a request to the node first succeeds. Each probe is sent without waiting for the previous
+    // one, which may hang at a starting node or at the old leader.
     private async Task TimeAsync(string what, Side side, ClusterNode node, string path)
     {
         var (clock, first, probes) = (Stopwatch.StartNew(), new TaskCompletionSource<TimeSpan>(), new List<Task>());

@@ -53,7 +53,7 @@ internal sealed record Settings(
 
     private const string PairedRows = "get-64,range-16,put-64";
 
-    /// <summary>Whether there is no baseline. Ratios are then to the first contender.</summary>
+    /// <summary>Whether the run omits the baseline system. Ratios are then relative to the first contender.</summary>
     public bool IsAlone { get; private init; }
 
     /// <summary>Whether each row gets an extra turn that counts system calls.</summary>
@@ -132,7 +132,7 @@ internal sealed record Settings(
             : throw new ArgumentException($"there is no {folder}: run `make package` first");
     }
 
-    // Most executables are called quorate, so those are named after their directory.
+    // An executable called "quorate" is labeled with its directory's name, to tell it from other builds.
     private static Contender Prebuilt(string path)
     {
         var (build, file) = (Build.At(path), new FileInfo(path.TrimEnd('/')));
@@ -155,6 +155,6 @@ internal sealed record Contender(string Name, Build Build, bool IsNative)
 {
     public bool IsEtcd { get; init; }
 
-    /// <summary>Flags that only its nodes get.</summary>
+    /// <summary>Extra command-line flags for this contender's nodes.</summary>
     public IReadOnlyList<string> Flags { get; init; } = [];
 }

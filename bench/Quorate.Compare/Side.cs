@@ -50,10 +50,10 @@ internal sealed class Side : IAsyncDisposable
 
     public LoadTool Load { get; }
 
-    /// <summary>The most resident memory that a node has, in MiB.</summary>
+    /// <summary>The largest resident memory size among the nodes, in MiB.</summary>
     public double ResidentMebibytes => Cluster.Nodes.Max(node => node.ResidentBytes) / (double)(1 << 20);
 
-    /// <summary>The most anonymous memory that a node has, in MB.</summary>
+    /// <summary>The largest anonymous memory size among the nodes, in MB.</summary>
     public double AnonymousMegabytes => Cluster.Nodes.Max(node => node.AnonymousBytes) / 1e6;
 
     private double? WrittenBytes => Usage.Total(Cluster.Nodes.Select(WrittenBy));
@@ -101,7 +101,8 @@ internal sealed class Side : IAsyncDisposable
         using var channel = Cluster.OpenChannel(leader);
         string[] token = IsSecure ? ["--token", await Accounts.LoginAsync(channel, Accounts.User)] : [];
 
-        // The connections do not divide evenly among the nodes. The leader is first, so its share is always the same.
+        // List the leader first, so that it gets the same number of connections in every run even if they do not divide
+        // evenly among the nodes.
         var nodes = Cluster.Nodes.OrderBy(node => node != leader).Take(workload.IsAtLeader ? 1 : Cluster.Nodes.Count);
         return await Load.RunAtAsync(
             string.Join(',', nodes.Select(node => node.Url)),
@@ -115,14 +116,14 @@ internal sealed class Side : IAsyncDisposable
     {
         var (look, idle) = (TimeSpan.FromMilliseconds(200), TimeSpan.Zero);
 
-        // Quorate takes a checkpoint after a second without writes.
+        // Wait more than a second after writes, because Quorate starts a checkpoint after one idle second.
         var looksMin = afterWrites && !Contender.IsEtcd ? 7 : 1;
         for (var looks = 1; looks <= 150; looks++)
         {
             var (before, written) = (Cluster.ProcessorTime, WrittenBytes);
             await Task.Delay(look);
 
-            // Writing a snapshot uses little CPU but much disk I/O.
+            // Check disk writes as well as CPU time, because a node that writes a snapshot uses little CPU.
             var used = Cluster.ProcessorTime - before;
             if (used > look / 10 || WrittenBytes - written >= 1 << 20)
             {
@@ -158,7 +159,9 @@ internal sealed class Side : IAsyncDisposable
         return await AskAsync(await FindLeaderAsync(), "kv/compaction", request, limitMs) is not null;
     }
 
-    /// <summary>Runs a workload, and measures what the nodes use for it and for the work that it defers.</summary>
+    /// <summary>
+    /// Runs a workload and measures the nodes' resource use, including the background work that follows it.
+    /// </summary>
     public async Task<(LoadReport Load, Usage Usage)> MeasureAsync(Workload workload, int seconds)
     {
         var leader = await FindLeaderAsync();
@@ -205,7 +208,8 @@ internal sealed class Side : IAsyncDisposable
         Directory.Delete(_folder, recursive: true);
     }
 
-    // Every node writes at startup, so zero means that writes are not counted, as on tmpfs.
+    // Returns null if the system does not count disk writes, as on tmpfs. A count of zero indicates this, because every
+    // node writes at startup.
     private static double? WrittenBy(ClusterNode node)
     {
         try

@@ -8,7 +8,9 @@ internal sealed class SustainedRun(Side side, int seconds)
     private readonly int _compactionSeconds = Math.Clamp(seconds / 20, 1, 30);
     private readonly List<(int Third, double Memory, double Disk)> _samples = [];
 
-    /// <summary>The largest node's mean use in each third of the run. The first third includes the ramp-up.</summary>
+    /// <summary>
+    /// The mean memory and disk use of the largest node in each third of the run. The first third includes the ramp-up.
+    /// </summary>
     public string Trend => $"{seconds} s, compacted every {_compactionSeconds} s; means by thirds: anonymous memory "
         + $"{ByThirds(sample => sample.Memory)} MB, disk {ByThirds(sample => sample.Disk)} MB";
 

@@ -30,7 +30,8 @@ internal sealed class SyscallCounter : IDisposable
     /// <summary>Returns when perf is counting or has failed.</summary>
     public async Task StartAsync(IEnumerable<int> pids)
     {
-        // perf counts while its command runs. This one reports that it has started and exits when its input closes.
+        // perf counts for as long as its child command runs. Here, "echo" signals that counting has started, and "cat"
+        // keeps running until we close its input.
         string[] arguments = ["stat", "-x", ",", "-e", Event, "-p", string.Join(',', pids), "sh", "-c", "echo; cat"];
         try
         {

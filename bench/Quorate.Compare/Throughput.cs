@@ -12,7 +12,8 @@ internal sealed class Throughput(Settings settings, Report report)
     private const int JitWarmUpSeconds = 8;
     private const double PairedRatioMin = 0.9;
 
-    // More failed comparisons than this would make the transaction row measure reads.
+    // The largest allowed fraction of transactions whose comparison fails. Such a transaction only reads, so too many
+    // of them would turn a write benchmark into a read benchmark.
     private const double ConflictShareMax = 0.01;
 
     private readonly Dictionary<(Workload Row, Contender Who), List<Turn>> _turns = [];
@@ -73,7 +74,7 @@ internal sealed class Throughput(Settings settings, Report report)
         }
     }
 
-    // Each round runs every row, so that the machine's drift affects neighboring rows equally.
+    // Each round runs every workload, so that gradual changes in machine speed affect them about equally.
     private async Task MeasureAsync(Workload[] rows, Side[] sides)
     {
         foreach (var side in sides)
@@ -96,7 +97,7 @@ internal sealed class Throughput(Settings settings, Report report)
 
         Array.ForEach(rows, Print);
 
-        // Counting slows the nodes down, so it has its own turns, after all those whose rates are reported.
+        // Counting system calls slows the nodes down, so it uses separate runs after throughput is measured.
         foreach (var row in _countsSyscalls ? rows : [])
         {
             foreach (var side in sides)
@@ -218,7 +219,7 @@ internal sealed class Throughput(Settings settings, Report report)
 
     private sealed record Turn(LoadReport Load, Usage Usage, double ResidentMebibytes)
     {
-        /// <summary>Memory and disk use over a sustained turn.</summary>
+        /// <summary>Describes memory and disk use over the course of a sustained run.</summary>
         public string? Trend { get; init; }
 
         public double Count => CountOf(Load);

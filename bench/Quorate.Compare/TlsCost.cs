@@ -36,7 +36,7 @@ internal sealed class TlsCost(Settings settings, Report report)
         return _errors == 0;
     }
 
-    // Returns the contender's lowest ratio.
+    // Returns the contender's lowest ratio of TLS to plaintext throughput among the workloads.
     private async Task<double> MeasureAsync(int contender, Workload[] workloads, Certificates certificates)
     {
         await using var plain = new Side(settings, contender);

@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace Quorate.Compare;
 
-/// <summary>The counters of a cluster, or their growth in a turn. A counter that is unavailable is null.</summary>
+/// <summary>A cluster's resource counters, or their increase during one run. An unavailable counter is null.</summary>
 /// <param name="CpuMicroseconds">User and kernel time of all nodes.</param>
 /// <param name="AllocatedBytes">Allocations on the garbage-collected heaps of all nodes.</param>
 /// <param name="DiskBytes">What all nodes have written to disk.</param>

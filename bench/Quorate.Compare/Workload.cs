@@ -60,19 +60,19 @@ internal sealed record Workload(string Stem, string Name, string Options, int Ke
 
     public int ValueBytes { get; init; } = 256;
 
-    /// <summary>How many keys it uses; null for all in the store.</summary>
+    /// <summary>The number of keys that the workload uses; null for all keys in the store.</summary>
     public int? Keys { get; init; }
 
-    /// <summary>Whether only the leader is asked; else the connections are spread over all nodes.</summary>
+    /// <summary>Whether all connections go to the leader, instead of being spread over all nodes.</summary>
     public bool IsAtLeader { get; init; }
 
-    /// <summary>Whether it is measured without <c>--all</c>.</summary>
+    /// <summary>Whether the workload runs by default. The others require <c>--all</c>.</summary>
     public bool IsMain { get; init; } = true;
 
-    /// <summary>Whether it runs with mutual TLS and a user's token.</summary>
+    /// <summary>Whether the workload runs with mutual TLS and a user's token.</summary>
     public bool IsSecure { get; init; }
 
-    /// <summary>Whether it is one long turn with periodic compaction.</summary>
+    /// <summary>Whether the workload is a single long run with periodic compaction.</summary>
     public bool IsSustained { get; init; }
 
     public bool IsWrite => !Options.StartsWith(Get, StringComparison.Ordinal);

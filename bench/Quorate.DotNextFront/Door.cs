@@ -53,7 +53,7 @@ internal sealed class Door(IRaftCluster cluster, Store store, string name)
     {
         if (context.Request.Query["level"] != "stale")
         {
-            // The weak barrier contacts no follower, so a deposed leader could return stale values.
+            // Use the strong barrier. The weak one contacts no follower, so a deposed leader could return stale values.
             await cluster.ApplyReadBarrierAsync(ReadBarrierType.Strong);
         }
 

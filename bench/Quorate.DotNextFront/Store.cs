@@ -7,7 +7,10 @@ using DotNext.Net.Cluster.Consensus.Raft.StateMachine;
 
 namespace Quorate.DotNextFront;
 
-/// <summary>The last put of each key. A put is two lengths, the key and the value; a snapshot is all puts.</summary>
+/// <summary>
+/// An in-memory store that keeps the latest put record of each key. A record holds its total length, the key length,
+/// the key and the value. A snapshot is the concatenation of all records.
+/// </summary>
 internal sealed class Store(DirectoryInfo snapshots) : SimpleStateMachine(snapshots)
 {
     private const int HeadBytes = 2 * sizeof(int);

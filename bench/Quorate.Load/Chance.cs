@@ -5,7 +5,7 @@ internal struct Chance(ulong seed)
 {
     private ulong _state = seed;
 
-    /// <summary>A number from 0 to below the bound, all equally likely.</summary>
+    /// <summary>Returns a uniformly distributed number that is at least 0 and less than the bound.</summary>
     public int Below(int bound) => (int)(((UInt128)Next() * (ulong)bound) >> 64);
 
     public ulong Next()

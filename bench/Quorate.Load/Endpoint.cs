@@ -10,7 +10,7 @@ internal static class Endpoint
 
     public static bool IsTls(string text) => text.StartsWith(Https, StringComparison.Ordinal);
 
-    /// <summary>Without the scheme, as a Host header has it.</summary>
+    /// <summary>Removes the scheme from a URL, for use in a Host header.</summary>
     public static string Bare(string text) => IsTls(text) ? text[Https.Length..].TrimEnd('/')
         : text.StartsWith(Http, StringComparison.Ordinal) ? text[Http.Length..].TrimEnd('/')
         : text;

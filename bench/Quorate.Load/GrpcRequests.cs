@@ -36,7 +36,7 @@ internal sealed class GrpcRequests(LoadOptions options, byte[] value)
         _ => "/etcdserverpb.Lease/LeaseGrant"u8,
     };
 
-    /// <summary>The outcome in a response and, for a get or a transaction, the key's mod revision.</summary>
+    /// <summary>Parses a response into its outcome and, for a get or a transaction, the key's mod revision.</summary>
     public static (AnswerKind Kind, int Revision) Read(OperationKind kind, ReadOnlySpan<byte> response) => kind switch
     {
         OperationKind.Get when Find(response, Bytes2).IsEmpty => (AnswerKind.Missing, 0),
@@ -145,7 +145,7 @@ internal sealed class GrpcRequests(LoadOptions options, byte[] value)
 
     private static int NumberLength(int number) => number < 0x80 ? 1 : 1 + NumberLength(number >> 7);
 
-    /// <summary>How often a message has a field.</summary>
+    /// <summary>Counts the occurrences of a field in a protobuf message.</summary>
     public static int CountFields(ReadOnlySpan<byte> message, byte wanted)
     {
         var count = 0;
@@ -163,7 +163,7 @@ internal sealed class GrpcRequests(LoadOptions options, byte[] value)
     private static int NumberIn(ReadOnlySpan<byte> message, byte tag) =>
         Find(message, tag) is { Length: > 1 } field ? ReadNumber(field[1..], out _) : 0;
 
-    // As much of a nested message as has been received.
+    // Returns the nested message with this tag, truncated if only part of it has been received.
     private static ReadOnlySpan<byte> MessageIn(ReadOnlySpan<byte> message, byte tag)
     {
         if (Find(message, tag) is not { Length: > 1 } field)
@@ -176,7 +176,7 @@ internal sealed class GrpcRequests(LoadOptions options, byte[] value)
         return rest[..Math.Min(length, rest.Length)];
     }
 
-    // The message from the first field with this tag on; empty if there is none.
+    // Returns the rest of the message, starting at the first field with this tag; empty if there is none.
     private static ReadOnlySpan<byte> Find(ReadOnlySpan<byte> message, byte wanted)
     {
         while (message.Length > 1 && message[0] != wanted)

@@ -33,11 +33,12 @@ internal sealed class GrpcWire : IWire
     private int _streamsMax = StreamsAtFirst;
     private long _received;
 
-    // The request data that flow control has blocked. It belongs to a keep-alive stream, or else to the last stream.
+    // Request data that is waiting for flow control. It belongs to the keep-alive stream in _renewing if that is set,
+    // and otherwise to the most recently opened stream.
     private ReadOnlyMemory<byte> _unsent;
     private KeepAliveStream? _renewing;
 
-    // The send windows of the connection and of the last stream.
+    // The send windows of the connection and of the most recently opened stream.
     private long _window = WindowAtFirst;
     private long _streamWindow;
     private int _streamWindowAtFirst = WindowAtFirst;
@@ -160,7 +161,7 @@ internal sealed class GrpcWire : IWire
         return _open[_lastStream] = new KeepAliveStream(_lastStream);
     }
 
-    // Returns false if it is not an open keep-alive stream.
+    // Stops tracking a keep-alive stream. Returns false if no open keep-alive stream has this id.
     private bool TryForget(int stream)
     {
         if (!_open.Remove(stream, out var closed))

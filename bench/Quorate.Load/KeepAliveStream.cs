@@ -5,7 +5,7 @@ namespace Quorate.Load;
 /// <summary>A keep-alive stream that stays open between renewals. It has at most one renewal in flight.</summary>
 internal sealed class KeepAliveStream(int id)
 {
-    // A response consists of six varints.
+    // Large enough for any keep-alive response, which consists of only six varints.
     private readonly byte[] _response = new byte[256];
     private int _filled;
 

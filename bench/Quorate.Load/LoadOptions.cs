@@ -17,7 +17,7 @@ internal sealed record LoadOptions
     /// <summary>The auth token that is sent with every request.</summary>
     public string? Token { get; init; }
 
-    /// <summary>How many connections; 0: as many as requests outstanding.</summary>
+    /// <summary>The number of connections; 0 opens one for each outstanding request.</summary>
     public int Connections { get; init; }
 
     /// <summary>The number of requests in flight, over all connections.</summary>
@@ -27,7 +27,7 @@ internal sealed record LoadOptions
 
     public int ValueBytes { get; init; } = 256;
 
-    /// <summary>Whether every put creates a new key, which runs with other seeds do not use either.</summary>
+    /// <summary>Whether every put creates a new key. Runs with different seeds use different keys.</summary>
     public bool IsDistinct { get; init; }
 
     /// <summary>The number of adjacent keys that each put writes in one transaction; 0 for a plain put.</summary>
@@ -36,7 +36,7 @@ internal sealed record LoadOptions
     /// <summary>The number of adjacent keys that each get reads.</summary>
     public int KeysEach { get; init; } = 1;
 
-    /// <summary>The leases that are renewed, where the mix has renewals.</summary>
+    /// <summary>The number of leases to renew, if the operation mix includes renewals.</summary>
     public int Leases { get; init; } = 1000;
 
     /// <summary>Whether renewals reuse their streams, as etcd's clients do, instead of opening one each.</summary>

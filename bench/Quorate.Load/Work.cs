@@ -7,7 +7,7 @@ namespace Quorate.Load;
 /// <param name="once">If set, this operation runs once on each key in order, instead of the random mix.</param>
 internal sealed class Work(LoadOptions options, long count, int[] revisions, OperationKind? once = null)
 {
-    // Keys have 15 digits: five for the seed, and ten for a run.
+    // Generated keys have 15 digits: the first five come from the seed, and the last ten are a counter.
     private long _lastNewKey = (long)(1 + (options.Seed % 99_999)) * 10_000_000_000;
     private long _taken;
     private long _transactions;
@@ -42,7 +42,10 @@ internal sealed class Work(LoadOptions options, long count, int[] revisions, Ope
         return true;
     }
 
-    /// <summary>Records the mod revision in the response to a transaction, or to the gets that precede them.</summary>
+    /// <summary>
+    /// Remembers a key's mod revision for the next transaction on that key. The revision comes from a transaction's
+    /// response, or from the initial read of all keys.
+    /// </summary>
     public void OnAnswer(in Answer answer)
     {
         if ((answer.Of == OperationKind.Txn || once == OperationKind.Get) && answer.Revision > 0)
@@ -70,7 +73,7 @@ internal sealed class Work(LoadOptions options, long count, int[] revisions, Ope
             OperationKind.Get => chance.Below(options.Keys - options.KeysEach + 1),
             OperationKind.Renew => chance.Below(options.Leases),
 
-            // Lease ids are key + 1, and id 0 lets the server choose.
+            // The request uses key + 1 as the lease id, so -1 sends id 0, which lets the server choose an id.
             OperationKind.Grant => -1,
             _ => chance.Below(options.Keys),
         });

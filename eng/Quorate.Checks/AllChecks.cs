@@ -7,7 +7,8 @@ internal sealed class AllChecks(CheckContext context) : ICheck
 {
     private const int PortsEach = 200;
 
-    // The short forms mostly wait for timers. The full forms have latency limits, so they need the whole machine.
+    // Short runs of the checks mostly wait for timers, so they run in parallel by default. Full runs enforce latency
+    // limits, so each needs the whole machine.
     private readonly int _parallel = Math.Max(1, context.Number("--parallel", 1, whenShort: 2));
     private readonly string[] _names = context.Parts([.. Commands.FaultChecks.Select(command => command.Name)]);
     private readonly string _old = context.Text("--old", "");

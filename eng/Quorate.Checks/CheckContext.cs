@@ -31,7 +31,9 @@ internal sealed class CheckContext : Arguments
     /// <summary>The options as they were given.</summary>
     public string[] Words { get; }
 
-    /// <summary>The short form does less work, and no speed or latency limit applies to it.</summary>
+    /// <summary>
+    /// Whether the check runs in its short form, which does less work and has no speed or latency limits.
+    /// </summary>
     public bool IsShort { get; }
 
     public Build Build { get; } = Build.Release;
@@ -42,8 +44,8 @@ internal sealed class CheckContext : Arguments
     public string Folder { get; }
 
     /// <summary>
-    /// Node flags for a check that an unplanned election would fail. Short forms share the machine, so a process or an
-    /// fsync may stall for longer than the default election timeout. A killed leader is still replaced at once.
+    /// Node flags that prevent unplanned elections. Short checks run in parallel, so a process or an fsync may stall
+    /// for longer than the default election timeout. A killed leader is still replaced at once.
     /// </summary>
     public string[] StableLeaderFlags => IsShort ? ["--election-timeout", "3000"] : [];
 
@@ -106,7 +108,8 @@ internal sealed class CheckContext : Arguments
         return passed;
     }
 
-    // CI keeps no files. Lines without a level count as warnings, because startup errors and crashes have none.
+    // Prints the nodes' last warnings, because CI does not keep their log files. Lines without a log level are
+    // included, because startup errors and crashes have no level.
     private void PrintLastWarnings()
     {
         const int LinesPerNode = 5, ColumnsMax = 300;

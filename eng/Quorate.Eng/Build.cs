@@ -19,7 +19,7 @@ public sealed record Build(IReadOnlyList<string> Command)
     /// <summary>The path of Quorate's executable or assembly.</summary>
     public string Executable => Command[^2];
 
-    /// <summary>etcd, whose nodes take the same flags.</summary>
+    /// <summary>Returns a build that runs etcd, which accepts the same node flags as Quorate.</summary>
     public static Build OfEtcd(string path) => File.Exists(path)
         ? new Build([Path.GetFullPath(path)])
         : throw new ArgumentException($"there is no etcd at {path}");
@@ -53,7 +53,7 @@ public sealed record Build(IReadOnlyList<string> Command)
         : path.EndsWith(".dll", StringComparison.Ordinal) ? Serving("dotnet", Path.GetFullPath(path))
         : Serving(Path.GetFullPath(path));
 
-    /// <summary>The command line of another <c>quorate</c> command than <c>serve</c>.</summary>
+    /// <summary>Builds the command line for a <c>quorate</c> subcommand other than <c>serve</c>.</summary>
     public string[] CommandLine(params string[] arguments) => [.. Command.SkipLast(1), .. arguments];
 
     private static Build Serving(params string[] command) => new([.. command, "serve"]);

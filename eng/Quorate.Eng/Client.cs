@@ -6,7 +6,7 @@ using System.Text.Json;
 
 namespace Quorate.Eng;
 
-/// <summary>The HTTP API, at one node at a time.</summary>
+/// <summary>A client for the HTTP API. Each call names the node to send the request to.</summary>
 public sealed class Client(TimeSpan timeout, SslClientAuthenticationOptions? tls = null) : IKeyClient
 {
     private readonly HttpClient _http = new(
@@ -43,7 +43,10 @@ public sealed class Client(TimeSpan timeout, SslClientAuthenticationOptions? tls
 
     public Task<string?> GetAsync(string node, string key) => GetAsync(node, key, waitsForLeader: false);
 
-    /// <summary>A get that does not wait for a leader fails at once during an election.</summary>
+    /// <summary>
+    /// Returns a key's value, or null if it does not exist. During an election, the call either waits for a leader or
+    /// fails at once, as the caller chooses.
+    /// </summary>
     public async Task<string?> GetAsync(string node, string key, bool waitsForLeader)
     {
         var query = waitsForLeader ? "?wait=10s" : "";
@@ -76,7 +79,7 @@ public sealed class Client(TimeSpan timeout, SslClientAuthenticationOptions? tls
         }
     }
 
-    /// <summary>Whether a node, etcd's too, says that it is healthy.</summary>
+    /// <summary>Whether a Quorate or etcd node reports that it is healthy.</summary>
     public async Task<bool> IsHealthyAsync(string node)
     {
         try

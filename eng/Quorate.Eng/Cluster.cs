@@ -166,15 +166,15 @@ public sealed class Cluster : IAsyncDisposable
         });
 
     /// <summary>
-    /// Writes large values until a node has dropped an entry from its log. That also takes several thousand entries,
-    /// which must come from another load.
+    /// Writes large values, and waits until the node has trimmed the given index from its log. Trimming also requires
+    /// several thousand newer entries, so another load must be running.
     /// </summary>
     public Task WriteUntilTrimmedAsync(ClusterNode node, long index, TimeSpan limit)
     {
         var written = 0;
         return WaitAsync($"trimmed log on {node.Name}", limit, async () =>
         {
-            // Enough for two WAL segments.
+            // 70 values of 500 kB fill two WAL segments.
             if (written < 70 && await Client.PutAsync(node.Url, $"large-{written % 50}", new string('x', 500_000))
                 == Outcome.Acknowledged)
             {

@@ -22,7 +22,7 @@ public sealed class ClusterNode(
     /// <summary>The peer listen URL, if a relay occupies <see cref="PeerUrl"/>.</summary>
     public string? ListenPeerUrl { get; set; }
 
-    /// <summary>The client URL that it publishes instead of <see cref="Url"/>.</summary>
+    /// <summary>The client URL that the node advertises instead of <see cref="Url"/>.</summary>
     public string? AdvertisedUrl { get; set; }
 
     /// <summary>The node's data directory.</summary>
@@ -36,7 +36,7 @@ public sealed class ClusterNode(
     /// <summary>The id of the process that was started last.</summary>
     public int Pid => _process!.Pid;
 
-    /// <summary>Starts it with its own name, directory and addresses, and more flags.</summary>
+    /// <summary>Starts the node with flags for its name, directory and addresses, plus the given flags.</summary>
     public ChildProcess Start(IEnumerable<string> more)
     {
         string[] arguments =
@@ -54,17 +54,19 @@ public sealed class ClusterNode(
     /// <summary>kill -9.</summary>
     public void Kill() => _process?.Kill();
 
-    /// <summary>Kills it and waits until it has exited.</summary>
+    /// <summary>Kills the node and waits until it has exited.</summary>
     public Task KillAsync()
     {
         Kill();
         return WaitForEndAsync();
     }
 
-    /// <summary>SIGSTOP: it does nothing until <see cref="Continue"/>, and its connections stay open.</summary>
+    /// <summary>
+    /// Sends SIGSTOP. The node is suspended until <see cref="Continue"/>, and its connections stay open.
+    /// </summary>
     public void Pause() => _process!.Signal(OperatingSystem.IsLinux() ? 19 : 17);
 
-    /// <summary>SIGCONT.</summary>
+    /// <summary>Resumes a paused node with SIGCONT.</summary>
     public void Continue() => _process!.Signal(OperatingSystem.IsLinux() ? 18 : 19);
 
     /// <summary>Sends SIGTERM and waits. Returns false if it had to be killed or did not exit with 0.</summary>
@@ -87,7 +89,7 @@ public sealed class ClusterNode(
         }
     }
 
-    /// <summary>Waits until it has exited and its log is complete.</summary>
+    /// <summary>Waits until the node has exited and its log is complete.</summary>
     public Task WaitForEndAsync() => _process?.AwaitExitAsync() ?? Task.CompletedTask;
 
     /// <summary>Processor time so far, in user and kernel mode.</summary>
@@ -110,7 +112,7 @@ public sealed class ClusterNode(
         }
     }
 
-    /// <summary>The bytes that it has written to disk so far. Only Linux counts them.</summary>
+    /// <summary>The bytes that the node has written to disk so far. Only Linux counts them.</summary>
     public long WrittenBytes => !OperatingSystem.IsLinux() ? 0 : long.Parse(
         File.ReadLines($"/proc/{_process!.Pid}/io").Select(line => line.Split(' '))
             .First(words => words[0] == "write_bytes:")[1],
@@ -125,7 +127,10 @@ public sealed class ClusterNode(
     /// <summary>Bytes that the whole data directory takes on disk.</summary>
     public long DataBytes => SizeOf(Data);
 
-    /// <summary>Files of the data directory, as in <c>wal*/*.wal</c>; <c>*</c> for all, also in folders.</summary>
+    /// <summary>
+    /// Finds the files in the data directory that match a pattern such as <c>wal*/*.wal</c>. The pattern <c>*</c>
+    /// returns all files recursively.
+    /// </summary>
     public IReadOnlyList<FileInfo> FindFiles(string pattern)
     {
         var data = new DirectoryInfo(Data);
@@ -135,11 +140,14 @@ public sealed class ClusterNode(
             : [.. data.EnumerateDirectories(folder).SelectMany(below => below.EnumerateFiles(name))];
     }
 
-    /// <summary>Whether a complete checkpoint covers this entry. Its segment files exist before that.</summary>
+    /// <summary>
+    /// Whether a completed checkpoint includes this log index. Only root files count, because segment files exist
+    /// before their checkpoint is complete.
+    /// </summary>
     public bool HasCheckpoint(long index) =>
         FindFiles("snapshots*/*.snap").Any(root => Convert.ToInt64(root.Name[..16], 16) >= index);
 
-    /// <summary>The lines that it has logged so far, over all its starts.</summary>
+    /// <summary>The lines that the node has logged so far, including those before any restart.</summary>
     public IReadOnlyList<string> ReadLog() => [.. _earlierLines, .. _process?.Lines ?? []];
 
     internal void ReleaseProcess()

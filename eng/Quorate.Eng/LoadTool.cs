@@ -13,7 +13,7 @@ public sealed class LoadTool
 
     private LoadTool(Cluster cluster, params string[] command) => (_cluster, _command) = (cluster, command);
 
-    /// <summary>Builds it first, so that building is not measured.</summary>
+    /// <summary>Builds the load generator in advance, so that the build time is not measured.</summary>
     public static async Task<LoadTool> BuildAsync(Cluster cluster)
     {
         await Checkout.BuildAsync("bench/Quorate.Load");
@@ -33,7 +33,10 @@ public sealed class LoadTool
     /// <summary>Runs against only the nodes in a comma-separated list of URLs.</summary>
     public Task<LoadReport> RunAtAsync(string urls, params string[] options) => RunAtAsync(urls, options, null);
 
-    /// <summary>Also calls back between the tool's setup, such as granting leases, and its measured phase.</summary>
+    /// <summary>
+    /// Runs the load generator, and invokes a callback after its setup (such as granting leases) and before it starts
+    /// measuring.
+    /// </summary>
     public async Task<LoadReport> RunAtAsync(string urls, string[] options, Func<Task>? afterSetup)
     {
         options = afterSetup is null ? options : [.. options, "--wait"];

@@ -2,7 +2,7 @@ using System.Text.Json;
 
 namespace Quorate.Eng;
 
-/// <summary>What the scripts need of <c>GET /status</c>.</summary>
+/// <summary>The fields of <c>GET /status</c> that the scripts use.</summary>
 public sealed record NodeStatus(
     string Name,
     string? Leader,

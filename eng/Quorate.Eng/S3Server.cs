@@ -19,7 +19,9 @@ public sealed class S3Server(string folder, int firstPort) : IDisposable
     /// <summary>The variables for a client of this server.</summary>
     public string[] Variables => VariablesFor(UrlOf(6));
 
-    /// <summary>As <c>NAME=VALUE</c>, the variables with which the AWS SDK contacts only this endpoint.</summary>
+    /// <summary>
+    /// The environment variables, as <c>NAME=VALUE</c>, that make the AWS SDK contact only this endpoint.
+    /// </summary>
     public static string[] VariablesFor(string endpoint) =>
     [
         $"AWS_ENDPOINT_URL={endpoint}", "AWS_ENDPOINT_URL_S3=", "AWS_REGION=us-east-1",
@@ -27,7 +29,7 @@ public sealed class S3Server(string folder, int firstPort) : IDisposable
         "AWS_EC2_METADATA_DISABLED=true", "no_proxy=127.0.0.1",
     ];
 
-    /// <summary>The same build, as a client of this server.</summary>
+    /// <summary>Returns the build with environment variables that point it at this S3 server.</summary>
     public Build Apply(Build build) => new(["env", .. Variables, .. build.Command]);
 
     public async Task StartAsync()
@@ -44,7 +46,7 @@ public sealed class S3Server(string folder, int firstPort) : IDisposable
             "-filer", $"-filer.port={firstPort + 4}", $"-filer.port.grpc={firstPort + 5}",
             $"-filer.localSocket={_sockets.FullName}/filer");
 
-        // A directory under /buckets is a bucket, and storing a file shows that the volumes are ready.
+        // Storing a file under /buckets/NAME creates the bucket, and also proves that the volumes are ready.
         await WaitAsync(_storage, async () =>
         {
             using var response = await _http.PutAsync($"{UrlOf(4)}/buckets/{Bucket}/ready", new StringContent("1"));

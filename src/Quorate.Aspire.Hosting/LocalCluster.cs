@@ -14,7 +14,8 @@ internal static class LocalCluster
         var nodes = Enumerable.Range(0, count).Select(i => AddNode(builder, $"{name}-n{i + 1}", port + i)).ToArray();
         var cluster = new QuorateResource(name, nodes, BuildConnectionString(nodes));
 
-        // The container disposes the data. Resolving it early makes an unusable directory fail startup.
+        // Register the data as a service, so that the DI container disposes it. Resolve it before the nodes start, so
+        // that an unusable directory fails the app host's startup.
         builder.Services.AddKeyedSingleton(cluster, (_, _) => new ClusterData(cluster));
         ClusterData? data = null;
         builder.Eventing.Subscribe<BeforeStartEvent>((start, _) =>
@@ -42,7 +43,8 @@ internal static class LocalCluster
     public static string UrlOf(ExecutableResource node, string endpoint) =>
         $"http://127.0.0.1:{node.GetEndpoint(endpoint).Port}";
 
-    // Aspire's proxy would accept connections for a stopped node, which delays the failover of clients and peers.
+    // The endpoints bypass Aspire's proxy, which would accept connections for a stopped node and so delay the failover
+    // of clients and peers.
     private static ExecutableResource AddNode(IDistributedApplicationBuilder builder, string name, int? port) => builder
         .AddExecutable(name, "quorate", builder.AppHostDirectory)
         .WithHttpEndpoint(port, name: ClientEndpoint, isProxied: false)

@@ -201,7 +201,7 @@ internal sealed class Crowds(CheckContext context) : ICheck
         ];
         foreach (var (name, headers, body) in reads)
         {
-            // These puts also overlap the cleanup of the previous connection.
+            // Start the puts first, so that they also run while the node cleans up the previous connection.
             var puts = scene.Puts.TimesAsync(_sample);
             using var wire = await Http2Wire.ConnectAsync(scene.Node.Url, window: 0);
             await wire.RepeatAsync(headers, body, Calls);

@@ -16,7 +16,7 @@ internal sealed class FullDisk(CheckContext context) : ICheck
 {
     private const long SizeBytes = 160L << 20;
 
-    // An idle node does not start a checkpoint for less than this.
+    // An idle node starts a checkpoint only if it has at least this many unflushed bytes.
     private const int IdleUnflushedBytes = 1 << 20;
 
     private static readonly string[] Unshare = ["unshare", "--map-root-user", "--mount"];
@@ -120,7 +120,7 @@ internal sealed class FullDisk(CheckContext context) : ICheck
         var filling = Path.Combine(Small.Data, ".filling");
         await Fill(filling, leftBytes: 0);
 
-        // The WAL continues in its preallocated segments, until they are used up too.
+        // The WAL still has space in its preallocated segments, so write until those are full too.
         await Cluster.WaitAsync("full log", TimeSpan.FromMinutes(2), async () =>
         {
             await _cluster.Client.PutAsync(_cluster.Nodes[1].Url, "large", new string('x', 500_000));

@@ -38,7 +38,8 @@ internal sealed class LargeStore(CheckContext context) : ICheck
 
     public async Task<string?> FindSkipReasonAsync()
     {
-        // Two members, the backup with its page overhead, the restored node, and the WALs and disk reserve.
+        // The disk must hold two members' data, the backup with its page overhead, the restored node's data, the WALs
+        // and the disk reserve.
         var needed = (DataBytes * (_restore ? 6 : 5)) + (2L << 30);
         var artifacts = Directory.CreateDirectory(Path.Combine(Checkout.Root, "artifacts")).FullName;
         var free = new DriveInfo(artifacts).AvailableFreeSpace;

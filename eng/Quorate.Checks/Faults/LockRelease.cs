@@ -19,7 +19,7 @@ internal sealed class LockRelease(CheckContext context) : ICheck
     private readonly int _kills = Math.Max(1, context.Number("--kills", 100, whenShort: 3));
     private readonly Cluster _cluster = context.NewCluster(nodes: 3);
 
-    // The short form only requires that a lock is released, and not left to expire with its lease of 60 s.
+    // A short run has a generous limit, which only proves that the lock was released before its 60 s lease expired.
     private readonly TimeSpan _releaseMax = TimeSpan.FromSeconds(context.Size(3, whenShort: 30));
     private int _releases;
 
@@ -105,7 +105,7 @@ internal sealed class LockRelease(CheckContext context) : ICheck
 
         using (new LockService.LockClient(paused).LockAsync(request))
         {
-            // Nothing shows when a request has reached the socket of a paused process.
+            // A paused node cannot confirm that the request has arrived, so use a fixed delay in that case.
             await (isSentBeforePause
                 ? Cluster.WaitAsync("queued lock call", TimeSpan.FromMinutes(1), HasKeyAsync)
                 : Task.Delay(500));

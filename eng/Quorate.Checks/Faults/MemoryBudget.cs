@@ -136,7 +136,7 @@ internal sealed class MemoryBudget(CheckContext context) : ICheck
         }
     }
 
-    // 0 if the node does not report it.
+    // Returns the bytes in use from the node's memory budget, or 0 if that metric is unavailable.
     private static async Task<long> UsedAsync(string url)
     {
         const string Series = "quorate_memory_budget_used_bytes ";

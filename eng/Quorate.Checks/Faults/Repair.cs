@@ -26,8 +26,8 @@ internal sealed class Repair(CheckContext context) : ICheck
         var followers = cluster.Nodes.Where(node => node != leader).ToList();
         var damaged = followers[0];
 
-        // Wait for the followers to catch up, because replicating ten more values would exceed the traffic limit. The
-        // first checkpoint contains key0.
+        // Wait for the followers to catch up, so that leftover replication does not count toward the repair's traffic
+        // limit. Then wait for the first checkpoint, which contains key0.
         await cluster.WaitForHealthAsync(Patience);
         await Cluster.WaitAsync("checkpoint", Patience, () => damaged.HasCheckpoint(index: 1));
         await followers[1].StopAsync();

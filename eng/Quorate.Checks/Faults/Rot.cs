@@ -16,8 +16,8 @@ internal sealed class Rot(CheckContext context) : ICheck
     private const string MarkedKey = "marked";
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
 
-    // A negative offset counts from the end of what is written. Files that startup does not need, such as the log below
-    // the newest snapshot, may be damaged without a report.
+    // The kinds of damage to inject. A negative offset counts back from the end of the written data. A node need not
+    // report damage to files that startup does not need, such as the log before the newest snapshot.
     private static readonly Kind[] Kinds =
     [
         new("log, oldest segment", "wal*/*.wal", (path, _) => Flip(path, 4096 + 200))
@@ -84,7 +84,7 @@ internal sealed class Rot(CheckContext context) : ICheck
         var value = await MarkAsync(cluster, leader);
         if (kind.Pattern == Segments)
         {
-            // A node that stops deletes the segments of an unfinished checkpoint.
+            // Wait for the checkpoint to finish. If it were unfinished, the node would delete its segments on shutdown.
             var marked = (await cluster.WaitForStatusAsync(leader)).Commit;
             await Cluster.WaitAsync("checkpoint", Patience, () => hurt.HasCheckpoint(marked));
         }
@@ -131,7 +131,8 @@ internal sealed class Rot(CheckContext context) : ICheck
         writers.Start();
         await origin.WriteUntilTrimmedAsync(node, marked, Patience);
 
-        // As long as the first WAL segment exists, the node can rebuild everything from the log.
+        // Wait until the first WAL segment is deleted. Until then, the node could recover from the damage by replaying
+        // the whole log.
         await Cluster.WaitAsync("removal of the first WAL segment", Patience, () =>
             node.FindFiles("wal/0000000000000001.wal").Count == 0);
         await writers.StopAsync();
@@ -160,7 +161,8 @@ internal sealed class Rot(CheckContext context) : ICheck
         }
     }
 
-    // Otherwise a checkpoint may follow the next startup, and replace the damaged file.
+    // Stops the node once a checkpoint covers all applied entries. Otherwise the node might write a checkpoint after
+    // its next startup, which would replace the file that the check has damaged.
     private static async Task StopAfterCheckpointAsync(Cluster lone)
     {
         var node = lone.Nodes[0];
@@ -216,8 +218,9 @@ internal sealed class Rot(CheckContext context) : ICheck
             lost == 0 && kind.IsValue && await ReadAsync(lone, node, value));
     }
 
-    // A checkpoint that merges small segments may replace the root before the scrubber reads it. The new root has the
-    // same name if that checkpoint began before the first entry was applied.
+    // Waits until the node reports the damage. If a checkpoint that merges small segments replaces the snapshot root
+    // before the scrubber reads it, the new root is damaged too. Write times are compared as well as names, because a
+    // checkpoint that begins before any entry is applied reuses the old name.
     private static Task WaitForReportAsync(ClusterNode node, Kind kind, string value, string damaged)
     {
         var damagedAt = File.GetLastWriteTimeUtc(damaged);
@@ -311,7 +314,8 @@ internal sealed class Rot(CheckContext context) : ICheck
         .SkipWhile(static line => !line.Contains("damage", StringComparison.Ordinal))
         .Any(static line => line.Contains("Saved a snapshot", StringComparison.Ordinal));
 
-    // A member that has restarted with an empty log keeps its old files, and writes beside them: wal, then wal-2.
+    // Returns the generation number in a path: 1 for "wal", 2 for "wal-2". A member that restarts with an empty log
+    // keeps its old files and starts a new generation.
     private static int GenerationOf(ClusterNode node, string path)
     {
         var first = Path.GetRelativePath(node.Data, path).Split('/')[0];
@@ -331,7 +335,7 @@ internal sealed class Rot(CheckContext context) : ICheck
     internal static int Find(string path, string value) =>
         ReadAll(path).AsSpan().IndexOf(Encoding.ASCII.GetBytes(value));
 
-    // WAL segments are preallocated with zeros.
+    // Returns the file's length without trailing zeros, because WAL segments are preallocated with zeros.
     private static long WrittenBytes(string path) => ReadAll(path).AsSpan().LastIndexOfAnyExcept((byte)0) + 1;
 
     internal static void Flip(string path, long offset)

@@ -30,7 +30,7 @@ internal sealed class Security(CheckContext context) : ICheck
     private Metadata _root = [], _user = [];
     private int _requests;
 
-    // It can be created only after the certificates are issued.
+    // Created lazily, because the cluster's certificates must be issued first.
     private Cluster Cluster => field ??= context.NewCluster(nodes: 3, certificates: _live);
 
     public Task<string?> FindSkipReasonAsync() => Prerequisites.UnixAsync();
@@ -39,7 +39,7 @@ internal sealed class Security(CheckContext context) : ICheck
     {
         await _live.IssueAsync();
 
-        // The last rotation changes the CA, which every node and client trusts from the start.
+        // The last rotation switches to a second CA. Make every node and client trust that CA from the start.
         await _nextCa.IssueAsync();
         File.AppendAllText(_live.CaFile, File.ReadAllText(_nextCa.CaFile));
 
@@ -220,7 +220,7 @@ internal sealed class Security(CheckContext context) : ICheck
         var raging = storm.RunAsync(stop.Token);
         var (processor, clock) = (Cluster.ProcessorTime, Stopwatch.StartNew());
 
-        // Nodes cache correct passwords. This user is new to them, so its first login at each node needs a hash.
+        // Nodes cache verified passwords. The guest has not logged in yet, so each node must hash its password once.
         var logins = TimeLoginsAsync(Accounts.Guest, length);
         var stormy = await MeasureAsync(length);
         var stormyLogins = await logins;

@@ -143,7 +143,8 @@ internal sealed class Upgrade(CheckContext context) : ICheck
         bool IsNew(ClusterNode node) => ReferenceEquals(node.Build, context.Build);
     }
 
-    // The snapshot holds history on both sides of a compaction.
+    // Stops a follower until it needs a snapshot from the leader to catch up. The leader compacts meanwhile, so that
+    // the snapshot holds writes from both before and after a compaction.
     private async Task SendSnapshotAsync(ClusterNode from, ClusterNode to)
     {
         Check(await to.StopAsync(), $"{to.Name} did not stop cleanly");
@@ -169,7 +170,8 @@ internal sealed class Upgrade(CheckContext context) : ICheck
             || (Puts.Acknowledged >= wanted.Puts && _transactions >= wanted.Txns && _leases >= wanted.Leases));
     }
 
-    // Each round has an id of its own and goes to the next node. Nothing is expected of a call that fails.
+    // Repeats an operation until the load stops, each time with a unique id and at the next node. Failed calls are
+    // ignored.
     private async Task RepeatAsync(int worker, Func<GrpcChannel, long, Task> round)
     {
         for (var count = 1L; !_stopped; count++)
@@ -261,7 +263,8 @@ internal sealed class Upgrade(CheckContext context) : ICheck
         }
     }
 
-    // A linearizable read makes each member apply the revision that the first one has hashed.
+    // Compares all members' hashes at the first member's revision. A linearizable read before each hash ensures that
+    // the member has applied that revision.
     private async Task<bool> KeyHashesAgreeAsync()
     {
         var (revision, hashes) = (0L, new HashSet<uint>());

@@ -28,7 +28,9 @@ internal sealed class BlockingKeepAlive : IDisposable
         ]);
     }
 
-    /// <summary>Renews a lease and waits for the response. The first flow control window suffices for 1,000.</summary>
+    /// <summary>
+    /// Renews a lease and waits for the response. The initial flow control window is large enough for 1,000 renewals.
+    /// </summary>
     public void Renew(long id)
     {
         var request = Http2Wire.Message(new LeaseKeepAliveRequest { ID = id }.ToByteArray());

@@ -9,7 +9,9 @@ using static Quorate.Server.Tests.Grpc.Http2Wire;
 
 namespace Quorate.Checks;
 
-/// <summary>The greedy clients of one node. They keep their connections open until it is disposed.</summary>
+/// <summary>
+/// Clients that try to exhaust one node's memory. Their connections stay open until this object is disposed.
+/// </summary>
 internal sealed class GreedyLoad(string url) : IDisposable
 {
     public static readonly ByteString Value = ByteString.CopyFromUtf8(new string('x', 1 << 20));

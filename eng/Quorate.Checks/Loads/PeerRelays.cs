@@ -14,7 +14,9 @@ internal sealed class PeerRelays : IDisposable
     private readonly IReadOnlyList<ClusterNode> _nodes;
     private volatile ClusterNode? _cutOff;
 
-    /// <summary>Takes the Raft ports of nodes that have not started yet; they listen one port higher.</summary>
+    /// <summary>
+    /// Listens on each node's peer port, and moves the node to the next port. The nodes must not have started yet.
+    /// </summary>
     public PeerRelays(IReadOnlyList<ClusterNode> nodes)
     {
         _nodes = nodes;
@@ -59,7 +61,7 @@ internal sealed class PeerRelays : IDisposable
             var buffer = new byte[64 << 10];
             while (await from.ReadAsync(buffer, _ends.Token) is var length and > 0)
             {
-                // The handshake begins with the caller's own URL.
+                // Identify the connecting node by its peer URL, which it sends at the start of the handshake.
                 caller ??= _nodes.FirstOrDefault(node =>
                     node != called && buffer.AsSpan(0, length).IndexOf(Encoding.ASCII.GetBytes(node.PeerUrl)) >= 0);
                 while (_cutOff is { } cut && (cut == called || cut == caller))

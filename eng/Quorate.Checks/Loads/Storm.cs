@@ -27,7 +27,8 @@ internal sealed class Storm(Cluster cluster)
     /// <summary>Runs until it is canceled.</summary>
     public async Task RunAsync(CancellationToken stop)
     {
-        // A whole ClientHello costs the node a key exchange and a signature, so those connections are replaced often.
+        // Connections send no ClientHello, half of one, or a complete one. The last kind reconnects often, because each
+        // complete ClientHello costs the node a key exchange and a signature.
         var hello = await CaptureClientHelloAsync();
         (byte[] Sent, TimeSpan Held)[] kinds =
         [
@@ -81,7 +82,7 @@ internal sealed class Storm(Cluster cluster)
             var discarded = new byte[4096];
             while (await socket.ReceiveAsync(discarded, limit.Token) > 0)
             {
-                // The node's half of the handshake gets no reply.
+                // Discard the node's handshake messages without replying, so that the handshake stalls.
             }
         }
         catch (SocketException)

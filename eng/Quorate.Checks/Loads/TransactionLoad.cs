@@ -42,7 +42,8 @@ internal sealed class TransactionLoad(Cluster cluster)
     private static KeySpan ToSpan(TxnSpan span) =>
         new() { Key = CopyFromUtf8(span.Low), RangeEnd = CopyFromUtf8(span.High) };
 
-    // One attempt in twenty is abandoned at once, so that responses are also lost between faults.
+    // Retries a call until it gets a response. One attempt in twenty is canceled after 1 ms, so that some responses are
+    // lost even while no fault is being injected.
     private static async Task<T> PersistAsync<T>(Func<CallOptions, AsyncUnaryCall<T>> call)
     {
         while (true)

@@ -8,7 +8,8 @@ internal sealed class Campaign(string folder, string target)
 {
     public const string Harness = "Quorate.Fuzz.dll";
 
-    // Long enough for the harness to restart on a busy machine, and shorter than any wait of the server.
+    // An input that runs for this long counts as a hang. The limit lets the harness restart on a busy machine, but is
+    // shorter than any of the server's own timeouts.
     private const int HangMilliseconds = 8000;
 
     // Slightly more than the largest HTTP/2 frame.
@@ -70,7 +71,7 @@ internal sealed class Campaign(string folder, string target)
                 ["AFL_SKIP_BIN_CHECK"] = "1",
                 ["AFL_MAP_SIZE"] = "65536",
 
-                // A short run is better spent on mutations.
+                // Shorten calibration and skip input trimming, to leave more of a short run for trying mutations.
                 ["AFL_FAST_CAL"] = "1",
                 ["AFL_DISABLE_TRIM"] = "1",
 

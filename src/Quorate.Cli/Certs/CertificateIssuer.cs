@@ -74,7 +74,8 @@ internal sealed class CertificateIssuer(CertificateDirectory directory, DateTime
             return new(subject with { Hosts = HostsOf(subject, existing) }, CertificateAction.Kept, existing.NotAfter);
         }
 
-        // The key may have moved to its node. Renewal needs only the public half, which the old certificate has.
+        // The private key file may have been moved to the node's machine. Renewal needs only the public key, which the
+        // old certificate contains.
         var publicKey = key is null ? existing!.PublicKey : new PublicKey(key);
         subject = subject.Hosts.Count > 0 ? subject : subject with { Hosts = HostsOf(subject, existing) };
         var serial = existing is null ? SerialNumbers.New() : SerialNumbers.After(existing);

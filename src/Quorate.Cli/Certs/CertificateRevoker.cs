@@ -58,7 +58,8 @@ internal sealed class CertificateRevoker(CertificateDirectory directory, DateTim
         return certificate is not null && serials.Exists(one => certificate.SerialNumberBytes.Span.SequenceEqual(one));
     }
 
-    // Renames the key first. If only the key were left after an interruption, the next run would certify it again.
+    // Renames the key before the certificate. In the opposite order, an interruption could leave only the revoked key,
+    // and the next run would issue a new certificate for it.
     private void Retire(CertificateSubject subject)
     {
         string[] files = [directory.KeyFile(subject.FileStem), directory.CertificateFile(subject.FileStem)];

@@ -19,7 +19,7 @@ internal static class RevokeCommand
         };
         command.Validators.Add(result =>
         {
-            // Reject options before `revoke`, or `cert --client app revoke` would succeed and revoke nothing.
+            // Reject options before `revoke`. Otherwise `cert --client app revoke` would succeed and revoke nothing.
             if (command.Parents.OfType<Command>().SelectMany(static parent => parent.Options).FirstOrDefault(
                 option => option != path && result.GetResult(option) is { Implicit: false }) is { } misplaced)
             {

@@ -5,8 +5,9 @@ using System.Security.Cryptography.X509Certificates;
 namespace Quorate.Cli.Certs;
 
 /// <summary>
-/// A renewal keeps the key, so revoking a certificate must also revoke those that it replaced. Its serial number
-/// identifies them: it is a marker, the random serial number of the first certificate, and the number of renewals.
+/// Creates serial numbers from which those of a certificate's predecessors can be derived. A renewal keeps the key, so
+/// revoking a certificate must revoke its predecessors too. A renewal's serial number consists of a marker, the first
+/// certificate's random serial number, and the renewal count.
 /// </summary>
 internal static class SerialNumbers
 {

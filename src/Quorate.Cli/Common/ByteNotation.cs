@@ -93,7 +93,10 @@ internal sealed class ByteNotation
             : default(KeyRange?);
     }
 
-    /// <summary>Formats keys as completions. If one needs quotes, all get them; folders get no closing quote.</summary>
+    /// <summary>
+    /// Formats keys for tab completion. If any key needs quotes, all are quoted. A key that ends with a slash gets no
+    /// closing quote, so that the user can keep typing.
+    /// </summary>
     public IReadOnlyList<string> Completions(string begun, IReadOnlyList<Bytes> keys) =>
         keys.Select(WordOf).Append(begun).Any(word => word.StartsWith('"'))
             ? [.. keys.Select(key => QuotedBytes.Write(key.Span, _isHexadecimal)[..^(key.Span[^1] == '/' ? 1 : 0)])]

@@ -15,7 +15,10 @@ internal static class ClientVariables
         "DEST_INSECURE_TRANSPORT", "DEST_INSECURE_SKIP_TLS_VERIFY", .. Secrets, .. Users,
     ];
 
-    /// <summary>The first form of a variable that is not blank, with its untrimmed value; null if neither is.</summary>
+    /// <summary>
+    /// Returns the name and untrimmed value of the QUORATE_ variable, or of etcdctl's if that one is blank; null if
+    /// both are blank.
+    /// </summary>
     public static (string Name, string Value)? Find(CliContext context, string name)
     {
         foreach (var prefix in Prefixes)

@@ -44,8 +44,8 @@ internal sealed record ConnectionOptions
     public bool StaysWithEndpoint { get; init; }
 
     /// <summary>
-    /// Whether the command leaves a stalled node early even with a long timeout, because it only reads or must keep a
-    /// lease or a watch alive.
+    /// Whether to switch from a stalled node to another endpoint early, even if the timeout is long. It is set for
+    /// commands that only read, or that must keep a lease or a watch alive.
     /// </summary>
     public bool FailsOverEarly { get; init; }
 

@@ -10,7 +10,7 @@ internal static class Duration
     /// <summary>Describes the valid values, to follow "is not" in an error message.</summary>
     public const string Expected = "a duration such as 250ms, 5s or 1m30s (at most 7d)";
 
-    // Timers accept about 24 days, and some of them run for the sum of several timeouts.
+    // Well below the timers' limit of about 24 days, because some timers are set to the sum of several timeouts.
     private static readonly TimeSpan TimeoutMax = TimeSpan.FromDays(7);
 
     /// <summary>Parses a timeout.</summary>

@@ -82,8 +82,8 @@ internal sealed class LineReader(Stream input)
         }
     }
 
-    // CR, LF, CR LF and CR CR LF (a file converted twice) each end one line. The first CR ends it at once; what
-    // further ones mean depends on the character after them.
+    // CR, LF, CR LF and CR CR LF (from a file converted twice) each end one line. The first CR ends the line at once.
+    // Further CRs are only counted until the next character shows whether they belong to the same line ending.
     private void Append(char character)
     {
         if (character == '\r')

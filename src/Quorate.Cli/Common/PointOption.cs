@@ -26,7 +26,10 @@ internal static class PointOption
         },
     };
 
-    /// <summary>Finds a point of two words without quotes, whose second word would silently become a key.</summary>
+    /// <summary>
+    /// Returns an error for each option value that is an unquoted two-word time, such as a date and a time of day. The
+    /// parser would silently treat the second word as a key.
+    /// </summary>
     public static IEnumerable<string> FindUnquoted(Command command, IEnumerable<string> args)
     {
         string[] words = [.. args.TakeWhile(static arg => arg != "--").SelectMany(static arg => arg.Split('=', 2))];

@@ -14,7 +14,7 @@ internal static class ProcessSetup
 
     /// <summary>
     /// A script starts <c>quorate serve &amp;</c> with SIGINT ignored, and .NET then installs no handler for it. Call
-    /// this before the console is first used, which is when the runtime looks.
+    /// this before the console is first used, which is when the runtime checks whether the signal is ignored.
     /// </summary>
     public static void EnableSigint(string[] args)
     {

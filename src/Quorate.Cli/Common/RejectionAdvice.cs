@@ -55,7 +55,7 @@ internal static class RejectionAdvice
         "no_such_voter" => "; run `quorate member list` to see the voters",
         _ when fault.IsAboutSecurity => ForSecurity(fault),
 
-        // Add advice only if the node has not. It appends its own if it knows the cause, such as quota or memory.
+        // The node appends its own advice if it knows the cause, such as quota or memory. Add ours only if it has not.
         "no_space" when !fault.Message.Contains("space exceeded; ", StringComparison.Ordinal) =>
             "; free up disk space on that node",
         "internal" => "; see that node's log for the cause",

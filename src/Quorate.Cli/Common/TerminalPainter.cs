@@ -41,7 +41,8 @@ internal sealed class TerminalPainter : IDisposable
             var line = frame.Lines[row];
             if (row >= _shown.Length || _shown[row] != line)
             {
-                // After a full line the cursor is still on the last character, which erasing would remove.
+                // Erase the rest of the row only if the text does not fill it. In a full row the cursor stays on the
+                // last character, which would be erased.
                 text.Append(At(row, 0)).Append(line.Painted(_context.HasColor))
                     .Append(line.Text.Length < _size.Columns ? EraseRest : "");
             }

@@ -43,7 +43,8 @@ internal sealed class YamlReader
         }
     }
 
-    // The library gives some errors no position, and does not name the characters that come from editors and pasting.
+    // Finds the line and the cause of a parse error. YamlDotNet gives some errors no position, and does not point out
+    // stray characters that an editor or pasting has introduced.
     private (long Line, string Cause) Locate(Exception fault, string text)
     {
         var stoppedAt = _scanner.CurrentPosition.Line;

@@ -6,7 +6,10 @@ namespace Quorate.Cli.Ctl;
 /// <summary>Opens and commits transactions with the retries that a command's options allow.</summary>
 internal static class CallTransactions
 {
-    /// <summary>Each attempt is a new transaction, so that waiting for an election does not use up its time.</summary>
+    /// <summary>
+    /// Opens a transaction. Each retry creates a new one, so that waiting for an election does not count toward the
+    /// transaction's time limit.
+    /// </summary>
     public static Task<ITransaction> OpenAsync(
         this ClientCall call, TransactionOptions options, CancellationToken cancellationToken) =>
         call.AskAsync(

@@ -184,7 +184,8 @@ internal sealed class ClientCall : IAsyncDisposable
         }
     }
 
-    // A gRPC error does not show whether the port is a client port or whether the node is in a cluster. HTTP does.
+    // Probes the endpoint over HTTP to get a more specific error. Unlike a gRPC error, the HTTP response shows whether
+    // the port is a client port and whether the node belongs to a cluster.
     private async Task<QuorateException> DiagnoseAsync(QuorateException fault, CancellationToken cancellationToken)
     {
         var isUnreachable = fault.Reason == QuorateErrorReason.Unreachable;

@@ -77,7 +77,7 @@ internal sealed class ClientOptions
         }
     }
 
-    /// <summary>Whether the command can print fields although it prints no keys.</summary>
+    /// <summary>Whether the command supports the "fields" output format even though it prints no keys.</summary>
     public bool HasFields { get; init; }
 
     /// <inheritdoc cref="ConnectionOptions.FailsOverEarly"/>

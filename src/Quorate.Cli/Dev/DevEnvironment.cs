@@ -52,7 +52,7 @@ internal sealed class DevEnvironment
     /// <summary>The variables that configure all nodes.</summary>
     public IReadOnlyList<string> Applied { get; }
 
-    /// <summary>The lines that name both kinds at startup.</summary>
+    /// <summary>The startup messages that list the ignored and the applied variables.</summary>
     public IEnumerable<string> Describe(int nodes = NodeCount.Default)
     {
         if (Ignored.Count > 0)

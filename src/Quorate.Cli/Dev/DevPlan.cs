@@ -19,7 +19,7 @@ internal sealed class DevPlan
 {
     private const int PortStep = 10;
 
-    // The first three are those of etcd's own local cluster. The rest stay below Linux's ephemeral ports.
+    // The first three ports match etcd's example of a local cluster. The rest stay below Linux's ephemeral range.
     private static readonly int[] DefaultClientPorts = [2379, 22379, 32379, 32389, 32399, 32409, 32419];
 
     public DevPlan(string directory, int? portBase, bool usesTls = false, int nodes = NodeCount.Default)

@@ -105,7 +105,7 @@ internal sealed class ServeHelp(HelpAction usual) : SynchronousCommandLineAction
         Wrap(output, first.PadRight(FlagWidth), description);
     }
 
-    // A default stays on one line if it fits.
+    // Wraps help text between words, but keeps "[default: ...]" on one line if it fits.
     private static void Wrap(TextWriter output, string first, string text)
     {
         var parts = text.Split(" [default: ");

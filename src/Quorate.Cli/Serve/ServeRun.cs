@@ -52,7 +52,8 @@ internal sealed class ServeRun(ServeSettings start, bool verbose, TextWriter err
             await Task.WhenAny(server.Stopped, guest ?? parentGone);
             if (guest is not null)
             {
-                // Let the guest finish its output. Its result is read after the node has stopped.
+                // Let the accompanying task, such as the shell, finish its output. Its result is read after the node
+                // has stopped.
                 await stop.CancelAsync();
                 await Task.WhenAny(guest);
             }

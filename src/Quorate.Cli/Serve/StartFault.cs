@@ -42,7 +42,8 @@ internal static class StartFault
             .Concat(TakenPorts("metrics", settings.Node.ListenMetricsUrls))
             .ToArray();
 
-        // Mention a data directory that is in use: if this node is already running, other ports would not help.
+        // Also report if the data directory is in use. The node is then already running, and choosing other ports would
+        // not help.
         return taken.Length == 0 ? fault.Message
             : !settings.Node.InMemory && OpenFiles.FindUser(settings.DataDirectory) is not null
                 ? $"{string.Join("; ", taken)}. Also, {DirectoryInUse(settings.DataDirectory)}"

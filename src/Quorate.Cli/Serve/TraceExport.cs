@@ -9,7 +9,9 @@ using Quorate.Server;
 
 namespace Quorate.Cli.Serve;
 
-/// <summary>Sends the node's spans to a collector. They wait in a bounded queue, and no request waits for it.</summary>
+/// <summary>
+/// Sends the node's spans to a collector through a bounded queue, so that exporting never blocks a request.
+/// </summary>
 internal static class TraceExport
 {
     /// <summary>Starts exporting; disposing sends what is left.</summary>
@@ -29,7 +31,7 @@ internal static class TraceExport
             .Build();
     }
 
-    // The library drops a failed batch silently. Only the export thread calls this.
+    // Logs failed batches, which the library would drop silently. Only the export thread calls this class.
     private sealed class LoggingExporter(OtlpExporterOptions options, ILogger logger) : OtlpTraceExporter(options)
     {
         private const int WarningPauseMilliseconds = 60_000;

@@ -90,7 +90,8 @@ internal sealed class ReplCompletion(ReplCommands commands, ReplSession session)
         var found = new List<Bytes>();
         while (found.Count < KeysMax)
         {
-            // End a truncated list with the range's last key, so that the list's common prefix holds for all keys.
+            // If the list is about to be full, end it with the range's last key. Tab completion inserts the list's
+            // common prefix, which must also be a prefix of the omitted keys.
             var next = new ScanOptions { Limit = 1, KeysOnly = true, IsReverse = found.Count == KeysMax - 1 };
             if (await view.ScanAsync(keys, next, cancellationToken).FirstOrDefaultAsync(cancellationToken)
                 is not { Key: var key })

@@ -29,15 +29,16 @@ internal sealed class ReplLoop(ReplSession session, ReplCommands commands)
     /// <exception cref="CommandException">The syntax is invalid.</exception>
     public static ParseResult Parse(ReplCommand command, IReadOnlyList<ReplWord> words)
     {
-        // The command's name is put back below. The parser drops a first word that equals the name, and would otherwise
-        // drop a key of that name.
+        // The parser drops a first word that equals the command's name. The name is therefore prepended again below, so
+        // that a key with the same name is not dropped instead.
         string[] args = [.. command.ArgumentsOf([.. words.Skip(1)])];
         if (args.Length > 0 && command.Syntax.Subcommands.Count > 0 && !args[0].StartsWith('-'))
         {
             args[0] = args[0].ToLowerInvariant();
         }
 
-        // Prepend the name only if the parser will drop it. It compares file names, and on Windows \timing is a path.
+        // The parser drops the name only if it is a plain file name, so prepend it only then. On Windows, \timing
+        // counts as a path.
         string[] typed = Path.GetFileName(command.Syntax.Name) == command.Syntax.Name
             ? [command.Syntax.Name, .. args]
             : args;
@@ -94,7 +95,7 @@ internal sealed class ReplLoop(ReplSession session, ReplCommands commands)
         }
         catch (CommandException) when (_passwords.MayHoldPassword(line))
         {
-            // A mistyped command name is still reported as such.
+            // Look up the command first, so that a mistyped name still gets the "unknown command" error.
             var name = ReplParser.Split(line).First()[0];
             _ = name.All(char.IsAsciiLetter) ? commands.Find(name) : null;
             throw new CommandException(

@@ -25,8 +25,8 @@ internal sealed class ReplPrompt(ReplSession session)
         : $"{_member}{(session.Transactions.Current is null ? "" : " tx")}> ";
 
     /// <summary>
-    /// Updates the prompt before a line is read, which may take as long as any request. It skips a member that was
-    /// unreachable last time; <see cref="FollowWhileAsync"/> detects when that is back.
+    /// Queries the member to update the prompt, which may take as long as any request. The query is skipped if the
+    /// member was unreachable last time; <see cref="FollowWhileAsync"/> detects when it is reachable again.
     /// </summary>
     public Task UpdateAsync(CancellationToken cancellationToken) =>
         session.Settings.IsKvMode || _isUnreachable ? Task.CompletedTask : LookAsync(cancellationToken);

@@ -185,7 +185,8 @@ internal sealed class HttpCalls(Caller caller, QuorateClientOptions options)
         }
     }
 
-    // If the login fails for another reason than the password, the request itself may still succeed, or explain why.
+    // If the login call returns an error other than invalid credentials, fall back to basic authentication. The admin
+    // request itself may still succeed, or return a more useful error.
     private async Task<Login> LogInAsync(
         Endpoint endpoint, Session session, CancellationToken deadline, CancellationToken cancellationToken)
     {

@@ -25,7 +25,7 @@ internal sealed class ProgressRate
         }
     }
 
-    /// <summary>How long the rest takes at this rate; null when that is unknown.</summary>
+    /// <summary>Estimates the time that the remaining work takes at the current rate; null if it is unknown.</summary>
     public TimeSpan? TimeFor(long rest) =>
         rest / PerSecond is { } seconds && seconds <= Longest.TotalSeconds ? TimeSpan.FromSeconds(seconds) : null;
 }

@@ -45,7 +45,8 @@ internal sealed class LineEditor(IEnumerable<string>? history = null, int charsM
 
     public EditResult Press(ConsoleKeyInfo key)
     {
-        // Type-ahead input has a line feed, which is reported as Ctrl-Enter.
+        // Accept Enter with any modifier. If it was typed before the prompt appeared, it arrives as a line feed, which
+        // the console reports as Ctrl-Enter.
         if (key.Key == ConsoleKey.Enter)
         {
             return EditResult.Entered;

@@ -11,7 +11,7 @@ internal static class CheckCommand
 {
     private const string MemoryMetric = "process_resident_memory_bytes ";
 
-    // Gives the lines to print, of which the last begins with PASS if the check has passed.
+    // Runs a check and returns the lines to print. The last line begins with PASS if the check passed.
     private delegate Task<string[]> Check(
         ParseResult parsed, ClientCall call, CheckLoad load, string prefix, CancellationToken stop);
 

@@ -136,8 +136,9 @@ internal sealed class ClusterSurvey(IAdminClient admin, TimeProvider time)
             new(endpoint, Status: null, new QuorateException(QuorateErrorReason.Unreachable, why));
     }
 
-    // A client URL may be unusable from here although the member is running. Its peers know, but only a contact made
-    // after our attempt failed proves it: an earlier one may be the last heartbeat of a member that has just died.
+    // Asks a reachable member whether the members that did not respond to us are running, since their client URLs may
+    // just be unreachable from this machine. Only contact after our failed attempt counts, because an earlier heartbeat
+    // may have come from a member that has died since.
     private async Task<NodeReport[]> ConfirmAsync(NodeReport[] members, CancellationToken cancellationToken)
     {
         var witness = members.Select(member => member.Status)
@@ -158,8 +159,9 @@ internal sealed class ClusterSurvey(IAdminClient admin, TimeProvider time)
         });
     }
 
-    // A leader hears from all members; a follower from its leader. A follower also has a connection to every other
-    // member, which closes when that member exits or stops sending keep-alives.
+    // Returns the members that the witness node is in contact with. A leader gets messages from all members. A follower
+    // gets them only from the leader, but also has a connection to every other member, which closes when that member
+    // exits or stops sending keep-alives.
     private async Task<(string[] Heard, string? Leader)> RecentContactsAsync(
         NodeStatus witness, long withinMs, CancellationToken cancellationToken)
     {

@@ -17,7 +17,7 @@ internal sealed class QuorumReport
         (Voters, Up) = (voters.Length, voters.Count(IsUp));
         Down = [.. members.Where(member => !IsUp(member) && !member.IsUnstarted).Select(member => member.Name)];
 
-        // While there is a leader, a member that responds but knows of none is cut off from the others.
+        // If the cluster has a leader, a member that reports no leader is partitioned, so it counts as down.
         bool IsUp(NodeReport member) => member.IsAliveIndirectly
             || (member.Status is { } status && (leader is null || !string.IsNullOrEmpty(status.Leader?.Name)));
     }
@@ -34,7 +34,8 @@ internal sealed class QuorumReport
     /// <summary>The names of the voters and learners that are down.</summary>
     public IReadOnlyList<string> Down { get; }
 
-    // A leader steps down when it loses its majority, so a leader that we cannot query still implies a quorum.
+    // If a follower confirms a leader that we cannot reach, assume a quorum: without one, that leader would have
+    // stepped down.
     public bool HasQuorum => Leader is not null && (Up >= Needed || _isLeaderUnreachable);
 
     /// <summary>The machine-readable state.</summary>

@@ -45,7 +45,7 @@ internal sealed class ClusterCompletions(string[] words, CliContext context)
                 : $"{member.Id:x16}"));
     });
 
-    /// <summary>The users or the roles, whichever the argument names.</summary>
+    /// <summary>Lists user names or role names, depending on which the argument expects.</summary>
     public Task<List<string>> NamesAsync(Symbol argument) => AskAsync(
         async (client, found, limit) => found.AddRange(await AuthCall.ListNamesAsync(client, argument, limit)));
 

@@ -6,7 +6,7 @@ namespace Quorate.Cli.Ctl.Dumps;
 /// <summary>A put of one key, or a delete if there is no value.</summary>
 internal readonly record struct DumpWrite(KeyRange Keys, byte[]? Value)
 {
-    /// <summary>The most that a deleted or read range adds to a commit.</summary>
+    /// <summary>The maximum number of bytes that deleting or reading a range adds to a commit.</summary>
     public static long SizeOf(KeyRange keys, TransactionLimits limits) =>
         limits.ItemBytes + keys.Key.Length + (keys.IsOneKey ? keys.Key.Length + 1 : keys.End.Length);
 
@@ -25,7 +25,7 @@ internal sealed class DumpBatches(TransactionLimits limits, long count, long byt
 
     public bool IsAtomic => bytes <= limits.CommitBytes;
 
-    /// <summary>The start of the error for writes that must be atomic and are not.</summary>
+    /// <summary>The error text for writes that must be atomic but do not fit into one transaction.</summary>
     public string TooLarge =>
         $"it does not fit into one transaction, whose limit is {limits.CommitBytes} bytes; to load it in batches, omit "
         + "--atomic";
@@ -56,7 +56,8 @@ internal sealed class DumpBatches(TransactionLimits limits, long count, long byt
         var (removes, puts, size) = (new List<KeyRange>(), new List<(Bytes, Bytes)>(), 0L);
         foreach (var write in writes)
         {
-            // Keep a delete of all keys in one batch with the first put, so that it fails too if puts are rejected.
+            // A batch without puts may grow to the commit limit. This keeps a delete of all keys in the same batch as
+            // the first put, so the store is not wiped if the cluster rejects puts.
             if (size > 0 && size + write.SizeIn(limits) > (puts.Count == 0 ? limits.CommitBytes : bytesMax))
             {
                 yield return new WriteBatch { Removes = removes, Puts = puts };

@@ -1,11 +1,14 @@
 namespace Quorate.Cli.Ctl.Dumps;
 
-/// <summary>What reading a file has found besides its pairs.</summary>
+/// <summary>The warnings and other findings collected while a dump file is read.</summary>
 internal sealed class DumpNotes
 {
     private readonly OrderedDictionary<string, long> _warnings = [];
 
-    /// <summary>Why the file must not decide which keys are deleted; null if it may.</summary>
+    /// <summary>
+    /// Why the file may lack some keys, which makes it unsafe to delete the keys that it lacks; null if it appears
+    /// complete.
+    /// </summary>
     public string? Incomplete { get; set; }
 
     public IEnumerable<string> Warnings => _warnings.Select(warning => $"line {warning.Value}: {warning.Key}");

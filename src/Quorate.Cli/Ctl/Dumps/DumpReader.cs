@@ -8,7 +8,7 @@ namespace Quorate.Cli.Ctl.Dumps;
 /// <summary>One key of a file, and the line on which it begins.</summary>
 internal readonly record struct DumpPair(byte[] Key, byte[] Value, long Line);
 
-/// <summary>How to read a file. What is null is detected.</summary>
+/// <summary>How to read a dump file. A null format or encoding is detected automatically.</summary>
 internal sealed record DumpOptions(DumpFormat? Format, RecordEncoding? Encoding)
 {
     /// <summary>
@@ -75,7 +75,10 @@ internal sealed class DumpReader
             : size;
     }
 
-    /// <summary>After the first pass: prints the warnings, and rejects a file that is unsafe to delete by.</summary>
+    /// <summary>
+    /// Prints the warnings of the validation pass. If keys missing from the file are to be deleted, it rejects a file
+    /// that is incomplete or whose format was only guessed.
+    /// </summary>
     /// <param name="deletingFlag">The flag that deletes the keys that the file lacks, if it was given.</param>
     public void Accept(string? deletingFlag)
     {

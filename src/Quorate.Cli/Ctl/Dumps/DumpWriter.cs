@@ -16,7 +16,7 @@ internal sealed class DumpWriter(ClientCall call, DumpFormat format)
 
     public DumpFormat Format => format;
 
-    /// <summary>Whether only binary JSON records are in base64.</summary>
+    /// <summary>Whether JSON records are written as plain text, with base64 only for binary data.</summary>
     public bool AsText
     {
         get;

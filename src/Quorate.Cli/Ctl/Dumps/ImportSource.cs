@@ -10,7 +10,7 @@ namespace Quorate.Cli.Ctl.Dumps;
 /// <param name="Start">Its first bytes in a dry run; otherwise empty.</param>
 internal sealed record ValueDigest(UInt128 Hash, int Length, byte[] Start);
 
-/// <summary>The pairs of a file under the keys that they get in the store.</summary>
+/// <summary>Reads a file's key/value pairs, and maps each key to the key that it will have in the store.</summary>
 internal sealed class ImportSource(DumpReader reader, byte[] prefix, byte[]? stripped, bool isDryRun)
 {
     private const int PreviewBytes = 1024;

@@ -13,7 +13,7 @@ internal sealed class Importer(ClientCall call, DumpReader reader, ImportSource 
     private static readonly TransactionOptions Options =
         new() { TimeLimit = Timeout.InfiniteTimeSpan, Label = "import" };
 
-    /// <summary>Where keys that the file lacks are deleted; null for nowhere.</summary>
+    /// <summary>The range in which keys that are missing from the file are deleted; null to delete none.</summary>
     public KeyRange? Pruned { get; init; }
 
     public bool IsDryRun { get; init; }
@@ -53,7 +53,8 @@ internal sealed class Importer(ClientCall call, DumpReader reader, ImportSource 
             var fitsWithReads = bytes + plan.Reads.Sum(keys => DumpWrite.SizeOf(keys, limits)) <= limits.CommitBytes;
             if (!fitsWithReads)
             {
-                // End the transaction first, because its reservation, if it has one, would block our own batches.
+                // End the transaction first. If it has priority, it has reserved its keys and would block our own
+                // batches.
                 await transaction.DisposeAsync();
             }
 

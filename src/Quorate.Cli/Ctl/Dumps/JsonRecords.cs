@@ -76,7 +76,7 @@ internal sealed class JsonRecords(JsonTokens json, DumpOptions options, DumpNote
         }
     }
 
-    // Null if a response has no such field.
+    // Reads the records in one field of an API response. Returns null if the field is not a known response field.
     private IEnumerable<JsonRecord>? ReadResponsePart(JsonField field)
     {
         switch (field.Type is JsonTokenType.StartArray or JsonTokenType.StartObject ? field.Name : null)

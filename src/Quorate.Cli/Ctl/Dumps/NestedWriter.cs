@@ -34,8 +34,8 @@ internal static partial class NestedWriter
         yaml.Emit(new StreamEnd());
     }
 
-    // A name cannot have both a value and children, so "a" and "a/b" stay side by side. Names under "<<" stay flat too,
-    // because YAML treats that as a merge key.
+    // A name cannot have both a value and children, so if "a" has a value, "a/b" is written as a flat name next to it.
+    // Names under "<<" stay flat too, because YAML treats that as a merge key.
     private static JsonNode Nest(IEnumerable<Setting> settings, int depth)
     {
         var children = new OrderedDictionary<string, JsonNode?>();

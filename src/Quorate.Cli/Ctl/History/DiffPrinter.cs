@@ -37,7 +37,7 @@ internal sealed class DiffPrinter(ClientCall call)
         PrintLines(lines ?? []);
     }
 
-    // Null unless a text of several lines has changed.
+    // Returns a line diff if both values are text, they differ, and either has several lines; otherwise null.
     private static List<(char Mark, string Text)>? CompareLines(KeyValue? before, KeyValue? after) =>
         before is not null && after is not null && before.Value != after.Value
         && PlainText.Of(before.Value.Span) is { } old && PlainText.Of(after.Value.Span) is { } now

@@ -14,7 +14,10 @@ internal static class EditCalls
 
     public static Option<bool> DryRun() => new(DryRunFlag) { Description = "Show the differences and change nothing." };
 
-    /// <summary>Makes the call. A conflict gets the HTTP API's code, not that of a lost transaction.</summary>
+    /// <summary>
+    /// Runs a revert, copy or move. A conflict is reported with the code "conflict", as in the HTTP API, instead of
+    /// "transaction_lost".
+    /// </summary>
     public static async Task<EditAnswer> EditAsync(
         this ClientCall call, Func<IHistoryClient, Task<EditAnswer>> edit, CancellationToken cancellationToken)
     {

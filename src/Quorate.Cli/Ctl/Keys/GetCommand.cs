@@ -10,7 +10,7 @@ internal static class GetCommand
 {
     public const string Name = "get";
 
-    // Nobody reads a longer table as a whole, so larger results are printed in parts as they arrive.
+    // The most keys that are printed as a single table. Larger results are printed in parts as they arrive.
     private const int TableKeysMax = 1_000;
     private const int PartKeysMax = 100;
 

@@ -60,7 +60,8 @@ internal static class PutCommand
         }
         catch (QuorateException fault) when (fault.IsRejection)
         {
-            // Best effort, since the lease expires anyway. After an unknown outcome, revoking could delete the key.
+            // The put was rejected, so revoke its unused lease. Errors are ignored, since the lease expires anyway. If
+            // the put's outcome is unknown, the lease is kept, because revoking it could delete the key.
             Task revoking = call.Client.Lease.RevokeAsync(lease.Id, cancellationToken);
             await revoking.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             throw;

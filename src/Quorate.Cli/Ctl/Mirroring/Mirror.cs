@@ -37,7 +37,8 @@ internal sealed class Mirror(ClientCall source, Bytes prefix, MirrorWriter write
         await foreach (var answer in source.StreamAsync(
             client => client.Watch.WatchAsync(_keys, from, cancellationToken), cancellationToken))
         {
-            // Advance on progress notifications too, or the resume revision of an idle prefix would get compacted.
+            // Advance on progress notifications too. Otherwise the resume revision of an idle prefix would get
+            // compacted.
             if (answer.Events.Count == 0)
             {
                 _next = Math.Max(_next, answer.Header.Revision + 1);

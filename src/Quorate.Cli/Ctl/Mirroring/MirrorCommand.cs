@@ -49,8 +49,9 @@ internal sealed class MirrorCommand(CliContext context)
         return command;
     }
 
-    // Grants a temporary lease on one side and looks for it on the other. Comparing addresses proves nothing, and
-    // separate clusters that were started with the same flags have the same id.
+    // Detects whether source and destination are the same cluster, by granting a lease at the destination and looking
+    // it up at the source. Addresses prove nothing, and neither do cluster ids: separate clusters that were started
+    // with the same flags have the same id.
     private static async Task<bool> AreOneClusterAsync(ClientCall source, ClientCall other, CancellationToken stop)
     {
         await using var mark = await other.AskAsync(client => client.Lease.KeepNewAsync(ElectionWait, stop), stop);

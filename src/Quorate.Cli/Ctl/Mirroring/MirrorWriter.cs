@@ -24,7 +24,8 @@ internal sealed class MirrorWriter(ClientCall destination, int prefixBytes, byte
         }
     }
 
-    // A revision can change a key twice, but a transaction may not name it twice: the last change is what counts.
+    // Keeps only the last change of each key: a revision can change a key twice, but a transaction cannot write it
+    // twice.
     private IEnumerable<Txn> Pack(IEnumerable<WatchEvent> changes)
     {
         var (operations, bytes) = (new List<Op>(), 0);

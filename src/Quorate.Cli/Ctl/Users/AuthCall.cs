@@ -52,7 +52,7 @@ internal sealed class AuthCall(ParseResult parsed, ClientCall call, Cancellation
     public static bool NamesUserOrRole([NotNullWhen(true)] Symbol? argument) =>
         argument is Argument { Name: UserArgument or RoleArgument };
 
-    /// <summary>The users or the roles, whichever the argument names.</summary>
+    /// <summary>Lists user names or role names, depending on which the argument expects.</summary>
     public static async Task<IReadOnlyList<string>> ListNamesAsync(
         IQuorateClient client, Symbol argument, CancellationToken cancellationToken) => argument.Name == UserArgument
         ? (await client.Auth.ListUsersAsync(cancellationToken)).Users

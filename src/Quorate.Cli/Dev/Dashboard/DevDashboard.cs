@@ -80,7 +80,8 @@ internal sealed class DevDashboard : IHttpApplication<HttpContext>, IDisposable
         Socket? socket = null;
         try
         {
-            // Two sockets can be bound to one port. Only listening shows which of them has it.
+            // Listen right away: binding may succeed on a port that another socket has bound, and only listening then
+            // detects the conflict.
             socket = ListenUrl.Bind(new IPEndPoint(IPAddress.Loopback, port));
             socket.Listen();
             return socket;

@@ -30,7 +30,7 @@ internal sealed class PrefixUsage(byte[]? prefix)
     /// <param name="limit">How many groups to return, followed by the sum of the others; 0 returns all.</param>
     public static List<PrefixUsage> Measure(IEnumerable<KeyVersion> history, byte[] under, long depth, int limit)
     {
-        // There may be as many groups as keys, so the smaller ones are added up along the way.
+        // There may be as many groups as keys. To bound memory, periodically merge all but the largest into one total.
         var (largest, others) = (new List<PrefixUsage>(), new PrefixUsage(null));
         foreach (var group in Group(history, under, depth))
         {
@@ -89,7 +89,8 @@ internal sealed class PrefixUsage(byte[]? prefix)
         }
     }
 
-    // A leading slash ends no segment. A key with no further slash is a group of its own.
+    // Returns the length of the prefix that the key is grouped under. A slash at `start` is not a separator. A key with
+    // no later slash forms its own group.
     private static int PrefixLength(ReadOnlySpan<byte> key, int start, long depth)
     {
         var (length, at) = (key.Length, start + 1);

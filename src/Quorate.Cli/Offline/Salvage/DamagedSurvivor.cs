@@ -26,7 +26,7 @@ internal static class DamagedSurvivor
 
         plan.AddDoubts(damage.Select(static finding => $"{finding}; no current value is lost"));
 
-        // Compact the damaged history. Clients resume from revisions that they know, and must get an error instead of
+        // Compact the damaged history, so that a client that resumes from one of its revisions gets an error instead of
         // wrong data.
         if (state.Losses.Lost.Max(static lost => lost.SupersededAt) is { } revision)
         {

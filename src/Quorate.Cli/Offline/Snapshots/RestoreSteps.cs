@@ -19,8 +19,8 @@ internal static class RestoreSteps
                 $"If the node does not run as root, first run: {ShellLine.Of("chown", ["-R", "USER:", directory])}");
         }
 
-        // The line may end up in a service file. Without "existing" it would bootstrap a second, empty cluster after
-        // the loss of the directory.
+        // The user may copy this command into a service file. Without "existing", the node would bootstrap a second,
+        // empty cluster if its data directory were ever lost.
         string[] start =
         [
             "serve", "--name", member.Name, "--data-dir", directory,

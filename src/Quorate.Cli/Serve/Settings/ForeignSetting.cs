@@ -12,7 +12,9 @@ internal sealed record ForeignSetting(string Name)
     /// <summary>Why startup fails if the setting is in use; null if it is safe to ignore.</summary>
     public ForeignDemand? Demand { get; init; }
 
-    /// <summary>Where data goes instead, for a setting that would have changed that.</summary>
+    /// <summary>
+    /// For an ignored setting that selects where data is written, a warning that says where Quorate writes it.
+    /// </summary>
     public string? Warning { get; init; }
 
     /// <summary>The values that match what Quorate does anyway, besides an empty one and <c>false</c>.</summary>

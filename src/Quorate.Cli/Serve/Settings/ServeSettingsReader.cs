@@ -58,7 +58,8 @@ internal sealed class ServeSettingsReader(
         }
     }
 
-    // This runs before the name is derived from the address, since such a name is not in --initial-cluster.
+    // Call this before a default node name is derived from the peer address. It looks the node up by name in
+    // --initial-cluster, which does not contain derived names.
     private void ResolvePeerUrls()
     {
         const string flag = "initial-advertise-peer-urls";
@@ -98,7 +99,8 @@ internal sealed class ServeSettingsReader(
             $"{raw.SourceOf("name")} is longer than {NameBytesMax} bytes");
         raw.Require(!name.Any(char.IsControl), $"{raw.SourceOf("name")} has a control character, such as a line break");
 
-        // If trimming changed the name, let the directory's name override it: earlier versions stored it untrimmed.
+        // The name stored in the data directory overrides a default name. It also overrides a name that had to be
+        // trimmed, because an existing directory may hold the untrimmed form.
         _node.NameIsAssumed = raw.Find("name") is not { } given
             || (given.Written != given.Text && !given.Written.Any(char.IsControl));
     }
@@ -191,8 +193,9 @@ internal sealed class ServeSettingsReader(
         return cluster;
     }
 
-    // Whether this node is new to the cluster, as when a StatefulSet is scaled up and its pods share one member list. A
-    // node whose name is just mistyped advertises a listed URL, or none.
+    // Whether a node that is missing from the member list is a new member, as when a StatefulSet is scaled up and its
+    // pods share one list. It must advertise an unlisted URL, which distinguishes it from a listed member whose name is
+    // mistyped.
     private bool IsAdditionalNode(IReadOnlyList<StartMember> cluster, IReadOnlyList<string> advertised) =>
         raw.Find("name") is not null && raw.Find("initial-advertise-peer-urls") is not null
         && raw.Find("initial-cluster-state") is null && _values.Bootstrap is null
@@ -289,7 +292,8 @@ internal sealed class ServeSettingsReader(
             : new TraceSettings(collector, _values.TraceService, _values.TraceInstance, _values.TracesPerMillion / 1e6);
     }
 
-    // "debug" is etcd 3.4's setting. It overrides a log level from the same place, but a flag still overrides a file.
+    // etcd 3.4's "debug" setting overrides "log-level", unless "log-level" comes from a source with higher precedence,
+    // such as a flag when "debug" is in the config file.
     private LogLevel ReadLogLevel() => _values.LogLevel switch
     {
         "trace" => LogLevel.Trace,

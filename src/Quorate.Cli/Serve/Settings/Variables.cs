@@ -46,7 +46,9 @@ internal sealed class Variables
     /// <summary>An error for each unknown QUORATE_ variable.</summary>
     public IReadOnlyList<string> Faults { get; }
 
-    /// <summary>Names that differ from a setting's only in letter case or whitespace, a sentence each.</summary>
+    /// <summary>
+    /// A message for each variable whose name differs from a setting's only in letter case or whitespace.
+    /// </summary>
     public IReadOnlyList<string> Notes { get; }
 
     /// <summary>The ETCD_ variables that have no effect.</summary>

@@ -40,7 +40,7 @@ internal static class EtcdOthers
         "grpc-additional-server-options",
     ];
 
-    // The config file's form of the discovery flags. They do nothing without endpoints.
+    // The config file keys for etcd's discovery client. They have no effect unless discovery endpoints are set.
     private static readonly string[] DiscoveryClient =
     [
         "request-timeout", "dial-timeout", "keepalive-time", "keepalive-timeout", "max-request-bytes", "max-recv-bytes",
@@ -56,7 +56,7 @@ internal static class EtcdOthers
         "next-cluster-version-compatible", "socket-options.reuse-port", "socket-options.reuse-address",
     ];
 
-    // Also safe to ignore. Older versions of etcd prefix these names with "experimental-".
+    // These settings are safe to ignore. Older versions of etcd prefix these names with "experimental-".
     private static readonly string[] Experiments =
     [
         "corrupt-check-time", "compact-hash-check-time", "compaction-batch-limit", "compaction-sleep-interval",
@@ -90,7 +90,10 @@ internal static class EtcdOthers
             .Select(name => new ForeignSetting(name) { IsSwitch = true }),
     ];
 
-    /// <summary>The flags that the help text omits: these settings, and etcd's older names for the others.</summary>
+    /// <summary>
+    /// The flags that the help text omits: the unimplemented etcd settings, and etcd's older names for implemented
+    /// ones.
+    /// </summary>
     public static IReadOnlyList<ServeFlag> Flags { get; } =
     [
         .. SettingTable.All

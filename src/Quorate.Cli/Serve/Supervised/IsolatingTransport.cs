@@ -41,7 +41,7 @@ internal sealed class IsolatingTransport : IPeerTransport
     {
         if (_isIsolated)
         {
-            // A transport never calls a handler from inside Dial.
+            // Report the failure on another thread, because a transport must not call the handler from inside Dial.
             _ = Task.Run(() => handler.Closed(refused: false, Link.Reason));
         }
         else

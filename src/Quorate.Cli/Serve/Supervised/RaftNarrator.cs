@@ -10,7 +10,8 @@ internal sealed class RaftNarrator(string name)
     private const string Election = "election";
     private const string Log = "log";
 
-    // A node without a majority retries its pre-vote forever. Each of these is explained once until a leader is known.
+    // The election events that have already been explained. A node without a majority retries its pre-vote forever, so
+    // repeats are suppressed until a leader is known.
     private readonly HashSet<(Type Kind, NodeId Peer, Term Term, bool Granted)> _explained = [];
 
     // While this node leads: the first entry whose commit has not been explained yet.

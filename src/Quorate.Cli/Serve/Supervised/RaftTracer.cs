@@ -80,8 +80,8 @@ internal sealed class RaftTracer(string name, TimeProvider time, Action<TraceLin
 
         if (_narrator.HasCommits(core.Commit) && _facts.Sample(typeof(RaftNarrator), perSecondMax: 1) > 0)
         {
-            // Date the summary at the commit. It may be written a second later, and must not appear after a later
-            // fault.
+            // Use the commit's timestamp. The summary may be written up to a second later, and the timeline must still
+            // show it before any fault that followed the commit.
             var commits = _narrator.ExplainCommits(core.Commit, ReadConfig(core));
             write(new TraceLine(name) { At = _committedAt, Event = commits });
         }

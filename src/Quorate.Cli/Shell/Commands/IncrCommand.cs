@@ -81,8 +81,9 @@ internal sealed class IncrCommand(KeyArguments keys) : ReplCommand
         }
     }
 
-    // The cluster accepts any 8 bytes as a counter, and must keep doing so for existing logs to replay. Counters below
-    // 6 * 10^17 never look like text. The read is weak, so that concurrent increments still do not conflict.
+    // Rejects incrementing a text value. The server cannot check this: it must accept any 8 bytes as a counter so that
+    // existing logs replay. Counters below 6 * 10^17 never look like text. The read is weak (not checked for
+    // conflicts), so that concurrent increments still do not conflict.
     private static async Task RejectTextAsync(Bytes key, ReplSession session, CancellationToken cancellationToken)
     {
         var open = session.Transactions.FindOpen();
