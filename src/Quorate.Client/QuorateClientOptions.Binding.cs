@@ -4,9 +4,10 @@ using Microsoft.Extensions.Configuration;
 
 namespace Quorate.Client;
 
-// The source-generated configuration binder silently skips init-only properties, and the reflection binder appends to
-// a list's default and ignores a comma-separated one. Either would send calls to the wrong cluster. Turning an init
-// accessor into a setter would break compiled programs, so binders get a settable property for each key instead.
+// Configuration binders cannot use the normal properties. The source-generated binder silently skips init-only
+// properties. The reflection binder appends to the default endpoint list and ignores a comma-separated value. Either
+// would send calls to the wrong cluster. Changing init to set would break binary compatibility, so this file adds a
+// settable property for each configuration key.
 public sealed partial record QuorateClientOptions
 {
     // A key that no configuration has. It makes binders skip a property.

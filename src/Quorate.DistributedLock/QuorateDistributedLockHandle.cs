@@ -9,7 +9,7 @@ namespace Quorate.DistributedLock;
 /// </summary>
 public class QuorateDistributedLockHandle : IDistributedSynchronizationHandle
 {
-    // After this time, the client continues the release in the background.
+    // How long disposal waits for the release. After that, the release continues in the background.
     private static readonly TimeSpan ReleaseWait = TimeSpan.FromSeconds(5);
 
     private readonly CancellationSignal _lost;

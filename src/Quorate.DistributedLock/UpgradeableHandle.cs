@@ -81,7 +81,8 @@ internal sealed class UpgradeableHandle(Hold hold)
         }
     }
 
-    // Readers stay blocked until the key is upgradeable again, so this is retried for as long as the key exists.
+    // Undoes a failed upgrade by setting the key back to upgradeable mode. Readers are blocked until that succeeds, so
+    // it is retried for as long as the key exists.
     private async Task UndoAsync(Task previous)
     {
         await previous.ConfigureAwait(false);

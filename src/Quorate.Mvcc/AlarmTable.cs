@@ -115,7 +115,7 @@ public sealed class AlarmTable : ReplicatedTable
             return this;
         }
 
-        // An automatic command never replaces or disarms an alarm that waits for an operator.
+        // A command for a self-clearing alarm never replaces or disarms an alarm that an operator must disarm.
         if (row.ClearsItself && _rows.Contains(row with { ClearsItself = false }))
         {
             return this;

@@ -2,14 +2,14 @@ namespace Quorate.Mvcc;
 
 /// <summary>
 /// Counts the operations that a state machine has applied since it was created or loaded, for metrics. It is not
-/// replicated. The writer counts, and any thread may read.
+/// replicated. Only the thread that applies commands updates the counters; any thread may read them.
 /// </summary>
 public sealed class AppliedWork
 {
-    /// <summary>Keys written, within transactions too.</summary>
+    /// <summary>The number of keys written, including those written in transactions.</summary>
     public long Puts { get; internal set; }
 
-    /// <summary>Deletes of a key or a range, whether or not they found one.</summary>
+    /// <summary>The number of delete operations, including those that matched no key.</summary>
     public long Deletes { get; internal set; }
 
     /// <summary>The etcd-style transactions that went through the log.</summary>

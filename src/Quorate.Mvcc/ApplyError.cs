@@ -1,12 +1,12 @@
 namespace Quorate.Mvcc;
 
-/// <summary>Why a committed command changed nothing. The same on every node.</summary>
+/// <summary>Why a committed command changed nothing. Every node computes the same error.</summary>
 public enum ApplyError : byte
 {
     /// <summary>The command succeeded.</summary>
     None = 0,
 
-    /// <summary>The revision asked for is compacted already.</summary>
+    /// <summary>The requested revision has already been compacted.</summary>
     Compacted = 1,
 
     /// <summary>The requested revision does not exist yet.</summary>
@@ -15,7 +15,7 @@ public enum ApplyError : byte
     /// <summary>The lease does not exist.</summary>
     LeaseNotFound = 3,
 
-    /// <summary>A put that keeps the value or the lease found no key.</summary>
+    /// <summary>A put asked to keep the key's current value or lease, but the key does not exist.</summary>
     KeyNotFound = 4,
 
     /// <summary>The command is malformed.</summary>
@@ -24,10 +24,10 @@ public enum ApplyError : byte
     /// <summary>The table of members is full.</summary>
     TooManyMembers = 6,
 
-    /// <summary>An alarm says that the state is too large for another put.</summary>
+    /// <summary>Puts are rejected because a no-space alarm is active.</summary>
     NoSpace = 7,
 
-    /// <summary>There is a lease of that id already.</summary>
+    /// <summary>A lease with that id already exists.</summary>
     LeaseExists = 8,
 
     /// <summary>A key that the transaction read has changed since.</summary>
@@ -54,10 +54,12 @@ public enum ApplyError : byte
     /// <summary>The maximum number of pins or reservations is reached.</summary>
     TooManyClaims = 16,
 
-    /// <summary>An earlier try of the commit may have been applied, and its request id forgotten.</summary>
+    /// <summary>
+    /// An earlier attempt of the commit may have been applied, but the cluster no longer remembers its request id.
+    /// </summary>
     RequestIdForgotten = 17,
 
-    /// <summary>An alarm says that the states of members differ.</summary>
+    /// <summary>Writes are rejected because a corruption alarm is active: the members' states differ.</summary>
     Corrupt = 25,
 
     /// <summary>The principal lacks a permission that the command needs, or no longer exists.</summary>
@@ -99,7 +101,7 @@ public enum ApplyError : byte
     /// <summary>A token was requested while authentication is disabled.</summary>
     AuthNotEnabled = 38,
 
-    /// <summary>The password that was verified for a token is no longer the user's.</summary>
+    /// <summary>The user's password changed after it was verified and before the token was issued.</summary>
     AuthFailed = 39,
 
     /// <summary>The name of a new user or role is too long or reserved.</summary>

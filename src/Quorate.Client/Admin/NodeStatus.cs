@@ -15,7 +15,7 @@ public sealed record NodeStatus
     [JsonIgnore]
     public string Json { get => field ?? ""; init; }
 
-    /// <summary>This node.</summary>
+    /// <summary>The name and peer address of the node that responded.</summary>
     public MemberAddress? Me { get; init; }
 
     /// <summary>The leader. Its name is empty if the node knows of no leader.</summary>
@@ -44,19 +44,19 @@ public sealed record NodeStatus
     /// <summary>Why the node cannot serve clients and what to do about it; null if it can.</summary>
     public string? Trouble { get; init; }
 
-    /// <summary>During bootstrap, the names of the members that it has not reached yet.</summary>
+    /// <summary>During bootstrap, the names of the members that the node has not reached yet.</summary>
     public IReadOnlyList<string> WaitingFor { get => field ?? []; init; }
 
     /// <summary>The active alarms: <c>NOSPACE</c> or <c>CORRUPT</c>.</summary>
     public IReadOnlyList<string> Alarms { get => field ?? []; init; }
 
-    /// <summary>The damaged files that it has set aside since startup; null if there are none.</summary>
+    /// <summary>The damaged files that the node has set aside since startup; null if there are none.</summary>
     public DamagedFiles? Damaged { get; init; }
 
     /// <summary>Problems that do not stop the node, such as an insecure listener or an expiring certificate.</summary>
     public IReadOnlyList<string> Warnings { get => field ?? []; init; }
 
-    /// <summary>The state of its scheduled backups; null if they are off.</summary>
+    /// <summary>The state of the node's scheduled backups; null if they are off.</summary>
     public BackupStatus? Backup { get; init; }
 
     /// <summary>The TLS certificates in use, and when they expire.</summary>
@@ -80,7 +80,7 @@ public sealed record NodeStatus
     /// <summary>Milliseconds since the node last heard from a leader; null if it never has.</summary>
     public long? LeaderContactMs { get; init; }
 
-    /// <summary>The index of the last entry in its log.</summary>
+    /// <summary>The index of the last entry in the node's log.</summary>
     public ulong Last { get; init; }
 
     /// <summary>The commit index.</summary>
@@ -98,7 +98,7 @@ public sealed record NodeStatus
     /// <summary>The index of the last log entry that <see cref="Hash"/> covers.</summary>
     public ulong HashIndex { get; init; }
 
-    /// <summary>The term of that entry.</summary>
+    /// <summary>The term of the last log entry that the hash covers.</summary>
     public ulong HashTerm { get; init; }
 
     /// <summary>The current revision of the store.</summary>
@@ -110,7 +110,7 @@ public sealed record NodeStatus
     /// <summary>The size of the store in bytes, including history.</summary>
     public long StateBytes { get; init; }
 
-    /// <summary>The size at which puts are rejected; null if there is no quota.</summary>
+    /// <summary>The store size at which puts are rejected; null if there is no quota.</summary>
     public long? QuotaBytes { get; init; }
 
     /// <summary>The memory that the store uses; null if it has not been measured.</summary>
@@ -125,22 +125,25 @@ public sealed record NodeStatus
     /// <summary>How much more can be written before the disk reserve is reached; null if it is unknown.</summary>
     public long? DiskHeadroomBytes { get; init; }
 
-    /// <summary>Whether its WAL has stopped because the disk is full.</summary>
+    /// <summary>Whether the node's WAL has stopped because the disk is full.</summary>
     public bool NoSpace { get; init; }
 
-    /// <summary>Whether it rejects writes because its data, or that of an unidentified member, is corrupt.</summary>
+    /// <summary>
+    /// Whether the node rejects writes because of corruption, either in its own data or in a member that has not been
+    /// identified.
+    /// </summary>
     public bool Corrupt { get; init; }
 
-    /// <summary>The names of the members that it has a peer connection to.</summary>
+    /// <summary>The names of the members that the node has a peer connection to.</summary>
     public IReadOnlyList<string> Connected { get => field ?? []; init; }
 
-    /// <summary>The name of the member that it voted for in this term, if any.</summary>
+    /// <summary>The name of the member that the node voted for in this term, if any.</summary>
     public string? VotedFor { get; init; }
 
-    /// <summary>Milliseconds until its election timer fires; null if the timer is not running.</summary>
+    /// <summary>Milliseconds until the node's election timer fires; null if the timer is not running.</summary>
     public long? ElectionTimerMs { get; init; }
 
-    /// <summary>The votes that it has received in the current election.</summary>
+    /// <summary>The votes that the node has received in the current election.</summary>
     public int VotesGranted { get; init; }
 
     /// <summary>The votes needed to win an election.</summary>
@@ -149,7 +152,7 @@ public sealed record NodeStatus
     /// <summary>The data directory.</summary>
     public string? Directory { get; init; }
 
-    /// <summary>Whether it keeps its data in memory only.</summary>
+    /// <summary>Whether the node keeps its data in memory only.</summary>
     public bool InMemory { get; init; }
 
     /// <summary>The heartbeat interval in milliseconds.</summary>

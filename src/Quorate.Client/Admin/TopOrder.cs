@@ -3,12 +3,12 @@ namespace Quorate.Client.Admin;
 /// <summary>The order of the rows in a <see cref="TopReport"/>.</summary>
 public enum TopOrder
 {
-    /// <summary>The most requests first.</summary>
+    /// <summary>Sorts by number of requests, highest first.</summary>
     Requests,
 
-    /// <summary>The most bytes first.</summary>
+    /// <summary>Sorts by bytes transferred, highest first.</summary>
     Bytes,
 
-    /// <summary>The most time first.</summary>
+    /// <summary>Sorts by total request latency, highest first.</summary>
     Time,
 }

@@ -131,7 +131,8 @@ internal sealed class AuthClient(Caller caller) : IAuthClient
             new AuthRoleRevokePermissionRequest { Role = role, Key = keys.Key.Wire, RangeEnd = keys.End.Wire },
             static response => response.Header, cancellationToken);
 
-    // No change is repeated, not even an idempotent one: the repetition could undo another client's later change.
+    // Sends an auth change. An unconfirmed change is never retried, even if it is idempotent, because the retry could
+    // undo a change that another client has made in between.
     private async Task<Answer> ChangeAsync<TRequest, TResponse>(
         Func<Auth.AuthClient, TRequest, CallOptions, AsyncUnaryCall<TResponse>> send, TRequest request,
         Func<TResponse, ResponseHeader> headerOf, CancellationToken cancellationToken)

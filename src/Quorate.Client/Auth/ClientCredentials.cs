@@ -9,10 +9,10 @@ public sealed class ClientCredentials
     /// <summary>Gets the user name, or <see langword="null"/> for a token or a callback.</summary>
     public string? User { get; }
 
-    /// <summary>The password or, without a user, the token.</summary>
+    /// <summary>The password if there is a user name, and otherwise the token.</summary>
     internal string Secret { get; }
 
-    /// <summary>Supplies the actual credentials; null if these are a password or a token.</summary>
+    /// <summary>The callback that returns the current credentials; null for a fixed password or token.</summary>
     internal Func<CancellationToken, ValueTask<ClientCredentials>>? Callback { get; private init; }
 
     /// <summary>
@@ -30,7 +30,7 @@ public sealed class ClientCredentials
 
     /// <summary>Creates credentials from an existing token, such as a JWT. The client cannot renew it.</summary>
     /// <param name="token">The token. Surrounding white space is ignored.</param>
-    /// <exception cref="ArgumentException">The token is empty or has characters that no token has.</exception>
+    /// <exception cref="ArgumentException">The token is empty or contains invalid characters.</exception>
     public static ClientCredentials FromToken(string token)
     {
         ArgumentNullException.ThrowIfNull(token);

@@ -21,7 +21,8 @@ internal sealed record CallFault(QuorateErrorReason Reason, bool IsNotDone, bool
     private const string OldRevision = "etcdserver: revision of auth store is old";
 
     /// <summary>
-    /// Whether users or roles changed during the call. This can also fail a client that authenticates by certificate.
+    /// Whether the call failed because users or roles changed while it ran. This can happen even to a client that
+    /// authenticates with a certificate instead of a token.
     /// </summary>
     public bool RacedAuthChange => ServerMessage == OldRevision;
 
@@ -29,13 +30,16 @@ internal sealed record CallFault(QuorateErrorReason Reason, bool IsNotDone, bool
     public bool IsIdForgotten => ServerMessage == "quorate: request id forgotten";
 
     /// <summary>
-    /// Whether this error comes only from applying a write. It is then stored with the write id, so it is also the
-    /// result of all earlier attempts.
+    /// Whether this kind of error occurs only when a write is applied. The server stores such a result under the write
+    /// id and returns it for every duplicate, so no earlier attempt of the write can have succeeded.
     /// </summary>
     public bool IsRecorded => Reason is QuorateErrorReason.KeyNotFound or QuorateErrorReason.LeaseNotFound
         or QuorateErrorReason.Compacted or QuorateErrorReason.FutureRevision || IsPrefixLimit;
 
-    /// <summary>Whether a prefix's limit rejected the write. Unlike a user's limit, it is checked at apply.</summary>
+    /// <summary>
+    /// Whether the write exceeded a limit in a prefix policy. Unlike per-user limits, those are checked when the log
+    /// entry is applied.
+    /// </summary>
     public bool IsPrefixLimit => Cause.Status.Detail.StartsWith(PrefixLimit, StringComparison.Ordinal);
 
     /// <summary>Whether the error certainly came from Quorate, not from etcd.</summary>
@@ -53,7 +57,7 @@ internal sealed record CallFault(QuorateErrorReason Reason, bool IsNotDone, bool
     /// <inheritdoc/>
     public Exception? TransportError => Cause.Status.DebugException;
 
-    /// <summary>The exception for the caller.</summary>
+    /// <summary>Creates the exception that is thrown to the application.</summary>
     /// <param name="asked">The endpoint that was asked last.</param>
     public QuorateException ToException(Endpoint asked) => ToException(asked, Reason, Reason switch
     {
@@ -70,22 +74,27 @@ internal sealed record CallFault(QuorateErrorReason Reason, bool IsNotDone, bool
         $"the write may or may not have been applied, because {asked.Name} did not confirm "
         + $"it{(Message.Length == 0 ? "" : $" ({Message})")}; read the keys before retrying");
 
-    /// <summary>A timeout in the form in which gRPC reports it.</summary>
+    /// <summary>Creates the exception that gRPC throws when a deadline is exceeded.</summary>
     public static RpcException DeadlineExceeded() => new(new Status(StatusCode.DeadlineExceeded, ""));
 
-    /// <summary>A failure of the credentials callback, in the form of a rejected login.</summary>
+    /// <summary>Wraps an exception from the credentials callback so that it is handled like a rejected login.</summary>
     public static RpcException CallbackFailed(Exception error) => new(
         new Status(StatusCode.Unauthenticated, "", error),
         [new(SentenceTrailer, Encoding.UTF8.GetBytes($"the credentials callback failed: {error.Message}"))]);
 
-    /// <summary>The fault of a step before a call, such as the login. The call itself was never sent.</summary>
+    /// <summary>
+    /// Classifies an error from a preparatory step, such as the login. The call itself was never sent.
+    /// </summary>
     public static CallFault OfLogin(RpcException cause)
     {
         var fault = Of(cause);
         return fault with { IsNotDone = true, MayPass = fault.MayPass || !fault.IsNotDone };
     }
 
-    /// <summary>The error of a canceled watch. etcd may prefix it with <c>rpc error: code = X desc =</c>.</summary>
+    /// <summary>
+    /// Converts the reason why the server canceled a watch to an exception. etcd may prefix the reason with
+    /// <c>rpc error: code = X desc =</c>.
+    /// </summary>
     public static QuorateException OfCancelReason(string text, Endpoint from)
     {
         var detail = text.StartsWith("rpc error:", StringComparison.Ordinal) ? text.Split(" desc = ", 2)[^1] : text;
@@ -109,7 +118,8 @@ internal sealed record CallFault(QuorateErrorReason Reason, bool IsNotDone, bool
         "etcdserver: unhealthy cluster" or "etcdserver: re-configuration failed due to not enough started members" =>
             Refused(QuorateErrorReason.Refused, cause),
 
-        // Only Quorate, which adds its trailer, guarantees no effect. etcd also returns this after proposing a write.
+        // From Quorate (recognized by its trailer), this error means that the call had no effect. etcd may return the
+        // same error after it has proposed the write.
         Stopped => Passing(QuorateErrorReason.Unreachable, cause) with { IsNotDone = SentenceOf(cause) is not null },
         "etcdserver: key not found" => Refused(QuorateErrorReason.KeyNotFound, cause),
         "etcdserver: requested lease not found" => Refused(QuorateErrorReason.LeaseNotFound, cause),
@@ -145,7 +155,8 @@ internal sealed record CallFault(QuorateErrorReason Reason, bool IsNotDone, bool
         _ => OfCode(cause),
     };
 
-    // Searches only after the last quote, because the quoted prefix or user could itself contain the limit's name.
+    // Looks for the rate limit's name only after the last quotation mark. The message quotes a key prefix or a user
+    // name, which could contain the same text.
     private static bool IsRateLimit(string text) =>
         text.AsSpan(text.LastIndexOf('"') + 1).Contains("max-requests-per-second", StringComparison.Ordinal);
 
@@ -158,8 +169,8 @@ internal sealed record CallFault(QuorateErrorReason Reason, bool IsNotDone, bool
         StatusCode.Aborted when IsByServer(cause) => Refused(QuorateErrorReason.Conflict, cause),
         StatusCode.DataLoss => Refused(QuorateErrorReason.DataLoss, cause),
 
-        // The outcome is unknown, because a stream that was reset for lack of memory may have carried a write's
-        // response.
+        // The transport reset the stream for lack of memory. The server may already have applied the write, so the
+        // outcome is unknown.
         StatusCode.ResourceExhausted when !IsByServer(cause) =>
             new(QuorateErrorReason.TooManyRequests, IsNotDone: false, MayPass: true, cause),
         StatusCode.ResourceExhausted => Refused(QuorateErrorReason.TooLarge, cause),

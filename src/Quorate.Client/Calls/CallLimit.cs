@@ -3,7 +3,8 @@ namespace Quorate.Client.Calls;
 /// <summary>Applies one call timeout to an operation that consists of several calls.</summary>
 internal static class CallLimit
 {
-    // Added to the timeout, so that the first call times out by itself. Its own error describes the cause better.
+    // Added to the operation's timeout so that the first call's own timeout fires earlier. The error from that call
+    // describes the cause better.
     private static readonly TimeSpan Slack = TimeSpan.FromMilliseconds(100);
 
     /// <summary>Runs an operation. At the timeout, a write fails with an unknown outcome.</summary>

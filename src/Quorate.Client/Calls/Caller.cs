@@ -13,7 +13,7 @@ internal sealed class Caller(EndpointPool endpoints, LeaderFinder leader, Quorat
 {
     private const string HasLeader = "hasleader";
 
-    /// <summary>Makes a member without a leader reject the call.</summary>
+    /// <summary>Request headers that make a member reject the call if it has no leader.</summary>
     public static readonly Metadata LeaderNeeded = new() { { HasLeader, "true" } };
 
     private readonly Metadata _wishes = options.NeedsLeader ? LeaderNeeded : Metadata.Empty;
@@ -28,15 +28,17 @@ internal sealed class Caller(EndpointPool endpoints, LeaderFinder leader, Quorat
     /// <inheritdoc cref="QuorateClientOptions.CallTimeout"/>
     public TimeSpan CallTimeout => options.CallTimeout;
 
-    /// <summary>How long disposal waits for the cluster to release something that expires anyway.</summary>
-    /// <remarks>A lock first gives its holder's cancellation callbacks one second.</remarks>
+    /// <summary>
+    /// How long disposal waits for the cluster to release a resource, such as a lock, that would expire anyway.
+    /// </summary>
+    /// <remarks>Includes the second that a lock release waits for the holder's cancellation callbacks.</remarks>
     public TimeSpan CleanupTimeout => TimeSpan.FromSeconds(1 + Math.Min(options.CallTimeout.TotalSeconds, 2));
 
     /// <summary>The time until a call's deadline, never negative.</summary>
     public static TimeSpan TimeLeft(CallOptions limits) =>
         TimeSpan.FromTicks(Math.Max(0, (limits.Deadline!.Value - DateTime.UtcNow).Ticks));
 
-    /// <summary>Lets a member respond without a leader, and keeps the other headers.</summary>
+    /// <summary>Removes the header that requires a leader, and keeps the other headers.</summary>
     public static CallOptions WithoutLeader(CallOptions limits) => limits.Headers?.Get(HasLeader) is { } entry
         ? limits.WithHeaders([.. limits.Headers.Where(other => other != entry)])
         : limits;
@@ -61,7 +63,7 @@ internal sealed class Caller(EndpointPool endpoints, LeaderFinder leader, Quorat
         ? ObserveAnyAsync(attempt, what, isHarmlessTwice, logsIn, cancellationToken)
         : AskAnyAsync(attempt, what, isHarmlessTwice, logsIn, observed: null, cancellationToken);
 
-    // A separate method, so that a call without listeners does not allocate the closure.
+    // A separate method, so that a call without telemetry listeners does not allocate the closure.
     private ValueTask<Answered<T>> ObserveAnyAsync<TWhat, T>(
         Func<Endpoint, TWhat, CallOptions, Task<T>> attempt, TWhat what, bool isHarmlessTwice, bool logsIn,
         CancellationToken cancellationToken) => _telemetry.ObserveAsync<TWhat, T>(

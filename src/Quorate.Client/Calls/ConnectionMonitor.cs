@@ -6,8 +6,8 @@ using Lock = System.Threading.Lock;
 namespace Quorate.Client.Calls;
 
 /// <summary>
-/// Tracks the connection state. At first it follows the results of calls. Once it is started, periodic checks decide
-/// instead, because an idle or fail-fast client makes no call that would notice a change.
+/// Tracks the connection state. Until the monitor is started, it infers the state from the results of calls. After that
+/// it checks the cluster periodically, because an idle or fail-fast client sends no calls that would reveal a change.
 /// </summary>
 internal sealed class ConnectionMonitor(EndpointPool endpoints, QuorateClientOptions options)
 {
@@ -27,7 +27,7 @@ internal sealed class ConnectionMonitor(EndpointPool endpoints, QuorateClientOpt
 
     private bool IsStarted => Volatile.Read(ref _sender) is not null;
 
-    /// <summary>Starts the checks, unless they are running.</summary>
+    /// <summary>Starts the periodic connection checks, unless they are already running.</summary>
     /// <param name="sender">The sender of the events.</param>
     public void Start(object sender)
     {
@@ -83,7 +83,8 @@ internal sealed class ConnectionMonitor(EndpointPool endpoints, QuorateClientOpt
         }
     }
 
-    // One failed check is not an outage: all endpoints, including that one, must fail another.
+    // Checks the current endpoint, and if that fails, checks all endpoints (including the current one again). Reports
+    // an outage only if they all fail.
     private async Task<QuorateException?> CheckClusterAsync()
     {
         if (State != QuorateConnectionState.Disconnected
@@ -106,7 +107,7 @@ internal sealed class ConnectionMonitor(EndpointPool endpoints, QuorateClientOpt
         return clearest;
     }
 
-    // Listing members is a linearizable read that needs no permission for any key.
+    // Checks an endpoint by listing the members, which is a linearizable read that needs no key permissions.
     private async Task<QuorateException?> CheckAsync(Endpoint endpoint)
     {
         var limits = new CallOptions(Caller.LeaderNeeded, DateTime.UtcNow + options.ConnectTimeout, endpoints.Closed);

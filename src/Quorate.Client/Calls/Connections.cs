@@ -6,7 +6,9 @@ using Quorate.Client.Calls.Tls;
 
 namespace Quorate.Client.Calls;
 
-/// <summary>The only place where the client and the command line create HTTP handlers, and so sockets.</summary>
+/// <summary>
+/// The only place where the client and the command line create HTTP handlers, and therefore open sockets.
+/// </summary>
 internal static class Connections
 {
     private const int ResponseBytesMax = 8 * 1024 * 1024;

@@ -1,12 +1,13 @@
 namespace Quorate.Client.Calls;
 
 /// <summary>
-/// The connections to one member. It hides the handler from gRPC, which would otherwise add its load balancer and
-/// reject calls for a while after a member could not be reached.
+/// Wraps the HTTP handler for one member so that gRPC does not recognize its type. gRPC would otherwise add its load
+/// balancer, which rejects calls for a while after a failed connection attempt.
 /// </summary>
 /// <remarks>
-/// A request that fails although no connection has delivered anything is marked with a
-/// <see cref="NoResponseException"/>. Only such a failure can be a TLS problem that kept it from being handled.
+/// If a request fails before any open connection has received a response, the error is marked with a
+/// <see cref="NoResponseException"/>. Only in that case can a TLS problem have kept the server from handling the
+/// request.
 /// </remarks>
 internal sealed class DirectHandler : HttpMessageHandler
 {

@@ -5,7 +5,7 @@ using Quorate.Protocol;
 
 namespace Quorate.Client.Calls;
 
-/// <summary>A member's client address and the services there. It connects on first use.</summary>
+/// <summary>A member's client address and the gRPC clients for it. The connection opens on first use.</summary>
 internal sealed class Endpoint : IDisposable
 {
     private readonly IDisposable? _connection;
@@ -22,7 +22,7 @@ internal sealed class Endpoint : IDisposable
         (Maintenance, Auth, Transactions) = (new(calls), new(calls), new(calls));
     }
 
-    /// <summary>An endpoint at the other end of a connection.</summary>
+    /// <summary>Creates an endpoint that is reached over TCP or a Unix socket.</summary>
     public Endpoint(string name, EndpointAddress address, QuorateClientOptions options, Session? session)
         : this(name, address, options, session, new Traffic())
     {
@@ -61,7 +61,9 @@ internal sealed class Endpoint : IDisposable
     /// <summary>Supplies the token for calls to this endpoint; null if they carry no credentials.</summary>
     public Session? Session { get; }
 
-    /// <summary>Whether the client has credentials but does not send them here, where they would be exposed.</summary>
+    /// <summary>
+    /// Whether the client withholds its credentials from this endpoint because the connection is not encrypted.
+    /// </summary>
     public bool WithholdsCredentials { get; }
 
     public KV.KVClient Kv { get; }
@@ -78,7 +80,9 @@ internal sealed class Endpoint : IDisposable
 
     public Auth.AuthClient Auth { get; }
 
-    /// <summary>The Auth service without a token: etcd rejects even a login that carries an expired one.</summary>
+    /// <summary>
+    /// An Auth client that sends no token, because etcd rejects even a login if it carries an expired token.
+    /// </summary>
     public Auth.AuthClient Login { get; }
 
     /// <summary>The History service, which etcd does not have.</summary>
@@ -90,7 +94,7 @@ internal sealed class Endpoint : IDisposable
     /// <summary>The HTTP API; null for an in-process client.</summary>
     public HttpClient? Http { get; }
 
-    /// <summary>Whether moving from this endpoint to another would expose traffic that is protected here.</summary>
+    /// <summary>Whether this endpoint uses TLS and the other one would send plaintext over the network.</summary>
     public bool IsDowngradeTo(EndpointAddress? other) => Address is { IsTls: true } && other is { IsExposed: true };
 
     /// <inheritdoc cref="TlsDiagnosis.ExplainAsync"/>

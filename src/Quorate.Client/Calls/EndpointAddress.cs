@@ -24,7 +24,7 @@ internal sealed record EndpointAddress(Uri Url, string? SocketPath = null)
         return TryParse(text, defaultsToTls, out var error) ?? throw new ArgumentException(error, nameof(text));
     }
 
-    /// <summary>The server that a redirect names; null unless it is an http or https URL.</summary>
+    /// <summary>Returns the address of a redirect's target, or null if it is not an http or https URL.</summary>
     public static EndpointAddress? OfRedirect(Uri to) => to.Scheme is "http" or "https"
         ? TryParse($"{to.Scheme}://{to.Host}:{to.Port}", defaultsToTls: false, out _)
         : null;
@@ -66,7 +66,7 @@ internal sealed record EndpointAddress(Uri Url, string? SocketPath = null)
             : url);
     }
 
-    // As in etcd, a socket file named host:port stands for that host, which matters for its certificate.
+    // As in etcd, if the socket file is named host:port, the server's certificate is verified against that host.
     private static EndpointAddress? ParseSocket(string rest, bool isTls)
     {
         var path = rest.StartsWith("//", StringComparison.Ordinal) ? rest[2..] : rest;

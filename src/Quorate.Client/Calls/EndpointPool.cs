@@ -19,7 +19,9 @@ internal sealed class EndpointPool : IDisposable
     private int _current;
     private int _moves;
 
-    /// <summary>Creates the configured endpoints or, with <paramref name="inProcess"/>, one that uses it.</summary>
+    /// <summary>
+    /// Creates the configured endpoints, or a single in-process endpoint if <paramref name="inProcess"/> is given.
+    /// </summary>
     public EndpointPool(QuorateClientOptions options, CallInvoker? inProcess = null)
     {
         _options = options;
@@ -85,14 +87,17 @@ internal sealed class EndpointPool : IDisposable
     /// <summary>Sends new calls to this endpoint.</summary>
     public void Prefer(Endpoint endpoint) => Volatile.Write(ref _current, Array.IndexOf(_all, endpoint));
 
-    /// <summary>Moves to an endpoint that is known to work, if calls still go to the one that has failed.</summary>
+    /// <summary>Switches new calls to the working endpoint, if the failed one is still the current endpoint.</summary>
     public void Replace(Endpoint failed, Endpoint working)
     {
         Interlocked.CompareExchange(ref _current, Array.IndexOf(_all, working), Array.IndexOf(_all, failed));
         Interlocked.Increment(ref _moves);
     }
 
-    /// <summary>The endpoint of that name, or at that address.</summary>
+    /// <summary>
+    /// Returns the configured endpoint with this name. Any other name is parsed as an address, and its endpoint is
+    /// created on first use.
+    /// </summary>
     public Endpoint Find(string name) =>
         Array.Find(_all, endpoint => endpoint.Name == name) ?? _others.GetOrAdd(name, CreateOther);
 
@@ -115,8 +120,8 @@ internal sealed class EndpointPool : IDisposable
 
     private EndpointAddress Parse(string name) => EndpointAddress.Parse(name, defaultsToTls: _options.Tls is not null);
 
-    // Creates an endpoint that was not configured, such as one from a member list. A plaintext one gets no credentials
-    // if the configured endpoints protect them.
+    // Creates an endpoint that was not configured, such as one from a member list. If it uses plaintext while a
+    // configured endpoint uses TLS, the client sends it no credentials.
     private Endpoint CreateOther(string name)
     {
         var address = Parse(name);

@@ -2,7 +2,10 @@ using Quorate.Client.Calls.Tls;
 
 namespace Quorate.Client.Calls;
 
-/// <summary>A connection that reports its first response. A complaint about missing TLS does not count.</summary>
+/// <summary>
+/// Wraps a connection and invokes a callback when the first response arrives. An error that only says that the server
+/// expects TLS does not count as a response.
+/// </summary>
 /// <param name="inner">The connection, after any TLS handshake.</param>
 /// <param name="isHttp2">Whether the client speaks HTTP/2 on it.</param>
 /// <param name="address">The address of the remote endpoint.</param>
@@ -27,7 +30,10 @@ internal sealed class FirstResponseStream(
 
     public override long Position { get => throw new NotSupportedException(); set => Seek(value, SeekOrigin.Begin); }
 
-    /// <summary>Whether a response to plaintext is a TLS alert, or the error that HTTPS servers send for it.</summary>
+    /// <summary>
+    /// Whether the response to a plaintext request shows that the server expects TLS: it is a TLS alert or an HTTPS
+    /// server's error message.
+    /// </summary>
     public static bool AsksForTls(ReadOnlySpan<byte> response) => response is [TlsAlert, 3, ..]
         || (response.StartsWith("HTTP/1."u8) && response.IndexOf(" 400"u8) == "HTTP/1.1".Length
             && (response.IndexOf("HTTPS"u8) >= 0 || response.IndexOf("https://"u8) >= 0));
@@ -79,8 +85,8 @@ internal sealed class FirstResponseStream(
         var count = await inner.ReadAsync(buffer, cancellationToken).ConfigureAwait(false);
         if (count > 0)
         {
-            // Report any HTTP/1 response alike: the HTTP/2 handler's first read is too short to show the server's
-            // error.
+            // Throw the same error for every HTTP/1 response. The HTTP/2 handler's first read is too short to contain
+            // the server's error message.
             if (isHttp2 && buffer.Span[..count].StartsWith("HTTP/"u8))
             {
                 throw new IOException("the server responded with HTTP/1, but gRPC needs HTTP/2");

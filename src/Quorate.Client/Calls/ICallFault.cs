@@ -18,7 +18,7 @@ internal interface ICallFault
     /// <summary>The exception from the connection, or null if the server reported the error.</summary>
     Exception? TransportError { get; }
 
-    /// <summary>The exception for the caller.</summary>
+    /// <summary>Creates the exception that is thrown to the application.</summary>
     QuorateException ToException(Endpoint asked);
 
     /// <summary>The exception for a write that may have been applied.</summary>

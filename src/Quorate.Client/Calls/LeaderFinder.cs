@@ -10,7 +10,8 @@ namespace Quorate.Client.Calls;
 /// </summary>
 internal sealed class LeaderFinder(EndpointPool endpoints, QuorateClientOptions options) : IAsyncDisposable
 {
-    // The search starts after this many responses. It is not worth its cost for a program that makes only a few calls.
+    // The search for the leader starts only after this many responses, so that a program that makes just a few calls
+    // does not pay for it.
     private const int AnswersBefore = 32;
 
     private readonly CancellationTokenSource _ends = new();

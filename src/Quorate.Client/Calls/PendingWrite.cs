@@ -2,8 +2,10 @@ using Grpc.Core;
 
 namespace Quorate.Client.Calls;
 
-/// <summary>A put, delete or transaction in progress. Its id is fixed once an attempt may have been applied.</summary>
-/// <param name="ids">The client's slots.</param>
+/// <summary>
+/// A put, delete or transaction in progress. Once an attempt may have been applied, all retries use the same write id.
+/// </summary>
+/// <param name="ids">Allocates the client's write ids.</param>
 /// <param name="startedAt">The timestamp from which the call timeout counts.</param>
 internal abstract class PendingWrite(WriteIds ids, long startedAt) : IDisposable
 {
@@ -71,8 +73,8 @@ internal abstract class PendingWrite(WriteIds ids, long startedAt) : IDisposable
             && reason != QuorateErrorReason.Timeout
             && (reason != QuorateErrorReason.Unauthenticated || endpoint.Session is null))
         {
-            // Send the write without an id, because a proxy may allow only etcd's own methods. If the caller is at
-            // fault, the write reports that itself.
+            // The check for write id support was rejected, perhaps by a proxy that allows only etcd's methods. Send the
+            // write without an id. If the cause is on the client's side, the write fails too and reports it.
             return null;
         }
     }

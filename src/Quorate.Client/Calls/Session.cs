@@ -5,12 +5,15 @@ using Lock = System.Threading.Lock;
 namespace Quorate.Client.Calls;
 
 /// <summary>
-/// The client's credentials and its current token, which is valid at every member. It logs in on demand, once for all
-/// callers that wait at the same endpoint.
+/// The client's credentials and its current token, which is valid at every member. The session logs in on demand, and
+/// concurrent calls to the same endpoint share one login request.
 /// </summary>
 internal sealed class Session(ClientCredentials credentials, QuorateClientOptions options)
 {
-    /// <summary>Each change to users or roles invalidates every JWT, so a burst can take several logins.</summary>
+    /// <summary>
+    /// The maximum number of times that one call logs in again. Each change to users or roles invalidates every JWT, so
+    /// a burst of changes can require several logins.
+    /// </summary>
     public const int RefreshesMax = 10;
 
     private static readonly TimeSpan RefreshDelayStep = TimeSpan.FromMilliseconds(25);
@@ -21,13 +24,16 @@ internal sealed class Session(ClientCredentials credentials, QuorateClientOption
     private volatile string? _token = IsToken(credentials) ? credentials.Secret : null;
     private volatile Login? _basic = credentials.User is null ? null : Login.Basic(credentials);
 
-    /// <summary>The latest password, for when no token can be issued; null if there is none.</summary>
+    /// <summary>
+    /// A login that sends the latest password with each call, used when no token can be issued. Null if there is no
+    /// password.
+    /// </summary>
     public Login? Basic => _basic;
 
     public static Session? Of(QuorateClientOptions options) =>
         options.Credentials is { } credentials ? new Session(credentials, options) : null;
 
-    /// <summary>The pause before a call is repeated. The first repetition is immediate.</summary>
+    /// <summary>The delay before a call is retried with a new token. The first retry is immediate.</summary>
     public static TimeSpan DelayAfter(int refreshes) => refreshes * RefreshDelayStep;
 
     /// <summary>Waits for <see cref="DelayAfter"/>.</summary>
@@ -35,8 +41,8 @@ internal sealed class Session(ClientCredentials credentials, QuorateClientOption
         Task.Delay(DelayAfter(refreshes), cancellationToken);
 
     /// <summary>
-    /// Returns a copy of the headers with the latest token, even a discarded one: without any token, the call would run
-    /// as the user of the client certificate.
+    /// Returns a copy of the headers with the latest token. Even a rejected token is sent, because a call without one
+    /// would run as the user named in the client certificate.
     /// </summary>
     public Metadata AddToken(Metadata headers) => _token is { } token ? [.. headers, new("token", token)] : headers;
 
@@ -48,11 +54,11 @@ internal sealed class Session(ClientCredentials credentials, QuorateClientOption
     /// <summary>Discards a login that a member has rejected, and returns whether to repeat the call.</summary>
     /// <param name="used">The login that was current when the call was made.</param>
     /// <param name="reason">Why the call failed.</param>
-    /// <param name="refreshes">How often the call has been repeated for this already.</param>
+    /// <param name="refreshes">How many times the call has already been retried with a new login.</param>
     public bool TryRefresh(Login? used, QuorateErrorReason reason, int refreshes)
     {
-        // A denied call without a token also needs a login: authentication may have been enabled since, and the call
-        // then ran as the user of the client certificate.
+        // Also log in again if a call without a token was denied permission. Authentication may have been enabled since
+        // the last login, in which case the call ran as the user named in the client certificate.
         var isStale = reason == QuorateErrorReason.Unauthenticated
             || (reason == QuorateErrorReason.PermissionDenied && used is { Token: null } && refreshes == 0);
         if (!isStale || used is null or { IsBasic: true } || IsToken(credentials) || refreshes >= RefreshesMax)
@@ -117,7 +123,7 @@ internal sealed class Session(ClientCredentials credentials, QuorateClientOption
         }
     }
 
-    // No caller's token cancels this, because other callers may be waiting for it.
+    // The login takes no cancellation token, because several callers may be waiting for the same login.
     private async Task<Login> LogInAsync(Endpoint endpoint)
     {
         Login? login = null;

@@ -9,14 +9,16 @@ namespace Quorate.Client.Calls;
 /// pings alone take too long for that, and etcd disconnects clients that send them more often.
 /// </summary>
 /// <remarks>
-/// A slow call is not a stall: the member must also ignore a status request. And the client leaves only once another
-/// member completes a linearizable read, because until the election is over, that member would forward writes to the
-/// frozen leader. The detector never resends anything. It closes the connections, and <see cref="Tries"/> decides.
+/// A member counts as stalled only if it also ignores a status request; a slow call is not enough. The client fails
+/// over only after another member completes a linearizable read, because until a new leader is elected, that member
+/// would forward writes to the frozen one. The detector only closes the connections; <see cref="Tries"/> decides which
+/// of the interrupted calls to retry.
 /// </remarks>
 internal sealed class StallDetector(
     Endpoint endpoint, EndpointPool endpoints, QuorateClientOptions options, CancellationToken closed)
 {
-    // Silence is counted in ticks instead of elapsed time, so that a pause of this process counts only once.
+    // Silence is measured in timer ticks, not elapsed time, so that a long pause of the client process counts as one
+    // tick and is not mistaken for a stalled member.
     private const int TicksBeforeProbe = 2;
     private const int TicksBeforeFailover = 6;
 
@@ -25,7 +27,9 @@ internal sealed class StallDetector(
     private int _stalls;
     private bool _isWatching;
 
-    /// <summary>Whether the endpoint has been left and has not responded since.</summary>
+    /// <summary>
+    /// Whether the client has failed over from this endpoint, and the endpoint has not responded since.
+    /// </summary>
     public bool IsStalled => Volatile.Read(ref _stalls) > 0;
 
     private TimeSpan Tick => options.StallTimeout / TicksBeforeFailover;
@@ -45,7 +49,7 @@ internal sealed class StallDetector(
 
     private async Task WatchAsync()
     {
-        // Probes are not part of the trace of the call that has started the loop.
+        // Keep the probes out of the trace of the call that happened to start this loop.
         Activity.Current = null;
         do
         {
@@ -74,7 +78,8 @@ internal sealed class StallDetector(
                 _ = RequestStatusAsync();
             }
 
-            // The others are probed one tick early, so that their responses are there in time.
+            // Start probing the other endpoints one tick before the failover is due, so that their responses arrive in
+            // time.
             for (var i = 0; i < others.Length && ticks >= TicksBeforeFailover - 1; i++)
             {
                 if (probes[i] is { IsCompletedSuccessfully: true, Result: true })
@@ -118,7 +123,7 @@ internal sealed class StallDetector(
         }
     }
 
-    // Listing members needs no permission for any key.
+    // Probes another endpoint by listing the members, which needs no key permissions.
     private async Task<bool> IsServingAsync(Endpoint other)
     {
         try

@@ -22,8 +22,8 @@ internal sealed class Tries(EndpointPool endpoints, QuorateClientOptions options
     public bool IsInDoubt => _unconfirmed is not null;
 
     /// <summary>
-    /// Whether the call is a revert, copy or move. The server plans each attempt of those again, so a later error does
-    /// not reveal the outcome of an earlier attempt.
+    /// Whether the call is a revert, copy or move. The server recomputes the changes for each attempt of such a call,
+    /// so an error from a retry does not show whether an earlier attempt was applied.
     /// </summary>
     public bool IsPlannedAgain { get; init; }
 
@@ -31,7 +31,10 @@ internal sealed class Tries(EndpointPool endpoints, QuorateClientOptions options
 
     private TimeSpan Left => options.CallTimeout - Elapsed;
 
-    /// <summary>Returns the next endpoint. After each round it pauses, so that a leader can be elected.</summary>
+    /// <summary>
+    /// Returns the next endpoint to try. Each time all endpoints have failed, it first waits so that a leader can be
+    /// elected.
+    /// </summary>
     /// <param name="fault">Why the attempt failed.</param>
     /// <param name="failed">Where it failed.</param>
     /// <param name="hasWriteId">Whether the cluster would recognize a second copy of the attempt.</param>
@@ -40,7 +43,7 @@ internal sealed class Tries(EndpointPool endpoints, QuorateClientOptions options
     public async ValueTask<Endpoint> AfterAsync(
         ICallFault fault, Endpoint failed, bool hasWriteId, CancellationToken cancellationToken)
     {
-        // Skip the probe for a TLS port if the call can simply move on to an untried endpoint.
+        // Do not probe whether the endpoint expects TLS if the call can simply be retried at an untried endpoint.
         var mayProbe = !isHarmlessTwice || _count + 1 >= endpoints.Count;
         fault = await failed.ExplainAsync(fault, mayProbe, Left, cancellationToken).ConfigureAwait(false);
         _tlsFaultsInRow = fault is TlsFault ? _tlsFaultsInRow + 1 : 0;
@@ -75,7 +78,8 @@ internal sealed class Tries(EndpointPool endpoints, QuorateClientOptions options
 
         if (_count % endpoints.Count == 0)
         {
-            // An unknown outcome is the worst result for the caller, so resolving it may take the whole call timeout.
+            // Give up at the leader timeout, unless a write may have been applied. An unknown outcome is the worst
+            // result for the caller, so such a write is retried for the whole call timeout.
             if (_pause >= Left
                 || (!IsInDoubt && (Elapsed + _pause >= options.LeaderTimeout || endpoints.Monitor.RejectsCalls)))
             {
@@ -89,7 +93,7 @@ internal sealed class Tries(EndpointPool endpoints, QuorateClientOptions options
         return Left > TimeSpan.Zero ? next : throw Fail(_error);
     }
 
-    /// <summary>Logs and returns the error of a call that ends in doubt.</summary>
+    /// <summary>Logs and returns the error for a failed call whose write may have been applied.</summary>
     public QuorateException ReportUnknownOutcome()
     {
         var (fault, at) = _unconfirmed!.Value;
@@ -97,14 +101,15 @@ internal sealed class Tries(EndpointPool endpoints, QuorateClientOptions options
         return fault.ToUnknownOutcome(at);
     }
 
-    // The rejection of a later attempt proves nothing about an unconfirmed one.
+    // If an earlier attempt may have been applied, reports an unknown outcome even if the last attempt was rejected.
     private QuorateException Fail(QuorateException error)
     {
         endpoints.Monitor.OnCallFailed(error);
         return IsInDoubt ? ReportUnknownOutcome() : error;
     }
 
-    // When no endpoint can be reached, the error names all of them. A TLS failure says more than a closed port.
+    // Merges connection errors so that the message names every endpoint. A TLS failure takes precedence as the reason,
+    // because it is more informative than a closed port.
     private static QuorateException Combine(QuorateException first, QuorateException next)
     {
         var main = next.Reason == QuorateErrorReason.TlsHandshakeFailed && first.Reason != next.Reason ? next : first;

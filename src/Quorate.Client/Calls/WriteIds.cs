@@ -5,14 +5,18 @@ using Quorate.Protocol.V1;
 
 namespace Quorate.Client.Calls;
 
-/// <summary>A client's write slots, and whether its cluster supports them; see docs/format/write-ids.md.</summary>
+/// <summary>
+/// Allocates the ids with which the server deduplicates retried writes, and tracks whether the cluster supports them.
+/// Each concurrent write uses one slot; see docs/format/write-ids.md.
+/// </summary>
 internal sealed class WriteIds
 {
-    // A client uses at most an eighth of the server's slot table, so that its burst does not evict writes in progress.
+    // A client uses at most an eighth of the server's slot table, so that a burst from one client does not evict the
+    // slots of writes that are still in progress.
     private const int SlotsMax = 4096;
 
-    // How long a member's write id floor is reused. The older it is, the likelier the server is to have evicted slots
-    // since, and to reject the id.
+    // How long the client caches the floor, a log index that the server reports and each write id includes. The server
+    // may reject an id if it has evicted a write newer than the floor, which becomes likelier as the floor ages.
     private static readonly TimeSpan SupportLifetime = TimeSpan.FromSeconds(30);
 
     private readonly SemaphoreSlim _available = new(SlotsMax);
@@ -39,7 +43,9 @@ internal sealed class WriteIds
         }
     }
 
-    /// <summary>Takes the most recently used slot, so that the server has few to remember.</summary>
+    /// <summary>
+    /// Takes the most recently used free slot, which keeps the number of slots that the server must track small.
+    /// </summary>
     public async ValueTask<Slot> TakeAsync(CallOptions limits)
     {
         if (!await _available.WaitAsync(Caller.TimeLeft(limits), limits.CancellationToken).ConfigureAwait(false))
@@ -64,11 +70,14 @@ internal sealed class WriteIds
         _available.Release();
     }
 
-    /// <summary>A member's report at a timestamp; see <see cref="DescribeResponse.WriteIdFloor"/>.</summary>
+    /// <summary>
+    /// The write id support that a member reported, and when it did; see <see cref="DescribeResponse.WriteIdFloor"/>.
+    /// </summary>
     internal sealed record Support(ulong ClusterId, long Floor, long At);
 
     /// <summary>
-    /// Assigns sequence numbers to consecutive writes. Its id is secret, so that other users cannot block it.
+    /// Assigns sequence numbers to consecutive writes. The slot id is random and secret, because another user could
+    /// otherwise block the slot by sending a higher sequence number for it.
     /// </summary>
     internal sealed class Slot
     {

@@ -5,7 +5,9 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Quorate.Client;
 
-/// <summary>A cancellation source that works with a starved thread pool, and callbacks that block or throw.</summary>
+/// <summary>
+/// A cancellation source that works even if the thread pool is starved, or if callbacks block or throw.
+/// </summary>
 /// <remarks>
 /// Setting a signal sets its descendants without running any callback on the calling thread. Each token's callbacks
 /// then run on a separate thread. Code that must not be delayed by the application's callbacks therefore uses a child
@@ -66,7 +68,10 @@ internal sealed class CancellationSignal(ILogger logger) : IDisposable
         }
     }
 
-    /// <summary>Returns the signal for the token of an object that the application has implemented.</summary>
+    /// <summary>
+    /// Returns a signal that is set when the token is canceled. It is used for custom lease and lock implementations,
+    /// which expose only a token.
+    /// </summary>
     public static CancellationSignal Adapt(object owner, CancellationToken token) => Adapters.GetValue(owner, _ =>
     {
         var signal = new CancellationSignal(NullLogger.Instance);
@@ -81,7 +86,10 @@ internal sealed class CancellationSignal(ILogger logger) : IDisposable
     public async Task SetAsync(TimeSpan? waitMax = null) => await Notify().WaitAsync(waitMax ?? CallbackWait)
         .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
-    /// <summary>Replaces the deadline with a <see cref="Stopwatch"/> timestamp, unless it has passed.</summary>
+    /// <summary>
+    /// Schedules the signal to be set at a <see cref="Stopwatch"/> timestamp. This replaces the previous deadline,
+    /// unless that deadline has already passed.
+    /// </summary>
     public void SetAt(long timestamp)
     {
         _ = IsSet;
@@ -143,8 +151,8 @@ internal sealed class CancellationSignal(ILogger logger) : IDisposable
             return Task.CompletedTask;
         }
 
-        // Without a thread, fall back to CancelAsync. It cancels the token at once, and needs the pool only for
-        // callbacks.
+        // If no dedicated thread is available, fall back to CancelAsync. It cancels the token at once, and needs the
+        // pool only for callbacks.
         var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         return CallbackThreads.TryRun(Cancel) ? done.Task : source.CancelAsync();
 

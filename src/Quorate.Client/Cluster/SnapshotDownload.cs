@@ -10,7 +10,8 @@ namespace Quorate.Client;
 /// <summary>Copies a snapshot stream, whose last piece must be the SHA-256 of those before it.</summary>
 internal sealed class SnapshotDownload(Stream destination, Action<long, long>? progress, TimeSpan pieceTimeout)
 {
-    // One sync of the whole file at the end would stall every other writer on that disk, such as a member's log.
+    // The file is synced each time this many bytes have been written. A single large fsync at the end would stall other
+    // writers on the same disk, such as a member's WAL.
     private const long SyncEveryBytes = 1 << 20;
 
     /// <exception cref="RpcException">The stream broke, stalled, or did not end with its digest.</exception>
@@ -45,7 +46,7 @@ internal sealed class SnapshotDownload(Stream destination, Action<long, long>? p
         return new SavedSnapshot(bytes, version);
     }
 
-    // The caller cannot do this: FileStream.Flush(true) ignores a failed fsync.
+    // Sync here instead of leaving it to the caller, because FileStream.Flush(true) ignores a failed fsync.
     private void SyncIfFile()
     {
         try

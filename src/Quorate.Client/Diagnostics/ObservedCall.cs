@@ -21,7 +21,7 @@ internal sealed class ObservedCall
             : null;
     }
 
-    /// <summary>Notes where the call goes, and returns its headers with the W3C trace context.</summary>
+    /// <summary>Records the endpoint of an attempt, and returns the headers with the W3C trace context added.</summary>
     public Metadata BeginAttempt(Endpoint endpoint, Metadata headers)
     {
         _address = endpoint.Address;

@@ -8,7 +8,8 @@ public sealed record ChangesAnswer(AnswerHeader Header, IAsyncEnumerable<KeyChan
     : Answer(Header)
 {
     /// <summary>
-    /// Gets the revision after which the history is complete. A compaction during the enumeration raises it.
+    /// Gets the revision after which the history is complete. The value increases if a compaction happens while the
+    /// changes are being enumerated.
     /// </summary>
     public long OldestRevision { get; internal set; } = OldestRevision;
 }

@@ -128,8 +128,8 @@ internal sealed class HistoryClient(Caller caller) : IHistoryClient
             (at, edit, call) => at.CopyAsync(new(request) { Options = edit }, call), options, cancellationToken);
     }
 
-    // Every write carries a preview. Applying it makes that preview stale, so a retry cannot apply it again even if
-    // the cluster has forgotten the request id.
+    // Every edit is sent with the preview token from a dry run. Applying the edit invalidates that token, so a retry
+    // cannot apply the edit twice, even if the cluster has forgotten the request id.
     private async Task<EditAnswer> EditAsync(
         Call<WireOptions, EditResponse> edit, EditOptions options, CancellationToken cancellationToken)
     {
@@ -149,8 +149,8 @@ internal sealed class HistoryClient(Caller caller) : IHistoryClient
             }
             catch (QuorateException e) when (e.Reason == QuorateErrorReason.Conflict && previews < PreviewsMax)
             {
-                // The keys changed after the dry run. Repeat it, which is safe because the caller never saw its
-                // preview.
+                // The keys changed after the dry run, so start over with a new one. That is safe, because the caller
+                // never saw the result of the old dry run.
             }
         }
     }
@@ -206,7 +206,7 @@ internal sealed class HistoryClient(Caller caller) : IHistoryClient
         }
     }
 
-    // These codes have a narrower meaning in this service than in etcd's.
+    // Maps gRPC status codes to the more specific meanings that they have in the History service.
     private static (QuorateErrorReason Reason, string Message)? Refine(QuorateException error) =>
         (error.Reason, (error.InnerException as RpcException)?.StatusCode) switch
         {

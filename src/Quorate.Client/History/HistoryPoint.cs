@@ -23,13 +23,15 @@ public readonly partial record struct HistoryPoint : IParsable<HistoryPoint>
     /// <summary>Gets the point that selects the current revision.</summary>
     public static HistoryPoint Now => default;
 
-    /// <summary>Gets the revision, if the point is one.</summary>
+    /// <summary>Gets the revision, or null if the point was not specified as a revision.</summary>
     public long? Revision { get; private init; }
 
-    /// <summary>Gets the time in UTC and in whole milliseconds, if the point is one.</summary>
+    /// <summary>
+    /// Gets the time in UTC and in whole milliseconds, or null if the point was not specified as a time.
+    /// </summary>
     public DateTimeOffset? Time { get; private init; }
 
-    /// <summary>Gets the age in whole milliseconds, if the point is one.</summary>
+    /// <summary>Gets the age in whole milliseconds, or null if the point was not specified as an age.</summary>
     public TimeSpan? Age { get; private init; }
 
     /// <summary>Creates the point just after a revision was written.</summary>
@@ -48,7 +50,9 @@ public readonly partial record struct HistoryPoint : IParsable<HistoryPoint>
         return new() { Time = DateTimeOffset.FromUnixTimeMilliseconds(time.ToUnixTimeMilliseconds()) };
     }
 
-    /// <summary>Creates a point that counts back from the cluster's clock, each time that it is used.</summary>
+    /// <summary>
+    /// Creates a point at the given age before the cluster's current time. It is evaluated again on each use.
+    /// </summary>
     /// <exception cref="ArgumentOutOfRangeException">The age is negative.</exception>
     public static HistoryPoint Ago(TimeSpan age)
     {

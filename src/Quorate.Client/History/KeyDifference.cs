@@ -6,6 +6,8 @@ namespace Quorate.Client;
 /// <param name="After">The second state, or <see langword="null"/> if the key does not exist in it.</param>
 public sealed record KeyDifference(Bytes Key, KeyValue? Before, KeyValue? After)
 {
-    /// <summary>Gets a value indicating whether the values were left out, on request or for their size.</summary>
+    /// <summary>
+    /// Gets a value indicating whether the values were left out, either on request or because they are too large.
+    /// </summary>
     public bool ValuesOmitted { get; init; }
 }

@@ -183,7 +183,9 @@ public sealed class QuorateClientSettings
         return errors.Count == 0 ? options : throw new ArgumentException(string.Join("; ", errors));
     }
 
-    /// <summary>Runs a reader and keeps its error, so that validation reports it like any other.</summary>
+    /// <summary>
+    /// Runs an action that reads settings. If it fails, the error is saved and reported later by validation.
+    /// </summary>
     internal void Read(Action read)
     {
         try

@@ -36,7 +36,10 @@ internal static class SettingsReader
         ("FailFast", static (to, setting) => to.FailFast = setting.ToBoolean()),
     ];
 
-    /// <summary>Applies a section. Unknown keys at its top level are ignored, since others may share it.</summary>
+    /// <summary>
+    /// Applies a configuration section. Unknown top-level keys are ignored, because other components may use the same
+    /// section.
+    /// </summary>
     public static void Read(IConfiguration configuration, QuorateClientSettings to)
     {
         // A section such as ConnectionStrings:Quorate has a value instead of children.

@@ -5,7 +5,8 @@ using System.Text.Json.Serialization;
 namespace Quorate.Client;
 
 /// <summary>
-/// Converts <see cref="ConflictsAnswer.Prefixes"/>, whose tuples would be empty objects. It is applied automatically.
+/// Converts <see cref="ConflictsAnswer.Prefixes"/> to and from JSON. By default, its tuples would be serialized as
+/// empty objects. The converter is applied automatically.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ConflictCountsJsonConverter : JsonConverter<IReadOnlyList<(Bytes Prefix, long Conflicts)>>

@@ -4,7 +4,10 @@ using System.Text.Json.Serialization;
 
 namespace Quorate.Client;
 
-/// <summary>Converts a <see cref="HistoryPoint"/> to and from its text. It is public for generated code.</summary>
+/// <summary>
+/// Converts a <see cref="HistoryPoint"/> to and from its text. The converter is public so that source-generated
+/// serializers can use it.
+/// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class HistoryPointJsonConverter : JsonConverter<HistoryPoint>
 {

@@ -157,7 +157,7 @@ internal sealed class KvClient(Caller caller, LeaseClient leases) : IKvClient
         }
         catch (QuorateException error)
         {
-            // After an unknown outcome the lease stays until it expires, because it may hold the key.
+            // If the write may have been applied, do not revoke the lease: the key may be attached to it.
             isUnused = error.Reason != QuorateErrorReason.OutcomeUnknown && !Outage.IsTransient(error);
             throw;
         }

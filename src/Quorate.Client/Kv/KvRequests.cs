@@ -7,7 +7,7 @@ namespace Quorate.Client;
 /// <summary>Converts public types to requests of the KV service. Corresponding enums have the same values.</summary>
 internal static class KvRequests
 {
-    /// <summary>A read.</summary>
+    /// <summary>Creates a range request.</summary>
     public static RangeRequest Of(KeyRange keys, GetOptions? options)
     {
         var request = new RangeRequest { Key = keys.Key.Wire, RangeEnd = keys.End.Wire };
@@ -29,7 +29,7 @@ internal static class KvRequests
         return request;
     }
 
-    /// <summary>A write.</summary>
+    /// <summary>Creates a put request.</summary>
     public static PutRequest Of(Bytes key, Bytes value, PutOptions? options)
     {
         var request = new PutRequest { Key = key.Wire, Value = value.Wire };
@@ -48,7 +48,7 @@ internal static class KvRequests
     public static DeleteRangeRequest Of(KeyRange keys, DeleteOptions? options) =>
         new() { Key = keys.Key.Wire, RangeEnd = keys.End.Wire, PrevKv = options?.ReturnPrevious ?? false };
 
-    /// <summary>A transaction.</summary>
+    /// <summary>Creates a transaction request.</summary>
     public static TxnRequest Of(Txn txn) => new()
     {
         Compare = { txn.If.Select(Of) }, Success = { txn.Then.Select(Of) }, Failure = { txn.Else.Select(Of) },

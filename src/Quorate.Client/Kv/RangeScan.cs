@@ -62,7 +62,8 @@ internal sealed class RangeScan(RangeRequest rest) : IDisposable
         rest = rest.Clone();
         rest.Key = ByteString.CopyFrom([.. piece[^1].Key.Span, 0]);
 
-        // Stop after a single key or at the limit. Resuming would read a different key, or send limit 0 (unlimited).
+        // The scan is complete if it was for a single key or has reached its limit. Resuming would read a different key
+        // in the first case, and send a limit of 0 (unlimited) in the second.
         IsOver = rest.RangeEnd.IsEmpty || rest.Limit == piece.Count;
         rest.Limit -= rest.Limit == 0 ? 0 : piece.Count;
         return piece;

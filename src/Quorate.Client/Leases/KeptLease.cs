@@ -56,7 +56,7 @@ internal sealed class KeptLease : IKeptLease
 
     private TimeSpan Interval => TimeToLive / 3 < RenewalIntervalMax ? TimeToLive / 3 : RenewalIntervalMax;
 
-    /// <summary>Returns the signal behind the <see cref="Lost"/> token of any lease.</summary>
+    /// <summary>Returns the signal for a lease's <see cref="Lost"/> token, even for a custom implementation.</summary>
     public static CancellationSignal SignalOf(IKeptLease lease) =>
         (lease as KeptLease)?._lost ?? CancellationSignal.Adapt(lease, lease.Lost);
 
@@ -94,8 +94,8 @@ internal sealed class KeptLease : IKeptLease
     public ValueTask DisposeAsync() => _release.RunOrReportAsync();
 
     /// <summary>
-    /// Stops renewing and makes one attempt to revoke. A lease that is lost is revoked too: time without a leader does
-    /// not count at the server, so it may still exist there.
+    /// Stops renewing the lease and makes one attempt to revoke it. Even a lease that the client considers lost may
+    /// still exist, because the server does not count time without a leader against the TTL.
     /// </summary>
     public async Task RevokeAsync(CancellationToken cancellationToken)
     {

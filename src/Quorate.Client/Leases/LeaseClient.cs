@@ -14,7 +14,7 @@ internal sealed class LeaseClient(Caller caller, LeaseKeeper keeper, QuorateClie
 
     private QuorateClientOptions Options => options;
 
-    /// <summary>Returns a client's options, or the defaults if the application has implemented the client.</summary>
+    /// <summary>Returns the lease client's options, or the defaults if it is a custom implementation.</summary>
     public static QuorateClientOptions OptionsOf(ILeaseClient leases) => (leases as LeaseClient)?.Options ?? new();
 
     /// <inheritdoc/>
@@ -26,7 +26,7 @@ internal sealed class LeaseClient(Caller caller, LeaseKeeper keeper, QuorateClie
     public async Task<LeaseAnswer> GrantAsync(
         TimeSpan timeToLive, LeaseId id = default, CancellationToken cancellationToken = default)
     {
-        // A grant is safe to repeat only without a chosen ID: the duplicate lease then just expires unused.
+        // Retrying a grant is safe only if the server chooses the ID: a duplicate lease then just expires unused.
         var request = new LeaseGrantRequest { TTL = (long)Math.Ceiling(timeToLive.TotalSeconds), ID = id.Value };
         var (response, from) = await caller.AskAsync(
             static (endpoint, request, limits) => endpoint.Lease.LeaseGrantAsync(request, limits).ResponseAsync,
@@ -58,11 +58,13 @@ internal sealed class LeaseClient(Caller caller, LeaseKeeper keeper, QuorateClie
         }
         catch (QuorateException error) when (error.Reason == QuorateErrorReason.LeaseNotFound)
         {
-            // It has expired, or an earlier attempt has revoked it.
+            // The lease has expired, or an earlier attempt has revoked it.
         }
     }
 
-    /// <summary>Creates a release that is retried for as long as this client lives.</summary>
+    /// <summary>
+    /// Wraps a revoke or a delete so that it is retried until it succeeds or this client is disposed.
+    /// </summary>
     public Release NewRelease(string subject, Func<CancellationToken, Task> attempt) =>
         new(subject, attempt, ReportReleaseFailure, keeper.Closed);
 
@@ -91,8 +93,8 @@ internal sealed class LeaseClient(Caller caller, LeaseKeeper keeper, QuorateClie
             caller.HeaderOf(from, response.Header), [.. response.Leases.Select(static lease => new LeaseId(lease.ID))]);
     }
 
-    // Grants again if the grant took half of the TTL, as after an election, because that leaves too little time for the
-    // first renewal. The slow grant's lease expires unused.
+    // Grants a lease and starts renewing it. If the grant took half of the TTL or more (for example during an
+    // election), too little time is left for the first renewal. That lease is left to expire, and a new one is granted.
     private async Task<IKeptLease> KeepAsync(TimeSpan timeToLive, CancellationToken cancellationToken)
     {
         while (true)

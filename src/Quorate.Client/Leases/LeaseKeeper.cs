@@ -128,8 +128,8 @@ internal sealed class LeaseKeeper : IAsyncDisposable
         return false;
     }
 
-    // Renews a lease on its own stream. A denied renewal ends the shared stream without naming its lease, and must not
-    // cause the other leases to expire.
+    // Renews one lease on a separate stream. When the server denies a renewal, it closes the shared stream without
+    // saying which lease was denied. Renewing separately keeps the other leases from expiring.
     private async Task RenewAloneAsync(Endpoint endpoint, KeptLease lease)
     {
         try
@@ -172,8 +172,8 @@ internal sealed class LeaseKeeper : IAsyncDisposable
         }
         finally
         {
-            // Close the stream and wait for its reader, or a late response could be mistaken for that of the next
-            // renewal.
+            // Close the stream and wait for its reader. Otherwise, a late response could be mistaken for the response
+            // to the next renewal.
             stream.Dispose();
             await answers.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }

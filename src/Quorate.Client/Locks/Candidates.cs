@@ -7,7 +7,8 @@ namespace Quorate.Client;
 /// the name, and holds the lock once no key that blocks it is left.
 /// </summary>
 /// <remarks>
-/// The server's Lock service is not used, because there a broken connection would cost the caller its place.
+/// The server's Lock service is not used, because a waiter would lose its place in the queue whenever its connection
+/// broke.
 /// </remarks>
 internal sealed class Candidates(IKvClient kv, IWatchClient watch, ILeaseClient leases) : IAsyncDisposable
 {
@@ -17,7 +18,7 @@ internal sealed class Candidates(IKvClient kv, IWatchClient watch, ILeaseClient 
     private readonly HoldTable _holds = new();
     private readonly CancellationTokenSource _closing = new();
 
-    /// <summary>Returns a client's instance, or a new one if the application has implemented the client.</summary>
+    /// <summary>Returns the instance that the client uses, or a new one for a custom client implementation.</summary>
     public static Candidates Of(IQuorateClient client) =>
         (client.Lock as LockClient)?.Candidates ?? new Candidates(client.Kv, client.Watch, client.Lease);
 
@@ -64,7 +65,9 @@ internal sealed class Candidates(IKvClient kv, IWatchClient watch, ILeaseClient 
         }
     }
 
-    /// <summary>The second step: waits until the caller holds the lock, and leaves the queue if that fails.</summary>
+    /// <summary>
+    /// The second step of acquiring a lock: waits until the caller holds the lock, and leaves the queue if that fails.
+    /// </summary>
     public async Task<Hold> WaitForTurnAsync(
         Hold hold, Action<KeyValue>? onWaiting, CancellationToken cancellationToken)
     {
@@ -131,7 +134,8 @@ internal sealed class Candidates(IKvClient kv, IWatchClient watch, ILeaseClient 
         }
     }
 
-    // A canceled grant could leave an unknown lease, so it completes and is then revoked.
+    // Canceling the grant request could leave behind a lease whose ID the client never learns. So on cancellation, the
+    // request finishes in the background and its lease is then revoked.
     private async Task<IKeptLease> GrantAsync(TimeSpan timeToLive, CancellationToken cancellationToken)
     {
         var granting = leases.KeepNewAsync(timeToLive, CancellationToken.None);

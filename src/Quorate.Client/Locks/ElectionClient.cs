@@ -2,7 +2,7 @@ using System.Runtime.CompilerServices;
 
 namespace Quorate.Client;
 
-/// <summary>Elections. The oldest key in a queue is the leader.</summary>
+/// <summary>Implements elections. Each candidate writes a key, and the candidate with the oldest key leads.</summary>
 internal sealed class ElectionClient(Candidates candidates, IKvClient kv, IWatchClient watch) : IElectionClient
 {
     /// <inheritdoc/>

@@ -2,7 +2,10 @@ using System.Diagnostics;
 
 namespace Quorate.Client;
 
-/// <summary>A place in the queue of a lock or an election, from before its key is put until it is deleted.</summary>
+/// <summary>
+/// One caller's place in the queue of a lock or an election. It exists from just before the caller's key is written
+/// until that key is deleted.
+/// </summary>
 internal sealed class Hold : IHeldLock, ILeadership
 {
     private readonly HoldTable _table;
@@ -14,15 +17,16 @@ internal sealed class Hold : IHeldLock, ILeadership
     private readonly Release _release;
     private volatile Task _notified = Task.CompletedTask;
 
-    // The tickets that this hold must delete: its own, and those of failed calls that have left the key to it.
+    // The tickets whose keys this hold deletes on release: its own, and any that it has inherited from failed
+    // acquisitions that shared its key.
     private volatile Ticket[] _owned;
 
-    /// <summary>Creates a place that is not in the table yet.</summary>
-    /// <param name="ticket">The key.</param>
+    /// <summary>Creates a hold. It is added to the client's table later, when it joins the queue.</summary>
+    /// <param name="ticket">Reads and writes the caller's key.</param>
     /// <param name="ownLease">The lease, unless it is shared. Revoking it also undoes an unconfirmed put.</param>
     /// <param name="leaseLost">Set when the key's lease is lost.</param>
     /// <param name="leases">Retries the release.</param>
-    /// <param name="table">The client's other places.</param>
+    /// <param name="table">The table of all the client's holds.</param>
     public Hold(Ticket ticket, IKeptLease? ownLease, CancellationSignal leaseLost, ILeaseClient leases, HoldTable table)
     {
         (Ticket, _ownLease, _leaseLost, _leases, _table) = (ticket, ownLease, leaseLost, leases, table);
@@ -32,24 +36,28 @@ internal sealed class Hold : IHeldLock, ILeadership
         _release = (leases as LeaseClient)?.NewRelease($"'{Name}'", RemoveKeyAsync) ?? new Release(
             $"'{Name}'", RemoveKeyAsync, LeaseClient.OptionsOf(leases).OnReleaseFailed, CancellationToken.None);
 
-        // Leave the table when the lease ends, because a caller may dispose a shared lease instead of each lock.
+        // Remove this hold from the table when its lease is lost, because a caller may dispose a shared lease without
+        // disposing each lock.
         _forgetting = leaseLost.OnSet(() => table.Remove(this));
     }
 
-    /// <summary>The key.</summary>
+    /// <summary>Reads and writes this hold's key in the lock's queue.</summary>
     public Ticket Ticket { get; }
 
-    /// <summary>The signal behind <see cref="Lost"/>.</summary>
+    /// <summary>The signal that cancels <see cref="Lost"/>.</summary>
     public CancellationSignal Signal { get; }
 
-    /// <summary>Like <see cref="Lost"/>, but without the application's callbacks.</summary>
+    /// <summary>
+    /// A token that is canceled together with <see cref="Lost"/>, but that the application's callbacks cannot delay.
+    /// </summary>
     public CancellationToken Ended => _ended.Token;
 
     /// <summary>Whether the release has begun.</summary>
     public bool IsReleased { get; private set; }
 
     /// <summary>
-    /// Whether the key is left to expire with its lost lease, because the holder may still be stopping its work.
+    /// Whether the lease is lost and the key should be left to expire instead of being deleted. The holder may still be
+    /// stopping its work, so the lock must not pass to another client early.
     /// </summary>
     public bool IsAbandoned => _leaseLost.IsSet && !(IsReleased && _ownLease is not null);
 
@@ -71,7 +79,7 @@ internal sealed class Hold : IHeldLock, ILeadership
     /// <inheritdoc/>
     public CancellationToken Lost => Signal.Token;
 
-    /// <summary>Returns the signal behind the <see cref="Lost"/> token of any lock or leadership.</summary>
+    /// <summary>Returns the signal for a hold's <see cref="Lost"/> token, even for a custom implementation.</summary>
     public static CancellationSignal SignalOf(IHold hold) =>
         (hold as Hold)?.Signal ?? CancellationSignal.Adapt(hold, hold.Lost);
 
@@ -112,7 +120,7 @@ internal sealed class Hold : IHeldLock, ILeadership
         ThrowIfLost();
     }
 
-    /// <summary>Fails with <c>NotHeld</c> if the place is lost.</summary>
+    /// <summary>Fails with <c>NotHeld</c> if the caller has lost the lock or its place in the queue.</summary>
     public void ThrowIfLost()
     {
         if (Signal.IsSet)
@@ -135,7 +143,8 @@ internal sealed class Hold : IHeldLock, ILeadership
     /// <summary>Leaves the queue after a failed acquisition.</summary>
     public Task LeaveAsync() => BeginRelease(wasAcquired: false).RunOrReportAsync().AsTask();
 
-    // Calls with the same name and lease share a key. A release ends all of them, but a failed call ends only itself.
+    // Holds with the same lock name and lease share one key. Releasing an acquired lock releases all of those holds,
+    // but a failed acquisition leaves the others in place.
     private Release BeginRelease(bool wasAcquired)
     {
         lock (_table.Gate)
@@ -174,7 +183,8 @@ internal sealed class Hold : IHeldLock, ILeadership
 
         try
         {
-            // The place stays in the table for the first attempt, so that disposing the client waits for that.
+            // Keep this hold in the table until the first revoke attempt finishes, so that disposing the client waits
+            // for the attempt.
             _forgetting.Dispose();
             await ((_ownLease as KeptLease)?.RevokeAsync(cancellationToken)
                 ?? _ownLease.ReleaseAsync(cancellationToken)).ConfigureAwait(false);

@@ -21,6 +21,9 @@ public sealed record HoldOptions
     /// </summary>
     public Action<KeyValue>? OnWaiting { get; init; }
 
-    /// <summary>Replaces the signal of <see cref="Lease"/>, so that its owner can abandon a key to expiry.</summary>
+    /// <summary>
+    /// Overrides the signal that reports <see cref="Lease"/> as lost. The lease's owner can set the signal so that the
+    /// lock's key is left to expire instead of being deleted.
+    /// </summary>
     internal CancellationSignal? LeaseLost { get; init; }
 }

@@ -1,15 +1,19 @@
 namespace Quorate.Client;
 
-/// <summary>A client's places in lock queues, by key. Places with the same name and lease have the same key.</summary>
+/// <summary>
+/// The locks that a client holds or waits for, indexed by key. Holds with the same lock name and lease share a key.
+/// </summary>
 internal sealed class HoldTable
 {
     private readonly Dictionary<Bytes, Hold[]> _byKey = [];
     private bool _isClosed;
 
-    /// <summary>Guards the table, and orders the start of a release against new places with the same key.</summary>
+    /// <summary>
+    /// Guards the table, and prevents a hold from being added while another with the same key starts its release.
+    /// </summary>
     public Lock Gate { get; } = new();
 
-    /// <summary>Adds a place, and returns the others that have its key.</summary>
+    /// <summary>Adds a hold, and returns the other holds that have the same key.</summary>
     public Hold[] Add(Hold hold)
     {
         lock (Gate)
@@ -21,10 +25,10 @@ internal sealed class HoldTable
         }
     }
 
-    /// <summary>Returns the places that have a key. The caller holds <see cref="Gate"/>.</summary>
+    /// <summary>Returns the holds that use this key. The caller must have locked <see cref="Gate"/>.</summary>
     public Hold[] Find(Bytes key) => _byKey.GetValueOrDefault(key, []);
 
-    /// <summary>Removes a place, if it is in the table.</summary>
+    /// <summary>Removes a hold, if it is in the table.</summary>
     public void Remove(Hold hold)
     {
         lock (Gate)

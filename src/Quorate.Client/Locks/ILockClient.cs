@@ -14,7 +14,7 @@ public interface ILockClient
     Task<IHeldLock> AcquireAsync(
         Bytes name, HoldOptions? options = null, CancellationToken cancellationToken = default);
 
-    /// <summary>Acquires the lock if it is free. A try that fails writes no key.</summary>
+    /// <summary>Acquires the lock if it is free. If the lock is taken, no key is written.</summary>
     /// <param name="name">The lock. It uses the keys under <c>name/</c>; do not store data there.</param>
     /// <param name="options">The TTL or lease to use.</param>
     /// <param name="cancellationToken">Cancels the call.</param>

@@ -3,7 +3,7 @@ namespace Quorate.Client;
 /// <summary>Exclusive locks. The oldest key in a queue holds the lock.</summary>
 internal sealed class LockClient(Candidates candidates) : ILockClient
 {
-    /// <summary>The implementation, which the DistributedLock provider shares.</summary>
+    /// <summary>The lock queue implementation, which the DistributedLock provider also uses.</summary>
     public Candidates Candidates => candidates;
 
     /// <inheritdoc/>

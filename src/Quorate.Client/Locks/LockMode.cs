@@ -3,32 +3,37 @@ namespace Quorate.Client;
 /// <summary>A way to hold a lock: the value of the caller's key, and the rule that makes the caller wait.</summary>
 /// <param name="Value">The value of the caller's key.</param>
 /// <param name="Blockers">
-/// Given the other keys, oldest first, and the caller's own, selects keys of which at least one must change before the
-/// caller can hold the lock. If it selects none, the caller holds it.
+/// Takes the other keys in the queue (oldest first) and the caller's key, and returns the keys to wait for. At least
+/// one of those must change before the caller can hold the lock. An empty result means that the caller holds it.
 /// </param>
 internal sealed record LockMode(Bytes Value, Func<IEnumerable<KeyValue>, KeyValue, IEnumerable<KeyValue>> Blockers)
 {
-    /// <summary>Waits for the previous key, so that a release wakes only one waiter.</summary>
+    /// <summary>
+    /// An exclusive lock. Each waiter watches only the key just ahead of it, so a release wakes only one waiter.
+    /// </summary>
     public static LockMode Exclusive { get; } = Counted(1);
 
     /// <summary>The exclusive mode of etcd's clients, for which any key under the name counts as a holder.</summary>
     public static LockMode Etcd { get; } = Exclusive with { CountsAllKeys = true };
 
-    /// <summary>Waits for all older keys.</summary>
+    /// <summary>A write lock, which waits until all older keys in the queue are gone.</summary>
     public static LockMode Write { get; } = Exclusive with { Value = "write" };
 
-    /// <summary>Waits for older writers, even waiting ones, so that readers cannot starve them.</summary>
+    /// <summary>
+    /// A read lock. It waits for all earlier writers, including those still queued, so that readers cannot starve
+    /// writers.
+    /// </summary>
     public static LockMode Read { get; } =
         new("read", static (others, own) => Older(others, own).Where(IsWriter).TakeLast(1));
 
-    /// <summary>Waits for all older keys except those of readers.</summary>
+    /// <summary>An upgradeable read lock, which waits for all older keys except those of plain readers.</summary>
     public static LockMode Upgradeable { get; } =
         new("upgradeable", static (others, own) => Older(others, own).Where(key => !IsReader(key)).TakeLast(1));
 
     /// <summary>
-    /// Turns an upgradeable holder into a writer. It waits for the readers that may hold the lock: those that were
-    /// written before the upgrade and are not behind a waiting writer. If such a reader does not hold the lock yet, it
-    /// rewrites its key to move behind the upgrade.
+    /// An upgradeable lock that is being upgraded to a write lock. It waits for each reader that may hold the lock,
+    /// meaning that the reader's key was written before the upgrade and is not queued behind a writer. If such a reader
+    /// is in fact still waiting, the reader rewrites its own key to let the upgrade go first.
     /// </summary>
     public static LockMode Upgraded { get; } = new(Write.Value, static (others, own) => others
         .TakeWhile(key => !IsWriter(key)).Where(key => IsReader(key) && key.ModRevision < own.ModRevision).TakeLast(1));
@@ -39,7 +44,9 @@ internal sealed record LockMode(Bytes Value, Func<IEnumerable<KeyValue>, KeyValu
     /// <summary>Whether the values of other keys matter, as they do for a reader-writer lock.</summary>
     public bool ReadsValues => !CountsAllKeys && !Value.IsEmpty;
 
-    /// <summary>Waits until fewer than <paramref name="count"/> older keys are left.</summary>
+    /// <summary>
+    /// Creates a semaphore mode, which waits until fewer than <paramref name="count"/> older keys are left.
+    /// </summary>
     public static LockMode Counted(int count) => new(Bytes.Empty, (others, own) =>
         Older(others, own).Count() < count ? [] : Older(others, own).TakeLast(count));
 

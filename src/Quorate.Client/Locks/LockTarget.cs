@@ -10,7 +10,7 @@ internal sealed record LockTarget(Bytes Name, LockMode Mode)
 {
     private static readonly SearchValues<byte> LeaseDigits = SearchValues.Create("-0123456789abcdef"u8);
 
-    /// <summary>Selects the holder among the keys of a queue.</summary>
+    /// <summary>Read options that return the oldest key in a queue, which belongs to the holder.</summary>
     public static GetOptions Oldest { get; } =
         new() { Limit = 1, Order = SortOrder.Ascending, SortBy = SortBy.CreateRevision };
 
@@ -20,11 +20,14 @@ internal sealed record LockTarget(Bytes Name, LockMode Mode)
     /// <inheritdoc cref="Keys"/>
     public static KeyRange KeysOf(Bytes name) => KeyRange.Prefix((byte[])[.. name.Span, (byte)'/']);
 
-    /// <summary>The key of the caller with this lease.</summary>
+    /// <summary>Returns the key that a caller puts in the queue: the lock's prefix plus the lease ID.</summary>
     public Bytes KeyOf(LeaseId lease) =>
         (byte[])[.. Keys.Key.Span, .. ((Bytes)lease.Value.ToString("x", CultureInfo.InvariantCulture)).Span];
 
-    /// <summary>Selects a caller's key and those that may block it. A fence of 0 is the end of the queue.</summary>
+    /// <summary>
+    /// Returns read options that list a caller's key and the keys that may block it. The fence is the create revision
+    /// of the caller's key, or 0 to read from the end of the queue.
+    /// </summary>
     public GetOptions Listing(long fence) => Mode.CountsAllKeys
         ? Oldest with { Limit = 2, Order = SortOrder.Descending, MaxCreateRevision = fence, KeysOnly = true }
         : new GetOptions { KeysOnly = !Mode.ReadsValues };
@@ -40,11 +43,12 @@ internal sealed record LockTarget(Bytes Name, LockMode Mode)
         return [.. Mode.Blockers(others.OrderBy(static key => key.CreateRevision).ToList(), own)];
     }
 
-    /// <summary>The error for a lock that another client may hold.</summary>
+    /// <summary>Creates the error for a caller that has lost the lock.</summary>
     public QuorateException NotHeld() => new(
         QuorateErrorReason.NotHeld, $"'{Name}' is not held: its lease expired or was revoked, or its key was deleted");
 
-    // Other keys are data, or belong to a lock with a longer name such as "name/child".
+    // Whether the rest of the key after "name/" is a lease ID. If not, the key is ordinary data or belongs to a lock
+    // with a longer name, such as "name/child".
     private bool EndsInLease(KeyValue key) =>
         key.Key.Span[Keys.Key.Length..] is { IsEmpty: false } rest && !rest.ContainsAnyExcept(LeaseDigits);
 }

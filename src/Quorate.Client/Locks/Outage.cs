@@ -1,6 +1,6 @@
 namespace Quorate.Client;
 
-/// <summary>How locks and leases handle an outage, which they may outlast even if a single call does not.</summary>
+/// <summary>Retry helpers for locks and leases, which can survive an outage longer than the call timeout.</summary>
 internal static class Outage
 {
     /// <summary>The pause between two attempts.</summary>

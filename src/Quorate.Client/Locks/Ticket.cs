@@ -5,8 +5,9 @@ namespace Quorate.Client;
 /// <summary>Reads and writes one caller's key in a lock's queue. <see cref="Hold"/> manages its lifetime.</summary>
 internal sealed class Ticket(IKvClient kv, IWatchClient watch, LockTarget target, LeaseId lease)
 {
-    // After this many conflicts with writes that do not block it, such as those of other readers, a TryAcquire joins
-    // the queue like a waiter. It could otherwise fail forever on a lock that is available.
+    // The conditional put of a TryAcquire conflicts with any write to the queue, even a harmless one from another
+    // reader. After this many conflicts, it joins the queue like a waiter, so that it cannot fail forever on a free
+    // lock.
     private const int ConflictsMax = 3;
 
     // A response slower than this does not prove that the lock is held: it may be the stored result of a retry, and
@@ -17,7 +18,7 @@ internal sealed class Ticket(IKvClient kv, IWatchClient watch, LockTarget target
     private volatile Task _joining = Task.CompletedTask;
     private volatile bool _mayExist;
 
-    /// <summary>The lock.</summary>
+    /// <summary>The lock's name and the requested mode.</summary>
     public LockTarget Target => target;
 
     /// <summary>The caller's key.</summary>
@@ -85,7 +86,7 @@ internal sealed class Ticket(IKvClient kv, IWatchClient watch, LockTarget target
     public async Task<bool> IsFirstAsync(LockMode wanted, CancellationToken cancellationToken) =>
         Inspect(await ListAsync(cancellationToken).ConfigureAwait(false), wanted).Blockers.Count == 0;
 
-    /// <summary>Waits until nothing blocks the caller, through any outage.</summary>
+    /// <summary>Waits until no other key blocks the caller. It keeps retrying during an outage.</summary>
     public async Task WaitAsync(LockMode wanted, Action<KeyValue>? onWaiting, CancellationToken cancellationToken)
     {
         while (true)
@@ -113,7 +114,9 @@ internal sealed class Ticket(IKvClient kv, IWatchClient watch, LockTarget target
         }
     }
 
-    /// <summary>Waits until the key is deleted, which lease renewals report late or not at all.</summary>
+    /// <summary>
+    /// Watches the key until it is deleted. Lease renewals alone would detect the deletion late or not at all.
+    /// </summary>
     public async Task WaitForDeletionAsync(CancellationToken cancellationToken)
     {
         for (var isFirst = true; ; isFirst = false)
@@ -146,7 +149,9 @@ internal sealed class Ticket(IKvClient kv, IWatchClient watch, LockTarget target
         return answer.Succeeded ? answer : throw target.NotHeld();
     }
 
-    /// <summary>Changes the mode. Each attempt is conditional, so a delayed one cannot undo a later change.</summary>
+    /// <summary>
+    /// Writes a new lock mode to the key. Each attempt is conditional, so a delayed attempt cannot undo a later change.
+    /// </summary>
     public async Task RewriteAsync(LockMode wanted, CancellationToken cancellationToken)
     {
         Txn rewrite;
@@ -159,8 +164,8 @@ internal sealed class Ticket(IKvClient kv, IWatchClient watch, LockTarget target
     }
 
     /// <summary>
-    /// Deletes the key, also if its put was not confirmed. Once one call has returned, no concurrent or delayed call
-    /// can delete a new key with the same name.
+    /// Deletes the key, even if its put was never confirmed. Once this method has returned, the key can safely be
+    /// created again: no concurrent or delayed delete from this ticket can remove the new key.
     /// </summary>
     public async Task DeleteAsync(CancellationToken cancellationToken)
     {
@@ -209,7 +214,8 @@ internal sealed class Ticket(IKvClient kv, IWatchClient watch, LockTarget target
     private Task<GetAnswer> ListAsync(CancellationToken cancellationToken) =>
         kv.GetAsync(target.Keys, target.Listing(Fence), cancellationToken);
 
-    // These transactions make their own conditions false, so they can be resent even to a server without request IDs.
+    // Applying one of these transactions makes its condition false, so a duplicate has no effect. It can therefore be
+    // resent even to a server that does not deduplicate requests.
     private Task<TxnAnswer> SendAsync(Txn txn, CancellationToken cancellationToken) => kv is KvClient own
         ? own.TxnAsync(txn, isHarmlessTwice: true, cancellationToken)
         : kv.TxnAsync(txn, cancellationToken);

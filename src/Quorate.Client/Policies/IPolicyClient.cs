@@ -17,14 +17,17 @@ public interface IPolicyClient
         Bytes prefix, PrefixPolicySettings settings, CancellationToken cancellationToken = default);
 
     /// <summary>Creates or changes the policy of a user, who need not exist yet.</summary>
-    /// <param name="user">The user's name, or the address of clients that have none.</param>
+    /// <param name="user">The user's name, or the address of clients without a user name.</param>
     /// <param name="settings">The settings to change.</param>
     /// <param name="cancellationToken">A token that cancels the operation.</param>
     /// <returns>The response header.</returns>
     /// <exception cref="QuorateException">The settings are invalid, or the call failed.</exception>
     Task<Answer> SetUserAsync(string user, UserPolicySettings settings, CancellationToken cancellationToken = default);
 
-    /// <summary>Deletes the policy of a prefix. Its keys stay, but history that only it kept is discarded.</summary>
+    /// <summary>
+    /// Deletes the policy of a prefix. The keys are not deleted, but history that was retained only because of this
+    /// policy is discarded.
+    /// </summary>
     /// <param name="prefix">The exact prefix of the policy.</param>
     /// <param name="cancellationToken">A token that cancels the operation.</param>
     /// <returns>Whether the policy existed.</returns>

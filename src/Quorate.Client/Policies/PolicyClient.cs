@@ -4,7 +4,9 @@ using Quorate.Protocol.V1;
 
 namespace Quorate.Client;
 
-/// <summary>Calls the Policies service. No change is repeated, because that could undo a later change.</summary>
+/// <summary>
+/// Calls the Policies service. An unconfirmed change is never retried, because the retry could undo a later change.
+/// </summary>
 internal sealed class PolicyClient(Caller caller) : IPolicyClient
 {
     public Task<Answer> SetPrefixAsync(
@@ -13,7 +15,7 @@ internal sealed class PolicyClient(Caller caller) : IPolicyClient
         ArgumentNullException.ThrowIfNull(settings);
         var rule = new PrefixRule { Prefix = prefix.Wire };
 
-        // Rounded away from zero, which would clear the setting.
+        // Round away from zero: a fraction of a second must not become 0, because 0 clears the setting.
         IfSet(settings.KeepHistory, time => rule.KeepHistorySeconds =
             Math.Sign(time.Ticks) * (long)Math.Ceiling(Math.Abs(time.TotalSeconds)));
         IfSet(settings.MaxBytes, max => rule.MaxBytes = max);

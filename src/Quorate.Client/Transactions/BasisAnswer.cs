@@ -6,7 +6,9 @@ namespace Quorate.Client;
 /// <param name="Revision">The revision that the transaction reads.</param>
 public sealed record BasisAnswer(AnswerHeader Header, Isolation Isolation, long Revision) : Answer(Header)
 {
-    /// <summary>The last log entry that the snapshot includes, if that entry was not applied yet.</summary>
+    /// <summary>
+    /// The last log entry that the snapshot includes. It is set only if that entry had not been applied yet.
+    /// </summary>
     internal (ulong Term, ulong Index) Tail { get; init; }
 
     internal Protocol.V1.Basis ToWire() => new() { Revision = Revision, TailTerm = Tail.Term, TailIndex = Tail.Index };

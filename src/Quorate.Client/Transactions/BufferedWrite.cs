@@ -10,7 +10,7 @@ internal sealed record BufferedWrite(Bytes Key, Bytes Value = default, LeaseId L
     /// <summary>The size of the write in a commit, in bytes.</summary>
     public long Size => (long)Key.Length + Value.Length;
 
-    /// <summary>The key as the transaction reads it.</summary>
+    /// <summary>Returns the key as the transaction sees it: the stored version with this write applied.</summary>
     /// <param name="stored">The stored version of the key.</param>
     /// <param name="keysOnly">Whether the value is left out.</param>
     public KeyValue Over(KeyValue? stored, bool keysOnly = false)

@@ -3,8 +3,8 @@ using Quorate.Protocol.V1;
 namespace Quorate.Client;
 
 /// <summary>
-/// Watches what one transaction has read, and reports the first change. It only saves time: whatever it misses, the
-/// commit finds.
+/// Watches what one transaction has read, and reports the first change. This is only an optimization: the commit
+/// detects any conflict that the watch misses.
 /// </summary>
 internal sealed class ConflictWatch(
     TransactionCalls calls, IWatchClient watches, TransactionOptions options, Action<TransactionConflict> report)
@@ -47,7 +47,8 @@ internal sealed class ConflictWatch(
                 return;
             }
 
-            // Ask the member for the conflict's details. It also counts the conflict, unless a commit will follow.
+            // Ask the member for the conflict's details. If the transaction is going to fail without a commit, the
+            // member also adds the conflict to its statistics.
             var check = new CheckRequest
             {
                 BaseRevision = revision,

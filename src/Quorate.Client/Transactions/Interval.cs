@@ -16,10 +16,13 @@ internal readonly record struct Interval(Bytes First, Bytes End)
     /// <summary>Whether the interval covers exactly one key.</summary>
     public bool IsOneKey => End.Span is [.. var key, 0] && key.SequenceEqual(First.Span);
 
-    /// <summary>How many bytes its bounds take in a commit.</summary>
+    /// <summary>The size of the interval's bounds in a commit request, in bytes.</summary>
     public long Size => First.Length + (IsOneKey ? 0 : Math.Max(1, End.Length));
 
-    /// <summary>Copies a range. The empty key cannot exist, so it becomes an empty interval.</summary>
+    /// <summary>
+    /// Copies a key range into an interval. A range of just the empty key becomes an empty interval, because that key
+    /// cannot exist.
+    /// </summary>
     public static Interval Of(KeyRange keys) => new(
         keys.Key.IsEmpty ? KeyRange.All.Key : (Bytes)keys.Key.Span,
         keys.IsOneKey ? Successor(keys.Key) : keys.End == KeyRange.All.End ? Bytes.Empty : (Bytes)keys.End.Span);
@@ -49,7 +52,7 @@ internal readonly record struct Interval(Bytes First, Bytes End)
         First < other.First ? First : other.First,
         End.IsEmpty || other.End.IsEmpty ? Bytes.Empty : End > other.End ? End : other.End);
 
-    /// <summary>The part that a scan has passed when it returns this key, the key included.</summary>
+    /// <summary>Returns the part of the interval that a scan has covered, up to and including this key.</summary>
     public Interval Through(Bytes key, bool isReverse) => isReverse ? new(key, End) : new(First, Successor(key));
 
     /// <summary>The part that remains after a scan has returned this key.</summary>

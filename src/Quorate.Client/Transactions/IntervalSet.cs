@@ -19,14 +19,14 @@ internal sealed class IntervalSet
     /// <summary>The size of the intervals' bounds in a commit, in bytes.</summary>
     public long Size { get; }
 
-    /// <summary>Whether the key is in it.</summary>
+    /// <summary>Whether the set contains the key.</summary>
     public bool Contains(Bytes key) => LastUpTo(key) is >= 0 and var at && Items[at].Contains(key);
 
     /// <summary>Whether the set contains the whole interval.</summary>
     public bool Covers(Interval keys) =>
         keys.IsEmpty || (LastUpTo(keys.First) is >= 0 and var at && Items[at].Covers(keys));
 
-    /// <summary>The union with these keys.</summary>
+    /// <summary>Returns a set that also contains the given interval.</summary>
     public IntervalSet Add(Interval keys)
     {
         if (Covers(keys))
@@ -46,7 +46,7 @@ internal sealed class IntervalSet
         return new IntervalSet(Items.RemoveRange(start, end - start).Insert(start, keys), size + keys.Size);
     }
 
-    // The last interval that begins at the key or before it; -1 for none.
+    // Returns the index of the last interval that starts at or before the key, or -1 if there is none.
     private int LastUpTo(Bytes key)
     {
         var at = Items.BinarySearch(new Interval(key, key), ByFirst);

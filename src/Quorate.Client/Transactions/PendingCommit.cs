@@ -23,7 +23,8 @@ internal sealed class PendingCommit(CommitRequest request, TimeSpan remembered, 
     public bool IsInDoubt => _doubtSince is not null;
 
     /// <summary>
-    /// Whether the cluster still remembers the request id. Only half of its lifetime is used, to allow for delays.
+    /// Whether the commit is safe to resend because the cluster still remembers its request id. To allow for delays,
+    /// the client stops resending after half of the id's lifetime.
     /// </summary>
     private bool MayBeRepeated => _doubtSince is not { } since || Stopwatch.GetElapsedTime(since) < remembered / 2;
 
@@ -45,7 +46,8 @@ internal sealed class PendingCommit(CommitRequest request, TimeSpan remembered, 
         }
         catch (RpcException cause) when (CallFault.Of(cause) is { IsNotDone: true } fault)
         {
-            // An exceeded limit is stored with the request id, so it is the result of the earlier attempts too.
+            // The server stores a prefix limit error under the request id and returns it for every duplicate. That
+            // error therefore proves that no earlier attempt succeeded.
             _doubtSince = fault.IsPrefixLimit ? null : before;
             throw;
         }

@@ -7,8 +7,8 @@ using Quorate.Protocol.V1;
 namespace Quorate.Client;
 
 /// <summary>
-/// One transaction: its read set, its write set and its state. A key is in the read set before the caller sees it, and
-/// neither set changes unless the transaction is open.
+/// One transaction: its read set, its write set and its state. A key is added to the read set before the caller sees
+/// it, and neither set changes unless the transaction is open.
 /// </summary>
 internal sealed class Transaction : ITransaction
 {
@@ -154,7 +154,8 @@ internal sealed class Transaction : ITransaction
         Bytes own = key.Span;
         var basis = Basis ?? await _basis.SettleAsync(toRead: null, cancellationToken).ConfigureAwait(false);
 
-        // Watch from a committed revision, because those of uncommitted entries may be reassigned to other changes.
+        // Watch from a committed revision, because the revisions of uncommitted entries may be reassigned to other
+        // changes.
         var revision = basis.Tail.Index == 0 ? basis.Revision : Math.Min(basis.Revision, basis.Header.Revision);
         return await _keyWatches.WaitAsync(own, revision, cancellationToken).ConfigureAwait(false);
     }
@@ -205,7 +206,7 @@ internal sealed class Transaction : ITransaction
         await _basis.ReleaseAsync().ConfigureAwait(false);
     }
 
-    // If this fails, the first read retries and reports the error.
+    // Requests the snapshot in the background. If that fails, the first read retries and reports the error.
     private async Task OpenEarlyAsync() =>
         await ((Task)OpenAsync()).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
@@ -250,7 +251,8 @@ internal sealed class Transaction : ITransaction
     {
         if (_hasKeyWatches || _writes.Count > 0)
         {
-            // Wait for pending calls: a key watch needs its revision before the commit, and a pin must not follow it.
+            // Wait for pending calls. A key watch must get its start revision before the commit, and a pin request must
+            // not arrive after the commit that should release the pin.
             await _basis.DrainAsync(cancellationToken).ConfigureAwait(false);
         }
 
@@ -396,7 +398,7 @@ internal sealed class Transaction : ITransaction
         }
     }
 
-    // The tokens are cancelled asynchronously, so that no callback of the owner runs under the lock.
+    // The tokens are cancelled asynchronously, so that no application callback runs under the lock.
     private QuorateException Fail(TransactionState ifStill, QuorateException why)
     {
         lock (_gate)

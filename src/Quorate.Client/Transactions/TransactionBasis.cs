@@ -3,7 +3,10 @@ using Quorate.Protocol.V1;
 
 namespace Quorate.Client;
 
-/// <summary>The revision that one transaction reads, and its claims on the cluster: a pin and a reservation.</summary>
+/// <summary>
+/// Tracks the revision that one transaction reads, its pin (which protects that revision from compaction) and its
+/// reservation (which makes other writers wait).
+/// </summary>
 internal sealed class TransactionBasis(TransactionCalls calls, TransactionOptions options, ulong id)
 {
     // Makes concurrent reads agree on one snapshot. Its wait handle is never used, so it needs no disposal.
@@ -55,10 +58,12 @@ internal sealed class TransactionBasis(TransactionCalls calls, TransactionOption
         _turn.Release();
     }
 
-    /// <summary>Records that a commit has released the claims.</summary>
+    /// <summary>Records that a commit has released the pin and the reservation.</summary>
     public void OnVerdict() => HasClaims = false;
 
-    /// <summary>Releases the claims. If that fails or takes too long, they expire with their TTL.</summary>
+    /// <summary>
+    /// Releases the pin and the reservation. If that fails or takes too long, they expire with their TTL.
+    /// </summary>
     public async Task ReleaseAsync() =>
         await ReleaseClaimsAsync().WaitAsync(calls.CleanupTimeout)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -88,8 +93,9 @@ internal sealed class TransactionBasis(TransactionCalls calls, TransactionOption
         _pin = (asked, time);
     }
 
-    // The new keys are safe only from the revision of the reservation on, so the transaction moves there. That is sound
-    // if no earlier reserved key has changed. This needs a check, because reservations and leases can expire.
+    // Reserves more keys. They are protected only from the reservation's revision onward, so the transaction advances
+    // to that revision. This is correct only if the keys reserved earlier have not changed, which must be checked
+    // because reservations and leases can expire.
     private async Task<BasisAnswer> ReserveAsync(
         BasisAnswer basis, Interval keys, TransactionLimits limits, CancellationToken cancellationToken)
     {

@@ -20,7 +20,10 @@ internal sealed class TransactionCalls(Caller caller)
     /// <inheritdoc cref="Caller.CleanupTimeout"/>
     public TimeSpan CleanupTimeout => caller.CleanupTimeout;
 
-    /// <summary>The failure of a transaction whose reads can no longer be checked.</summary>
+    /// <summary>
+    /// Creates the error for a transaction whose revision was compacted, so that its reads cannot be checked for
+    /// conflicts.
+    /// </summary>
     public static QuorateException BaseCompacted(long revision) => new(
         QuorateErrorReason.Compacted,
         $"revision {revision}, which the transaction read, has been compacted; nothing was written: retry it, with a "
@@ -95,7 +98,7 @@ internal sealed class TransactionCalls(Caller caller)
     public Task ConfirmAsync(BasisAnswer basis, CancellationToken cancellationToken) => AskAsync(
         (at, call) => at.ConfirmAsync(new ConfirmRequest { Basis = basis.ToWire() }, call), cancellationToken).AsTask();
 
-    /// <summary>Pins a revision, or with 0 the newest.</summary>
+    /// <summary>Protects a revision from compaction. Revision 0 means the newest revision.</summary>
     public async Task<BasisAnswer> PinAsync(
         ulong id, string label, long revision, TimeSpan time, CancellationToken cancellationToken)
     {

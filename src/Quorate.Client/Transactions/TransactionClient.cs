@@ -1,6 +1,6 @@
 namespace Quorate.Client;
 
-/// <summary>Begins transactions, and decides which failures are safe to repeat, and how.</summary>
+/// <summary>Begins transactions, and decides whether and how to retry them after a failure.</summary>
 internal sealed class TransactionClient(TransactionCalls calls, IWatchClient watches, KeyWatches keyWatches)
     : ITransactionClient
 {

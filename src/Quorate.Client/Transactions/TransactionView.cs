@@ -3,7 +3,9 @@ using Quorate.Protocol.V1;
 
 namespace Quorate.Client;
 
-/// <summary>One revision with buffered writes laid over it. Immutable; it records nothing.</summary>
+/// <summary>
+/// An immutable view of one revision with the transaction's buffered writes applied. It does not track reads.
+/// </summary>
 /// <param name="readPage">Reads a page of the revision.</param>
 /// <param name="writes">The writes.</param>
 internal sealed class TransactionView(
@@ -58,7 +60,7 @@ internal sealed class TransactionView(
     }
 
     // Reads the stored keys that the transaction has not removed. Each page asks for more keys than the last, because
-    // removed keys use up its limit.
+    // the server counts the removed keys against the page's limit.
     private async IAsyncEnumerable<KeyValue> StoredAsync(
         Interval rest, ScanOptions options, [EnumeratorCancellation] CancellationToken cancellationToken)
     {

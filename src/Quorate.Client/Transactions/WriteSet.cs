@@ -4,8 +4,8 @@ using Quorate.Protocol.V1;
 namespace Quorate.Client;
 
 /// <summary>
-/// The immutable buffered writes of a transaction. They are merged on arrival, so that applying the removes and then
-/// one write per key has the same effect as applying them in order.
+/// The immutable buffered writes of a transaction. Each write is merged in as it is added. Applying all removes and
+/// then one write per key therefore has the same effect as applying the original writes in order.
 /// </summary>
 internal sealed class WriteSet
 {

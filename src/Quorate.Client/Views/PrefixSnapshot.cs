@@ -41,7 +41,9 @@ public sealed class PrefixSnapshot : IReadOnlyDictionary<Bytes, KeyValue>
 
     IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();
 
-    /// <summary>Returns the snapshot after a watch response. One without events only advances the revision.</summary>
+    /// <summary>
+    /// Returns the snapshot with a watch response applied. A response without events only advances the revision.
+    /// </summary>
     internal PrefixSnapshot Apply(WatchAnswer answer)
     {
         if (answer.Events.Count == 0)

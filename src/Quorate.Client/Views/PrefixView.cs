@@ -36,7 +36,10 @@ public sealed class PrefixView : IAsyncDisposable, IDisposable
         _following = FollowAsync();
     }
 
-    /// <summary>Gets the latest snapshot without contacting the cluster. It never has part of a transaction.</summary>
+    /// <summary>
+    /// Gets the latest snapshot without contacting the cluster. A snapshot never contains a partially applied
+    /// transaction.
+    /// </summary>
     public PrefixSnapshot Current => _latest.Snapshot;
 
     /// <summary>
@@ -74,7 +77,8 @@ public sealed class PrefixView : IAsyncDisposable, IDisposable
             }
             catch (TimeoutException)
             {
-                // The revision may have changed only keys outside the prefix, which causes no event.
+                // Request a progress notification, because a revision that changed only keys outside the prefix
+                // produces no watch event.
                 await _client.Watch.RequestProgressAsync(cancellationToken).ConfigureAwait(false);
             }
         }

@@ -25,7 +25,7 @@ public static class PrefixViewExtensions
         {
             if (error is not null && onError is not null)
             {
-                // On another thread, so that a callback which blocks or throws cannot stop the updates.
+                // Run the callback on another thread, so that it cannot stop the updates by blocking or throwing.
                 _ = Task.Run(() => onError(error), CancellationToken.None);
             }
         }

@@ -35,8 +35,8 @@ public sealed record WatchOptions
     public bool TellCreated { get; init; }
 
     /// <summary>
-    /// Whether the watch fails like a compacted one instead of reconnecting, so that its reader reads the keys again.
-    /// The cluster may have been restored from a backup meanwhile, and neither its ID nor its revision need show that.
+    /// Whether a lost connection fails the watch with a compaction error, so that its reader reloads the keys. Resuming
+    /// could miss a restore from a backup, which is not always visible in the cluster ID or the revision.
     /// </summary>
     internal bool DetectsRollback { get; init; }
 }

@@ -9,11 +9,13 @@ namespace Quorate.Client;
 
 /// <summary>
 /// The stream that all watches of a client share. If it breaks, they resume on a new one at another member. A slow
-/// reader delays no other: its watch leaves the stream, and is created again once the reader has caught up.
+/// reader does not delay other watches: its watch is removed from the stream, and is created again once the reader has
+/// caught up.
 /// </summary>
 /// <remarks>
-/// A stream keeps the token that it was opened with. Once that is rejected, new watches go to a successor stream. The
-/// existing ones stay, because an idle watch might have to resume from a revision that has been compacted.
+/// A stream keeps the auth token that it was opened with. Once the server rejects that token, new watches go to a
+/// successor stream with a new token. Existing watches are not moved, because an idle watch might have to resume from a
+/// revision that has been compacted.
 /// </remarks>
 /// <param name="caller">Provides the endpoints.</param>
 /// <param name="options">The client's limits.</param>
@@ -22,12 +24,13 @@ internal sealed class WatchStream(Caller caller, QuorateClientOptions options, M
 {
     private const long NoWatcher = -1;
 
-    // The longest chain of successor streams. At the limit, the last one is reopened with all its watches instead.
+    // The maximum number of successor streams, each opened because an auth token was rejected. At the limit, the last
+    // stream is reopened with all its watches instead of getting a successor.
     private const int SuccessorsMax = 16;
 
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);
 
-    // Shared with the successors, because watches move between them.
+    // This lock is shared with the successor streams, because watches move between the streams.
     private Lock _gate = new();
     private int _depth;
     private WatchStream? _successor;
@@ -60,7 +63,7 @@ internal sealed class WatchStream(Caller caller, QuorateClientOptions options, M
         return watcher;
     }
 
-    /// <summary>Resumes a watch that was parked for its slow reader.</summary>
+    /// <summary>Resumes a watch that was paused because its reader fell behind.</summary>
     public void Resume(Watcher watcher)
     {
         lock (_gate)
@@ -107,7 +110,7 @@ internal sealed class WatchStream(Caller caller, QuorateClientOptions options, M
 
     private async Task RunAsync()
     {
-        // Adding a watch must not wait for the stream.
+        // Yield first, so that the caller that adds a watch does not wait for the stream to open.
         await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         var (failures, tlsFaultsInRow) = (0, 0);
         while (Open() is { } requests)
@@ -153,7 +156,7 @@ internal sealed class WatchStream(Caller caller, QuorateClientOptions options, M
         }
     }
 
-    // Returns if the stream must be reopened with a new token.
+    // Runs the stream at one endpoint. Returns normally only if the stream must be reopened with a new token.
     private async Task TalkAsync(Endpoint endpoint, ChannelReader<WatchRequest> requests)
     {
         using var stream = endpoint.Watch.Watch(headers, cancellationToken: _ends.Token);
@@ -187,7 +190,8 @@ internal sealed class WatchStream(Caller caller, QuorateClientOptions options, M
         }
     }
 
-    // Returns null if there are no watches.
+    // Queues all watches for creation on a new stream, and returns the requests to send. Returns null if there are no
+    // watches.
     private ChannelReader<WatchRequest>? Open()
     {
         lock (_gate)
@@ -280,7 +284,7 @@ internal sealed class WatchStream(Caller caller, QuorateClientOptions options, M
     private void Cancel(long id) => _requests?.TryWrite(
         new WatchRequest { CancelRequest = new WatchCancelRequest { WatchId = id } });
 
-    // Returns false if the stream must be reopened with a new token.
+    // Handles a response. Returns false if the stream must be reopened with a new token.
     private bool Take(WatchResponse response, Endpoint endpoint)
     {
         var header = caller.HeaderOf(endpoint, response.Header);
@@ -389,8 +393,8 @@ internal sealed class WatchStream(Caller caller, QuorateClientOptions options, M
             }
             : CallFault.OfCancelReason(response.CancelReason, endpoint);
 
-    // Fails the watches that should not be retried. One that a member has confirmed before is retried indefinitely; one
-    // that never was times out, because the endpoints may be wrong.
+    // Fails the watches that should not be retried. A watch that was once created successfully is retried indefinitely.
+    // A watch that was never created times out, because the configured endpoints may be wrong.
     private void GiveUp(ICallFault fault, Endpoint endpoint, bool isRoundOver, TimeSpan patience)
     {
         if (fault is { MayPass: false, IsNotDone: true })

@@ -5,8 +5,8 @@ using Quorate.Protocol;
 namespace Quorate.Client;
 
 /// <summary>
-/// One watch: its buffered responses, and the revision from which it resumes. Everything below <see cref="_next"/> is
-/// buffered or has been read.
+/// One watch: its buffered responses, and the revision from which it resumes. All events before revision
+/// <see cref="_next"/> are buffered or have been read.
 /// </summary>
 internal sealed class Watcher(KeyRange keys, WatchOptions options, int answersMax)
 {
@@ -55,7 +55,8 @@ internal sealed class Watcher(KeyRange keys, WatchOptions options, int answersMa
             WatchId = Id,
             Fragment = true,
 
-            // An idle watch must advance too, or it would resume from a compacted revision.
+            // Always request progress notifications. Without them, an idle watch's revision would not advance, and
+            // could be compacted by the time the watch has to resume.
             ProgressNotify = true,
         };
         if (options.IgnorePuts)
@@ -126,7 +127,7 @@ internal sealed class Watcher(KeyRange keys, WatchOptions options, int answersMa
     public void Fail(Exception why) => _answers.Writer.TryComplete(
         why is QuorateException { Reason: QuorateErrorReason.PermissionDenied } denial ? NameKeys(denial) : why);
 
-    // The server cancels a watch with etcd's error string, which names no key.
+    // Adds the watched keys to a permission error, because the server's error string does not name them.
     private QuorateException NameKeys(QuorateException denial) => new(
         denial.Reason,
         $"{denial.Message}: cannot watch {(keys.End.IsEmpty ? "key" : "the range from")} {Interval.Show(keys.Key)}",

@@ -13,7 +13,9 @@ internal sealed class LockQueue
     private readonly Bytes _storedName;
     private readonly HoldOptions _options;
 
-    /// <summary>Creates the queue under the options' prefix, the kind's prefix and the name.</summary>
+    /// <summary>
+    /// Creates a queue whose stored name is the configured prefix, followed by the kind of lock and the lock's name.
+    /// </summary>
     public LockQueue(string kind, string name, IQuorateClient client, QuorateDistributedLockOptions? options)
     {
         ArgumentNullException.ThrowIfNull(name);
@@ -68,7 +70,8 @@ internal sealed class LockQueue
         await TryAcquireAsync(mode, createHandle, limit, cancellationToken).ConfigureAwait(false)
             ?? throw new TimeoutException($"Timed out waiting to acquire '{_name}'.");
 
-    // Hashes a name with unpaired surrogates. UTF-8 encodes them all alike, so different names would share a lock.
+    // Replaces the name with a hash if it contains unpaired surrogates. UTF-8 encodes all of those as the same bytes,
+    // so different names would otherwise share a lock.
     private static string Encode(string name) => Encoding.UTF8.GetString(Encoding.UTF8.GetBytes(name)) == name
         ? name
         : "sha256-" + Convert.ToHexStringLower(SHA256.HashData(MemoryMarshal.AsBytes(name.AsSpan())));

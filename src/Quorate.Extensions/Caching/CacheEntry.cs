@@ -17,11 +17,13 @@ internal readonly record struct CacheEntry(long ExpiresAt, long Limit, long Wind
     // Reads extend an entry at most 20 times per sliding window, so it can expire up to 1/20 of the window early.
     private const int WritesPerWindow = 20;
 
-    // Values up to this size are extended by rewriting them, which costs no more than renewing a lease and writing an
-    // expiry key.
+    // For values up to this size, a read extends the expiration by rewriting the whole entry. That costs no more than
+    // renewing a lease and writing a separate expiry key.
     private const int RewrittenBytesMax = 256;
 
-    /// <summary>Whether reads extend this entry through a separate key, instead of by rewriting it.</summary>
+    /// <summary>
+    /// Whether the sliding expiration is stored in a separate key, so that extending it does not rewrite the value.
+    /// </summary>
     public bool NeedsExpiryKey => Value.Length > RewrittenBytesMax
         && Window is > 0 and < ExpiryLeases.SecondsMax * TimeSpan.TicksPerSecond;
 
@@ -56,7 +58,10 @@ internal readonly record struct CacheEntry(long ExpiresAt, long Limit, long Wind
                 new ReadOnlySequence<byte>(stored[HeaderBytes..]))
             : null;
 
-    /// <summary>Returns the entry as extended by a read, or null if the gain is not worth a write.</summary>
+    /// <summary>
+    /// Returns the entry with its sliding expiration extended, or null if the extension is too small to be worth a
+    /// write.
+    /// </summary>
     public CacheEntry? Slide(long now)
     {
         var extended = Math.Min(Limit, Add(now, Window));

@@ -25,8 +25,8 @@ internal sealed class EntryStore(IQuorateClient client)
             return null;
         }
 
-        // Use the expiry key only if it has the value's lease. An older version of this package replaces a value
-        // without deleting that key.
+        // Use the expiry key only if it has the same lease as the value. Otherwise it is stale: older versions of this
+        // package replace a value without deleting its expiry key.
         return read.Answers[1] is GetAnswer { First: { } expiry } && expiry.Lease == value.Lease
             && expiry.Lease != LeaseId.None && CacheEntry.Decode(expiry.Value.Memory) is { } header
             ? new StoredEntry(entry with { ExpiresAt = header.ExpiresAt }, value, expiry)
@@ -54,7 +54,8 @@ internal sealed class EntryStore(IQuorateClient client)
             return RenewAsync(stored.Value, expiry, extended);
         }
 
-        // A large entry without an expiry key is from an older version, and has to leave its shared lease once.
+        // A large entry without an expiry key was written by an older version of this package. Its first extension
+        // moves it from a shared lease to its own lease.
         var (key, unchanged) = (stored.Value.Key, Compare.Unchanged(stored.Value));
         return extended.NeedsExpiryKey
             ? WriteWithOwnLeaseAsync(
@@ -125,8 +126,8 @@ internal sealed class EntryStore(IQuorateClient client)
         }
     }
 
-    // Revokes an unused lease, or an entry that is set on every request would accumulate them. If the revoke fails, the
-    // lease expires by itself.
+    // Revokes an unused lease. Without this, an entry that is overwritten on every request would leave many leases
+    // behind. If the revoke fails, the lease expires by itself.
     private void Discard(LeaseId unused)
     {
         if (unused != LeaseId.None)

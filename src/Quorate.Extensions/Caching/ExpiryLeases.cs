@@ -5,8 +5,9 @@ namespace Quorate.Extensions;
 
 /// <summary>Shares leases between cache entries that expire at about the same time.</summary>
 /// <remarks>
-/// A lease only frees the space of its entries: it expires after all of them and is never renewed. Its end is rounded
-/// up by at most an eighth of the entry's lifetime, or a second, so the number of leases does not follow the writes.
+/// A lease serves only to delete expired entries: it expires after all of its entries and is never renewed. Its expiry
+/// is rounded up by at most an eighth of the entry's lifetime (or one second), so that the number of leases does not
+/// grow with every write.
 /// </remarks>
 internal sealed class ExpiryLeases(ILeaseClient leases)
 {
@@ -60,7 +61,7 @@ internal sealed class ExpiryLeases(ILeaseClient leases)
                     _byEnd.Remove(past);
                 }
 
-                // Other writers wait for the same grant, so no caller can cancel it.
+                // The grant takes no cancellation token, because other writers may be waiting for the same lease.
                 shared = (Task.Run(() => leases.GrantAsync(TimeSpan.FromSeconds(end - present))), 0);
             }
 

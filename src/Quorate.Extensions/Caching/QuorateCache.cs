@@ -8,7 +8,10 @@ using Quorate.Client.Calls;
 
 namespace Quorate.Extensions;
 
-/// <summary>A distributed cache whose readers check expiration. Each operation has one call timeout in all.</summary>
+/// <summary>
+/// A distributed cache that checks an entry's expiration when it is read. All requests of one cache operation share a
+/// single call timeout.
+/// </summary>
 internal sealed class QuorateCache(IQuorateClient client, string prefix, TimeProvider time, ILogger logger)
     : IBufferDistributedCache
 {
@@ -131,7 +134,8 @@ internal sealed class QuorateCache(IQuorateClient client, string prefix, TimePro
         return stored.Entry.Value;
     }
 
-    // Concurrent readers share one write, so none of them can cancel it.
+    // Concurrent readers of an entry share one write that extends its expiration, so that write takes no cancellation
+    // token.
     private Task ExtendOnceAsync(StoredEntry stored, CacheEntry extended, long now)
     {
         var version = (stored.Value.Key, (stored.Expiry ?? stored.Value).ModRevision);

@@ -27,7 +27,7 @@ internal sealed class FailureReporter
     /// <summary>Describes the failures that have not been resolved, or is null if there are none.</summary>
     public string? Description { get; private set; }
 
-    /// <summary>Starts to log, beginning with the failures that happened before logging was available.</summary>
+    /// <summary>Attaches the logger, and logs the failures that happened before logging was available.</summary>
     public void UseLogging(ILoggerFactory? loggers)
     {
         lock (_gate)
@@ -73,7 +73,10 @@ internal sealed class FailureReporter
         return context.Ignore;
     }
 
-    /// <summary>Runs the callback for an error that is never thrown.</summary>
+    /// <summary>
+    /// Passes an error to the application's callback for information only. If the callback throws, its exception is
+    /// logged.
+    /// </summary>
     public void Notify(Exception error)
     {
         try

@@ -7,7 +7,7 @@ using Quorate.Client;
 
 namespace Quorate.Extensions.Configuration;
 
-/// <summary>Finds the logging of the host that uses a configuration provider.</summary>
+/// <summary>Finds the logger factory of the host that uses a configuration provider.</summary>
 /// <remarks>
 /// A provider is created before the service container and has no access to it. Every host builder publishes its host
 /// in a diagnostic event, so failures are logged without a second registration that an application could forget.

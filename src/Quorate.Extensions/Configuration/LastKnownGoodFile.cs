@@ -3,7 +3,7 @@ using System.Text.Json.Serialization;
 
 namespace Quorate.Extensions.Configuration;
 
-/// <summary>A JSON file with the latest settings of one prefix. A reader sees the old file or the new one.</summary>
+/// <summary>A JSON file with the latest settings of one prefix. It is replaced atomically.</summary>
 internal sealed partial class LastKnownGoodFile(string path, string prefix)
 {
     /// <summary>Returns the settings, or null if the file does not exist.</summary>

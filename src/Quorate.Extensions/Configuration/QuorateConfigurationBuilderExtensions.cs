@@ -7,16 +7,20 @@ namespace Microsoft.Extensions.Configuration;
 /// <remarks>With the prefix <c>app/</c>, the key <c>app/Smtp/Host</c> becomes the setting <c>Smtp:Host</c>.</remarks>
 public static class QuorateConfigurationBuilderExtensions
 {
-    /// <summary>Adds a prefix of the cluster that <c>ConnectionStrings:Quorate</c> specifies.</summary>
+    /// <summary>
+    /// Adds the keys under a prefix, read from the cluster that <c>ConnectionStrings:Quorate</c> specifies.
+    /// </summary>
     public static IConfigurationBuilder AddQuorate(this IConfigurationBuilder builder, string prefix) =>
         builder.AddQuorate(prefix, static _ => { });
 
-    /// <summary>Adds a prefix of a cluster, such as <c>host1:2379,host2:2379</c>.</summary>
+    /// <summary>
+    /// Adds the keys under a prefix, read from the cluster at a connection string such as <c>host1:2379,host2:2379</c>.
+    /// </summary>
     public static IConfigurationBuilder AddQuorate(
         this IConfigurationBuilder builder, string prefix, string connectionString) =>
         builder.AddQuorate(prefix, connectionString, static _ => { });
 
-    /// <summary>Adds a prefix of a cluster, with more options.</summary>
+    /// <summary>Adds the keys under a prefix, read from the given cluster with additional options.</summary>
     public static IConfigurationBuilder AddQuorate(
         this IConfigurationBuilder builder, string prefix, string connectionString,
         Action<QuorateConfigurationSource> configure)
@@ -25,7 +29,9 @@ public static class QuorateConfigurationBuilderExtensions
         return builder.AddQuorate(prefix, (source => source.ConnectionString = connectionString) + configure);
     }
 
-    /// <summary>Adds a prefix that is read with an existing client. The configuration does not dispose it.</summary>
+    /// <summary>
+    /// Adds the keys under a prefix, read with an existing client. The configuration does not dispose the client.
+    /// </summary>
     public static IConfigurationBuilder AddQuorate(
         this IConfigurationBuilder builder, string prefix, IQuorateClient client)
     {
@@ -33,7 +39,9 @@ public static class QuorateConfigurationBuilderExtensions
         return builder.AddQuorate(prefix, source => source.Client = client);
     }
 
-    /// <summary>Adds a prefix, with options that specify the cluster and how failures are handled.</summary>
+    /// <summary>
+    /// Adds the keys under a prefix, with options that specify the cluster and how failures are handled.
+    /// </summary>
     public static IConfigurationBuilder AddQuorate(
         this IConfigurationBuilder builder, string prefix, Action<QuorateConfigurationSource> configure)
     {
@@ -44,7 +52,8 @@ public static class QuorateConfigurationBuilderExtensions
         configure(source);
         if (source is { Client: null, ClientOptions: null, ConnectionString: null })
         {
-            // Only a host's builder can be read before it is built. Building any other would load its sources twice.
+            // Look up the connection string only if the builder is already readable, as a host's builder is. Any other
+            // builder would have to be built first, which would load its sources twice.
             source.ConnectionString = (builder as IConfiguration)?.GetConnectionString("Quorate");
         }
 

@@ -114,7 +114,7 @@ internal sealed class QuorateConfigurationProvider : ConfigurationProvider, ICon
         return view;
     }
 
-    // Falls back to the file, or throws if the application must not start.
+    // Handles a failed load: falls back to the last-known-good file, or throws if the application must not start.
     private void Recover(Exception error)
     {
         _failures.Record(error is FormatException ? LoadStep.Parse : LoadStep.Read, error);
@@ -210,7 +210,8 @@ internal sealed class QuorateConfigurationProvider : ConfigurationProvider, ICon
         }
         catch (Exception error) when (!stopped.IsCancellationRequested)
         {
-            // Listeners throw too, for example an options monitor whose validation fails. The next change may fix that.
+            // Change listeners can throw too, for example an options monitor whose validation fails. Report the error
+            // and continue, because the next change may fix it.
             _failures.Update(step, error);
         }
     }

@@ -24,7 +24,7 @@ public sealed class QuorateConfigurationSource : IConfigurationSource
 
     /// <summary>
     /// Gets or sets a value indicating whether the application starts without these settings if the cluster cannot be
-    /// read. With <see cref="ReloadOnChange"/>, they are loaded as soon as it can.
+    /// read. With <see cref="ReloadOnChange"/>, the settings are loaded as soon as the cluster is available.
     /// </summary>
     public bool Optional { get; set; }
 

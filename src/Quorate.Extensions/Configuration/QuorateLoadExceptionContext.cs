@@ -1,6 +1,6 @@
 namespace Quorate.Extensions.Configuration;
 
-/// <summary>Describes a failure to <see cref="QuorateConfigurationSource.OnLoadException"/>.</summary>
+/// <summary>The details of a failure, passed to <see cref="QuorateConfigurationSource.OnLoadException"/>.</summary>
 public sealed class QuorateLoadExceptionContext
 {
     internal QuorateLoadExceptionContext(Exception exception) => Exception = exception;

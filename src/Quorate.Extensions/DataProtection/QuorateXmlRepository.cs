@@ -51,8 +51,9 @@ internal sealed class QuorateXmlRepository(IQuorateClient client, string prefix,
             .All(stored => Blocking.Run(() => TryDeleteAsync(stored.Source)));
     }
 
-    // Instances that start together would each create a first key, and reject the others' cookies until their next
-    // daily refresh. So only one of them sees the empty ring, and the others wait briefly for its key.
+    // Reads the key ring. If it is empty, only one application instance may create the first key, and the others wait
+    // briefly for that key. Otherwise, instances that start together would each create their own key, and reject each
+    // other's cookies until their next daily refresh.
     private async Task<List<StoredElement>> ReadOrClaimAsync()
     {
         var startedAt = Stopwatch.GetTimestamp();

@@ -5,7 +5,9 @@ using Quorate.Client;
 
 namespace Quorate.Extensions;
 
-/// <summary>Campaigns in one election for as long as the host runs, and runs a <see cref="Term"/> per win.</summary>
+/// <summary>
+/// Campaigns in one election for as long as the host runs, and runs a <see cref="Term"/> each time it is elected.
+/// </summary>
 internal sealed class ElectionRunner(
     string name, LeaderElectionOptions options, IQuorateClient client, CancellationSignal stopping,
     IServiceScopeFactory scopes, ILogger logger)
@@ -113,7 +115,7 @@ internal sealed class ElectionRunner(
         }
         finally
         {
-            // Revoking the lease deletes the key, also one that a failed campaign has left behind.
+            // Revoking the lease deletes the election key, even if a failed campaign left that key behind.
             await lease.DisposeAsync().AsTask().WaitAsync(ResignTimeout)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }

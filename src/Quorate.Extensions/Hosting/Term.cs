@@ -24,7 +24,8 @@ internal sealed class Term(LeaderContext context, ILogger logger, CancellationSi
 
     private async Task RunAsync(Type type, Func<IHostedService> create)
     {
-        // Check the leadership again, because a busy thread pool may have delayed this until another instance leads.
+        // Check the leadership again: a busy thread pool may have delayed this task for so long that another instance
+        // is now the leader.
         if (context.Lost.IsCancellationRequested)
         {
             return;

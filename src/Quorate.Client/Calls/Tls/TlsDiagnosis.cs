@@ -24,7 +24,8 @@ internal sealed class TlsDiagnosis(EndpointAddress address, QuorateClientOptions
     public async ValueTask<ICallFault> ExplainAsync(
         ICallFault fault, bool mayProbePlaintext, CancellationToken cancellationToken)
     {
-        // A plaintext HTTP write needs no probe: Quorate's TLS port would have responded, so silence has another cause.
+        // Do not probe after a plaintext HTTP write. A Quorate port that expects TLS would have responded to it, so TLS
+        // cannot be why there was no response.
         var failure = Find<TlsFailure>(fault.TransportError);
         if (failure is null && Find<NoResponseException>(fault.TransportError) is not null
             && (address.IsTls || (mayProbePlaintext && fault is not HttpFault { IsWrite: true })))
@@ -32,8 +33,8 @@ internal sealed class TlsDiagnosis(EndpointAddress address, QuorateClientOptions
             failure = await ProbeAsync(cancellationToken).ConfigureAwait(false);
         }
 
-        // An inferred TLS failure does not prove that an HTTP/1.1 write had no effect. It does for HTTP/2, where a
-        // server sends its settings before it handles a request.
+        // Keep the original fault for an HTTP/1.1 write if the TLS failure is only inferred: the write may have been
+        // applied. That cannot happen with HTTP/2, where a server sends its settings before it handles any request.
         return failure is null || (failure.IsInferred && fault is HttpFault { IsWrite: true })
             ? fault
             : new TlsFault(failure, IsHttp: fault is HttpFault);

@@ -2,7 +2,10 @@ using Quorate.Client.Admin;
 
 namespace Quorate.Client.Calls.Tls;
 
-/// <summary>An attempt that failed because of TLS. Other endpoints are tried, but this one is not waited for.</summary>
+/// <summary>
+/// An attempt that failed because of TLS. The client tries the other endpoints, but does not wait for this one to
+/// recover.
+/// </summary>
 /// <param name="Failure">The reason.</param>
 /// <param name="IsHttp">Whether it was an admin call.</param>
 internal sealed record TlsFault(TlsFailure Failure, bool IsHttp) : ICallFault

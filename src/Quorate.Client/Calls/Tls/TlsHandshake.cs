@@ -13,7 +13,7 @@ internal sealed partial class TlsHandshake(EndpointAddress address, TlsSettings 
     private readonly string _host = settings.Options.ServerName ?? address.Url.IdnHost;
     private string? _rejection;
 
-    /// <summary>Secures a connection, or closes it.</summary>
+    /// <summary>Performs the TLS handshake on a connection, and closes the connection if that fails.</summary>
     /// <exception cref="TlsFailure">One side rejected the other.</exception>
     /// <exception cref="NoResponseException">The connection broke, or the other side does not use TLS.</exception>
     public async Task<SslStream> RunAsync(

@@ -7,7 +7,8 @@ namespace Quorate.Client.Calls.Tls;
 /// <summary>The certificates that <see cref="ClientTlsOptions"/> refer to, loaded and kept up to date.</summary>
 internal sealed class TlsSettings
 {
-    // Clients with the same options share what was loaded, so a pipe works as a file too.
+    // Clients with the same options object share the loaded certificates. A certificate path can therefore be a pipe,
+    // which can be read only once.
     private static readonly ConditionalWeakTable<ClientTlsOptions, TlsSettings> Loaded = [];
     private static readonly ClientTlsOptions Defaults = new();
 
