@@ -15,7 +15,10 @@ internal readonly struct ApplyInputs
     public bool AreCold(ReadView view) =>
         _reads!.Exists(read => !KeyRange.IsSingle(read.RangeEnd.Span) || view.IsCold(new RangeQuery(read.Key)));
 
-    /// <summary>Reads what apply would read in this state, and throws where apply would have to wait.</summary>
+    /// <summary>
+    /// Reads the stored values that applying the command to this view would read. Throws if a value is unreadable,
+    /// which would block apply.
+    /// </summary>
     public void Read(ReadView view)
     {
         var state = new TxnJudge(view.UnrestrictedReader, view.Revision, view.CompactRevision, usesChecksums: true);

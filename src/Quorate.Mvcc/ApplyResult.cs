@@ -28,7 +28,7 @@ public readonly struct ApplyResult
     /// <summary>For <see cref="ApplyError.Conflict"/>, the change that invalidated the reads.</summary>
     public Conflict? Conflict { get => Rest.Conflict; init => _details = Rest with { Conflict = value }; }
 
-    /// <summary>If a pin or reservation blocked the command, the claims at that time.</summary>
+    /// <summary>The pins and reservations that were active, if one of them blocked the command.</summary>
     public ClaimTable? Claims
     {
         get => Rest.Claims;
@@ -47,7 +47,10 @@ public readonly struct ApplyResult
     /// <summary>For a batch of renewals, the lease for each requested id. A missing lease has id 0.</summary>
     internal Lease[]? Renewed { get => Rest.Renewed; init => _details = Rest with { Renewed = value }; }
 
-    /// <summary>The unread part of <see cref="Txn"/> or <see cref="PrevKvs"/>, which are not set yet.</summary>
+    /// <summary>
+    /// The reads that must still run to fill in <see cref="Txn"/> or <see cref="PrevKvs"/>. Until then, those
+    /// properties are not set.
+    /// </summary>
     internal PendingResult? Pending
     {
         get => Rest.Pending;

@@ -127,7 +127,7 @@ internal sealed unsafe class ChangeReader : IDisposable
     /// <param name="withBefore">Whether to read the previous version too.</param>
     public StoredChange Read(bool withBefore) => Change(_record, withBefore);
 
-    /// <summary>A change that this reader has passed.</summary>
+    /// <summary>Reads an earlier change again, given its saved position.</summary>
     public StoredChange At(Mark position) => Change((Record*)position.Address, withBefore: true);
 
     /// <inheritdoc/>

@@ -8,9 +8,9 @@ namespace Quorate.Mvcc;
 /// </summary>
 /// <remarks>
 /// Moving a record updates its neighbors in the key's version chain, which changes what older roots can reach. So
-/// chunks visible to a pinned root from before the compaction are skipped; all other chunks are only read at or above
-/// each key's floor. Floors never fall, and they change only between runs, so a kept record above its floor never
-/// links to a discarded one.
+/// chunks visible to a pinned root from before the compaction are skipped. All other chunks are only read at or above
+/// each key's floor (the revision that the key is compacted to). Floors never fall, and do not change while a run of
+/// chunks is being rewritten, so a kept record above its floor never links to a discarded one.
 /// </remarks>
 internal sealed unsafe class Compactor(KvTable table)
 {
@@ -20,16 +20,19 @@ internal sealed unsafe class Compactor(KvTable table)
     private readonly RevisionLog _log = table.Log;
     private (HistoryFloors Floors, long Batch)? _noted;
 
-    // The floors being reclaimed, and the first batch whose root is never read below them.
+    // History below _floors (the compact revision of each key range) is being reclaimed. Readers of batch _since and
+    // later batches never read that history.
     private HistoryFloors _floors = HistoryFloors.None;
     private long _since;
 
-    // The next position of the current pass (or -1), and the newest pin that made the pass skip chunks.
+    // _at is the index of the next chunk to examine, or -1 between passes. _heldBy is the newest batch whose readers
+    // forced this pass to skip chunks.
     private int _at = -1;
     private long _heldBy;
     private bool _wantsPass;
 
-    // The run being rewritten: its remaining parts, and the chunk that receives the surviving records.
+    // A run is a sequence of adjacent sparse chunks that are merged into one. _runParts counts the chunks still to be
+    // copied, and _target receives their surviving records.
     private int _runParts;
     private RecordChunk? _target;
     private volatile bool _isPassOwed;
@@ -44,8 +47,8 @@ internal sealed unsafe class Compactor(KvTable table)
     public long ReclaimedUpTo => _floors.Compact > 0 ? _floors.Compact : Revision.NeverCompacted.Value;
 
     /// <summary>
-    /// Records that floors (the compact revisions of key ranges) have risen. Roots before <paramref name="batch"/> may
-    /// still be read below them.
+    /// Records that floors (the compact revisions of key ranges) have risen. Readers of batches before
+    /// <paramref name="batch"/> may still read the history below the new floors.
     /// </summary>
     public void Note(HistoryFloors floors, long batch)
     {
@@ -179,7 +182,8 @@ internal sealed unsafe class Compactor(KvTable table)
         return kept;
     }
 
-    // Once the target chunk has records, it is listed in the log just before the rest of the run.
+    // Copies the next surviving records to the target chunk. Once that chunk has records, the log lists it just before
+    // the chunks that are still to be copied.
     private void Rewrite(int bytesMax)
     {
         var listed = _target is { Used: > 0 } ? 1 : 0;
@@ -214,7 +218,7 @@ internal sealed unsafe class Compactor(KvTable table)
         }
     }
 
-    // Returns the offset at which it stopped.
+    // Copies surviving records until the byte budget runs out. Returns the offset of the first unprocessed record.
     private int RewritePart(in ChunkPart part, ref int bytesLeft)
     {
         var offset = part.Start;
@@ -270,8 +274,8 @@ internal sealed unsafe class Compactor(KvTable table)
         }
     }
 
-    // If a version is dropped because it was superseded at or below its floor, no kept record points to it.
-    // If it is dropped as a tombstone, the index or the next version still does and must be updated.
+    // Removes the references to a dropped record. Only a tombstone can still have one, from the index or from the key's
+    // next version. No kept record points to a version that was superseded at or below its compact revision.
     private void Forget(Record* record)
     {
         if (record->SupersededAt == 0)

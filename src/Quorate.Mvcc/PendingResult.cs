@@ -12,7 +12,9 @@ internal sealed class PendingResult(OperationResult plan) : IDisposable
 
     private KvReader Reader => (_view ?? throw new InvalidOperationException("No view is attached.")).Reader;
 
-    /// <summary>Takes ownership of a view of the batch that applied the entry.</summary>
+    /// <summary>
+    /// Takes ownership of the view to read from. The view must show the batch in which the entry was applied.
+    /// </summary>
     public void Attach(ReadView view) => _view = view;
 
     /// <summary>The memory that the copies need. Stops counting once that exceeds a maximum.</summary>
@@ -39,7 +41,10 @@ internal sealed class PendingResult(OperationResult plan) : IDisposable
     /// <summary>The complete result, read from the attached view.</summary>
     public ApplyResult Complete(in ApplyResult result) => Complete(result, Reader);
 
-    /// <summary>The complete result, read from a state that still holds the history that the entry saw.</summary>
+    /// <summary>
+    /// Runs the pending reads and returns the complete result. The reader must still have the history from when the
+    /// entry was applied.
+    /// </summary>
     public ApplyResult Complete(in ApplyResult result, in KvReader reader) => Read(plan, reader) switch
     {
         PutOperationResult put => result with { Pending = null, PrevKvs = put.PrevKvs },

@@ -49,7 +49,9 @@ public readonly record struct RangeQuery(ReadOnlyMemory<byte> Key, ReadOnlyMemor
     /// <summary>Drops keys whose create revision is greater; 0 is unset.</summary>
     public long MaxCreateRevision { get; init; }
 
-    /// <summary>Whether a view also serves a compacted revision that a policy keeps. Not for transactions.</summary>
+    /// <summary>
+    /// Whether the query may read a compacted revision that a retention policy still keeps. Not used in transactions.
+    /// </summary>
     internal bool ReadsKeptHistory { get; init; }
 
     /// <summary>Whether any filter by revision is set.</summary>

@@ -74,15 +74,17 @@ public sealed class ReadView : IDisposable
 
     internal KvReader Reader => new(_board.Index, Root.IndexRoot, Root.Segments, Scope);
 
-    /// <summary>Also reads the history that floors keep below the compact revision.</summary>
+    /// <summary>
+    /// A reader that can also see the history that retention policies keep below the compact revision.
+    /// </summary>
     internal HistoryReader History => new(this);
 
     /// <summary>Ignores <see cref="Scope"/>. What it reads must not reach the caller.</summary>
     internal KvReader UnrestrictedReader => new(_board.Index, Root.IndexRoot, Root.Segments);
 
     /// <summary>
-    /// Hides the keys that a user may not read. Such a key does not exist for a lookup, and a read of a range or of the
-    /// whole store that could include one throws, whatever the store holds.
+    /// Hides the keys that a user may not read. Looking up a hidden key finds nothing. Reading a range, or the whole
+    /// store, throws if it could include a hidden key, even if no such key exists.
     /// </summary>
     internal void RestrictTo(UserPermissions? user) => Scope ??= user is { IsRoot: false } ? user : null;
 

@@ -1,8 +1,9 @@
 namespace Quorate.Mvcc;
 
 /// <summary>
-/// One pass that hashes the records as they are stored now; the rolling hash covers them only as they were written. For
-/// a given compact revision, the hash up to a revision is equal on all replicas and in all passes.
+/// One pass that hashes the records as they are stored now. This detects later corruption, which the rolling hash
+/// misses because it is computed at write time. For a given compact revision, the hash up to a revision is equal on all
+/// replicas and in all passes.
 /// </summary>
 /// <remarks>It holds no view between its steps, so a slow run keeps no memory from being freed.</remarks>
 public sealed class RecordAudit
@@ -13,7 +14,7 @@ public sealed class RecordAudit
     private StateHash _hash;
     private long _next;
 
-    /// <summary>Begins a run up to the revision of a view.</summary>
+    /// <summary>Begins an audit of all records up to the view's revision.</summary>
     /// <param name="view">The state now.</param>
     /// <param name="earlier">This replica's last complete run, or null.</param>
     public RecordAudit(ReadView view, RecordAudit? earlier)
@@ -32,22 +33,25 @@ public sealed class RecordAudit
         }
     }
 
-    /// <summary>The compact revision for which its hashes hold.</summary>
+    /// <summary>The compact revision for which this audit's hashes are valid.</summary>
     public Revision CompactRevision { get; }
 
     /// <summary>The hashes so far, by revision.</summary>
     public HashMarks Marks { get; private set; } = HashMarks.None;
 
-    /// <summary>Whether it has seen all records.</summary>
+    /// <summary>Whether the audit has read all records.</summary>
     public bool IsComplete => _stops.Count == 0;
 
-    /// <summary>Whether records have changed since the earlier run saw them.</summary>
+    /// <summary>Whether any record has changed since the previous audit.</summary>
     public bool FoundChange { get; private set; }
 
-    /// <summary>The first revision that it has not read completely.</summary>
+    /// <summary>The first revision that the audit has not read completely.</summary>
     internal long Next => _next;
 
-    /// <summary>Reads about the given number of bytes, in whole revisions, from this view or a later one.</summary>
+    /// <summary>
+    /// Audits about the given number of bytes, in whole revisions. The view may be newer than the one that the audit
+    /// began with.
+    /// </summary>
     /// <returns>False when the run is over: complete, or overtaken by a compaction or a snapshot.</returns>
     public unsafe bool Step(ReadView view, int bytesMax)
     {

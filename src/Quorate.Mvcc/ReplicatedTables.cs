@@ -52,7 +52,7 @@ internal sealed class ReplicatedTables
     /// <summary>The replicated policies.</summary>
     public PolicyTable Policies => (PolicyTable)_tables[9];
 
-    /// <summary>The replicated history floors.</summary>
+    /// <summary>The replicated floors: the revision that each key range is compacted to.</summary>
     public FloorTable Floors => (FloorTable)_tables[10];
 
     /// <summary>Creates the empty tables, including any that a test adds to simulate a later build.</summary>

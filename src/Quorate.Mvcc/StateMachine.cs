@@ -108,8 +108,9 @@ public sealed class StateMachine : IDisposable
         Apply(entries, sink, defersReads: false);
 
     /// <summary>
-    /// Like <see cref="ApplyBatch"/>. With <paramref name="defersReads"/>, no stored key-value is copied: the writer
-    /// attaches a view to each <see cref="ApplyResult.Pending"/> that is wanted, before it changes the state again.
+    /// Like <see cref="ApplyBatch"/>. If <paramref name="defersReads"/> is set, stored key-values are not copied into
+    /// the results. The caller must then attach a view to each <see cref="ApplyResult.Pending"/> that it needs, before
+    /// it changes the state again.
     /// </summary>
     internal void Apply(ReadOnlySpan<CommittedEntry> entries, IApplySink sink, bool defersReads)
     {
@@ -138,8 +139,8 @@ public sealed class StateMachine : IDisposable
             hasPendingReads |= result.Pending is not null;
             if (_batch.HasRaisedFloors)
             {
-                // Pending reads of earlier entries may read this batch's root below the new compact revision. Views of
-                // that root must then keep the history, as views from before the compaction do.
+                // Earlier entries in this batch may have deferred reads that need the history just compacted. In that
+                // case the compactor must treat views of this batch like views from before the compaction.
                 _compactor.Note(_batch.Floors, hasPendingReads ? NextBatch + 1 : NextBatch);
             }
 
@@ -181,7 +182,8 @@ public sealed class StateMachine : IDisposable
     /// </summary>
     public bool Allows(ReadOnlySpan<byte> encodedCommand)
     {
-        // A member at an earlier feature level would apply a command with these header fields twice, or stop.
+        // Reject header fields above the cluster's feature level. A member that does not support them would either
+        // stop, or miss a duplicate and apply the command twice.
         if ((CommandHead.NamesRequest(encodedCommand) && FeatureLevel < SessionTable.Empty.Level)
             || (CommandHead.HasStamp(encodedCommand) && FeatureLevel < Stamp.FirstLevel)
             || (CommandHead.HasWriteId(encodedCommand) && FeatureLevel < WriteSlots.FirstLevel))
@@ -272,7 +274,9 @@ public sealed class StateMachine : IDisposable
         Publish();
     }
 
-    /// <summary>Changes the fields of the state without a log entry. Only for a stopped node's damaged data.</summary>
+    /// <summary>
+    /// Changes the state's metadata without a log entry. Use it only to salvage a stopped node's damaged data.
+    /// </summary>
     internal void Amend(Func<MetaRow, MetaRow> change)
     {
         _table.BeginBatch(NextBatch);
@@ -280,7 +284,7 @@ public sealed class StateMachine : IDisposable
         Publish();
     }
 
-    /// <summary>Compacts all keys without a log entry. Only for a stopped node's damaged data.</summary>
+    /// <summary>Compacts all keys without a log entry. Use it only to salvage a stopped node's damaged data.</summary>
     internal void DiscardHistoryBefore(Revision revision)
     {
         var root = _board.Current.WithoutHistoryBefore(revision);
@@ -289,7 +293,9 @@ public sealed class StateMachine : IDisposable
         Publish();
     }
 
-    /// <summary>A stand-in with everything but the keys; see <see cref="StoreRoot.IsUnloaded"/>.</summary>
+    /// <summary>
+    /// Creates a placeholder state machine with everything except the keys; see <see cref="StoreRoot.IsUnloaded"/>.
+    /// </summary>
     internal StateMachine WithoutKeys()
     {
         var (root, standIn) = (_board.Current, new StateMachine(Options) { IsUnloaded = true });

@@ -37,7 +37,9 @@ public sealed class StateMachineOptions
     /// <summary>The size of the cache for values that were read from <see cref="Store"/>.</summary>
     internal long ValueCacheBytes { get; private set; }
 
-    /// <summary>While the keys take less memory than this, the cache may grow into the rest of it.</summary>
+    /// <summary>
+    /// A memory budget shared by the keys and the value cache. The cache may use whatever the keys do not.
+    /// </summary>
     internal long SharedCacheBytes { get; private set; }
 
     /// <summary>Called with new memory that is about to be filled, to map its pages in one step.</summary>

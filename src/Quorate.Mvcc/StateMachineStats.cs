@@ -23,7 +23,9 @@ public sealed record StateMachineStats
     /// </summary>
     internal long RetainedBytes { get; init; }
 
-    /// <summary>Bytes of all records in memory, history and what compaction has not rewritten yet included.</summary>
+    /// <summary>
+    /// The size of all records in memory, including history and compacted records that are not freed yet.
+    /// </summary>
     public required long RecordBytes { get; init; }
 
     /// <summary>Native memory held for records, and for values that are not in a segment file yet.</summary>
@@ -41,7 +43,7 @@ public sealed record StateMachineStats
     /// <summary>The number of segment files that hold its values.</summary>
     public int Segments { get; init; }
 
-    /// <summary>The size of those files.</summary>
+    /// <summary>The total size of the segment files.</summary>
     public long SegmentBytes { get; init; }
 
     /// <summary>The size of the versions that the next checkpoint will write to segment files.</summary>

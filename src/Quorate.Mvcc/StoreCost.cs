@@ -7,8 +7,8 @@ public static class StoreCost
     private const long LeaseBytes = 64;
 
     /// <summary>
-    /// The bytes that the puts of a command take at most, not counting values that they keep with <c>ignore_value</c>;
-    /// 0 for a command without puts, which the quota never blocks.
+    /// An upper bound on the bytes that a command's puts add, excluding values reused through <c>ignore_value</c>. It
+    /// is 0 for a command without puts, which the quota never blocks.
     /// </summary>
     public static long Of(Command command) => Of(command, view: null);
 

@@ -112,7 +112,7 @@ internal struct TxnEvaluator(
         return responses is null ? null : new TxnResult(txn.Succeeded, responses);
     }
 
-    // Reads have no effect, so only the node whose client waits records them.
+    // Runs one operation. Reads do not change the state, so they are skipped unless a client waits on this node.
     private OperationResult? Run(Step step)
     {
         var position = batch.Position;

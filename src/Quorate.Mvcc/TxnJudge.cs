@@ -71,8 +71,8 @@ internal readonly unsafe struct TxnJudge(
                 return 1;
             }
 
-            // If the value is lost on all members, an operand with its length and checksum counts as equal. A peer's
-            // copy would be accepted by the same test.
+            // If the value is lost on all members, treat the operand as equal, since its length and checksum match.
+            // Repair uses the same test to accept a copy from a peer.
             var (segment, offset) = reader.Segments!.Locate(record->Row);
             if (segment.File.IsLost(offset, stored))
             {

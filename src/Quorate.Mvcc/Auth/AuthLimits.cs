@@ -13,10 +13,10 @@ internal static class AuthLimits
 
     public const int RolesMax = 100_000;
 
-    /// <summary>The most pairs of a user and one of the user's roles.</summary>
+    /// <summary>The maximum number of role grants, summed over all users.</summary>
     public const int RoleGrantsMax = 1_000_000;
 
-    /// <summary>The most that all permissions may add up to; see <see cref="KeyPermission.Bytes"/>.</summary>
+    /// <summary>The maximum total size of all permissions; see <see cref="KeyPermission.Bytes"/>.</summary>
     public const int PermissionBytesMax = 32 << 20;
 
     /// <summary>The most simple tokens of one user. A further login evicts that user's oldest token.</summary>

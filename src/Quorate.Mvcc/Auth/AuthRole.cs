@@ -28,8 +28,8 @@ internal sealed class AuthRole : INamed
     public string Name { get; }
 
     /// <summary>
-    /// The permissions by key, then in the order of their grants. Those of the role root have no effect: it allows
-    /// everything, and etcd's RoleGet shows one read-write permission from the empty key to the end instead.
+    /// The permissions, sorted by key and then by when they were granted. They have no effect for the root role, which
+    /// allows everything. For that role, etcd's RoleGet shows one read-write permission for all keys instead.
     /// </summary>
     public IReadOnlyList<KeyPermission> Permissions => _permissions;
 
@@ -42,8 +42,9 @@ internal sealed class AuthRole : INamed
         : _writable ??= new KeyCoverage(_permissions, access);
 
     /// <summary>
-    /// The role with a permission added. As in etcd, it replaces only the first permission with its key, and only if
-    /// the range ends are equal too. Otherwise it is added, even if a later permission has the same range.
+    /// Returns a copy of the role with a permission granted. As in etcd, only the first existing permission with the
+    /// same key is checked. It is replaced if its range end also matches; otherwise the new permission is added, even
+    /// if that creates a duplicate.
     /// </summary>
     public AuthRole Grant(KeyPermission permission)
     {

@@ -120,7 +120,8 @@ internal sealed partial class AuthTable
             return ApplyError.RoleNotFound;
         }
 
-        // No user has the empty name, so the search returns the position of the role's first grant.
+        // Grants are sorted by role and user. Searching for the empty user name, which never exists, finds where this
+        // role's grants begin.
         var (users, grants) = (Users, Grants.ToBuilder());
         for (var at = ~Grants.IndexOf(new Grant(name, "")); at < Grants.Count && Grants[at].Role == name; at++)
         {

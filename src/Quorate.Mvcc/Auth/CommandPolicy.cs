@@ -66,8 +66,9 @@ internal static class CommandPolicy
         };
     }
 
-    // A client's command lacks a principal if its proposer had not yet seen that authentication is enabled. Kinds that
-    // the node also proposes, such as compactions and lease revokes, always have one if a client sent them.
+    // Whether only clients send this kind of command. Such a command has no principal if the proposing member did not
+    // yet know that authentication was enabled. Other kinds, such as compactions and lease revokes, always have a
+    // principal when they come from a client.
     private static bool IsOnlySentByClients(byte kind) => kind is CommandFormat.Put or CommandFormat.DeleteRange
         or CommandFormat.Txn or CommandFormat.Commit or CommandFormat.Claim or CommandFormat.LeaseGrant
         or CommandFormat.Downgrade or CommandFormat.Auth or CommandFormat.Policy or CommandFormat.Purge;
@@ -86,8 +87,8 @@ internal static class CommandPolicy
             SharedClaims(batch.Tables.Claims, batch.FeatureLevel));
     }
 
-    // The pins and reservations that any user could refer to by transaction id. There are none from the feature level
-    // at which each user has separate ids.
+    // Returns the pins and reservations whose transaction ids are shared by all users. From UserIds.Level on, each user
+    // has separate ids, so the result is empty.
     private static ClaimTable SharedClaims(ClaimTable claims, uint featureLevel) =>
         featureLevel < UserIds.Level ? claims : ClaimTable.Empty;
 

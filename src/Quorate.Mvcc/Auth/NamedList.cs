@@ -56,7 +56,7 @@ internal sealed class NamedList<T> : IReadOnlyList<T>
     public NamedList<T> With(T item) =>
         IndexOf(item.Name) is var at && at < 0 ? new(_items.Insert(~at, item)) : new(_items.SetItem(at, item));
 
-    /// <summary>The list without an item that it contains.</summary>
+    /// <summary>Returns a copy of the list without the given item, which must exist.</summary>
     public NamedList<T> Without(T item) => new(_items.RemoveAt(IndexOf(item.Name)));
 
     public IEnumerator<T> GetEnumerator() => _items.GetEnumerator();

@@ -88,7 +88,8 @@ internal sealed class SimpleTokens
         _byIndex.Except(tokens),
         _byUser.Except(tokens));
 
-    // No token has either of these log indexes, so both searches return an insertion point.
+    // Finds a user's tokens by searching for the lowest and highest possible log index. No token has either index, so
+    // both searches return an insertion point.
     private (int First, int Count) RangeOf(string user)
     {
         var first = ~_byUser.IndexOf(new SimpleToken(default, user, 0, Index: 0));

@@ -17,7 +17,10 @@ internal static class UserIds
     public static UInt128 ScopeRequest(WriteBatch batch, ReadOnlySpan<byte> principal, UInt128 id) =>
         Applies(batch, principal) ? Hash(principal, id) : id;
 
-    /// <summary>The stored result of a user's request, or of an anonymous one with its id; null if none.</summary>
+    /// <summary>
+    /// Finds the stored result of a request. It looks under the user's own request ids first, then under the anonymous
+    /// ones. Returns null if there is none.
+    /// </summary>
     public static ApplyResult? FindResult(ReadView view, string? user, in CommandHead head)
     {
         var id = new UInt128(head.Request, head.Session);
@@ -26,8 +29,8 @@ internal static class UserIds
     }
 
     /// <summary>
-    /// An authorized command with the transaction id under which its claims are stored. The root role uses stored ids,
-    /// so that it can release any claim that it lists.
+    /// Replaces the transaction id in an authorized command with the per-user id under which its claims are stored.
+    /// Commands from the root role are not changed, so that root can release any listed claim by its stored id.
     /// </summary>
     public static Command? ScopeClaims(WriteBatch batch, ReadOnlySpan<byte> principal, Command? command)
     {

@@ -80,7 +80,7 @@ internal sealed class UserPermissions
 
     private bool TryFind(KeyAccess access, ReadOnlySpan<byte> key, out byte[]? end)
     {
-        // Treat the empty key as the zero byte, where the permission for all keys starts. None can name the empty key.
+        // A permission cannot name the empty key. Check it as the key "\0", where the permission for all keys starts.
         key = key.IsEmpty ? "\0"u8 : key;
         foreach (var role in _roles)
         {

@@ -16,7 +16,9 @@ internal sealed record CheckpointRoot(IReadOnlyList<SegmentInfo> Segments, MetaR
     private const int EntryBytes = 36;
     private const int StepBytes = 64 << 10;
 
-    /// <summary>Fills a buffer with the next bytes unless they end, and returns how many it has read.</summary>
+    /// <summary>
+    /// Fills a buffer with the next bytes, and returns how many were read. It reads fewer only at the end of the input.
+    /// </summary>
     public delegate int Source(Span<byte> target);
 
     /// <summary>The size of all its segment files.</summary>

@@ -1,15 +1,15 @@
 namespace Quorate.Mvcc;
 
 /// <summary>
-/// A checkpoint being written, on another thread than the writer's, from a pinned view. It marks the versions that
-/// compactions have removed since the last one, replaces some sparse segments, and writes the tail (the values that are
-/// only in memory) to new segments. The caller then stores its <see cref="Root"/>, and the writer adopts it. After an
-/// exception it can only be disposed.
+/// Writes a checkpoint from a pinned view, off the state machine's writer thread. It marks the versions compacted since
+/// the previous checkpoint as dead, rewrites some sparse segments, and writes the tail (the values that are only in
+/// memory) to new segments. The caller then stores its <see cref="Root"/>, and the state machine switches to the new
+/// segments. After an exception it can only be disposed.
 /// </summary>
 internal sealed unsafe class StateCheckpoint : IDisposable
 {
-    // A checkpoint may rewrite this many bytes per new byte, which keeps up with the garbage that writes leave in old
-    // segments; see RewritePlan.
+    // For each new byte that a checkpoint flushes, it may rewrite this many bytes of old segments. That reclaims
+    // garbage as fast as writes create it; see RewritePlan.
     private const int RewrittenPerFlushed = 2;
 
     private readonly ReadView _view;
@@ -22,7 +22,8 @@ internal sealed unsafe class StateCheckpoint : IDisposable
     private long _rewriteBytes;
     private bool[]? _isReplaced;
 
-    // The index of the next segment: first while marking dead rows, then while copying. One past the last is the tail.
+    // The index of the next segment to process. It runs through the segments twice: to mark dead rows, then to copy
+    // live ones. The index after the last segment stands for the unflushed values.
     private int _at;
     private RecordScan _records;
     private long _lastRow;
@@ -52,7 +53,7 @@ internal sealed unsafe class StateCheckpoint : IDisposable
     /// <summary>The last entry that the checkpoint includes.</summary>
     public AppliedId Applied { get; }
 
-    /// <summary>Its compact revision.</summary>
+    /// <summary>The store's compact revision in this checkpoint.</summary>
     public long Compact { get; }
 
     /// <inheritdoc cref="KvTable.CompactedBytes"/>
@@ -73,7 +74,7 @@ internal sealed unsafe class StateCheckpoint : IDisposable
     /// <summary>The segments of the previous checkpoint.</summary>
     public Segment[] Base => _set.Files;
 
-    /// <summary>The total size of the segments that it has replaced.</summary>
+    /// <summary>The total size of the old segments that this checkpoint has replaced.</summary>
     public long ReplacedBytes { get; private set; }
 
     /// <summary>How many bytes it has written to new segments so far.</summary>
@@ -86,7 +87,8 @@ internal sealed unsafe class StateCheckpoint : IDisposable
     public void LimitRewriting(long bytesMax) => _rewriteBytes = Math.Min(_rewriteBytes, bytesMax);
 
     /// <summary>
-    /// Marks one segment, or writes about the given number of bytes. The last step sets <see cref="Root"/>.
+    /// Does one step: marks the dead rows of one segment, or writes about the given number of bytes. The last step sets
+    /// <see cref="Root"/>.
     /// </summary>
     public void Step(int bytesMax)
     {
@@ -160,7 +162,8 @@ internal sealed unsafe class StateCheckpoint : IDisposable
         _marked[_at++] = segment with { Info = info };
     }
 
-    // Starts copying the next replaced segment, or the tail. Adjacent ones are merged into the same new segments.
+    // Starts copying the next segment that is being replaced or, after the last one, the unflushed values. Adjacent
+    // replaced segments are merged in the output.
     private void BeginNextCopy(bool[] isReplaced)
     {
         for (; _at < _marked.Length && !isReplaced[_at]; _at++)
@@ -211,8 +214,8 @@ internal sealed unsafe class StateCheckpoint : IDisposable
         }
     }
 
-    // The next startup needs the index, so a lost value must not prevent its rewrite. The value keeps its original
-    // checksum, and so stays detectably damaged.
+    // A segment with a damaged index must be rewritten before the next startup, even if one of its values is lost. This
+    // returns that value's damaged bytes. They keep their original checksum, so reads still detect the damage.
     private byte[]? ReadLost(Record* record) => _withDamagedIndex is { } segment
         ? segment.File.ReadLost(segment.Offsets[segment.OrdinalOf(record->Row)], record->ValueLength)
         : null;

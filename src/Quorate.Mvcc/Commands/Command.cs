@@ -58,8 +58,8 @@ public sealed record TxnCommand(
 public sealed record CommitCommand : Command
 {
     /// <summary>
-    /// For a retry with the same request id, a revision that the store had reached before the first attempt. The retry
-    /// is rejected if that attempt may have been evicted from the full request id table.
+    /// For a retry with the same request id, a revision that the store had reached before the first attempt. If the
+    /// request id table is full and may have evicted the first attempt's result, the retry is rejected.
     /// </summary>
     public Revision FirstTriedAfter { get; init; }
 

@@ -24,7 +24,7 @@ internal sealed class CommandApplier(WriteBatch batch)
         {
             CommittedKind.Noop => default,
 
-            // This comes before the request id is looked up, so a denied caller neither sees nor stores a result.
+            // Authorize before looking up the request id, so that a denied request neither sees nor stores a result.
             CommittedKind.Command when batch.Tables.Auth.IsEnabled
                 && CommandPolicy.Authorize(batch, entry.Payload) is var error and not ApplyError.None =>
                 new ApplyResult { Error = error },
@@ -73,9 +73,9 @@ internal sealed class CommandApplier(WriteBatch batch)
                 : new ApplyResult { Error = ApplyError.RequestIdReused };
         }
 
-        // The floor is a log index from before the first attempt, so any earlier attempt was applied above it. If rows
-        // above the floor have been evicted, a missing row does not prove that this write is new. A floor at or beyond
-        // this entry comes from another log, for example from before a restore.
+        // Reject a write that may have been applied and then forgotten. Any earlier attempt has a log index above
+        // head.Floor, so if rows above that index were evicted, a missing row does not prove that the write is new. A
+        // floor at or beyond this entry comes from another log, for example from before a restore.
         if (head.Floor >= write.Index
             || (latest is null ? head.Floor < slots.EvictedUpTo : latest.Sequence > write.Sequence))
         {
@@ -192,8 +192,8 @@ internal sealed class CommandApplier(WriteBatch batch)
         };
     }
 
-    // Cluster housekeeping continues, and so do renewals, so that leases have not expired when the alarm ends. Auth
-    // commands continue too, as in etcd: an operator must log in to disarm the alarm.
+    // Whether a command is still applied during a CORRUPT alarm. Cluster housekeeping is. So are lease renewals, so
+    // that leases survive the alarm, and auth commands, as in etcd, so that an operator can log in to disarm it.
     private static bool GoesOnDespiteCorruption(ReadOnlySpan<byte> payload) =>
         CommandHead.TryRead(payload, out _, out var kind) > 0 && kind is CommandFormat.Alarm or CommandFormat.AnyAlarm
             or CommandFormat.MemberPublish or CommandFormat.FeatureLevel or CommandFormat.LeaseRenew
@@ -267,8 +267,9 @@ internal sealed class CommandApplier(WriteBatch batch)
         return ApplyError.None;
     }
 
-    // Applies a command of a table from a later feature level. It is proposed only once the cluster has that level, so
-    // a node that sees it at a lower level runs an older build than the proposer.
+    // Applies a command that was added after feature level 1. Such a command is proposed only once the cluster has
+    // reached its level. If it is unknown here, or seems to need a higher level, this build is older than the
+    // proposer's.
     private ApplyResult ApplyToTable(byte kind, ReadOnlyMemory<byte> bytes, ulong index, ReadOnlySpan<byte> principal)
     {
         var body = bytes.Span;

@@ -14,7 +14,7 @@ internal static class CommandCost
     /// <summary>About how many lookups of one key the command takes, or <see cref="Unbounded"/>.</summary>
     public static int CountOperations(ReadOnlySpan<byte> command)
     {
-        // The head of a command with a request id is longer, and its cost depends on the table of sessions.
+        // A command with a request id counts as unbounded, because its cost depends on the session table.
         var headBytes = command is [CommandFormat.Version, _, var flags, ..] && CommandHead.ArePlain(flags)
             ? CommandHead.TryRead(command, out _, out _, out _)
             : 0;

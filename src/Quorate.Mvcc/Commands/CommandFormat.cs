@@ -35,7 +35,9 @@ internal static class CommandFormat
     public const byte Forget = 15;
     public const byte Downgrade = 20;
 
-    /// <summary>An alarm that feature level 2 does not know; the body is that of <see cref="Alarm"/>.</summary>
+    /// <summary>
+    /// An alarm command that needs a feature level above 2. Its body has the same format as <see cref="Alarm"/>.
+    /// </summary>
     public const byte AnyAlarm = 25;
 
     public const byte LeaseRenewBatch = 26;

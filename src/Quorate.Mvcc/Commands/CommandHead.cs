@@ -38,7 +38,7 @@ public readonly record struct CommandHead(
     internal static Stamp StampOf(ReadOnlySpan<byte> source) =>
         HasStamp(source) ? Stamp.Read(source[CommandFormat.HeadBytes..]) : default;
 
-    /// <summary>Whether header flags are known and include no request id.</summary>
+    /// <summary>Whether all header flags are known to this build, and the request id flag is not set.</summary>
     internal static bool ArePlain(byte flags) =>
         (flags & ~(CommandFormat.PrincipalFlag | CommandFormat.WriteIdFlag | CommandFormat.StampFlag)) == 0;
 

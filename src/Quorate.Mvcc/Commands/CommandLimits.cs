@@ -10,7 +10,8 @@ public static class CommandLimits
     public const int BytesMax = 1_572_864;
 
     /// <summary>
-    /// The maximum number of compares, or of operations per branch. A nested transaction gets what its parent leaves.
+    /// The maximum number of compares, or of operations per branch. For a nested transaction, the limit is reduced by
+    /// the length of its parent's longest list.
     /// </summary>
     public const int TxnOperationsMax = 128;
 

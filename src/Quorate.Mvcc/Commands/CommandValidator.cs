@@ -98,7 +98,7 @@ public static partial class CommandValidator
             ?? JudgeOperations(txn.Failure, operationsMax - most, depth);
     }
 
-    // The limit per level multiplies with nesting, so the total has a limit of its own.
+    // Nesting can multiply the number of operations allowed per level, so the total is limited separately.
     private static CommandFault? CheckWhole(TxnCommand txn, CommandBounds bounds) =>
         TxnSize.Of(txn).Exceeds(TxnSize.Limit(bounds.TxnOperationsMax)) ? TooManyOperations
         : DuplicateKeyCheck.HasDuplicate(txn) ? DuplicateKey

@@ -74,7 +74,8 @@ internal sealed class DuplicateKeyCheck
         }
     }
 
-    // One branch is hidden while the other is checked. Hiding the smaller one touches each write O(log n) times.
+    // The two branches may write the same key, so one branch's writes are removed from the counts while the other is
+    // checked. Always removing the smaller branch touches each write only O(log n) times.
     private bool TryAdd(TxnCommand txn)
     {
         var (smaller, larger) = TxnSize.Of(txn.Success).Operations < TxnSize.Of(txn.Failure).Operations

@@ -3,8 +3,8 @@ using System.Text;
 namespace Quorate.Mvcc;
 
 /// <summary>
-/// Lists the changes that a view's user may read: the newest revision first, and its changes in key order. Cursors hold
-/// a key, because a position within the revision would reveal how many other keys it has changed.
+/// Lists the changes that a view's user may read: newest revision first, and in key order within a revision. A page
+/// cursor holds a key rather than an offset, because an offset would reveal how many hidden keys were changed.
 /// </summary>
 internal sealed class ChangeListing
 {
@@ -14,7 +14,8 @@ internal sealed class ChangeListing
     private readonly HistoryQuery _query;
     private readonly VersionSelection _page;
 
-    // The matching changes of the current revision with the lowest keys. All of its matches may not fit in memory.
+    // Holds only the first matching changes of the current revision, in key order, because a revision may have too many
+    // to fit in memory.
     private readonly PriorityQueue<KeptVersion, KeptVersion> _first = new(LastKeyFirst);
     private long _matches;
     private HistoryToken _position;
@@ -22,7 +23,7 @@ internal sealed class ChangeListing
     private ChangeListing(HistoryQuery query, VersionSelection page, HistoryToken start) =>
         (_query, _page, _position) = (query, page, start);
 
-    /// <summary>Selects a page. Points outside the kept history are not errors.</summary>
+    /// <summary>Selects one page of changes. The requested interval may extend beyond the retained history.</summary>
     public static VersionSelection Select(ReadView view, HistoryQuery query, long nowMs)
     {
         var request = HistoryToken.Identify($"changes {query.LimitPerRevision}", query.Keys.Key, query.Keys.RangeEnd);
@@ -104,7 +105,7 @@ internal sealed class ChangeListing
         }
     }
 
-    // Returns false if the page ends within the revision.
+    // Adds the current revision's changes to the page. Returns false if the page fills up first.
     private bool FinishRevision()
     {
         var changes = _matches == 0 ? [] : new KeptVersion[_first.Count];

@@ -7,8 +7,9 @@ internal static class ChangeSource
     private const int VisitsPerKey = 8;
 
     /// <summary>
-    /// Yields each version that it visits, back from a revision, so that the caller can bound the work. The change is
-    /// null if it is not kept or not in scope. Few keys are found through the index, and many by scanning all records.
+    /// Walks backward from a revision, and yields every visited version so that the caller can limit the work. The
+    /// change is null for a version that is compacted or out of scope. It uses the key index if the scope has few keys,
+    /// and otherwise scans all records.
     /// </summary>
     public static IEnumerable<(long Revision, KeptVersion? Change)> Visit(
         ReadView view, SpanSet scope, long until, int visitsMax) =>
@@ -35,7 +36,8 @@ internal static class ChangeSource
         return version;
     }
 
-    // Returns null if there are too many keys, or too many newer versions, to use the index. A single key is exempt.
+    // Uses the index to find each key's last change at or before a revision. Returns null if that would visit too many
+    // keys or versions, unless the scope has only one key.
     private static PriorityQueue<KeptVersion, long>? FindNewest(ReadView view, SpanSet scope, long until, int visitsMax)
     {
         var (newest, visits) = (new PriorityQueue<KeptVersion, long>(), 0L);
@@ -77,7 +79,8 @@ internal static class ChangeSource
         }
     }
 
-    // A large revision is read forward. That is usually key order, in which its first keys are cheap to select.
+    // Scans the records backward, but reads a revision with many changes forward. Forward order is usually key order,
+    // which makes it cheap to select the revision's lowest keys.
     private sealed class Scanner(ReadView view, SpanSet scope, long until, int largeChanges)
     {
         private readonly RecordSequence _records = view.Root.Records;

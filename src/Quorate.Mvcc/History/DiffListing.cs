@@ -1,8 +1,8 @@
 namespace Quorate.Mvcc;
 
 /// <summary>
-/// Lists the keys whose value or lease differs between two points, in key order. Without a first point, those are all
-/// keys at the second.
+/// Lists the keys whose value or lease differs between two points in history, in key order. If no starting point is
+/// given, it lists all keys that exist at the end point.
 /// </summary>
 internal static class DiffListing
 {

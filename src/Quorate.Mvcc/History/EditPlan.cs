@@ -5,12 +5,13 @@ namespace Quorate.Mvcc;
 /// the plan depends on as read, so apply rejects it if one has changed.
 /// </summary>
 /// <remarks>
-/// A preview is checked here, and not by committing at its revision, which a compaction would make fail. Its digest
-/// detects the changes that leave no newer version: a compacted delete, and the end of a lease.
+/// This class checks whether a preview is still valid. Committing at the preview's revision would also check that, but
+/// would fail after a compaction. The preview's digest detects changes that leave no newer version: a delete that was
+/// compacted, and the end of a lease.
 /// </remarks>
 internal sealed class EditPlan
 {
-    /// <summary>The most keys of an edit. A move has two for each key that it moves.</summary>
+    /// <summary>The maximum number of keys that one edit may change. A moved key counts twice.</summary>
     public const int KeysMax = 20_000;
 
     /// <summary>The limit of <see cref="Bytes"/>.</summary>

@@ -6,10 +6,15 @@ internal enum HistoryError
     Future,
     NotKept,
 
-    /// <summary>The time is before the kept history, or among revisions without a stamp.</summary>
+    /// <summary>
+    /// The requested time is before the retained history, or falls among revisions that have no timestamp.
+    /// </summary>
     TimeNotKept,
 
-    /// <summary>Some changes of the revision to undo may be gone. The key is a prefix that is complete.</summary>
+    /// <summary>
+    /// Some changes of the revision to undo may have been compacted. The fault's key, if set, is a prefix under which
+    /// all changes are still available.
+    /// </summary>
     NotAllKept,
 
     /// <summary>The revision to undo has changed keys that the caller may not read.</summary>
@@ -18,14 +23,14 @@ internal enum HistoryError
     InvalidPreview,
     ChangedSincePreview,
 
-    /// <summary>A key no longer has the state that the revision to undo has left.</summary>
+    /// <summary>A key was changed again after the revision to undo.</summary>
     Overwritten,
     NoSource,
     DestinationExists,
     TooLarge,
 }
 
-/// <summary>An error, with the revision and the key that it concerns. The caller may read that key.</summary>
+/// <summary>An error, with the revision and key that caused it. It names only keys that the caller may read.</summary>
 internal sealed record HistoryFault(HistoryError Error, long Revision = 0, byte[]? Key = null)
 {
     /// <summary>The oldest revision at which the requested keys can be read.</summary>

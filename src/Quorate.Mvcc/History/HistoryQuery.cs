@@ -16,7 +16,7 @@ internal sealed record HistoryQuery(KeySpan Keys)
     /// <summary>The most items in the page; 0 for the default.</summary>
     public long Limit { get; init; }
 
-    /// <summary>The most changes of one revision, over all pages; 0 for all.</summary>
+    /// <summary>The maximum number of changes to list per revision, across all pages; 0 for no limit.</summary>
     public long LimitPerRevision { get; init; }
 
     public ReadOnlyMemory<byte> Cursor { get; init; }
@@ -24,7 +24,8 @@ internal sealed record HistoryQuery(KeySpan Keys)
     public bool KeysOnly { get; init; }
 
     /// <summary>
-    /// How many versions one page may visit. It then ends at the next key or revision, even if it is empty.
+    /// How many versions may be visited for one page. At this limit the page ends at the next key or revision, even if
+    /// it has no items.
     /// </summary>
     public int VisitsMax { get; init; } = 1 << 18;
 

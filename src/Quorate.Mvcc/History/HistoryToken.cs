@@ -3,8 +3,8 @@ using System.Buffers.Binary;
 namespace Quorate.Mvcc;
 
 /// <summary>
-/// A cursor or a preview. Its checksum detects a token of another request, but a client can forge one, so revisions and
-/// keys must be checked like any other input.
+/// The contents of a page cursor or an edit's preview token. Its checksum detects a token from another request. A
+/// client can still forge a token, so its revisions and keys must be validated like any other input.
 /// </summary>
 /// <param name="From">The revision that the request's first point has resolved to.</param>
 /// <param name="To">The revision of a diff's second point, of the next change, or of a preview.</param>

@@ -16,10 +16,12 @@ internal abstract record KeyEdit
     /// <summary>The keys that the edit may write.</summary>
     public virtual KeySpan[] Writes => Reads;
 
-    /// <summary>Bytes that differ for different edits. Request ids depend on them, so they must not change.</summary>
+    /// <summary>
+    /// Encodes the edit as bytes that identify it uniquely. Request ids depend on this encoding, so it must not change.
+    /// </summary>
     public abstract byte[] Identify();
 
-    /// <summary>Returns keys to their state at a point.</summary>
+    /// <summary>Restores keys to their state at a point in history.</summary>
     public sealed record Revert(KeySpan Keys, StorePoint To) : KeyEdit
     {
         public override KeySpan[] Reads => [Keys];

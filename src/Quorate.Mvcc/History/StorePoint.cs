@@ -14,7 +14,9 @@ internal readonly record struct StorePoint(long? Revision, long? UnixMs, long? A
     /// <summary>The absolute time of this point, if it is given as a time or an age.</summary>
     public long? TimeAt(long nowMs) => AgoMs > 0 ? Math.Max(0, nowMs - AgoMs.Value) : UnixMs;
 
-    /// <summary>Finds the revision that shows some keys as they were at this point, or returns why none does.</summary>
+    /// <summary>
+    /// Converts this point to a revision at which the given keys can be read. Returns the error, or null on success.
+    /// </summary>
     public HistoryFault? Resolve(ReadView view, KeySpan keys, long nowMs, out long revision)
     {
         var oldest = Math.Max(1, view.History.FloorOf(keys.Key.Span, keys.RangeEnd.Span));

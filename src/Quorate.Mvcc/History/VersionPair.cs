@@ -1,15 +1,17 @@
 namespace Quorate.Mvcc;
 
-/// <summary>One key in two states, not copied. A side is null where the key does not exist.</summary>
+/// <summary>
+/// References to the versions of one key at two points in history. A version is null if the key did not exist then.
+/// </summary>
 internal readonly record struct VersionPair(KeptVersion? Before, KeptVersion? After)
 {
     // The approximate memory overhead of one item: its numeric fields, its stamp and its objects.
     private const int FixedBytes = 128;
 
-    /// <summary>The put or delete that led from one state to the other, if it was a single one.</summary>
+    /// <summary>The put or delete between the two versions, if the pair describes a single change.</summary>
     public KeptVersion? Change { get; init; }
 
-    /// <summary>The key, if <see cref="After"/> is copied from another one.</summary>
+    /// <summary>The destination key, if <see cref="After"/> is a version of another key that is being copied.</summary>
     public byte[]? NewKey { get; init; }
 
     /// <inheritdoc cref="KeyTransition.Omitted"/>
@@ -28,7 +30,10 @@ internal readonly record struct VersionPair(KeptVersion? Before, KeptVersion? Af
     public static VersionPair Of(KeptVersion change) =>
         new(change.Before, change.IsDelete ? null : change) { Change = change };
 
-    /// <summary>Whether both sides have the same value and lease. Only values that look equal are read.</summary>
+    /// <summary>
+    /// Whether both versions have the same value and lease. The values are read only if their lengths and checksums do
+    /// not already show a difference.
+    /// </summary>
     public unsafe bool IsUnchanged(out bool hasReadValues)
     {
         hasReadValues = false;
@@ -71,11 +76,11 @@ internal sealed record KeyTransition(ReadOnlyMemory<byte> Key, KeyValue? Before,
     /// <summary>The lengths of the values, even if those are left out.</summary>
     public (int Before, int After) Sizes { get; init; }
 
-    /// <summary>The revision of a single change; otherwise 0.</summary>
+    /// <summary>The revision of the change, if this describes a single change; otherwise 0.</summary>
     public long Revision { get; init; }
 
     public RevisionStamp Stamp { get; init; }
 
-    /// <summary>How many further changes of that revision are not listed.</summary>
+    /// <summary>How many more changes of the same revision were left out of the listing.</summary>
     public long Omitted { get; init; }
 }

@@ -6,7 +6,10 @@ namespace Quorate.Mvcc;
 /// </summary>
 internal sealed class VersionSelection
 {
-    /// <summary>The size of a page, unless its first item is larger, and of the values that an edit shows.</summary>
+    /// <summary>
+    /// The maximum size of a page, unless its first item alone is larger. It also limits the values in an edit's
+    /// response.
+    /// </summary>
     public const int BytesMax = 1 << 20;
 
     private readonly List<VersionPair> _pairs = [];
@@ -15,13 +18,15 @@ internal sealed class VersionSelection
 
     public HistoryFault? Fault { get; init; }
 
-    /// <summary>The first revision of a diff, or the one after which a list of changes is complete.</summary>
+    /// <summary>
+    /// For a diff, the starting revision. For a list of changes, the revision after which no change is missing.
+    /// </summary>
     public long From { get; init; }
 
     /// <summary>The second revision of a diff.</summary>
     public long To { get; init; }
 
-    /// <summary>Continues with the next page; empty at the end.</summary>
+    /// <summary>The cursor for the next page; empty on the last page.</summary>
     public byte[] Cursor { get; set; } = [];
 
     /// <summary>The approximate size of the copies.</summary>

@@ -26,10 +26,10 @@ internal sealed unsafe class IndexMemory(int retiredMax, bool poison) : IDisposa
     /// <summary>Memory held, in bytes.</summary>
     public long BytesAllocated { get; private set; }
 
-    /// <summary>Blocks that wait for readers, or for the next sweep.</summary>
+    /// <summary>The number of blocks that have left the tree but are not freed yet.</summary>
     public int RetiredCount => _fresh.Count + _held.Count;
 
-    /// <summary>Whether enough was retired to make a sweep worth it.</summary>
+    /// <summary>Whether enough blocks have been retired to make an attempt to free them worthwhile.</summary>
     public bool IsSweepDue => _fresh.Count >= retiredMax;
 
     public IndexNode* NewNode(BlockKind kind, long batch)

@@ -21,7 +21,7 @@ internal enum BlockKind : byte
 [StructLayout(LayoutKind.Sequential)]
 internal struct BlockHead
 {
-    /// <summary>The batch that made the block; it changes in that batch only.</summary>
+    /// <summary>The batch that created the block. Later batches never modify it.</summary>
     public long BornIn;
 
     /// <summary>Bytes of the whole block.</summary>
@@ -56,7 +56,7 @@ internal unsafe struct IndexNode
     public fixed ulong Values[EntriesMax];
     public fixed ulong Separators[EntriesMax];
 
-    /// <summary>The first entry that has a key: a leaf's first, an inner node's second.</summary>
+    /// <summary>The index of the first entry that has a key: 0 in a leaf, and 1 in an inner node.</summary>
     public readonly int FirstKey => Head.Kind == BlockKind.Leaf ? 0 : 1;
 
     public static ReadOnlySpan<byte> PrefixOf(IndexNode* node) => new(node->Prefix, node->Head.PrefixLength);

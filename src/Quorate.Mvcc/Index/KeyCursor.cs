@@ -143,7 +143,7 @@ internal unsafe struct KeyCursor
         _at = node->Head.Count - 1;
     }
 
-    // After a leaf's last entry, go up to the first ancestor with a next child, then down that child's left edge.
+    // If the cursor is past a leaf's last entry, moves it to the first entry of the next leaf.
     private void SkipEnd()
     {
         if (_at < _leaf->Head.Count)
@@ -165,7 +165,7 @@ internal unsafe struct KeyCursor
         }
     }
 
-    // Before a leaf's first entry: up to the first ancestor with a child before, then down its right edge.
+    // If the cursor is before a leaf's first entry, moves it to the last entry of the previous leaf.
     private void SkipBegin()
     {
         if (_at >= 0)

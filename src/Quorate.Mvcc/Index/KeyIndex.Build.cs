@@ -29,7 +29,7 @@ internal sealed unsafe partial class KeyIndex
         Count = values.Length;
     }
 
-    // The separator before a node's first child becomes the node's own separator, one level up.
+    // Builds the parent level for these nodes. A first child needs no separator, so its separator moves up a level.
     private List<Split> BuildAbove(List<Split> children)
     {
         var level = new List<Split>((children.Count / BuiltCount) + 1);

@@ -12,7 +12,8 @@ internal sealed unsafe partial class KeyIndex
         node->Head.PrefixLength = (ushort)prefix.Length;
     }
 
-    // The bytes removed from the prefix are shifted into the heads, so no key has to be read.
+    // Shortens a node's common prefix. The removed bytes are shifted into each entry's head (the 8 key bytes after the
+    // prefix), so no key has to be read.
     private static void ShortenPrefix(IndexNode* node, int length)
     {
         var lost = IndexNode.PrefixOf(node)[length..];

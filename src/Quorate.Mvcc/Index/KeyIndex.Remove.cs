@@ -6,7 +6,7 @@ internal sealed unsafe partial class KeyIndex
     private const int SmallCount = IndexNode.EntriesMax / 4;
     private const int JoinedMax = IndexNode.EntriesMax * 3 / 4;
 
-    /// <summary>Removes a key that is there.</summary>
+    /// <summary>Removes a key, which must exist.</summary>
     public void Remove(ReadOnlySpan<byte> key)
     {
         StoreInvariant.Holds(_root is not null, "a key that is removed is in the index");
@@ -61,7 +61,7 @@ internal sealed unsafe partial class KeyIndex
         return null;
     }
 
-    // The child that becomes the first needs no separator any more.
+    // If the first child is removed, the next child takes its place and no longer needs a separator.
     private void RemoveChild(IndexNode* inner, int at)
     {
         var separator = Math.Max(at, 1);

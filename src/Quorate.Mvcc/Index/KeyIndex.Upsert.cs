@@ -104,7 +104,7 @@ internal sealed unsafe partial class KeyIndex
             return;
         }
 
-        // The right half's first separator moves up: child 0 has none.
+        // The right half's first separator moves up to the parent, because a node's first child has no separator.
         var separator = inner->Separators[Half];
         var right = SplitOff(inner, Half);
         if (at <= Half)

@@ -64,7 +64,8 @@ internal static class LeaseApplier
         return new ApplyResult { Renewed = renewed };
     }
 
-    // An expiry names the last renewal that the leader knew of. A later renewal has saved the lease.
+    // When the leader expires a lease, renewedAt is the last renewal that it knew of. If the lease has been renewed
+    // since then, it is not revoked.
     private static ApplyResult Revoke(WriteBatch batch, Lease lease, ulong renewedAt)
     {
         if (renewedAt != 0 && renewedAt != lease.RenewedAt)
@@ -84,8 +85,8 @@ internal static class LeaseApplier
         return new ApplyResult { Deleted = deleted };
     }
 
-    // A deposed leader may forward a checkpoint, and its clock does not continue that of its successor. Every term
-    // begins with a no-op, so the previous entry has the term of this one.
+    // Ignores a checkpoint from an earlier term: a deposed leader may forward one, and its lease clock is unrelated to
+    // the new leader's. batch.Applied.Term is this entry's term too, because every term begins with a no-op.
     private static ApplyResult Checkpoint(WriteBatch batch, LeaseCheckpointCommand checkpoint, ulong index)
     {
         var table = batch.Tables.LeaseCheckpoints;

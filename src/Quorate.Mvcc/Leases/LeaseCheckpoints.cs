@@ -4,8 +4,9 @@ using System.Collections.Immutable;
 namespace Quorate.Mvcc;
 
 /// <summary>
-/// The replicated ages of leases, from which a member recovers them after a restart or a snapshot install. It holds the
-/// lease clock at the last checkpoint, and marks that each pair a log index with a time by which it was applied.
+/// The replicated data from which a member recovers the ages of leases after a restart or a snapshot install. It holds
+/// the lease clock at the last checkpoint, and a list of marks. Each mark records that the log had been applied up to
+/// some index by some time.
 /// </summary>
 internal sealed class LeaseCheckpoints : ReplicatedTable
 {
@@ -30,7 +31,9 @@ internal sealed class LeaseCheckpoints : ReplicatedTable
     /// <summary>The lease clock at the last checkpoint.</summary>
     public long ClockMs { get; }
 
-    /// <summary>The leader's wall clock at the last checkpoint. It only ever extends leases.</summary>
+    /// <summary>
+    /// The leader's wall clock at the last checkpoint. It is used only to extend leases, never to shorten them.
+    /// </summary>
     public long WallMs { get; }
 
     /// <inheritdoc/>
@@ -44,10 +47,13 @@ internal sealed class LeaseCheckpoints : ReplicatedTable
 
     private ulong Covered => _marks.IsEmpty ? 0 : _marks[^1].Index;
 
-    /// <summary>A lower bound of a lease's age at the last checkpoint; null if no mark covers its renewal.</summary>
+    /// <summary>
+    /// A lower bound on a lease's age at the last checkpoint; null if the lease was renewed after the last recorded log
+    /// index.
+    /// </summary>
     public long? AgeMs(in Lease lease) => Find(lease) is var at && at < _marks.Count ? ClockMs - _marks[at].Ms : null;
 
-    /// <summary>The table after a checkpoint at a log index.</summary>
+    /// <summary>Returns a copy of the table with a checkpoint command applied at the given log index.</summary>
     public LeaseCheckpoints With(LeaseCheckpointCommand checkpoint, ulong index, LeaseTable leases)
     {
         // Drop unused marks only when at least half are unused, so that the scan costs O(1) per checkpoint on average.
@@ -91,7 +97,7 @@ internal sealed class LeaseCheckpoints : ReplicatedTable
         return new LeaseCheckpoints(Index, ClockMs, WallMs, _marks.Add(new Mark(index, ms)));
     }
 
-    // The first mark that covers the renewal.
+    // Finds the first mark whose log index is at or after the lease's last renewal.
     private int Find(in Lease lease) =>
         _marks.BinarySearch(new Mark(lease.RenewedAt, 0), ByIndex) is var at && at < 0 ? ~at : at;
 

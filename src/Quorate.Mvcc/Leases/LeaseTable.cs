@@ -12,8 +12,8 @@ namespace Quorate.Mvcc;
 public readonly record struct Lease(long Id, long TimeToLive, ulong RenewedAt)
 {
     /// <summary>
-    /// The store's revision at the grant, or 0 if that is unknown. A version up to that revision had an earlier lease
-    /// with the same id. Equality ignores it, because users cannot set it.
+    /// The store's revision when the lease was granted, or 0 if unknown. If a key version at or before that revision
+    /// has this lease id, it belonged to an earlier lease. Equality ignores this property, because users cannot set it.
     /// </summary>
     internal long GrantRevision { get; init; }
 
@@ -111,7 +111,7 @@ public sealed class LeaseTable : ReplicatedTable
         ? new(_leases.Insert(~at, lease))
         : new(_leases.SetItem(at, lease));
 
-    /// <summary>The table without a lease that it has.</summary>
+    /// <summary>Returns a copy of the table without the given lease, which must exist.</summary>
     internal LeaseTable Without(Lease lease) => new(_leases.RemoveAt(_leases.BinarySearch(lease, ById)));
 
     /// <summary>The table with leases renewed at a log index.</summary>

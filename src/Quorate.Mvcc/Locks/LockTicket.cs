@@ -15,7 +15,9 @@ namespace Quorate.Mvcc;
 /// <param name="Written">The revision in which this call wrote the key.</param>
 internal sealed record LockTicket(ReadOnlyMemory<byte> Name, ReadOnlyMemory<byte> Key, long Created, long Written)
 {
-    /// <summary>Selects one key of a queue; the caller chooses the order.</summary>
+    /// <summary>
+    /// Builds a query for one key of a lock's queue. The caller sets the sort order to choose which key.
+    /// </summary>
     public static RangeQuery QueueOf(ReadOnlyMemory<byte> name)
     {
         byte[] prefix = [.. name.Span, (byte)'/'];
@@ -60,7 +62,7 @@ internal sealed record LockTicket(ReadOnlyMemory<byte> Name, ReadOnlyMemory<byte
             return new TxnCommand([isUntouched], [Delete(Key)], []);
         }
 
-        // This call took the key over from an earlier one, which may hold the lock. So delete the key only if it is not
+        // This call shares its key with an earlier call, which may hold the lock. So delete the key only if it is not
         // first in the queue.
         var queue = QueueOf(Name);
         var isFirst = new TxnCompare(

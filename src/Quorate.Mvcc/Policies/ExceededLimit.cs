@@ -16,7 +16,10 @@ internal sealed record ExceededLimit(byte[] Prefix, bool IsKeys, long Max)
     /// <summary>The encoded size.</summary>
     public int Length => FixedBytes + Prefix.Length;
 
-    /// <summary>The limit that a change exceeds, or null. Only a measure that grows can exceed its limit.</summary>
+    /// <summary>
+    /// Returns the limit that a change would exceed, or null. The key count and the size are each checked only if the
+    /// change increases them.
+    /// </summary>
     public static ExceededLimit? Of(PrefixPolicy policy, PrefixUsage used, PrefixUsage change) =>
         Exceeds(used.Keys, change.Keys, policy.MaxKeys) ? new(policy.Prefix, IsKeys: true, policy.MaxKeys)
         : Exceeds(used.Bytes, change.Bytes, policy.MaxBytes) ? new(policy.Prefix, IsKeys: false, policy.MaxBytes)

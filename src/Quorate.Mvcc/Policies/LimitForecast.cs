@@ -1,9 +1,13 @@
 namespace Quorate.Mvcc;
 
-/// <summary>Estimates before a proposal whether a prefix's limit will reject it. Only apply decides.</summary>
+/// <summary>
+/// Predicts, before a command is proposed, whether it will exceed a prefix's limit. The binding check runs at apply.
+/// </summary>
 internal static unsafe class LimitForecast
 {
-    /// <summary>Whether the puts of a command, on all branches and without its deletes, exceed a limit.</summary>
+    /// <summary>
+    /// Whether a command would exceed a limit if the puts of all its branches ran, and none of its deletes.
+    /// </summary>
     public static bool MayExceed(Command command, ReadView view)
     {
         var (policies, usage) = (view.Root.Tables.Policies, view.Root.Usage);

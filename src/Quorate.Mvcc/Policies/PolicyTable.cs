@@ -69,16 +69,16 @@ internal sealed class PolicyTable : ReplicatedTable
         return ~low;
     }
 
-    /// <summary>The index of the longest prefix that a key has, or -1.</summary>
+    /// <summary>The index of the policy with the longest prefix that matches a key, or -1.</summary>
     public int Innermost(ReadOnlySpan<byte> key)
     {
-        // Any prefix of the key is also a prefix of the entry just before it in sort order, so search that entry and
-        // its parents.
+        // Without an exact match, take the policy that sorts just before the key. Any policy that matches the key is
+        // either that one or one whose prefix encloses it.
         var at = SearchPrefix(key);
         return at >= 0 ? at : Ascend(~at - 1, key);
     }
 
-    /// <summary>The index of the longest prefix that encloses the one at an index, or -1.</summary>
+    /// <summary>The index of the nearest policy whose prefix encloses that of the given policy, or -1.</summary>
     public int Parent(int at) => _parents[at];
 
     /// <summary>The table after a valid command, or null if it would have too many policies.</summary>

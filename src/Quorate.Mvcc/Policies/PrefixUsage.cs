@@ -1,6 +1,8 @@
 namespace Quorate.Mvcc;
 
-/// <summary>The size of some current keys, or a change of it. History does not count.</summary>
+/// <summary>
+/// The space that the current keys under a prefix use, or a change in that usage. History does not count.
+/// </summary>
 /// <param name="Bytes">The total length of the keys and their values.</param>
 /// <param name="Keys">The number of keys.</param>
 internal readonly record struct PrefixUsage(long Bytes, long Keys)

@@ -48,7 +48,7 @@ internal sealed unsafe class UsageCounter
         }
     }
 
-    /// <summary>The limit of the policy at an index that a change would exceed, or null.</summary>
+    /// <summary>Checks a change in usage against the policy at an index. Returns the exceeded limit, or null.</summary>
     public ExceededLimit? Check(int at, PrefixUsage change) =>
         ExceededLimit.Of(_policies.Prefixes[at], _usage[at], change);
 

@@ -38,8 +38,8 @@ internal unsafe struct Record
     public long ModRevision;
 
     /// <summary>
-    /// The cumulative size of the versions that a compaction at this revision would discard, as of when this record was
-    /// written.
+    /// A running total, taken when this record was written: the size of all versions that a compaction at this revision
+    /// would discard.
     /// </summary>
     public long OutdatedBytes;
 
@@ -111,7 +111,9 @@ internal unsafe struct Record
     /// <summary>Bytes from this record to the next.</summary>
     public readonly int Bytes => BodyBytes + LifetimeBytes + Stamp.InlineBytes;
 
-    /// <summary>The size of the stored lifetime. It ends before the lease if there is none.</summary>
+    /// <summary>
+    /// The bytes used to store the create revision, version and lease. The lease field is omitted if there is no lease.
+    /// </summary>
     public readonly int LifetimeBytes => (HasLifetime ? 2 * sizeof(long) : 0) + (HasLease ? sizeof(long) : 0);
 
     /// <summary>What the version adds to the size of the state, wherever its value is.</summary>
@@ -125,7 +127,7 @@ internal unsafe struct Record
 
     private readonly long* StoredLifetime => (long*)((byte*)Unsafe.AsPointer(ref Unsafe.AsRef(in this)) + BodyBytes);
 
-    /// <summary>Bytes of a record without a stored lifetime.</summary>
+    /// <summary>The size of a record without the optional create revision, version and lease fields.</summary>
     public static int BytesOf(int keyLength, int inlineValueLength) =>
         checked(HeadBytes + keyLength + inlineValueLength + Alignment - 1) & -Alignment;
 
@@ -145,8 +147,8 @@ internal unsafe struct Record
         new((byte*)record + record->BodyBytes + record->LifetimeBytes, record->Stamp.Name);
 
     /// <summary>
-    /// Whether a version survives a compaction at <paramref name="compact"/>. It does if it is newer, or if it is its
-    /// key's latest version at that revision and is not a tombstone from an earlier one.
+    /// Whether a version survives a compaction at <paramref name="compact"/>. Versions after that revision survive. So
+    /// does each key's latest version as of that revision, unless it is a tombstone from an earlier revision.
     /// </summary>
     public static bool IsKept(Record* record, long compact)
     {
@@ -164,7 +166,10 @@ internal unsafe struct Record
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static StoredKeyValue Show(Record* record, ReadOnlySpan<byte> value) => new(record, value, unreadLength: 0);
 
-    /// <summary>Stores a lifetime after the record, where <see cref="LifetimeBytesMax"/> must be free.</summary>
+    /// <summary>
+    /// Appends the create revision, version and lease to the record. <see cref="LifetimeBytesMax"/> bytes must be free
+    /// after it.
+    /// </summary>
     public void Extend(in KeyLifetime lifetime)
     {
         *(KeyLifetime*)StoredLifetime = lifetime;

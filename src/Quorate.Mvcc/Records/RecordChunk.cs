@@ -30,7 +30,7 @@ internal sealed class RecordChunk(int number, nint address, int capacity, long b
     /// <summary>The capacity in bytes.</summary>
     public int Capacity { get; } = capacity;
 
-    /// <summary>The batch of the first root that can reach any of its records.</summary>
+    /// <summary>The earliest batch whose readers can reach any record in this chunk.</summary>
     public long BornIn { get; } = bornIn;
 
     /// <summary>The number of bytes in use.</summary>
@@ -43,8 +43,8 @@ internal sealed class RecordChunk(int number, nint address, int capacity, long b
     public ulong Position => (ulong)Number << OffsetBits;
 
     /// <summary>
-    /// Record offsets at which a search can start; they ascend, apart from zeros. Any thread may read them, but must
-    /// ignore those at or after the end that its root knows.
+    /// Record offsets at which a search can start, in ascending order; unused entries are 0. Any thread may read them,
+    /// but must ignore offsets of records written after the root that it is reading.
     /// </summary>
     public ReadOnlySpan<int> Marks => _marks;
 

@@ -1,6 +1,9 @@
 namespace Quorate.Mvcc;
 
-/// <summary>The range of a chunk that belongs to the revision log. The last part has no end yet.</summary>
+/// <summary>
+/// The byte range of a chunk that belongs to the revision log. The log's last part is still growing, so its end is not
+/// set.
+/// </summary>
 internal readonly record struct ChunkPart(RecordChunk Chunk, int Start, int End)
 {
     /// <summary>The length of the part.</summary>
@@ -24,7 +27,7 @@ internal unsafe struct RecordScan(RecordSequence records)
     /// <summary>Starts a scan at the first record whose revision is at least the given one.</summary>
     public static RecordScan From(RecordSequence records, long revision)
     {
-        // A revision may span two parts, so start in the part before the first one that begins with it.
+        // A revision's records may span two parts, so start in the last part that begins with an older revision.
         var (low, high) = (0, records.Count);
         while (low < high)
         {
@@ -77,7 +80,8 @@ internal unsafe struct RecordScan(RecordSequence records)
         _end = (byte*)_chunk.Address + (_next == records.Count ? records.TailEnd : end);
     }
 
-    // Skips to the next part's last mark before a revision. It searches backward, as watchers want recent revisions.
+    // Enters the next chunk part, and uses its sampled offsets (marks) to skip records older than the revision. The
+    // marks are searched from the end, because watchers usually want recent revisions.
     private void PassOlderThan(long revision)
     {
         if (_next == records.Count)

@@ -6,7 +6,7 @@ internal sealed unsafe class ReverseScan
     private readonly RecordSequence _records;
     private readonly (long, uint) _end;
 
-    // Records can only be read forward, so each part is listed before it is returned.
+    // Records can only be read forward, so those of each chunk part are pushed here and then popped in reverse.
     private readonly Stack<nint> _listed = new();
     private int _partsLeft;
 

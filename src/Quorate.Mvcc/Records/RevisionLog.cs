@@ -124,8 +124,8 @@ internal sealed unsafe class RevisionLog(IRecordChunks chunks, int chunkBytes) :
     public void Retire(RecordChunk chunk) => _retired.Add(new Retired(chunk, _batch));
 
     /// <summary>
-    /// Frees retired chunks that no pinned root can reach. They are looked at again when the oldest pin has changed, or
-    /// there are more of them.
+    /// Frees retired chunks that no pinned root can reach. Does nothing unless the oldest pin has changed or more
+    /// chunks have been retired since the last call.
     /// </summary>
     public void Sweep(List<long> pins)
     {

@@ -1,8 +1,8 @@
 namespace Quorate.Mvcc;
 
 /// <summary>
-/// Measures the versions that one set of floors keeps and a higher one does not. It can walk the keys whose floor
-/// differs, or scan the revisions in between; both give the same result.
+/// Measures the bytes that are discarded when floors (the compact revisions of key ranges) rise. It can walk the
+/// affected keys, or scan the revisions between the old and new floors; both give the same result.
 /// </summary>
 internal sealed unsafe class DroppedBytes
 {
@@ -42,7 +42,9 @@ internal sealed unsafe class DroppedBytes
     /// <summary>How many revisions <see cref="Scan"/> would read; 0 if the floors are equal.</summary>
     public long Revisions => _revisions.Sum(static span => span.Last - span.First);
 
-    /// <summary>Walks the keys. Returns null if they have more versions than the limit.</summary>
+    /// <summary>
+    /// Measures the dropped bytes by walking the affected keys. Returns null if they have more versions than the limit.
+    /// </summary>
     public long? TryWalk(long versionsMax)
     {
         var bytes = 0L;
@@ -68,7 +70,10 @@ internal sealed unsafe class DroppedBytes
         return bytes;
     }
 
-    /// <summary>Scans the log. A tombstone is counted at its own revision, and a put where it is superseded.</summary>
+    /// <summary>
+    /// Measures the dropped bytes by scanning the revision log. A tombstone is counted at its own revision, and a put
+    /// at the revision that supersedes it.
+    /// </summary>
     public long Scan(RecordSequence records)
     {
         var bytes = 0L;

@@ -1,8 +1,8 @@
 namespace Quorate.Mvcc;
 
 /// <summary>
-/// Applies the entries that raise floors. Members reclaim memory at different times, so every decision here depends
-/// only on versions that the floors still keep.
+/// Applies the entries that raise floors (the compact revisions of key ranges). Members reclaim memory at different
+/// times, so no decision here may depend on a version that is already compacted.
 /// </summary>
 internal sealed unsafe class FloorApplier(WriteBatch batch)
 {
@@ -45,7 +45,10 @@ internal sealed unsafe class FloorApplier(WriteBatch batch)
         return command is PurgeCommand purge ? Purge(new KeySpan(purge.Key, purge.RangeEnd)) : ApplyError.Malformed;
     }
 
-    /// <summary>Frees history at once, because a store that is out of space may never be compacted again.</summary>
+    /// <summary>
+    /// Applies a change of retention immediately instead of at the next compaction, because a store that is out of
+    /// space may never be compacted again.
+    /// </summary>
     public void OnPolicyChanged(PolicyTable before, ReadOnlySpan<byte> prefix)
     {
         var (secondsBefore, seconds) = (RetentionOf(before, prefix), RetentionOf(batch.Tables.Policies, prefix));
@@ -109,12 +112,13 @@ internal sealed unsafe class FloorApplier(WriteBatch batch)
             return ApplyError.TooManyPurges;
         }
 
-        // It counts even if no floor rises, because compacted versions may still be in the files.
+        // Record the purge even if it discards no history, because already compacted versions may still be on disk.
         batch.RaiseFloors(table.WithPurge(), compact);
         return ApplyError.None;
     }
 
-    // The least floor that leaves only current versions. A delete in the newest revision stays, but has no value.
+    // Finds the lowest revision to compact these keys to so that only their current versions remain. A tombstone in the
+    // store's newest revision also remains, but it holds no value.
     private long FindPurgeFloor(KeySpan keys)
     {
         var history = new KeptKeys(batch.Reader, batch.Floors);
@@ -153,7 +157,8 @@ internal sealed unsafe class FloorApplier(WriteBatch batch)
         return seconds;
     }
 
-    // The time is saved because the revision's own records may belong to other keys, and be dropped.
+    // Creates a floor at a revision, together with its timestamp. The timestamp cannot be looked up later, because the
+    // revision's records may belong to other keys and be compacted.
     private FloorRange FloorAt(long revision)
     {
         var (floors, scan) = (batch.Floors, RecordScan.From(batch.Records, revision));
@@ -168,7 +173,8 @@ internal sealed unsafe class FloorApplier(WriteBatch batch)
         return new FloorRange([], revision, UnixMs: 0);
     }
 
-    // The last revision that is known to be older than a time. So unstamped ones expire with the first stamped one.
+    // Finds the last revision whose timestamp is before the given time. Revisions without a timestamp are never
+    // returned, so they expire only when the first timestamped revision does.
     private long FindLastBefore(long unixMs)
     {
         var (low, high) = (0L, batch.Revision.Value + 1);

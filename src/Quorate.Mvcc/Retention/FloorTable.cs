@@ -25,7 +25,9 @@ internal sealed class FloorTable : ReplicatedTable
     /// <summary>The time up to which kept history has expired; 0 while no policy keeps any.</summary>
     public long ClockMs { get; }
 
-    /// <summary>The number of purges so far. Each member erases its files when this changes.</summary>
+    /// <summary>
+    /// The number of purges so far. When it changes, each member erases the purged values from its files.
+    /// </summary>
     public long Purges { get; }
 
     public bool IsTooLarge => Ranges.Length > RangesMax || Ranges.Sum(static range => range.Start.Length) > KeyBytesMax;
@@ -36,7 +38,10 @@ internal sealed class FloorTable : ReplicatedTable
 
     internal override int Rows => Ranges.Length == 0 && ClockMs == 0 && Purges == 0 ? 0 : 1 + Ranges.Length;
 
-    /// <summary>The revision of the last compaction. It is below the compact revision only after a purge.</summary>
+    /// <summary>
+    /// The revision of the last compaction. It equals the store's compact revision, unless a purge has since raised
+    /// that.
+    /// </summary>
     public Revision LastCompaction(Revision compact) => Ranges.Length == 0 ? compact : new Revision(_lastCompaction);
 
     /// <summary>Whether no floor is above a compact revision.</summary>

@@ -24,7 +24,7 @@ internal readonly record struct HistoryFloors(FloorRange[] Ranges, long Compact)
 
     public long Of(ReadOnlySpan<byte> key) => IsUniform ? Compact : Ranges[IndexOf(key)].Floor;
 
-    /// <summary>Whether the state holds a version, for etcd's API or only for the history calls.</summary>
+    /// <summary>Whether a version is still stored, even if only the history API can read it.</summary>
     public unsafe bool Keeps(Record* record) =>
         Record.IsKept(record, Compact) || (!IsUniform && Record.IsKept(record, Of(Record.Key(record))));
 
@@ -46,7 +46,7 @@ internal readonly record struct HistoryFloors(FloorRange[] Ranges, long Compact)
         return highest;
     }
 
-    /// <summary>The start of every range together with other keys, in order and without duplicates.</summary>
+    /// <summary>Merges the given keys with the start keys of all ranges, sorted and without duplicates.</summary>
     public List<byte[]> SplitAt(IEnumerable<byte[]> keys)
     {
         List<byte[]> starts = [[]];

@@ -1,7 +1,8 @@
 namespace Quorate.Mvcc;
 
 /// <summary>
-/// Reads a view down to the floor of each key, within the view's <see cref="ReadView.Scope"/>. The view must stay open.
+/// Reads all retained history of a view, including versions below the compact revision, within the view's
+/// <see cref="ReadView.Scope"/>. The view must stay open.
 /// </summary>
 internal readonly struct HistoryReader(ReadView view)
 {
@@ -24,7 +25,9 @@ internal readonly struct HistoryReader(ReadView view)
             && root.Tables.Clock.Cap(range.Floor, range.UnixMs) <= unixMs ? range.Floor : null;
     }
 
-    /// <summary>Reads a range, also below the compact revision if its floor allows that.</summary>
+    /// <summary>
+    /// Reads a range. The revision may be below the compact revision if the range's history is retained that far.
+    /// </summary>
     public RangeResult Range(in RangeQuery query) =>
         RangeReader.Read(view.Reader, query, view.Revision, FloorOf(query));
 

@@ -1,14 +1,14 @@
 namespace Quorate.Mvcc;
 
-/// <summary>Finds the kept changes of keys under one root: a pinned one, or the writer's own.</summary>
+/// <summary>Finds the retained versions of keys, in either a pinned root or the writer's unpublished state.</summary>
 internal sealed class KeptKeys(KvReader reader, HistoryFloors floors)
 {
     public KvReader Reader => reader;
 
-    /// <summary>The published root; null for the writer's.</summary>
+    /// <summary>The published root being read; null when reading the writer's unpublished state.</summary>
     public StoreRoot? Root { get; init; }
 
-    /// <summary>A record as a version; null if there is none, or it is not kept.</summary>
+    /// <summary>Wraps a record. Returns null if the record is null or has been compacted.</summary>
     public unsafe KeptVersion? Of(Record* record) =>
         record is not null && floors.Of(Record.Key(record)) is var floor && Record.IsKept(record, floor)
             ? new KeptVersion(this, record, floor)

@@ -40,7 +40,9 @@ internal readonly unsafe struct KeptVersion(KeptKeys keys, Record* record, long 
         return version is { IsDelete: false } ? version : null;
     }
 
-    /// <summary>The version with its value, which may wait for the disk, or without it if there is no reader.</summary>
+    /// <summary>
+    /// Returns the version. If a value reader is given, it also reads the value, which may wait for the disk.
+    /// </summary>
     public StoredKeyValue Show(ValueReader? values) =>
         values is null ? Mvcc.Record.Show(record, []) : values.Show(record);
 

@@ -12,7 +12,10 @@ internal static class CacheWarmer
     private const int RowsMax = 64;
 
     /// <summary>Caches the values around a row, if they are in the page cache. Never waits for the disk.</summary>
-    /// <remarks>They are verified when they are read from the cache, since only their records have checksums.</remarks>
+    /// <remarks>
+    /// The values are not verified here, because their checksums are in their records. They are verified when they are
+    /// read from the cache.
+    /// </remarks>
     public static void AddNeighbors(Segment segment, long row, ValueCache cache)
     {
         if (cache.UnusedBytes < 2 * WindowBytes)

@@ -53,7 +53,10 @@ internal interface ISegmentFile : IDisposable
     /// <summary>Whether the value at an offset is damaged, and no member has a copy.</summary>
     bool IsLost(int offset, ValueId value) => false;
 
-    /// <summary>The remaining bytes of a lost value, unverified. Null if it is not lost, or may return.</summary>
+    /// <summary>
+    /// Reads the damaged bytes of a permanently lost value, without verifying them. Returns null if the value is intact
+    /// or may still be repaired.
+    /// </summary>
     byte[]? ReadLost(int offset, int length) => null;
 }
 

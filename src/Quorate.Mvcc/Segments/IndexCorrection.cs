@@ -5,7 +5,9 @@ namespace Quorate.Mvcc;
 /// <summary>Corrects one flipped bit in the index of a segment; see docs/adr/0040-value-repair.md.</summary>
 internal static class IndexCorrection
 {
-    /// <summary>Corrects an index in place, if one bit explains its checksum and the result is well formed.</summary>
+    /// <summary>
+    /// Corrects an index in place, if flipping one bit makes its checksum match and the result is well formed.
+    /// </summary>
     public static bool TryCorrect(SegmentInfo info, Span<byte> index)
     {
         if (index.Length != info.IndexBytes

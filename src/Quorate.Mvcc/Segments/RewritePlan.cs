@@ -22,7 +22,8 @@ internal static class RewritePlan
                 end++;
             }
 
-            // Small neighbors are merged with a sparse segment only if there are many of them.
+            // Merge all of these adjacent segments only if there are many. Otherwise choose just those that need a
+            // rewrite.
             var mergesAll = end - first >= SmallRunMin;
             for (var at = first; at < end && bytesMax > 0; at++)
             {

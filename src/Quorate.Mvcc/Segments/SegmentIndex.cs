@@ -11,7 +11,7 @@ internal sealed class SegmentIndex : IDisposable
     /// <summary>The place of the entry that <see cref="Next"/> returns.</summary>
     public int Ordinal { get; private set; }
 
-    /// <summary>The offset of that entry's value.</summary>
+    /// <summary>The file offset of the next entry's value.</summary>
     public int ValueOffset { get; private set; }
 
     /// <summary>Whether there is another entry.</summary>

@@ -20,7 +20,7 @@ internal struct SegmentReader(int readAheadBytes) : IDisposable
     public static string Describe(in SegmentRow row) =>
         $"the value of key \"{Escape(row.Version.Key)}\" at revision {row.Version.ModRevision}";
 
-    /// <summary>The buffer, for the caller's own use until the next read.</summary>
+    /// <summary>Lends the reader's buffer to the caller until the next read.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public Span<byte> Borrow(int length)
     {

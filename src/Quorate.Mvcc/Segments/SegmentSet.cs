@@ -41,7 +41,10 @@ internal sealed record SegmentSet(
     }
 }
 
-/// <summary>Values of consecutive rows. They fill a chunk from its start, and their offsets from its end.</summary>
+/// <summary>
+/// A block of unflushed values with consecutive row numbers. The values are stored from the start of the chunk forward,
+/// and their offsets from its end backward.
+/// </summary>
 internal readonly unsafe record struct TailBlock(RecordChunk Chunk, long FirstRow)
 {
     /// <summary>The smallest chunk that holds a value.</summary>

@@ -1,12 +1,13 @@
 namespace Quorate.Mvcc;
 
 /// <summary>
-/// The writer's side of the values: it appends them to the tail, and replaces the tail by segment files when a
-/// checkpoint is durable. Blocks and files that it no longer uses are released when no pinned root can reach them.
+/// Manages value storage for the writer. New values are appended to memory blocks (the tail), which segment files
+/// replace once a checkpoint is durable. Replaced blocks and files are released when no pinned root can reach them.
 /// </summary>
 internal sealed class SegmentTable(RevisionLog log, StateMachineOptions options) : IDisposable
 {
-    // The cache is resized only in steps of 1/8 of the shared memory, because each resize empties it.
+    // The cache is resized only in steps of 1/8 of the memory budget that it shares with the keys, because each resize
+    // empties it.
     private const int CacheSteps = 8;
 
     private readonly List<(IDisposable Resource, long BornIn, long RetiredIn)> _retired = [];
@@ -19,7 +20,9 @@ internal sealed class SegmentTable(RevisionLog log, StateMachineOptions options)
     public SegmentSet Current { get; private set; } =
         new([], [], TailStart: 1, TailRevision: 0, HistoryFloors.None, new ValueCache(bytes: 0));
 
-    /// <summary>The next row number, and the size in segment files of all rows that were ever appended.</summary>
+    /// <summary>
+    /// The next row number, and the total bytes appended so far, measured in the segment file format.
+    /// </summary>
     public (long Row, long Bytes) TailEnd { get; private set; } = (1, 0);
 
     /// <inheritdoc cref="StateMachineStats.UnflushedBytes"/>
@@ -109,8 +112,8 @@ internal sealed class SegmentTable(RevisionLog log, StateMachineOptions options)
         _hasRewriteLeft = RewritePlan.Choose(files, options.SegmentBytes, options.SegmentBytes).Contains(true);
     }
 
-    // Gives the value cache the shared memory that the keys do not use. A small store is then read without system
-    // calls, and a large one leaves the memory to its keys.
+    // The value cache and the keys share a memory budget, and the cache gets what the keys do not use. A small store is
+    // then read without system calls, while a large one uses the memory for its keys.
     private ValueCache ResizeCache()
     {
         var wanted = Math.Max(options.ValueCacheBytes, options.SharedCacheBytes - log.RecordBytes);

@@ -17,7 +17,7 @@ internal sealed class SegmentWriter(StateMachineOptions options, Action<Segment>
     private int _valuesEnd;
     private long _firstRevision;
 
-    /// <summary>How many bytes are written and synced at a time. A large sync delays those of the log.</summary>
+    /// <summary>How many bytes are written and synced at a time. A large fsync would delay the WAL's fsyncs.</summary>
     public int PieceBytes { get; set; } = 1 << 20;
 
     /// <summary>Adds a version.</summary>

@@ -29,7 +29,7 @@ internal sealed unsafe class ValueReader : IDisposable
     /// <summary>A reader for all records in revision order. It reads ahead, and bypasses the value cache.</summary>
     public static ValueReader ForScan(SegmentSet? segments) => new(segments, isScan: true);
 
-    /// <summary>Gets a value that needs no buffer, because it is in no file.</summary>
+    /// <summary>Gets a value without copying it, if it is still in memory rather than in a segment file.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static bool TryReadFromMemory(SegmentSet? segments, Record* record, out ReadOnlySpan<byte> value)
     {

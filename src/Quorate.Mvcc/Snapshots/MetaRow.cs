@@ -37,7 +37,7 @@ internal struct MetaRow
     /// <inheritdoc cref="StoreRoot.LastStampMs"/>
     public long LastStampMs { get; set; }
 
-    /// <summary>The rows to write, counted from 0. An optional field has one only if it is set.</summary>
+    /// <summary>The zero-based numbers of the rows to write. An optional field gets a row only if it is set.</summary>
     public readonly IEnumerable<int> Rows => Enumerable.Range(0, BumpMarker == 0 ? LimitsTag : BumpMarkerTag)
         .Concat(LastStampMs == 0 ? [] : [LastStampTag - 1]);
 

@@ -32,13 +32,13 @@ public sealed record StateImport(
     private FloorTable Floors { get; init; } = FloorTable.Empty;
 
     /// <summary>
-    /// Returns a copy with the stamps, policies and kept history of feature level 8. Its hash differs, so a member
-    /// restored by a release that drops them gets another cluster id.
+    /// Returns a copy with the stamps, policies and retained history of feature level 8. They change the hash, so an
+    /// older release that ignores them derives a different cluster id from the same backup.
     /// </summary>
     internal StateImport WithExtras(IEnumerable<SavedStamp> stamps, PolicyTable policies, FloorTable floors) =>
         this with { Stamps = stamps, Policies = policies, Floors = floors, Hash = Hash ^ (1UL << 62) };
 
-    /// <summary>Drops the history after a revision, which must not be below any floor.</summary>
+    /// <summary>Drops the history after a revision. No key may be compacted beyond that revision.</summary>
     internal StateImport UpTo(Revision last)
     {
         var compact = new[] { last, CompactRevision }.Min();
@@ -73,15 +73,15 @@ public sealed record StateImport(
     }
 
     /// <summary>
-    /// Returns a copy with the users and roles, unless auth was never configured. Its hash differs, so a member
-    /// restored by a release that drops them gets another cluster id.
+    /// Returns a copy with the users and roles, unless auth was never configured. They change the hash, so an older
+    /// release that ignores them derives a different cluster id from the same backup.
     /// </summary>
     internal StateImport WithAuth(AuthTable auth) =>
         auth is { IsEmpty: true, Revision: 1 } ? this : this with { Auth = auth, Hash = Hash ^ (1UL << 63) };
 
     /// <summary>
-    /// The same state with a bump marker. Its hash differs, so members that were restored by a release that drops the
-    /// marker get another cluster id.
+    /// Returns a copy with the marker that --bump-revision leaves. It changes the hash, so an older release that
+    /// ignores the marker derives a different cluster id from the same backup.
     /// </summary>
     internal StateImport WithBumpMarker(long revision) =>
         this with { BumpMarker = revision, Hash = Hash ^ (ulong)revision };
@@ -137,7 +137,7 @@ public sealed record StateImport(
             ? version
             : throw StateFormatException.Broken(StateFormat.Kv, $"has no row above {StateFormat.RowBytesMax} bytes");
 
-    // A delete with a value is invalid, so it keeps the value for the loader to reject.
+    // Removes the value of a put. A delete is left unchanged, so that the loader still rejects one that has a value.
     private static KeyVersion DropValue(KeyVersion version) =>
         version.IsDelete ? version : version with { Kv = version.Kv with { Value = default } };
 

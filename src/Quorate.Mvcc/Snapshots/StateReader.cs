@@ -30,7 +30,7 @@ internal sealed class StateReader : FrameReader.IRows
         _frame = new FrameReader(this);
     }
 
-    /// <summary>The fields of the state; all of them once the reader is complete.</summary>
+    /// <summary>The snapshot's metadata fields. They are all set once the whole snapshot has been read.</summary>
     public MetaRow Meta => _meta;
 
     /// <summary>The tables other than the keys that have been read so far.</summary>

@@ -1,8 +1,8 @@
 namespace Quorate.Mvcc;
 
 /// <summary>
-/// Which table of a snapshot is being read. Tables come in the order of the list, each at most once; all but the first
-/// may be absent.
+/// Tracks which table of a snapshot is being read, and checks the order. Tables must appear in a fixed order, each at
+/// most once. Only the first is required.
 /// </summary>
 internal sealed class StateTableOrder(ReplicatedTables tables)
 {

@@ -13,7 +13,8 @@ internal sealed class AuthorNames
 
     private readonly Dictionary<ulong, int> _idsByHash = [];
 
-    // A reader sees an array that holds its id, because the record was published after the array.
+    // The array is replaced when it grows. A reader always finds a record's author id in it, because the array is
+    // published before the record.
     private byte[][] _names = new byte[8][];
     private int _bytes;
     private int _lastId;

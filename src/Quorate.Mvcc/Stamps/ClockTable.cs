@@ -2,7 +2,9 @@ using System.Buffers.Binary;
 
 namespace Quorate.Mvcc;
 
-/// <summary>Caps all stamps so far, because the clock has returned from a jump into the future.</summary>
+/// <summary>
+/// Lowers existing timestamps that lie in the future, after a clock that had jumped ahead was set back.
+/// </summary>
 /// <param name="LastStampMs">The newest stamp that the leader saw. The command has no effect after a newer one.</param>
 /// <param name="NowMs">The corrected time.</param>
 internal sealed record CorrectClockCommand(long LastStampMs, long NowMs) : Command;
@@ -21,10 +23,12 @@ internal sealed class ClockTable : ReplicatedTable
     private const long EarliestMs = 1_767_225_600_000;
     private const long DayMs = 86_400_000;
 
-    // The first timestamp must be this far ahead to be corrected, because no earlier one shows that the clock jumped.
+    // The store's very first timestamp is corrected only if it is at least this far in the future, because there is no
+    // earlier timestamp to confirm that the clock jumped.
     private const long FirstToleranceMs = 2 * DayMs;
 
-    // A longer gap may be a further jump, so it does not count as elapsed time.
+    // A gap between timestamps that is longer than this may be another clock jump, so it does not count as elapsed
+    // time.
     private const long IdleMsMax = 30 * DayMs;
 
     private const int GapsMax = 32;
@@ -46,7 +50,7 @@ internal sealed class ClockTable : ReplicatedTable
 
     internal override int Rows => _gaps.Length + _caps.Length;
 
-    /// <summary>The time that a revision shows, given the time that it was written with.</summary>
+    /// <summary>Returns a revision's corrected timestamp, given its stored one.</summary>
     public long Cap(long revision, long unixMs)
     {
         for (var at = _caps.Length - 1; at >= 0 && revision <= _caps[at].Revision; at--)
@@ -57,7 +61,10 @@ internal sealed class ClockTable : ReplicatedTable
         return unixMs;
     }
 
-    /// <summary>The table after the newest stamp has advanced. It is the same instance unless there is a gap.</summary>
+    /// <summary>
+    /// Records the gap between two consecutive timestamps if it is long enough to be a clock jump. Otherwise returns
+    /// the same instance.
+    /// </summary>
     public ClockTable Advance(long fromMs, long toMs)
     {
         fromMs = Math.Max(fromMs, EarliestMs);
@@ -122,7 +129,8 @@ internal sealed class ClockTable : ReplicatedTable
             : new ClockTable(_gaps, [.. _caps, (first, second)]);
     }
 
-    // The earliest that the true time can be if this gap was a jump: its start, plus the time that has passed since.
+    // Assuming that this gap was a clock jump, returns the earliest possible true time: the start of the gap plus the
+    // time elapsed since the jump.
     private long EarliestReturn(int gap, long lastStampMs)
     {
         var elapsedMs = lastStampMs - _gaps[gap].ToMs;
@@ -148,7 +156,8 @@ internal sealed class ClockTable : ReplicatedTable
         (long Revision, long UnixMs)[] caps = [.. _caps.Where(cap => cap.UnixMs < nowMs), (revision, nowMs)];
         if (caps.Length > CapsMax)
         {
-            // Merge the two oldest caps, which loses the times between them. Dropping one would let times decrease.
+            // Merge the two oldest caps, which loses some precision. Dropping a cap instead could make timestamps
+            // decrease from one revision to the next.
             caps = [(caps[1].Revision, caps[0].UnixMs), .. caps[2..]];
         }
 

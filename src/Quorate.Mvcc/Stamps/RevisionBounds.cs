@@ -1,8 +1,8 @@
 namespace Quorate.Mvcc;
 
 /// <summary>
-/// Where a time falls among the records in memory. Below the compact revision, the revisions between the bounds are
-/// gone, and members can differ in how many.
+/// The revisions just before and after a given time, among the records in memory. Below the compact revision the two
+/// may not be consecutive, and may differ between members, because the revisions in between have been freed.
 /// </summary>
 /// <param name="AtOrBefore">The newest revision known to be at or before the time; 0 if none is known.</param>
 /// <param name="After">The oldest revision known to be later; the store's next revision if there is none.</param>

@@ -20,7 +20,10 @@ internal static class StampList
         }
     }
 
-    /// <summary>Pairs versions with their stamps. As at apply, one without a stamp gets the previous time.</summary>
+    /// <summary>
+    /// Pairs each version with its revision's stamp. A revision without a stamp gets the previous revision's time, as
+    /// it does during apply.
+    /// </summary>
     public static IEnumerable<(KeyVersion Version, SavedStamp Saved)> Join(
         IEnumerable<KeyVersion> versions, IEnumerable<SavedStamp> stamps)
     {
@@ -43,7 +46,7 @@ internal static class StampList
         }
     }
 
-    // Stops before the first record of the revision after the one that it returns.
+    // Returns the stamp of the next retained revision, and advances the scan past that revision's records.
     private static unsafe SavedStamp? Next(StoreRoot root, ref RecordScan scan)
     {
         Record* last = null;

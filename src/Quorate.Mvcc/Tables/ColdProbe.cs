@@ -1,12 +1,13 @@
 namespace Quorate.Mvcc;
 
 /// <summary>
-/// Finds out, without waiting for the disk, whether a read would have to. Values that it finds in the page cache are
-/// copied to the value cache, so the read that follows makes no system call.
+/// Checks, without blocking, whether a read would have to wait for the disk. Values found in the page cache are copied
+/// to the value cache, so the actual read makes no system call.
 /// </summary>
 internal sealed class ColdProbe : IRangeSink
 {
-    // A read of more keys counts as cold, because prefetching could evict its own first values from the cache.
+    // A read of more keys than this is assumed to need the disk: prefetching its last values could evict its first ones
+    // from the cache.
     private const int KeysMax = 1024;
 
     private int _keys;

@@ -64,7 +64,7 @@ internal sealed unsafe class FirstRecords(
         }
         catch (InvalidOperationException wrapped) when (wrapped.InnerException is { } fault)
         {
-            // Sort wraps the exception of an unreadable value, which callers must be able to recognize.
+            // Sort wraps exceptions from the comparer. Unwrap them, so that callers can recognize an unreadable value.
             ExceptionDispatchInfo.Throw(fault);
         }
 

@@ -8,15 +8,19 @@ namespace Quorate.Mvcc;
 /// </summary>
 internal sealed unsafe class KeySort(IRecordChunks records)
 {
-    /// <summary>Set in a sorted position whose key is the same as that of the position before it.</summary>
+    /// <summary>A flag that the sort sets on a record position if it has the same key as the previous one.</summary>
     public const ulong RepeatBit = 2;
 
-    // Whole keys are compared for groups this small, which is faster, and for keys with very long common prefixes.
+    // The sort switches to comparing whole keys for groups of up to FewCount keys, where that is faster, and after
+    // LevelsMax levels, which only very long common prefixes reach.
     private const int FewCount = 24;
     private const int LevelsMax = 64;
     private const int SampleCount = 64;
 
-    /// <summary>Sorts positions that ascend. They keep their <see cref="KeyIndex.TombstoneBit"/>.</summary>
+    /// <summary>
+    /// Sorts record positions by key. The input must be in ascending order of position. Each position keeps its
+    /// <see cref="KeyIndex.TombstoneBit"/>.
+    /// </summary>
     /// <param name="positions">The positions.</param>
     /// <param name="scratch">A buffer of the same length.</param>
     public void Sort(Span<ulong> positions, Span<ulong> scratch)

@@ -3,8 +3,8 @@ using System.Runtime.CompilerServices;
 namespace Quorate.Mvcc;
 
 /// <summary>
-/// Finds versions under one root: a published one that is pinned, or the writer's own. Revisions must not be below the
-/// root's floor for the key.
+/// Looks up key versions, in either a pinned root or the writer's unpublished state. A key must not be read below the
+/// revision that it is compacted to.
 /// </summary>
 /// <param name="index">The key index.</param>
 /// <param name="root">The root.</param>
@@ -33,20 +33,23 @@ internal readonly unsafe struct KvReader(
         return value == 0 ? null : VersionAt(value, revision);
     }
 
-    /// <summary>The latest change of a key, a tombstone too; null if the index does not have the key.</summary>
+    /// <summary>A key's latest record, which may be a tombstone; null if the key is not in the index.</summary>
     public Record* FindLatest(ReadOnlySpan<byte> key) =>
         FindInScope(key) is var value and not 0 ? index.RecordOf(value) : null;
 
-    /// <summary>The latest change of the key that a leaf's value leads to, a tombstone too.</summary>
+    /// <summary>The record that an index entry points to: the key's latest, which may be a tombstone.</summary>
     public Record* LatestAt(ulong value) => index.RecordOf(value);
 
-    /// <summary>The key's change before a record, or null. A link at or below the floor may be dangling.</summary>
+    /// <summary>
+    /// The key's previous record, or null. A record at or below the floor (the key's compact revision) returns null,
+    /// because its predecessor may have been freed.
+    /// </summary>
     public Record* Previous(Record* record, long floor) =>
         record->ModRevision > floor && Volatile.Read(ref record->Previous) is not 0 and var previous
             ? index.RecordOf(previous)
             : null;
 
-    /// <summary>The version at a revision that a leaf's value leads to, or null.</summary>
+    /// <summary>Given a key's index entry, returns the key's version at a revision, or null.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public Record* VersionAt(ulong value, long revision) =>
         !SeesNewest(revision) ? FollowChain(value, revision)

@@ -54,7 +54,9 @@ internal readonly ref struct KvRow
     /// <summary>The length of the key, from the fixed fields of an encoded row.</summary>
     public static uint KeyLengthOf(ReadOnlySpan<byte> row) => BinaryPrimitives.ReadUInt32LittleEndian(row[37..]);
 
-    /// <summary>Whether the bytes begin with all that precedes a row's value, so that it can be decoded.</summary>
+    /// <summary>
+    /// Whether the bytes contain all fields of a row up to its value, so that the row can be decoded.
+    /// </summary>
     public static bool HasHead(ReadOnlySpan<byte> row) =>
         row.Length >= StateFormat.KvFixedBytes && KeyLengthOf(row) <= row.Length - StateFormat.KvFixedBytes
         && ((row[12] & StateFormat.StampFlag) == 0 || Read(row).Stamp.IsKnown);

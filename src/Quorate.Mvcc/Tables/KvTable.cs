@@ -85,7 +85,7 @@ internal sealed unsafe class KvTable : IVersionSink, IDisposable
         Segments?.BeginBatch(batch);
     }
 
-    /// <summary>The newest record of a key as the writer sees it, a tombstone too; null when there is none.</summary>
+    /// <summary>A key's newest record as the writer sees it, which may be a tombstone; null if there is none.</summary>
     public Record* Newest(ReadOnlySpan<byte> key)
     {
         var value = Index.Find(Index.Root, key);
@@ -181,13 +181,17 @@ internal sealed unsafe class KvTable : IVersionSink, IDisposable
         }
     }
 
-    /// <summary>Accounts for the bytes that higher floors will free. Returns whether any has risen.</summary>
+    /// <summary>
+    /// Counts the bytes that raising the floors (the compact revisions of key ranges) will free. Returns whether any
+    /// floor has risen.
+    /// </summary>
     public bool GiveUp(HistoryFloors from, HistoryFloors to, bool isCompaction)
     {
         var reader = new KvReader(Index, Index.Root, Segments?.Current);
         var dropped = new DroppedBytes(reader, from, to);
 
-        // A compaction raises the floor of most keys, so it is cheaper to count what the other keys retain.
+        // A compaction affects most keys. So instead of walking those, start from all outdated bytes and subtract the
+        // history that policies retain.
         _givenUpBytes = (isCompaction
             ? OutdatedAt(to.Compact) - new DroppedBytes(reader, to, to with { Ranges = [] }).TryWalk(dropped.Revisions)
             : _givenUpBytes + dropped.TryWalk(dropped.Revisions))
@@ -224,7 +228,7 @@ internal sealed unsafe class KvTable : IVersionSink, IDisposable
         Segments?.Dispose();
     }
 
-    // Call this after setting the record's lifetime, because the author's name is stored after it.
+    // Call this after setting the record's lifetime fields, because the author's name is stored after them.
     private static void SetAuthor(Record* record, in Stamp stamp)
     {
         if (record->Stamp.InlineBytes > 0)
@@ -318,8 +322,9 @@ internal sealed unsafe class KvTable : IVersionSink, IDisposable
         }
     }
 
-    // A compaction discards versions superseded up to its revision, and tombstones from before it. So a tombstone is
-    // outdated from the next revision on, or immediately if its own revision supersedes it.
+    // Counts the bytes that this write makes eligible for compaction. A superseded version is eligible at the revision
+    // that supersedes it. A tombstone is eligible one revision after its own, or immediately if the same revision
+    // writes the key again.
     private void CountOutdated(Record* record, Record* before)
     {
         if (record->ModRevision != _tombstones.Revision)

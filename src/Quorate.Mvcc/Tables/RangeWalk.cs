@@ -18,7 +18,7 @@ internal unsafe ref struct RangeWalk(KvReader reader, RangeQuery query, long rev
     private bool _isCut;
     private byte[] _cursor = [];
 
-    // Only a sort by value, and a value that is not in memory, need a buffer.
+    // Created lazily: it is needed only to sort by value, or to read a value that is not in memory.
     private ValueReader Values => _values ??= new ValueReader(reader.Segments);
 
     /// <param name="current">The revision to report in the result.</param>
@@ -90,7 +90,7 @@ internal unsafe ref struct RangeWalk(KvReader reader, RangeQuery query, long rev
         var cursor = query.Cursor.Span;
         if (KeyRange.IsFromKey(cursor))
         {
-            // The cursor is a single zero byte, which is the lowest key, so there is nothing left to read.
+            // A descending read resumes below the cursor. This cursor is "\0", the lowest key, so nothing is left.
             return;
         }
 

@@ -30,7 +30,7 @@ internal sealed unsafe class WriteBatch(KvTable table, StateMachineOptions optio
 
     public HistoryFloors Floors => new(Tables.Floors.Ranges, CompactRevision.Value);
 
-    /// <summary>Whether the current entry has raised a floor.</summary>
+    /// <summary>Whether the current entry has raised the compact revision of any key range.</summary>
     public bool HasRaisedFloors { get; private set; }
 
     public RecordSequence Records => table.Log.Sequence;
@@ -206,13 +206,16 @@ internal sealed unsafe class WriteBatch(KvTable table, StateMachineOptions optio
         return DeleteUpTo(Revision.Next, key, rangeEnd);
     }
 
-    /// <summary>Deletes the keys of a range with an end, but not those that this entry has written.</summary>
+    /// <summary>
+    /// Deletes the keys in a range, except those that the current entry has written. The range end must be set.
+    /// </summary>
     public long DeleteUnwritten(ReadOnlySpan<byte> key, ReadOnlySpan<byte> rangeEnd) =>
         DeleteUpTo(Revision, key, rangeEnd);
 
     private long DeleteUpTo(Revision newest, ReadOnlySpan<byte> key, ReadOnlySpan<byte> rangeEnd)
     {
-        // Gathered first: deleting changes the tree under the cursor. Records do not move within a batch.
+        // Collect the keys first, because deleting changes the tree under the cursor. The collected pointers stay
+        // valid, since records do not move within a batch.
         var found = new List<nint>();
         var deleted = 0L;
         do
@@ -253,8 +256,8 @@ internal sealed unsafe class WriteBatch(KvTable table, StateMachineOptions optio
         _hash.Add(_lastChange, value: []);
     }
 
-    // The entry's first change advances the time. A command has no stamp if it was proposed just before the feature
-    // level rose; it gets the previous time and an unknown author.
+    // Returns the stamp for a change, and advances the store's time on an entry's first change. A command proposed just
+    // before the feature level enabled stamps has none; it gets the previous time and an unknown author.
     private Stamp TakeStamp()
     {
         var stamp = FeatureLevel < Stamp.FirstLevel ? default : CommandHead.StampOf(_command.Span);

@@ -11,7 +11,8 @@ namespace Quorate.Mvcc;
 internal readonly unsafe struct ConflictFinder(
     KvReader reader, RecordSequence records, Revision current, Revision compact)
 {
-    // At least this many keys are walked before switching to a scan by revision, whose initial seek costs as much.
+    // Walk at least this many keys before switching to a scan by revision, because just starting that scan costs about
+    // as much.
     private const int WalkedKeysMin = 4096;
 
     public ApplyResult Judge(Revision since, IReadOnlyList<KeySpan> reads)

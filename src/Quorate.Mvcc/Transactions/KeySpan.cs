@@ -5,10 +5,10 @@ namespace Quorate.Mvcc;
 /// <param name="RangeEnd">The end of the range; see <see cref="KeyRange"/>.</param>
 public readonly record struct KeySpan(ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte> RangeEnd = default)
 {
-    /// <summary>Whether a key lies in it.</summary>
+    /// <summary>Whether the span contains a key.</summary>
     public bool Contains(ReadOnlySpan<byte> key) => KeyRange.Contains(Key.Span, RangeEnd.Span, key);
 
-    /// <summary>Whether some key, existing or not, lies both in it and in another span.</summary>
+    /// <summary>Whether this span overlaps another, whether or not any key is stored in the overlap.</summary>
     public bool Overlaps(ReadOnlySpan<byte> key, ReadOnlySpan<byte> rangeEnd)
     {
         var laterStart = key.SequenceCompareTo(Key.Span) > 0 ? key : Key.Span;

@@ -1,6 +1,6 @@
 namespace Quorate.Mvcc;
 
-/// <summary>The union of spans, sorted and disjoint: however they overlapped, a walk meets each key once.</summary>
+/// <summary>The union of key spans, stored as sorted, disjoint ranges so that iterating visits each key once.</summary>
 internal sealed class SpanSet
 {
     private readonly List<KeySpan> _ranges = [];

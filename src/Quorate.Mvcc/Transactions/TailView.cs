@@ -21,8 +21,10 @@ public sealed unsafe class TailView : IDisposable
     /// <summary>The rolling hash after the entries.</summary>
     internal ulong Hash => _copy.Hash;
 
-    /// <summary>Applies the entries that follow a view, none of which wants a result, to a copy.</summary>
-    /// <returns>Null when they touch too much to copy, or hold what this build does not know.</returns>
+    /// <summary>
+    /// Applies the log entries that follow a view to a temporary copy. No entry may request a result.
+    /// </summary>
+    /// <returns>Null if the entries touch too much data to copy, or contain a command unknown to this build.</returns>
     public static TailView? TryOpen(ReadView view, CommittedEntry[] tail)
     {
         ArgumentNullException.ThrowIfNull(view);
@@ -60,7 +62,8 @@ public sealed unsafe class TailView : IDisposable
         var outside = new RangePage(query.Limit, _touched).Fill(_view, newest);
         var both = inside.Kvs.Concat(outside.Kvs).OrderBy(static kv => kv.Key, KeyRange.Order);
 
-        // The merged page fills no later than either source page did, so it never skips a key that one of them omitted.
+        // The merged page has the same limits as the two source pages. So it fills up before it can skip past a key
+        // that did not fit in one of them.
         var page = new RangePage(query.Limit);
         foreach (var kv in query.Order == SortOrder.Descend ? both.Reverse() : both)
         {
@@ -146,7 +149,8 @@ public sealed unsafe class TailView : IDisposable
         _ => [],
     };
 
-    // The latest version of each key is all that apply looks at; tombstones are needed for conflicts.
+    // Copies only the latest version of each affected key, since apply reads no others. Tombstones are included,
+    // because conflict detection needs them.
     private bool TryCopy()
     {
         var (reader, bytes) = (_view.UnrestrictedReader, 0L);

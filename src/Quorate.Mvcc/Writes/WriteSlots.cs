@@ -8,7 +8,8 @@ namespace Quorate.Mvcc;
 /// with the number of concurrent writes, not with their rate.
 /// </summary>
 /// <remarks>
-/// A write that was applied after <see cref="EvictedUpTo"/> has a row, or a later write of its slot has.
+/// Invariant: for every write applied after <see cref="EvictedUpTo"/>, the table holds either that write or a later one
+/// from the same slot.
 /// </remarks>
 internal sealed class WriteSlots : ReplicatedTable
 {
@@ -123,7 +124,7 @@ internal sealed class WriteSlots : ReplicatedTable
     {
         public ApplyError Error { get; init; }
 
-        /// <summary>The limit that rejected the write, which then has no trace.</summary>
+        /// <summary>The limit that rejected the write, if any. Such a write has an empty trace.</summary>
         public ExceededLimit? Exceeded { get; init; }
 
         /// <summary>See <see cref="WriteTrace"/>.</summary>

@@ -68,8 +68,9 @@ internal sealed class AlarmController(ILogger logger) : IProposalWaiter
                 yield return new Alarm(vitals.Member.Value, AlarmKind.Corrupt);
             }
 
-            // A member with a full disk just falls behind, so only a quorum needs free space. One that runs out of
-            // memory is killed and cannot load its store again.
+            // Low disk space raises the alarm only if no quorum has enough, since a member with a full disk just falls
+            // behind. Low memory on any member raises it, since that member would be killed and could not reload its
+            // store.
             if (vitals.IsShortOfMemory || (vitals.IsShortOfRoom && cluster.LacksRoom))
             {
                 yield return new Alarm(vitals.Member.Value, AlarmKind.NoSpace);

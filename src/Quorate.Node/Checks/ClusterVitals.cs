@@ -25,7 +25,8 @@ internal sealed class ClusterVitals(ClusterConfig config, IReadOnlyList<Vitals> 
     public Vitals? Of(NodeId member) => all.FirstOrDefault(vitals => vitals.Member == member);
 
     /// <summary>
-    /// Describes a position at which a quorum agrees on a hash other than this member's, or returns null.
+    /// Checks whether a quorum agrees on a hash that differs from this member's. Returns a description of the mismatch,
+    /// or null.
     /// </summary>
     public string? FindOutvoted(Vitals own)
     {
@@ -41,12 +42,13 @@ internal sealed class ClusterVitals(ClusterConfig config, IReadOnlyList<Vitals> 
     }
 
     /// <summary>
-    /// Describes a position at which members disagree and no hash can reach a quorum among the reachable members, or
-    /// returns null.
+    /// Checks whether the members' hashes differ and none can reach a quorum among the reachable members. Returns a
+    /// description of the mismatch, or null.
     /// </summary>
     public string? FindDeadlock(Vitals own)
     {
-        // A voter that has reported no hash at this position could still support either side.
+        // Whether a hash could still reach a quorum. A voter that has no hash at this position yet may turn out to
+        // agree.
         bool CanWin(Mark mark, ulong hash) =>
             IsQuorum(id => Of(id) is { IsCorrupt: false } voter && (mark.HashOf(voter) ?? hash) == hash);
 

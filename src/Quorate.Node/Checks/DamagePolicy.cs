@@ -9,7 +9,8 @@ namespace Quorate.Node;
 /// </summary>
 internal sealed class DamagePolicy(GroupContext context, CoreView core, ValueRepairer repairer)
 {
-    // Members wait in the order of their ids, so that two damaged ones do not withdraw at the same time.
+    // Each member waits this many rounds longer than the one before it in id order, so that two damaged members do not
+    // stop participating in Raft at the same time.
     private const int RoundsPerRank = 4;
     private const int TransferElections = 60;
 

@@ -9,11 +9,12 @@ namespace Quorate.Node;
 /// </summary>
 internal sealed class EarlyCompactor(GroupContext context, ILogger logger) : IProposalWaiter
 {
-    // The compact revision, and an index at which it was in effect. Health reports from before that are stale.
+    // The latest compact revision, and the applied index at which it was seen. Health reports from before that index
+    // may not reflect the compaction.
     private (Revision Compact, ulong Index) _seen;
 
-    // When the next compaction is allowed: at this tick, or once the history has this many revisions again. It waits
-    // because an open read view can keep the previous compaction from freeing memory.
+    // The next compaction waits until this tick, or until the history has grown back to this many revisions. The delay
+    // is needed because an open read view can keep the previous compaction from freeing memory.
     private (long Tick, long Revisions) _next;
     private volatile bool _isUnderWay;
 

@@ -55,7 +55,9 @@ internal sealed class HealthMonitor(
     /// <summary>Called once, within the turn in which the state is found corrupt.</summary>
     public required Action Withdraw { get; init; }
 
-    /// <summary>Called once, when a corrupt member may give up its state and its log: its host restarts it.</summary>
+    /// <summary>
+    /// Called once, when this corrupt member may discard its state and its log. The host then restarts the member.
+    /// </summary>
     public Action<string>? RepairAllowed { get; set; }
 
     /// <summary>Records a peer's health report.</summary>
@@ -95,7 +97,8 @@ internal sealed class HealthMonitor(
             now - known.Tick > RoundsRemembered * _roundTicks || !config.Contains(known.Vitals.Member));
         using var view = state.OpenView();
 
-        // History that policies retain normally cannot be freed. After a purge, a compaction may free some of it.
+        // History that policies retain counts as impossible to free, except after a purge (when the two revisions below
+        // differ), because the next compaction may then free some of it.
         var compaction = view.Root.LastCompaction;
         var retainedBytes = compaction == view.CompactRevision ? view.Stats.RetainedBytes : 0;
         Memory.Measure(view.Stats, isCompacted: compaction == view.Revision, retainedBytes);
@@ -191,7 +194,8 @@ internal sealed class HealthMonitor(
             proposals.Enqueue(new ProposalRequest(CommandCodec.ToBytes(compaction), deadline, _compactor));
         }
 
-        // The write load that fills the disks may also get the alarm's proposal rejected, so check again soon.
+        // The NOSPACE alarm is needed but not active yet. Heavy write load may get its proposal rejected, so retry
+        // soon.
         if (cluster.LacksRoom && !view.Alarms.StopsPuts)
         {
             _extraTick = context.Clock.Now + context.Options.HeartbeatTicks;

@@ -15,7 +15,8 @@ internal sealed class MemoryMonitor(MemberOptions options, long? limitBytes, ILo
     // Memory reserved for the runtime, the WAL's buffers, the entry cache, and values that wait for a checkpoint.
     private const long OverheadBytes = 128 << 20;
 
-    // What the WAL of an in-memory member holds between checkpoints, and for slow followers.
+    // The memory reserved for an in-memory member's WAL, which keeps entries between checkpoints and for slow
+    // followers.
     private const long MemoryWalBytes = 96 << 20;
 
     // A burst of writes leaves up to this much unflushed for a moment, which must not raise the alarm.
@@ -121,8 +122,8 @@ internal sealed class MemoryMonitor(MemberOptions options, long? limitBytes, ILo
         return Math.Max(limit / 6, (limit - reserved) / 2);
     }
 
-    // Raises the alarm threshold a little if only the last delete's tombstones keep the alarm on. A compaction keeps
-    // the tombstones at its own revision, so freeing them needs a later revision, and that may need a put.
+    // Raises the alarm threshold slightly if only the last delete's tombstones keep the alarm on, so that a put can
+    // succeed. A compaction cannot free tombstones in the newest revision, so another write must come first.
     private long ComputeExtendedBytes(StateMachineStats store, bool isCompacted, long usual)
     {
         var extended = _usedBytes + usual - Relief(usual);

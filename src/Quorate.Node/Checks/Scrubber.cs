@@ -158,7 +158,7 @@ internal sealed class Scrubber : IDisposable
         }
     }
 
-    // Scans only applied data, because that can be rewritten from the state in memory.
+    // Verifies the files on disk. It checks only applied data, which can be rewritten from memory if it is damaged.
     private IEnumerator<long> WalkFiles()
     {
         while (true)

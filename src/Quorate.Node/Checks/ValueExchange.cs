@@ -98,8 +98,9 @@ internal sealed class ValueExchange(StateInUse state, LogRanges log, GroupLink l
         }
     }
 
-    // A member that needs a snapshot never learns that its last entries are committed. If they hold the only intact
-    // copy of a value, the leader needs that copy before it can send the snapshot.
+    // Also looks for the values in log entries that are not applied yet. A member that is waiting for a snapshot never
+    // applies its last entries, but they may hold the only intact copy of a value that the leader needs in order to
+    // send that snapshot.
     private void AddUnapplied(ValueId[] ids, ValueCopy[] copies)
     {
         using var view = state.OpenView();

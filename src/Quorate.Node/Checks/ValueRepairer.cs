@@ -118,7 +118,8 @@ internal sealed class ValueRepairer(
         _logged = 0;
         foreach (var file in segments.Damaged)
         {
-            // Ignore the memory limit if apply is blocked on a damaged value, since no checkpoint may free memory then.
+            // Ignore the memory limit if apply is blocked on a damaged value, because a checkpoint that frees memory
+            // might then never come.
             if (memoryBytes < MemoryBytesMax || state.IsStuck)
             {
                 foreach (var hasWorked in Repair(file, mayScan: memoryBytes < MemoryBytesMax))
@@ -209,7 +210,8 @@ internal sealed class ValueRepairer(
 
     private IEnumerable<bool> Fetch(SegmentFaults file, DamagedValue[] values)
     {
-        // The value may be cached or in a newer file, and a read error may have been transient.
+        // Try a local read before asking peers: the value may be cached or in a newer file, or the read error may have
+        // been transient.
         var searches = Array.ConvertAll(values, static value => new Search(value));
         foreach (var search in searches)
         {

@@ -17,7 +17,10 @@ internal static class MemberRules
     /// <summary>The maximum number of peer URLs.</summary>
     public const int UrlsMax = 8;
 
-    /// <summary>Whether a name or a URL fits a frame. A peer closes the connection on one that does not.</summary>
+    /// <summary>
+    /// Whether a name or URL can be sent in a peer protocol frame. If it cannot, the receiving peer would close the
+    /// connection.
+    /// </summary>
     public static bool FitsFrame(string text, int bytesMax) =>
         Encoding.UTF8.GetByteCount(text) <= bytesMax && !text.Any(char.IsControl);
 

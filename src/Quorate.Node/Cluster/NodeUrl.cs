@@ -183,7 +183,7 @@ internal readonly record struct NodeUrl(string Host, int Port)
         }
     }
 
-    // Uri fills in port 80 where there is none, which is never what a node listens on by default.
+    // Checks the text for an explicit port. Uri would default to port 80, which is not a default port of any node.
     private static bool EndsWithPort(string text)
     {
         var trimmed = text.AsSpan().TrimEnd('/');

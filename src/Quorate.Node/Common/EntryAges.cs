@@ -11,7 +11,10 @@ internal sealed class EntryAges
     private readonly Lock _gate = new();
     private readonly List<(ulong Index, long Ms)> _samples = [];
 
-    /// <summary>Records that everything up to an index is applied. Read the time after the index.</summary>
+    /// <summary>
+    /// Records that all entries up to an index are applied. The caller must read the index before the clock, so that
+    /// ages are never overstated.
+    /// </summary>
     public void Record(ulong applied, long nowMs)
     {
         lock (_gate)

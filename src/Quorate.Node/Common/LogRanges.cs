@@ -7,8 +7,8 @@ namespace Quorate.Node;
 /// <summary>Reads ranges of durable entries from the WAL. It blocks, so the node loop never calls it.</summary>
 internal sealed class LogRanges(LogStore store)
 {
-    // Keeps the read buffer, including the padding between frames, off the large object heap, where each array needs
-    // fresh memory.
+    // Small enough that the read buffer, including padding between frames, stays off the large object heap, where each
+    // allocation needs fresh memory.
     private const int ReadBytesMax = 48 * 1024;
 
     /// <summary>Whether the log retains a segment with damaged entries. Only a newer snapshot can release it.</summary>

@@ -53,7 +53,10 @@ internal sealed class DiskSpace(
     /// <summary>Whether free space is below the reserve once all accepted values are flushed. Thread-safe.</summary>
     public bool IsShort => _isShort;
 
-    /// <summary>Whether the reserve is free now, for a member that will flush nothing more. Thread-safe.</summary>
+    /// <summary>
+    /// Whether the reserved disk space is free now, ignoring unflushed values. It is meant for a member that will not
+    /// flush them. Thread-safe.
+    /// </summary>
     public bool HasReserve => _hasReserve;
 
     /// <summary>The last measurement; null if there is none. Any thread.</summary>
@@ -87,8 +90,8 @@ internal sealed class DiskSpace(
     }
 
     /// <summary>
-    /// Returns true if a checkpoint should run to free disk space. It does so again only after something has changed,
-    /// such as a compaction or growth of the WAL.
+    /// Returns true if a checkpoint should run to free disk space. After returning true, it returns false until
+    /// something changes, such as a compaction or growth of the WAL.
     /// </summary>
     public bool TakeCheckpointRequest()
     {
@@ -152,8 +155,8 @@ internal sealed class DiskSpace(
             : _isShort || _headroomBytes < UnflushedSegmentsMax * _segmentBytes ? DiskPressure.Low
             : DiskPressure.None;
 
-        // Free space goes to a checkpoint first, because that lets the WAL reuse its segments. If the WAL stays
-        // stalled, it gets all the space: its next entries may be the delete and the compaction that free more.
+        // A checkpoint has priority for free space, because it lets the WAL reuse its segments. But if the WAL stays
+        // stalled, the WAL gets all the space: its next entries may be a delete and a compaction that free more.
         _walFlowedTick = isStalled ? _walFlowedTick : Now;
         var isWalFirst = !_isCheckpointing && Now - _walFlowedTick > 2 * _options.HeartbeatTicks;
         var spare = disk.FreeBytes - pending - (_segmentBytes / 4);

@@ -148,8 +148,8 @@ internal sealed class Inbox(InboxBounds bounds, ICompletionDispatcher? dispatche
             return TryPost(frame, _frames, _frameBytes, bounds.PeerBytesMax);
         }
 
-        // Read index requests may use twice the per-peer limit, because they are small. So may forwarded proposals
-        // whose payloads were dropped, and which are queued only to be rejected.
+        // Read index requests are small, so they may use twice the per-peer limit. Forwarded proposals over the normal
+        // limit are queued without their payloads, under the doubled limit, so that the node loop can reject them.
         var isForward = kind == PeerFrameKind.ForwardedProposals;
         return TryPost(frame, _forwards, _forwardBytes, isForward ? bounds.PeerBytesMax : 2 * bounds.PeerBytesMax)
             || (isForward && TryPostRefused(from, body));
@@ -300,8 +300,8 @@ internal sealed class Inbox(InboxBounds bounds, ICompletionDispatcher? dispatche
         }
     }
 
-    // Under load, defers the wake-up so that one turn handles many requests. A Burst already batches its own. Ticks and
-    // frames still wake the loop directly, so it never depends on a backlogged dispatcher.
+    // Wakes the node loop. Under load the wake-up is deferred, so that one turn handles many requests; an open Burst
+    // already does that. Ticks and frames wake the loop directly, so a backlogged dispatcher cannot stall it.
     private void WakeForRequest()
     {
         if (!_isCrowded || dispatcher is null || Burst.IsOpen)

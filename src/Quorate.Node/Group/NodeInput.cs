@@ -74,7 +74,10 @@ internal abstract record NodeInput
     /// <summary>Another cluster's committed configuration names this node.</summary>
     public sealed record Invited(Invitation Invitation) : NodeInput;
 
-    /// <summary>The host wants to change the node's identity. The callback gets whether the node is empty.</summary>
+    /// <summary>
+    /// The host asks the node to leave its cluster and take a new identity. The callback gets whether the node has
+    /// left, which requires it to be empty.
+    /// </summary>
     public sealed record LeaveAsked(Action<bool> Told) : NodeInput;
 
     /// <summary>A peer reports that this member was removed.</summary>
@@ -89,7 +92,9 @@ internal abstract record NodeInput
     /// <summary>Requests a leadership transfer. The callback gets null on success.</summary>
     public sealed record TransferAsked(NodeId Target, Action<TransferRefusal?> Told) : NodeInput;
 
-    /// <summary>This member should not lead. No caller waits for the transfer.</summary>
+    /// <summary>
+    /// Requests a leadership transfer because this member should not lead. No caller waits for the result.
+    /// </summary>
     public sealed record TransferWanted(NodeId Target) : NodeInput;
 
     /// <summary>Requests an election. The callback gets null once it has started.</summary>
