@@ -89,8 +89,8 @@ internal sealed class RaftGroup : IDisposable
         Apply = new ApplyLoop(_context, waiters, state, checkpoints, snapshots, ranges, Watches) { Leases = Leases };
         Repairer.Progressed = Apply.Retry;
 
-        // The node loop's components in dependency order, then the loop. An initial member's address may have changed
-        // before it first contacted the others.
+        // Create the node loop's components in dependency order, then the loop. A bootstrapping member with peers also
+        // counts as having come back, because its address may have changed before it first contacted them.
         var cameBack = core.Last.Index > LogIndex.Zero
             && (!start.IsFirstStart || core.Config.Config.Voters.Length > 1);
         var queue = new ChangeQueue(_context, view, waiters.Proposals, hub, link, standing, process.Seams.Random);

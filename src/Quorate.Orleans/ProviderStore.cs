@@ -71,7 +71,8 @@ internal sealed class ProviderStore(IKvClient kv, string prefix, TimeSpan startu
     public Task DeletePrefixAsync(string keyPrefix, CancellationToken cancellationToken) =>
         TranslateErrorsAsync(kv.DeleteAsync(KeyRange.Prefix(keyPrefix), options: null, cancellationToken));
 
-    // Orleans sends exceptions to a grain's caller, and cannot serialize the client's, even as inner exceptions.
+    // Replaces the Quorate client's exceptions. Orleans sends exceptions to a grain's caller, but cannot serialize
+    // these, even as inner exceptions.
     private static async Task<T> TranslateErrorsAsync<T>(Task<T> call)
     {
         try

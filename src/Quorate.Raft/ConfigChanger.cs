@@ -41,7 +41,7 @@ internal static class ConfigChanger
     }
 
     /// <summary>
-    /// The configuration of the first entry: joint when the voters change, otherwise the target itself.
+    /// Returns the configuration that starts a change: a joint one if the voters change, otherwise the target.
     /// </summary>
     public static ClusterConfig Enter(ClusterConfig current, ClusterConfig target) =>
         current.Voters.SequenceEqual(target.Voters)
@@ -49,7 +49,7 @@ internal static class ConfigChanger
             : new ClusterConfig(
                 target.Voters.ToArray(), current.Voters.ToArray(), target.Learners.ToArray(), target.Attachment);
 
-    /// <summary>The configuration of the entry that leaves a joint one.</summary>
+    /// <summary>Returns the final configuration that follows a joint configuration.</summary>
     public static ClusterConfig Leave(ClusterConfig joint) =>
         new(joint.Voters.ToArray(), learners: joint.Learners.ToArray(), attachment: joint.Attachment);
 }

@@ -49,7 +49,7 @@ internal sealed class ElectionTimer(RaftOptions options, IRandomSource random)
     /// <summary>Makes the timer fire at the next tick.</summary>
     public void FireSoon() => _ticksLeft = 1;
 
-    /// <summary>One tick. True from the moment the timeout has passed until it is restarted.</summary>
+    /// <summary>Counts one tick. Returns true if the timeout has passed, until the timer is restarted.</summary>
     public bool Tick()
     {
         _ticksLeft = Math.Max(0, _ticksLeft - 1);

@@ -14,7 +14,9 @@ internal static class JointQuorum
             : Math.Min(MajorityQuorum.Agreed(incoming), MajorityQuorum.Agreed(outgoing));
     }
 
-    /// <summary>Won when both are won, lost when either is lost.</summary>
+    /// <summary>
+    /// Combines the results of both voter sets: a vote is won if both grant it, and lost if either rejects it.
+    /// </summary>
     public static VoteResult Judge(VoteResult incoming, VoteResult outgoing)
     {
         if (incoming == VoteResult.Lost || outgoing == VoteResult.Lost)

@@ -1,8 +1,8 @@
 namespace Quorate.Node;
 
 /// <summary>
-/// Runs a host in production, with one thread per pump and one for ticks. If a loop fails, the node stops and the
-/// process should exit with the error from <see cref="Failed"/>.
+/// Runs a node in production, with one thread for each of its loops and one for ticks. If a loop fails, the node stops
+/// and the process should exit with the error from <see cref="Failed"/>.
 /// </summary>
 public sealed class HostRunner : IAsyncDisposable
 {
@@ -112,7 +112,8 @@ public sealed class HostRunner : IAsyncDisposable
         _watchReaders.ForEach(static reader => reader.Signal());
     }
 
-    // A small batch is applied inline after the turn that committed it, once that turn's messages are sent.
+    // Runs one iteration of the node loop. If that commits a small batch, this thread also applies the batch, after the
+    // iteration's messages have been sent.
     private int Turn()
     {
         var turns = _host.PumpNode(1);
@@ -128,7 +129,8 @@ public sealed class HostRunner : IAsyncDisposable
         return turns;
     }
 
-    // Converts monotonic time to ticks. After a process pause, at most one election timeout is delivered at once.
+    // Converts elapsed monotonic time to ticks. After a process pause, it delivers at most one election timeout's worth
+    // of ticks at once.
     private void Tick()
     {
         var last = _time.GetTimestamp();

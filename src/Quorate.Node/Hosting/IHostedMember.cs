@@ -4,8 +4,8 @@ using Quorate.Raft;
 namespace Quorate.Node;
 
 /// <summary>
-/// The current member, for callers that outlive it. A node that joins a cluster continues in the same process as a
-/// different member, and pending waits carry over.
+/// Gives access to whichever member the process currently runs. When a node joins a cluster, a new member replaces the
+/// old one in the same process, and callers that are waiting continue with the new member.
 /// </summary>
 public interface IHostedMember
 {
@@ -25,7 +25,7 @@ public interface IHostedMember
     ValueTask<ProposeOutcome> ProposeAsync(ReadOnlyMemory<byte> encodedCommand, TimeSpan timeout);
 
     /// <summary>
-    /// Proposes a command for a caller that completes and disposes <see cref="ApplyResult.Pending"/> itself.
+    /// Proposes a command, but leaves it to the caller to complete and dispose <see cref="ApplyResult.Pending"/>.
     /// </summary>
     internal ValueTask<ProposeOutcome> ProposeDeferredAsync(ReadOnlyMemory<byte> encodedCommand, TimeSpan timeout) =>
         ProposeAsync(encodedCommand, timeout);
@@ -81,7 +81,7 @@ public interface IHostedMember
     /// <summary>Whether the member was removed or rolled back, and therefore receives no more entries. Cheap.</summary>
     internal bool HasLeft => Status.NodeState is NodeState.Removed or NodeState.WentBack;
 
-    /// <summary>How much of the log that was committed at startup is replayed; null once all is.</summary>
+    /// <summary>The startup replay's progress through the committed log, in percent; null once it is done.</summary>
     internal int? ReplayPercent => null;
 
     /// <summary>Asks for entries of the log, committed or not; see <see cref="Member.ReadTail"/>.</summary>

@@ -4,8 +4,8 @@ using Quorate.Storage;
 namespace Quorate.Node;
 
 /// <summary>
-/// An identity change of an empty node: one durable update of its directory, which starts a new log. The member is
-/// stopped for it, and restarts on the same directory. The nested records are the only cases.
+/// Changes the identity of an empty node with one durable update of its data directory, which starts a new log. The
+/// member is stopped before the update and restarted afterwards. The nested records are the only subtypes.
 /// </summary>
 public abstract record IdentityStep
 {
@@ -58,8 +58,8 @@ public abstract record IdentityStep
     }
 
     /// <summary>
-    /// Keeps the identity, but sets aside the corrupt state and the log, which a quorum of other members has fully
-    /// applied; see docs/raft/corruption.md.
+    /// Keeps the identity, but sets aside the corrupt state and the log. A quorum of other members has already applied
+    /// that whole log; see docs/raft/corruption.md.
     /// </summary>
     public sealed record Repair(string Finding) : IdentityStep
     {

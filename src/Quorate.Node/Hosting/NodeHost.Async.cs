@@ -259,7 +259,7 @@ public sealed partial class NodeHost
             IsStarting = true,
         };
 
-    // Callers that wait on the old member's status continue with the new member's.
+    // Wakes the callers that wait for a status of the old member, so that they continue with the new member.
     private void TellRestarted()
     {
         CancellationTokenSource ended;
@@ -268,7 +268,7 @@ public sealed partial class NodeHost
             (ended, _ends) = (_ends, new CancellationTokenSource());
         }
 
-        // Cancel asynchronously, or the callers would resume in the middle of the identity change.
+        // Cancel asynchronously. Otherwise the callers would resume in the middle of the identity change.
         _ = ended.CancelAsync();
     }
 

@@ -20,7 +20,7 @@ public sealed partial class NodeHost : IHostedMember, IDisposable
     private readonly TimeProvider _time;
     private readonly ILogger _logger;
 
-    // One lock per pump, so that pumps do not block each other. An identity change takes all of them.
+    // Each loop runs under its own lock, so that loops do not block each other. An identity change takes all locks.
     private readonly Lock _nodePump = new();
     private readonly Lock _applyPump = new();
     private readonly Lock _backgroundPump = new();
@@ -172,12 +172,13 @@ public sealed partial class NodeHost : IHostedMember, IDisposable
     }
 
     /// <summary>
-    /// Applies a small batch on this thread, unless the apply loop is busy. Returns whether work remains for
-    /// <see cref="PumpApply"/>, which may have failed to get the lock meanwhile.
+    /// Applies a small batch on this thread, unless the apply loop is busy. Returns true if work remains. The caller
+    /// must then wake the apply thread, because <see cref="PumpApply"/> skips its work while this method holds the
+    /// lock.
     /// </summary>
     internal bool PumpBriefApply()
     {
-        // The apply thread itself may be running the node loop inline.
+        // Do not re-enter apply: this call may come from the apply thread, which can run the node loop inline.
         if (!_applyPump.IsHeldByCurrentThread)
         {
             Pump(_applyPump, static (member, _) => member.PumpBriefApply() ? 1 : 0, max: 1);
@@ -262,7 +263,8 @@ public sealed partial class NodeHost : IHostedMember, IDisposable
         });
     }
 
-    // Called from a pump of the member that must be stopped, so the change is left to the host's pump.
+    // Only queues the identity change. The change stops the member, and this call comes from one of that member's own
+    // loops, so PumpHost performs the change later.
     private void OnTakenOver(Invitation invitation) =>
         TryPend(new PendingStep(new IdentityStep.Follow(invitation), Asker: null));
 

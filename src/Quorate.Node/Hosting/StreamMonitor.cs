@@ -42,7 +42,9 @@ internal sealed class StreamMonitor
     /// <summary>The time between two checks.</summary>
     public TimeSpan Interval { get; }
 
-    /// <summary>Accounts for one interval, and ends the calls whose limit has passed.</summary>
+    /// <summary>
+    /// Counts one elapsed interval, and ends the calls that the member has been unable to serve for too long.
+    /// </summary>
     public void Check()
     {
         lock (_gate)
@@ -53,7 +55,9 @@ internal sealed class StreamMonitor
         }
     }
 
-    /// <summary>Begins to monitor a call. If the member cannot serve it now, one signal is raised already.</summary>
+    /// <summary>
+    /// Begins to monitor a call. If the member cannot serve it now, one of the returned signals is already cancelled.
+    /// </summary>
     /// <returns>The signals that end the call, the most informative one first.</returns>
     public List<StreamSignal> Open(StreamNeeds needs)
     {
@@ -95,7 +99,8 @@ internal sealed class StreamMonitor
         return isStalled && HearsLeader(raft) && raft.Leader != raft.Self ? StreamEnd.DiskStalled : null;
     }
 
-    // A member that cannot campaign, such as a learner, keeps the id of its last leader however long that is silent.
+    // Also check when the leader was last heard. A member that cannot start an election, such as a learner, keeps the
+    // leader's id even after the leader has gone silent.
     private bool HearsLeader(RaftStatus raft) =>
         raft.Leader != NodeId.None && raft.TicksSinceLeader <= _silentTicksMax;
 
@@ -123,7 +128,7 @@ internal sealed class StreamMonitor
             _failedChecks = fault is null ? 0 : _failedChecks + intervals;
             if (fault is { } reason && _failedChecks >= checksMax && !_source.IsCancellationRequested)
             {
-                // Cancel asynchronously, or the cancelled calls would continue on this thread, inside the lock.
+                // Cancel asynchronously. Otherwise the cancelled calls would continue on this thread, inside the lock.
                 Signal.Reason = reason;
                 _ = _source.CancelAsync();
             }

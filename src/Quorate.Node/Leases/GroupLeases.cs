@@ -2,7 +2,10 @@ using Quorate.Mvcc;
 
 namespace Quorate.Node;
 
-/// <summary>The leases of one Raft group outside the state machine: their clock, expiry and metrics.</summary>
+/// <summary>
+/// Holds the parts of one Raft group's lease handling that are outside the state machine: the lease clock, expiry and
+/// metrics.
+/// </summary>
 internal sealed class GroupLeases
 {
     private readonly GroupContext _context;
@@ -39,7 +42,9 @@ internal sealed class GroupLeases
         }
     }
 
-    /// <summary>Called by the node loop after ticks. Adds the lease commands that are due to its proposals.</summary>
+    /// <summary>
+    /// Adds the lease commands that are due to the proposal queue. The node loop calls this after ticks.
+    /// </summary>
     public void Tick(Queue<ProposalRequest> proposals, long clusterTimeMs)
     {
         var state = _store.Root;

@@ -18,7 +18,7 @@ internal sealed class LeaseCheckpointer(LeaseClock clock, MemberTime time) : IPr
         var (leases, checkpoints) = (state.Tables.Leases, state.Tables.LeaseCheckpoints);
         if (_term != state.Applied.Term)
         {
-            // Continues the clock of the previous leader.
+            // In a new term, choose the offset so that the lease clock continues from the previous leader's time.
             (_term, _offsetMs, _marked) = (state.Applied.Term, clock.ReplicatedMs(checkpoints) - clock.NowMs, null);
         }
 

@@ -15,13 +15,14 @@ internal sealed class LeaseClock(MemberTime time, MemberOptions options)
     /// </summary>
     public const int CheckpointMs = 500;
 
-    /// <summary>The time between two checkpoints while leases are granted or renewed.</summary>
+    /// <summary>The shorter checkpoint interval that applies while leases are being granted or renewed.</summary>
     public const int MarkMs = 200;
 
-    // Keeps a lease's deadline, and the sum of that and the clock, from overflowing.
+    // Caps the TTL, so that converting it to milliseconds and adding the clock's time cannot overflow.
     private const long SecondsMax = long.MaxValue / 4000;
 
-    // The longest time without contact with the leader (on the leader, with a majority) that is not an outage.
+    // An outage begins after this many ticks without contact. A follower needs contact with the leader, and the leader
+    // needs contact with a majority.
     private readonly int _contactTicks = Math.Max(3 * options.HeartbeatTicks, options.Ticks(TimeSpan.FromSeconds(0.2)));
     private readonly EntryAges _entries = new();
     private long _nowMs;
@@ -77,7 +78,8 @@ internal sealed class LeaseClock(MemberTime time, MemberOptions options)
     }
 
     /// <summary>
-    /// The replicated clock's time: that of the last lease checkpoint, plus the time elapsed here since.
+    /// Returns the replicated lease time: the time in the last lease checkpoint, plus the time that has elapsed on this
+    /// member since then.
     /// </summary>
     public long ReplicatedMs(LeaseCheckpoints checkpoints) =>
         checkpoints.ClockMs + _entries.AgeMs(checkpoints.Index, NowMs);
@@ -88,8 +90,9 @@ internal sealed class LeaseClock(MemberTime time, MemberOptions options)
         var ageMs = _entries.AgeMs(lease.RenewedAt, NowMs);
         if (checkpoints.AgeMs(lease) is { } checkpointedMs)
         {
-            // All members agree on the replicated age, but it counts from the checkpoint that followed the renewal. The
-            // locally measured age may add at most MarkMs to make up for that delay.
+            // The replicated age is the same on all members, but slightly too low: it counts from the first checkpoint
+            // after the renewal. So use the locally measured age, limited to between 0 and MarkMs above the replicated
+            // age.
             var replicatedMs = checkpointedMs + ReplicatedMs(checkpoints) - checkpoints.ClockMs;
             ageMs = Math.Clamp(ageMs, replicatedMs, replicatedMs + MarkMs);
         }

@@ -5,7 +5,8 @@ namespace Quorate.Node;
 
 /// <summary>
 /// Proposes the expiry of leases on the leader. Each lease is queued by the earliest time at which it can expire and is
-/// checked again then, so renewals cost nothing here and a tick costs only what is due. Owned by the node loop.
+/// checked again then, so a renewal needs no queue update and a tick visits only the leases that are due. Owned by the
+/// node loop.
 /// </summary>
 internal sealed class LeaseExpirer(LeaseClock clock) : IProposalWaiter
 {
@@ -89,8 +90,8 @@ internal sealed class LeaseExpirer(LeaseClock clock) : IProposalWaiter
 
     private void BeginScan(LeaseTable leases, long outageMs) => (_queue, _scan) = (new(), (leases, 0, outageMs));
 
-    // Queues the next leases of the scan. After an outage at least as long as its TTL, a lease gets its full TTL again,
-    // because its holder may need that long to reconnect.
+    // Continues to rebuild the expiry queue by adding the next batch of leases. After an outage at least as long as its
+    // TTL, a lease gets its full TTL again, because its holder may need that long to reconnect.
     private void Scan(StoreRoot state, List<byte[]> commands)
     {
         var (leases, next, outageMs) = _scan;

@@ -5,8 +5,8 @@ using Quorate.Raft;
 namespace Quorate.Node;
 
 /// <summary>
-/// Merges lease renewals into shared log entries. While two entries are in flight, further renewals wait for one of
-/// them, but no longer than the next tick, so a lost entry delays no other. Owned by the node loop.
+/// Merges lease renewals into shared log entries. While two entries are in flight, new renewals wait until one
+/// completes. They wait at most until the next tick, so that a lost entry cannot block them. Owned by the node loop.
 /// </summary>
 internal sealed class RenewalBatcher(GroupContext context, StateInUse store)
 {
@@ -36,7 +36,7 @@ internal sealed class RenewalBatcher(GroupContext context, StateInUse store)
             return;
         }
 
-        // An entry has one deadline, so it is shared only by renewals with about as much time left.
+        // A log entry has a single deadline, so batch together only renewals whose deadlines are similar.
         foreach (var renewals in _waiting.GroupBy(TimeLeftClass).SelectMany(static alike => alike.Chunk(RenewalsMax)))
         {
             Interlocked.Increment(ref _inFlight);

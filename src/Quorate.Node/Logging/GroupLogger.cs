@@ -55,8 +55,8 @@ internal sealed class GroupLogger(ILogger logger, NodeMetrics metrics, IReadOnly
                 logger.SteppedDown("leader", down.Term, CoreText.Of(down.Because, FindName));
                 return true;
             case RaftFact.PreVoteStarted started when started.Asked != _askedBefore:
-                // Do not log repeated pre-votes for one term, which a minority sends forever, or the first election
-                // after startup.
+                // Log a pre-vote only once per term, because a member without a quorum repeats it forever. The first
+                // election after startup is logged only if it was requested.
                 _askedBefore = started.Asked;
                 if (_lastLeader is not null || started.Because == ElectionCause.Asked)
                 {
@@ -163,7 +163,8 @@ internal sealed class GroupLogger(ILogger logger, NodeMetrics metrics, IReadOnly
     public void Joins(Invitation invitation) => logger.Joins(invitation, invitation.From);
 
     /// <summary>
-    /// Logs that a new or moved member responded. One that is slower than the heartbeat interval may never keep up.
+    /// Logs that a new or moved member responded. A member whose response takes longer than the heartbeat interval may
+    /// never keep up.
     /// </summary>
     public void Reached(PeerHello found, uint milliseconds, TimeSpan heartbeat)
     {

@@ -71,8 +71,8 @@ internal sealed class ApplyLoop : IApplySink, IDisposable
     public ConflictBook Conflicts { get; } = new();
 
     /// <summary>
-    /// Called in place of <see cref="Signal"/>, within a turn of the node loop, for a batch that costs less to apply
-    /// than to hand to another thread.
+    /// Called instead of <see cref="Signal"/> for a batch so small that applying it inline is cheaper than waking
+    /// another thread. It is called from the node loop.
     /// </summary>
     public Action? BriefSignal { get; set; }
 
@@ -333,12 +333,14 @@ internal sealed class ApplyLoop : IApplySink, IDisposable
             Recycle(batch);
         }
 
-        // Notify the node loop first, because a small snapshot may finish before this thread continues.
+        // Report the applied index before starting a checkpoint. Otherwise a small checkpoint could finish first, and
+        // the node loop would learn of the two in the wrong order.
         _context.Inbox.PostApplied(applied, number);
         _checkpoints.BeginIfDue();
     }
 
-    // Keeps the entries that are not applied for a retry, and returns the records of those that are.
+    // Handles a batch that stopped at a damaged value. Saves the unapplied entries for a retry, and returns the records
+    // of the applied entries.
     private List<ReadOnlyMemory<byte>> Stall(
         ApplyBatch batch, List<ReadOnlyMemory<byte>> records, DamageException damage)
     {
@@ -477,7 +479,7 @@ internal sealed class ApplyLoop : IApplySink, IDisposable
     }
 }
 
-/// <summary>Committed entries on their way to apply.</summary>
+/// <summary>A batch of committed entries that is queued for the apply loop.</summary>
 internal sealed class ApplyBatch
 {
     // The limits for a batch that is applied inline. It then pauses the node loop for a few tenths of a millisecond.

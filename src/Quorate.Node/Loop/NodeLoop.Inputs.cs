@@ -6,7 +6,8 @@ namespace Quorate.Node;
 /// <content>Passes each infrequent input to the Raft core or to the component that handles it.</content>
 internal sealed partial class NodeLoop
 {
-    // A large snapshot is expensive to send, so the log kept for an offline member may grow to 1/8 of its size.
+    // The log that is kept for an offline member may grow to 1/8 of the snapshot's size, because sending that member a
+    // large snapshot instead is expensive.
     private const int AbsentShare = 8;
     private const long AbsentBytesMax = 256 * 1024 * 1024;
 
@@ -107,8 +108,8 @@ internal sealed partial class NodeLoop
         }
     }
 
-    // If the newest snapshot gets damaged, a member with peers gets another from the leader. A sole voter needs the
-    // previous snapshot and the log after it.
+    // Trims the log after a snapshot. A sole voter keeps the log back to the previous snapshot, in case the new one
+    // gets damaged. A member with peers does not need to, because it can get a snapshot from the leader.
     private void OnSnapshotTaken(NodeInput.SnapshotTaken taken)
     {
         var (options, last) = (_context.Options, taken.Metadata.Last.Index);
@@ -133,9 +134,9 @@ internal sealed partial class NodeLoop
         _log.TrimPrefix(upTo);
     }
 
-    // Returns the index to trim up to when disk space is low. A follower that misses entries needs a snapshot, and its
-    // disk may be as full as ours. So some entries stay until the disk is full. Their number is limited too, because
-    // even a tiny entry may take a whole WAL block.
+    // Returns the index to trim the log up to when disk space is low. Unless the disk is full, a few entries are kept:
+    // without them a slow follower would need a snapshot, and its disk may be as full as ours. They are limited by
+    // count as well as size, because even a tiny entry may take a whole WAL block.
     private LogIndex KeepFewUpTo(LogIndex last, DiskPressure pressure)
     {
         var bytes = _context.Options.SegmentBytes / 4;
@@ -162,8 +163,9 @@ internal sealed partial class NodeLoop
         return upTo;
     }
 
-    // The append is retried at each heartbeat until a snapshot replaces these entries. No local snapshot can replace
-    // unapplied entries, so then the node must restart without them.
+    // Handles damaged log entries that were read for a follower. If they are already applied, the append is retried at
+    // each heartbeat until a snapshot replaces them. If they are not, no local snapshot can replace them, so the node
+    // fails and must restart without them.
     private void OnRangeDamaged(NodeInput.RangeDamaged damaged)
     {
         if (damaged.Range.First > _applied)

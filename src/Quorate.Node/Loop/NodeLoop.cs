@@ -140,7 +140,8 @@ internal sealed partial class NodeLoop
             return;
         }
 
-        // Tick the links only once per turn, so that after a pause none times out while its frames are in the inbox.
+        // Tick the peer links once, even if several ticks have elapsed. Otherwise, after a process pause, a link could
+        // time out although its frames are waiting in the inbox.
         _link.Tick();
         _entries.Tick(_context.Clock.Now);
         MeasureLines();
@@ -262,7 +263,8 @@ internal sealed partial class NodeLoop
         }
     }
 
-    // An election needs two writes. A single-node cluster that restarts on a full disk serves reads without one.
+    // Lets a single-node cluster that restarts on a full disk serve reads. It commits its log without an election,
+    // because an election needs two disk writes.
     private bool TryCommitWithoutSpace() => _log.NoSpace && _membership.TakesPart && _core.TryCommitAsSoleVoter();
 
     private void ProposeConfigs()

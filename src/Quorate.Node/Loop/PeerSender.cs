@@ -3,7 +3,8 @@ using Quorate.Raft;
 namespace Quorate.Node;
 
 /// <summary>
-/// Sends the messages that must not wait for a turn: those released by an fsync, and snapshot chunks.
+/// Sends messages directly, without waiting for the node loop: responses that were held until an fsync, and snapshot
+/// chunks.
 /// </summary>
 internal sealed class PeerSender(GroupLink link) : ISnapshotLink, IHeldSender
 {

@@ -162,8 +162,8 @@ internal sealed class ReadyExecutor
     {
         if (install is not null)
         {
-            // A newer snapshot may arrive before the previous one's marker is durable. It can replace that one, because
-            // it covers it and the core has released no entries for apply in between.
+            // This may overwrite a pending install whose WAL marker is not durable yet. That is safe: the newer
+            // snapshot includes the older one, and the core has released no entries for apply between the two.
             _install = (write.Id, install);
         }
 

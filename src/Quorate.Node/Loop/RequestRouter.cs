@@ -293,9 +293,9 @@ internal sealed class RequestRouter
         _waiters.Reads.RefuseUnapplied(why, _context.Completions);
     }
 
-    // A proposal that was forwarded to a former leader and is not in our log gets the outcome "unknown" one election
-    // timeout into the new term. That happens sooner if our log has an entry of the new term, because no entry of the
-    // old leader can follow it.
+    // Gives the outcome "unknown" to proposals that were forwarded to a former leader and are not in our log. It waits
+    // one election timeout after the term changes. The wait is shorter once our log has an entry of the new term,
+    // because no entry of the old leader can follow that entry.
     private void WatchForLostForwards()
     {
         var now = _context.Clock.Now;

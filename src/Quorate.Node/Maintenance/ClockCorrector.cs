@@ -9,8 +9,8 @@ namespace Quorate.Node;
 /// <param name="settleTicks">How long the peers' clock reports can be stale, and the time between proposals.</param>
 internal sealed class ClockCorrector(int settleTicks) : IProposalWaiter
 {
-    // The time spans that the clock has covered without jumping: the current one, and the one that ended with its last
-    // backward jump.
+    // _steady is the time range that the clock has run through since its last jump. _passed is the range that it had
+    // run through just before its last backward jump.
     private (long FromMs, long ToMs) _steady;
     private (long FromMs, long ToMs) _passed;
     private int _dueTicks;
@@ -19,15 +19,15 @@ internal sealed class ClockCorrector(int settleTicks) : IProposalWaiter
     /// <param name="state">The applied state.</param>
     /// <param name="nowMs">The cluster time.</param>
     /// <param name="mayPropose">Whether this member leads, and a majority agrees on the time.</param>
-    /// <param name="isSoleVoter">Whether the time depends on no reports.</param>
+    /// <param name="isSoleVoter">Whether this is the only voter, so that no peer's clock affects the time.</param>
     public CorrectClockCommand? Next(StoreRoot state, long nowMs, bool mayPropose, bool isSoleVoter)
     {
         var stepMs = nowMs - _steady.ToMs;
         _passed = stepMs < -ClockTable.ToleranceMs ? _steady : _passed;
         _steady = (Math.Abs(stepMs) > ClockTable.ToleranceMs ? nowMs : _steady.FromMs, nowMs);
 
-        // If the clock has passed the current time before without jumping, a gap in the timestamps around it was an
-        // idle period. It is not a forward jump that needs correction.
+        // Check whether the clock jumped back into a range that it has already run through normally. If so, a gap in
+        // the timestamps there was an idle period rather than a forward jump, and needs no correction.
         var isRepeating = nowMs >= _passed.FromMs && nowMs <= _passed.ToMs;
         if (!mayPropose || isRepeating || !state.Tables.Clock.HasReturned(state.LastStampMs, nowMs))
         {

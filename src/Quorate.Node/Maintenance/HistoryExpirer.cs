@@ -3,8 +3,9 @@ using Quorate.Mvcc;
 namespace Quorate.Node;
 
 /// <summary>
-/// On the leader, periodically expires the history that policies keep. An idle or full store is not compacted, and
-/// automatic compactions carry no time. Owned by the node loop.
+/// On the leader, periodically proposes to expire history that is older than its policy's retention time. Automatic
+/// compaction cannot do this: its commands carry no time, and it does not run on an idle or full store. Owned by the
+/// node loop.
 /// </summary>
 internal sealed class HistoryExpirer(MemberOptions options, ClusterClock clock) : IProposalWaiter
 {

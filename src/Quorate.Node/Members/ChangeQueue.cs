@@ -53,8 +53,8 @@ internal sealed class ChangeQueue
     {
         var ticket = new ChangeTicket(change, waiter);
 
-        // This queue enforces the deadline while the change is queued. The table's later deadline applies once it has
-        // been forwarded or proposed.
+        // The change queue enforces the deadline while the change is queued. After the change is forwarded or proposed,
+        // the proposal table enforces a deadline that is one election timeout later.
         ticket.Proposal = _proposals.Add(ticket, deadlineTick + _context.Options.ElectionTicks);
         _tickets.RemoveAll(other => other.IsTold);
         _tickets.Add(ticket);

@@ -108,7 +108,8 @@ internal sealed class MemberChanger(UInt128 cluster, ClusterConfig config)
     private ChangePlan PlanAdd(
         string name, IReadOnlyList<string> urls, bool staysLearner, NodeId replaces, PeerHello found, NodeId newId)
     {
-        // A node that is bootstrapping again under an existing member's id may replace that member.
+        // A node that is already a member cannot be added as a new one. The exception is a node that is bootstrapping
+        // again under its old member id: it may replace that member.
         if (FindKnown(found) is { } known && !(known.Id == replaces && found.State == NodeState.FirstStart))
         {
             return replaces == NodeId.None || known.Replaces == replaces
@@ -134,8 +135,8 @@ internal sealed class MemberChanger(UInt128 cluster, ClusterConfig config)
 
         if (_roster.Members.FirstOrDefault(member => member.IsAnnounced && SharesUrl(member, urls)) is { } announced)
         {
-            // A request to replace an announced member with the node at its own address replaces nothing: that node is
-            // the announced member, which has now started.
+            // If the member to replace is the announced member at this same address, there is nothing to replace: the
+            // node that responded is that member, and has now started.
             var heirOf = announced.Id == replaces ? NodeId.None : replaces;
             var asked = announced with { StaysLearner = staysLearner, Replaces = heirOf };
             return PlanContact(asked, found, name);
@@ -169,12 +170,13 @@ internal sealed class MemberChanger(UInt128 cluster, ClusterConfig config)
         return Take(_roster.With(added), newId, config.Voters, [.. config.Learners, newId]);
     }
 
-    // A member that lost its disk may replace itself, under its old name and address.
+    // Finds another member with this name. The member being replaced is ignored, so that a node that lost its disk can
+    // rejoin under its old name and address.
     private MemberInfo? FindNamesake(string name, NodeId replaced) => name.Length == 0
         ? null
         : _roster.Members.FirstOrDefault(member => member.Name == name && member.Id != replaced);
 
-    // The node that answered may be a member already, or about to become one.
+    // Finds the configuration's entry for the node that responded, which may already be a member or be joining.
     private MemberInfo? FindKnown(PeerHello found) =>
         _roster.Members.FirstOrDefault(member => IsThatMember(found, member));
 
@@ -189,8 +191,8 @@ internal sealed class MemberChanger(UInt128 cluster, ClusterConfig config)
         return PlanMove(known, urls, hasAnswered: true);
     }
 
-    // If a member responds at an address, no other member is there, whatever the configuration says. So members may
-    // swap addresses: the other one is recorded at this one's old address until it reports its own.
+    // Plans an address change. If member A responds at the address recorded for member B, then B cannot be there, so A
+    // gets the address. B is recorded at A's old address until B reports its own. This lets members swap addresses.
     private ChangePlan PlanMove(MemberInfo member, IReadOnlyList<string> urls, bool hasAnswered)
     {
         if (IsSame(member.PeerUrls, urls))
@@ -204,7 +206,8 @@ internal sealed class MemberChanger(UInt128 cluster, ClusterConfig config)
             return Take(moved, member.Id);
         }
 
-        // Taking over another member's address requires a single URL, because only one of several was probed.
+        // A member may take over another member's address only if the request has a single URL. With several URLs, the
+        // probe has verified only one of them.
         var left = other.PeerUrls.Except(urls, StringComparer.Ordinal).ToArray();
         var rest = left.Length > 0 ? left : [.. member.PeerUrls.Except(urls, StringComparer.Ordinal)];
         return hasAnswered && urls.Count == 1 && !other.IsAnnounced && rest.Length > 0

@@ -201,8 +201,8 @@ internal sealed class MemberReconciler
         return plan.Target;
     }
 
-    // A member that came back at another address asks for the change itself: the others cannot dial it, but it can dial
-    // them.
+    // Asks the cluster to record this member's address if it restarted at a new one. The member must ask for this
+    // itself, because the others cannot dial it, but it can still dial them.
     private void AskForOwnAddress()
     {
         var urls = _context.Options.AdvertisePeerUrls;
@@ -215,13 +215,13 @@ internal sealed class MemberReconciler
         var later = Now + (MoveRetryTimeouts * _context.Options.ElectionTicks);
         if (self.PeerUrls.Order(StringComparer.Ordinal).SequenceEqual(urls.Order(StringComparer.Ordinal)))
         {
-            // Keep postponing the next update. If an operator records a new address for this member, there is then time
-            // to stop the member before it asks for its current address back.
+            // The recorded address is correct, so restart the delay before the next automatic update. An operator who
+            // records a new address then has time to stop this member before it reverts that change.
             _nextMove = later;
         }
         else if (MemberRules.DropsTls(self.PeerUrls, urls))
         {
-            // The usual cause: `member update` has recorded the TLS URL, and the restart is still to come.
+            // Usually `member update` has recorded a TLS URL, and this member has not been restarted with it yet.
             if (!_isTlsMismatchLogged)
             {
                 _isTlsMismatchLogged = true;

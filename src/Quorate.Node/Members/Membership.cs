@@ -70,10 +70,10 @@ internal sealed class Membership
         : !TakesPart ? RefusalReason.NoLeader
         : null;
 
-    /// <summary>Whether this node was removed, and has applied all that it will ever know to be committed.</summary>
+    /// <summary>Whether this node was removed and has applied all entries up to its final commit index.</summary>
     public bool HasLeft => _isSilent && _core.AppliedIndex >= _core.Commit;
 
-    // Whether this single-node cluster has only its startup entries, counting both applied and in-flight ones.
+    // Whether the node has no data, still has its initial configuration, and is not adding a member.
     private bool IsEmpty => _core.Config.Index <= LogIndex.Zero.Next && !_queue.IsInviting && !_standing.HoldsData;
 
     /// <summary>
@@ -137,7 +137,7 @@ internal sealed class Membership
         }
     });
 
-    /// <summary>The host wants to give this node another identity.</summary>
+    /// <summary>Handles the host's request to change this node's identity.</summary>
     public void LeaveAsked(Action<bool> told) => Leave(hasLeft => _context.Completions.Add(told, hasLeft));
 
     /// <summary>
@@ -258,7 +258,8 @@ internal sealed class Membership
     /// <inheritdoc/>
     public override string ToString() => $"{_standing.State}; {_queue}; {_reconciler}; {_transfers}; {_identityChange}";
 
-    // Whether a cluster of one holds data is known only when its log has been applied.
+    // Publishes the initial membership state. A single-node cluster begins as Starting, because it must apply its log
+    // to find out whether it has data.
     private void Begin()
     {
         var roster = Roster.Of(_core.Config.Config);
@@ -288,7 +289,7 @@ internal sealed class Membership
 
         if (state == NodeState.FirstStart)
         {
-            // The missing members may still connect, and that must not complete the bootstrap under the old identity.
+            // Keep the bootstrap from completing under the old identity if the missing members connect now.
             _bootstrap.GiveUp();
             _queue.RefuseAll(ChangeRefusal.Busy, LeavingWords);
             _identityChange.LeaveAtOnce(told);
@@ -299,8 +300,8 @@ internal sealed class Membership
         _queue.RefuseAll(ChangeRefusal.Busy, LeavingWords);
     }
 
-    // The latest configuration determines the peers to dial. Only a committed one determines which are invited or
-    // removed.
+    // Dials the peers in the latest configuration, but treats peers as invited or removed only once that configuration
+    // is committed.
     private void FollowConfig()
     {
         var config = _core.Config;
@@ -331,7 +332,8 @@ internal sealed class Membership
         PublishStatus();
     }
 
-    // A removed leader transfers leadership before it disconnects. Ids are never reused, so this is permanent.
+    // Disconnects this member once it is removed; a leader transfers leadership first. The member never reconnects,
+    // because member ids are never reused.
     private void FallSilentWhenRemoved()
     {
         if (!_isSilent && _isRemoved && _core.Leader != _context.Self)
@@ -342,8 +344,8 @@ internal sealed class Membership
         }
     }
 
-    // If the log has entries after the first configuration, the node may have data. That is known only once they have
-    // been applied.
+    // Records that enough of the log is applied to know whether the node has data. That is the case at once if the log
+    // has only the initial configuration.
     private void NoteApplied() => _hasApplied |= _core.IsIdle || _core.Last.Index <= LogIndex.Zero.Next;
 
     private NodeState ComputeState()

@@ -31,7 +31,7 @@ internal sealed class MembershipState(PeerNotes notes, StateInUse store)
     /// <summary>Whether this member was removed or rolled back, and therefore receives no more entries.</summary>
     public bool HasLeft => _state is NodeState.Removed or NodeState.WentBack;
 
-    /// <summary>Whether a write of a user, or a compaction, has been applied.</summary>
+    /// <summary>Whether a client write or a compaction has been applied.</summary>
     public bool HoldsData => store.HoldsData;
 
     /// <summary>The cluster's feature level, as applied on this member.</summary>

@@ -103,7 +103,7 @@ public sealed class NodeMetrics
 
     internal void DamageFound() => _damagedFiles.Add(1);
 
-    // A counter only notifies its listeners, but a scrape needs the total.
+    // Wraps a counter and keeps its total for metrics scrapes, because the counter itself only notifies listeners.
     private sealed class Tally(Counter<long> instrument)
     {
         private long _value;

@@ -10,7 +10,7 @@ namespace Quorate.Node;
 public readonly record struct ApplyTimes(EntryRange Entries, long Committed, long Began, long Ended);
 
 /// <summary>
-/// The most recent fsyncs and applies. A slow or traced request looks up here what it waited for, so that requests need
+/// Records the times of recent fsyncs and applies. They show what a slow or traced request waited for, so requests need
 /// not carry timestamps through the loops. Thread-safe.
 /// </summary>
 public sealed class Timeline

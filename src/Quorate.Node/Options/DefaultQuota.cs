@@ -2,10 +2,13 @@ using Quorate.Storage;
 
 namespace Quorate.Node;
 
-/// <summary>The quota of a member that was not given one; see docs/operations/maintenance.md.</summary>
+/// <summary>Computes the storage quota when none is configured; see docs/operations/maintenance.md.</summary>
 internal static class DefaultQuota
 {
-    /// <summary>The default in etcd. It is the minimum on all but small disks, and the maximum in memory.</summary>
+    /// <summary>
+    /// etcd's default quota. On disk, our default is at least this unless the disk is small. In memory, our default is
+    /// at most this.
+    /// </summary>
     public const long EtcdBytes = 2 * GiB;
 
     private const long GiB = 1L << 30;

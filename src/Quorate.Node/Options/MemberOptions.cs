@@ -139,14 +139,14 @@ public sealed class MemberOptions
     public long SnapshotSendBytesPerSecond { get; init; } = 128 * 1024 * 1024;
 
     /// <summary>
-    /// The size of the cache for values that were read from disk, in addition to the page cache; 0 disables it. While
-    /// the keys take less than 64 MiB, or an eighth of the memory limit, the cache grows into the rest of that.
+    /// The size of the cache for values that were read from disk, in addition to the page cache; 0 disables it. The
+    /// cache also uses whatever the keys leave free of a shared budget (64 MiB, or an eighth of the memory limit).
     /// </summary>
     public long ValueCacheBytes { get; init; } = 8 * 1024 * 1024;
 
     /// <summary>
-    /// A state that takes this much memory is dropped before a leader's snapshot is loaded, so that two never have to
-    /// fit. Reads fail meanwhile. A smaller state keeps serving them.
+    /// If the current state uses this much memory, it is unloaded before a leader's snapshot is loaded, so that memory
+    /// never has to hold both. Reads fail during the load. A smaller state stays loaded and keeps serving reads.
     /// </summary>
     internal long UnloadBeforeInstallBytes { get; init; } = 32 * 1024 * 1024;
 
@@ -163,9 +163,9 @@ public sealed class MemberOptions
     public int WatchStepBytes { get; init; } = 1024 * 1024;
 
     /// <summary>
-    /// The store size at which puts are rejected; null for no quota. The smallest quota in a cluster applies to all.
-    /// Unless it is set, this reads 2 GiB and the member derives its quota from the size of its file system.
-    /// <see cref="MemberStatus.QuotaBytes"/> has the quota in use.
+    /// The store size at which puts are rejected; null for no quota. The smallest quota in a cluster applies to all
+    /// members. If this is not set, the member derives its quota from the size of its file system, and ignores the 2
+    /// GiB that the getter returns. <see cref="MemberStatus.QuotaBytes"/> has the quota in use.
     /// </summary>
     public long? QuotaBytes { get; init => (field, _hasQuota) = (value, true); } = DefaultQuota.EtcdBytes;
 
@@ -184,8 +184,8 @@ public sealed class MemberOptions
     public long DiskReserveBytes { get; init; } = UsualDiskReserveBytes;
 
     /// <summary>
-    /// How long a forwarded proposal waits for the old leader's rejection after the new leader's log has arrived
-    /// without it. Its outcome is then unknown. Null means one heartbeat interval.
+    /// How long to wait for the old leader to reject a forwarded proposal that is missing from the new leader's log.
+    /// After this time the proposal's outcome is reported as unknown. Null means one heartbeat interval.
     /// </summary>
     public TimeSpan? ForwardGrace { get; init; }
 

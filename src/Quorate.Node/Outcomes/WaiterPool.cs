@@ -44,7 +44,7 @@ internal sealed class WaiterPool<T>
 
         public bool OwnsPendingResult { get; set; }
 
-        // The casts box nothing: the compiler knows T in each of its two uses.
+        // The casts do not box, because the JIT compiles this class separately for each of the two outcome types.
         public void Completed(in ProposeOutcome outcome) => _core.SetResult((T)(object)outcome);
 
         public void Completed(in ReadOutcome outcome) => _core.SetResult((T)(object)outcome);

@@ -2,7 +2,7 @@ using Quorate.Raft;
 
 namespace Quorate.Node;
 
-/// <summary>A KeepAlive frame with the sender's clocks. A release without the cluster clock ignores them.</summary>
+/// <summary>A KeepAlive frame with the sender's clocks. Older releases ignore the clock fields.</summary>
 /// <param name="WallMs">Its wall clock, in Unix milliseconds.</param>
 /// <param name="ClusterMs">Its cluster time; 0 if it has not seen a majority agree.</param>
 internal readonly record struct ClockReport(long WallMs, long ClusterMs)

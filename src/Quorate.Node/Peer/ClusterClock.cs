@@ -21,12 +21,12 @@ internal sealed class ClusterClock(NodeId self, TimeProvider? time, ILogger logg
 
     private const int AgreementMs = 1000;
 
-    // The local clock is used if it is this close to the median. It is then more accurate than the peers' reports,
-    // which are late by the network delay.
+    // The local clock is used if it is within this distance of the median. Such a clock is more accurate than the
+    // peers' reports, which are late by the network delay.
     private const int DelayMs = 250;
 
-    // How long a clock difference must last before it is logged. Stale reports that were queued during a process pause
-    // expire sooner.
+    // How long a clock difference must last before it is logged. This exceeds a report's lifetime, so stale reports
+    // that were queued during a process pause cause no warning.
     private const int WarningTicks = ReportTicks * 3 / 2;
 
     private readonly Lock _gate = new();
@@ -47,8 +47,8 @@ internal sealed class ClusterClock(NodeId self, TimeProvider? time, ILogger logg
     private int _changedTicks;
 
     /// <summary>
-    /// The cluster time in Unix milliseconds, which can step back. It is 0 until a member that is not the only voter
-    /// has heard from a peer. A peer reports its clock before it sends any Raft message.
+    /// The cluster time in Unix milliseconds; it can move backward. Unless this member is the only voter, the time is 0
+    /// until a peer has reported its clock. Peers do that before they send any Raft message.
     /// </summary>
     public long NowMs =>
         Volatile.Read(ref _offset) is var offset and not double.NaN ? Math.Max(0, (long)(MonotonicMs + offset)) : 0;
@@ -116,7 +116,8 @@ internal sealed class ClusterClock(NodeId self, TimeProvider? time, ILogger logg
                 }
             }
 
-            // If the thread is preempted between the reads, the previous offset is the better measurement.
+            // Read the monotonic clock before and after the wall clock, which gives a range for their offset. Keep the
+            // previous offset if it is in that range, so that preemption between the reads adds no error.
             var before = MonotonicMs;
             var wall = (time.GetUtcNow() - DateTimeOffset.UnixEpoch).TotalMilliseconds;
             _local = Math.Min(Math.Max(_local, wall - MonotonicMs), wall - before);

@@ -1,9 +1,9 @@
 namespace Quorate.Node;
 
 /// <summary>
-/// Explains why two members that were meant to bootstrap together have different cluster ids. A Hello carries neither
-/// the token nor the list, but every member id is a hash of the token and that member's entry, so one id that both
-/// sides derive alike shows that their tokens are equal.
+/// Explains why two members that were meant to bootstrap together have different cluster ids. The handshake carries
+/// neither the cluster token nor the member list. However, a member id is a hash of the token and the member's list
+/// entry, so if both sides derive the same id for a member, their tokens are equal.
 /// </summary>
 internal static class ClusterMismatch
 {
@@ -20,8 +20,8 @@ internal static class ClusterMismatch
         var both = $"\"{own.Name}\" and \"{other.Name}\"";
         if (MemberList.HaveSameList(own.ClusterId, other.ClusterId))
         {
-            // Equal member lists mean that at least one side was restored. The advice must be careful, because
-            // restoring it again would lose any writes that it has accepted since.
+            // The cluster ids differ although the member lists match, so at least one side was restored from a backup.
+            // Do not simply advise another restore, which would lose any writes that side has accepted since.
             return own.State == NodeState.FirstStart ? NotRestored(own, other)
                 : other.State == NodeState.FirstStart ? NotRestored(other, own)
                 : $"{both} were not restored from the same snapshot with the same flags. Check both with `quorate "

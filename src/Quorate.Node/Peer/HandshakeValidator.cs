@@ -100,7 +100,8 @@ internal static class HandshakeValidator
                 + "new member"),
             NodeState.Unconfigured => Refuse(RefusedBecause.Unconfigured, $"{own} is not a member of a cluster"),
 
-            // Members connect to a new one as soon as the change is in their log, and invite it once it is committed.
+            // Members dial a new node as soon as the change that adds it is in their log. They send an invitation only
+            // after that change is committed.
             NodeState.Alone or NodeState.Starting or NodeState.FirstStart
                 when !other.IsInvitation && other.ExpectedDirectory == own.DirectoryId =>
                 Refuse(RefusedBecause.Unconfigured, $"the change that adds {own} is not committed yet"),

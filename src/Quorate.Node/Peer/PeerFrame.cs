@@ -35,7 +35,7 @@ internal static class PeerFrame
     public const int CommandBytesMax = 64 * 1024 * 1024;
 
     /// <summary>
-    /// The largest command that fits in the 8 MiB frames of a member that does not announce large ones.
+    /// The largest command that can be sent to an older member, which accepts frames only up to 8 MiB.
     /// </summary>
     public const int SmallFrameCommandBytesMax = 7 * 1024 * 1024;
 
@@ -143,7 +143,8 @@ internal static class PeerFrame
     public static GroupId GroupOf(ReadOnlySpan<byte> body) =>
         new(BinaryPrimitives.ReadUInt32LittleEndian(body[GroupOffset..]));
 
-    // The kind and group are checked where they are used, because a newer member may have more of both.
+    // Validates the header except for the frame kind and group. Those are checked on delivery, because a newer member
+    // may use kinds and groups that this one does not know.
     private static string? JudgeHead(ReadOnlySpan<byte> body)
     {
         var version = KindOf(body) is >= PeerFrameKind.Hello and <= PeerFrameKind.Refuse

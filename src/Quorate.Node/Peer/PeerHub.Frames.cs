@@ -103,7 +103,7 @@ public sealed partial class PeerHub
         return true;
     }
 
-    // A newer member may use kinds of frames that we do not know. The link is still good for all others.
+    // Rejects one frame but keeps the link open, because a newer member may send frame kinds that we do not know.
     private void Answer(PeerSession session, in FrameRefusal refusal)
     {
         Metrics.FrameWasRefused(refusal.Why);

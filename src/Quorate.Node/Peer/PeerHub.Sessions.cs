@@ -232,7 +232,7 @@ public sealed partial class PeerHub
         }
     }
 
-    /// <summary>A peer says that another process runs as this member.</summary>
+    /// <summary>Handles a peer's warning that a second process is running with this member's identity.</summary>
     internal void OnTwinSeen(PeerSession session, in TwinSeen seen)
     {
         bool isNews;
@@ -282,8 +282,8 @@ public sealed partial class PeerHub
         }
     }
 
-    // Whether a rejection should be logged. One that concerns a member, not an address, is logged once across all
-    // connections.
+    // Whether a rejection should be logged. A rejection of the member itself, rather than of an address, is logged only
+    // once for all connections.
     private bool IsNews(PeerSession session, PeerLink? dialed, in HandshakeRejection refusal, bool byPeer)
     {
         if (refusal.IsOfMember && byPeer)
@@ -296,7 +296,7 @@ public sealed partial class PeerHub
             : _refusals.IsNews(session.Hello!.Member, session.Hello.DirectoryId, refusal.Because);
     }
 
-    // Warns the connected process of this member that a duplicate is running.
+    // After a duplicate process of a peer is rejected, warns the peer's connected process about the duplicate.
     private void SayTwin(PeerSession refused)
     {
         var buffer = new PeerBuffer();
@@ -329,7 +329,7 @@ public sealed partial class PeerHub
         }
     }
 
-    // True when this was the last link with the peer.
+    // Removes a closed session from its link. Returns true if it was the last connection to the peer.
     private bool Unlink(PeerLink link, PeerSession session, bool wasUp, bool refused)
     {
         var wasLinked = link.IsUp;

@@ -67,7 +67,9 @@ public sealed class PeerHubOptions
     /// <summary>Sent in the handshake to detect mismatched settings. Default 1000 ms.</summary>
     public TimeSpan ElectionTimeout { get; init; } = TimeSpan.FromMilliseconds(1000);
 
-    /// <summary>Longest pause between two dials; they start at one tick and double, with jitter. Default 100.</summary>
+    /// <summary>
+    /// The longest delay between two dials. The delay starts at one tick and doubles, with jitter. Default 100.
+    /// </summary>
     public int RedialTicksMax { get; init; } = 100;
 
     /// <summary>

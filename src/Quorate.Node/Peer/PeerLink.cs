@@ -81,7 +81,8 @@ internal sealed class PeerLink(NodeId id, PeerOutput output, RedialTimer redial,
     public int RemovedTicks { get; set; }
 
     /// <summary>
-    /// Whether the link has been up since the sink was last notified that the peer's process is gone.
+    /// Whether a refused connection should be reported as the peer's process having exited. Set when the link comes up,
+    /// and cleared by that report.
     /// </summary>
     public bool IsLossOpen { get; set; }
 
@@ -174,8 +175,8 @@ internal sealed class PeerLink(NodeId id, PeerOutput output, RedialTimer redial,
         NeedsSmallFrames = !hello.AcceptsLargeFrames;
         MetDirectory ??= hello.DirectoryId;
 
-        // The peer has restarted, so reset the backoff. If the new process dies, an election may have to wait until our
-        // next dial detects that.
+        // If the peer has restarted, reset the redial backoff. We detect a dead peer by dialing it, so a long backoff
+        // could delay an election if the peer dies again.
         if (hello.BootNonce != _metProcess)
         {
             _metProcess = hello.BootNonce;

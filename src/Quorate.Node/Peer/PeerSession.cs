@@ -23,8 +23,8 @@ internal sealed class PeerSession : IPeerConnectionHandler
     private int _silentTicks;
     private int _quietTicks;
 
-    // What the peer had reported as durable before our Hello was sent. Its Accept responds to that Hello, so it must
-    // not report less.
+    // The terms and indexes that the peer had reported as durable before we sent our Hello. The peer sends its Accept
+    // frame after that, so the values in the Accept must not be lower.
     private Promise[] _known = [];
 
     private PeerSession(PeerHub hub, PeerHubOptions options, NodeId dialed, string url)
@@ -203,7 +203,8 @@ internal sealed class PeerSession : IPeerConnectionHandler
         }
         else if (Hello!.FeatureLevel < _options.LevelInForce())
         {
-            // The cluster's feature level has passed the peer's. It learns that when its next handshake is rejected.
+            // Disconnect a peer that does not support the cluster's feature level. The peer learns the reason when its
+            // next handshake is rejected.
             End(
                 refused: false,
                 $"the peer supports feature level {Hello.FeatureLevel}, but the cluster uses a higher one");
@@ -369,7 +370,8 @@ internal sealed class PeerSession : IPeerConnectionHandler
         }
     }
 
-    // Echoes at most one probe per tick. A member whose ticks have stopped then sends nothing, and its links time out.
+    // Echoes at most one probe per tick. This way a member that has stopped ticking also stops echoing, so that its
+    // peers time out their links to it.
     private void OnProbe(RoundTripProbe probe)
     {
         if (!probe.IsEcho && !_hasEchoed)
@@ -510,7 +512,7 @@ internal sealed class PeerSession : IPeerConnectionHandler
         _hub.OnEnded(this, wasUp, refused, why);
     }
 
-    // A session that has ended stays so, whichever thread ended it.
+    // Moves the session to a new phase. Returns false if any thread has already ended the session.
     private bool TryEnter(Phase phase)
     {
         lock (_gate)

@@ -2,7 +2,7 @@ using System.Text.Unicode;
 
 namespace Quorate.Node;
 
-/// <summary>Fits a message for people into a string field of a peer frame.</summary>
+/// <summary>Fits a human-readable message into a string field of a peer frame.</summary>
 internal static class PeerText
 {
     private const string Ellipsis = "...";

@@ -11,9 +11,9 @@ namespace Quorate.Node;
 internal readonly record struct Promise(GroupId Group, EntryId Durable);
 
 /// <summary>
-/// The highest term and index that a member has reported as durable, per group. Its disk never falls below them: terms
-/// never decrease, and acknowledged entries are not removed within a term. So a member that later reports less has lost
-/// data. Thread-safe.
+/// The highest term and index that a member has reported as durable, per group. The values on its disk can never be
+/// lower: terms never decrease, and acknowledged entries are not removed within a term. So a member that later reports
+/// less has lost data. Thread-safe.
 /// </summary>
 internal sealed class Promises
 {

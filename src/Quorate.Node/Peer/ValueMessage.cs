@@ -7,7 +7,7 @@ namespace Quorate.Node;
 /// <param name="Copies">One for each id in a response; null in a request.</param>
 internal sealed record ValueMessage(ValueId[] Ids, ValueCopy[]? Copies = null)
 {
-    /// <summary>The feature level that a peer must support to be asked.</summary>
+    /// <summary>The feature level that a peer must support to receive these requests.</summary>
     public const uint Level = 6;
 
     /// <summary>The most values in one message.</summary>

@@ -28,7 +28,8 @@ public static class BackupRestore
         using var machine = state.LoadWithoutValues();
         var (identity, members) = NodeStarter.NewCluster(member, random);
 
-        // The token is not recorded, so that the member starts with its usual flags whichever token the restore had.
+        // Do not record the cluster token, so that the member can start with its usual flags even if the restore used a
+        // different token.
         identity = identity with { Cluster = MemberList.WithState(identity.Cluster, state), Token = "" };
         var start = SnapshotStart.Of(machine, NodeStarter.FirstId, NodeStarter.FirstConfig(members), note: null, state);
         DataDirectory.Create(files, member.DataDirectory, identity, start).Dispose();

@@ -51,7 +51,7 @@ public sealed class DirectorySurvey
     /// <summary>The last entry that the member knows to be committed.</summary>
     public EntryId Committed { get; }
 
-    /// <summary>The snapshots, newest first. The newest is verified as at startup, which excludes its values.</summary>
+    /// <summary>The snapshots, newest first. As at startup, the newest is verified except for its values.</summary>
     public IReadOnlyList<SnapshotMetadata> Snapshots { get; }
 
     /// <summary>The configuration in effect at <see cref="Last"/>, and its log index.</summary>
@@ -64,7 +64,7 @@ public sealed class DirectorySurvey
     public IReadOnlyList<string> Warnings { get; private init; } = [];
 
     /// <summary>
-    /// The last entry that the member may have acknowledged before it lost its log; zero if it never did.
+    /// The last entry that the member may have acknowledged before it lost its log; zero if it never lost its log.
     /// </summary>
     internal EntryId LastHeld { get; }
 
@@ -93,8 +93,8 @@ public sealed class DirectorySurvey
             RequireNoGap(log, newest?.Metadata, snapshots, directory);
         }
 
-        // If the log does not hold a snapshot's last entry, the snapshot was received and the process exited before its
-        // marker was written. As at startup, it replaces the log.
+        // If the log lacks the newest snapshot's last entry, the snapshot came from a leader and the process exited
+        // before recording it in the WAL. As at startup, the snapshot then replaces the log.
         var list = snapshots.List();
         var isLogVoid = list.Count > 0 && !Holds(log.Before, log.Entries, list[0].Last);
         var warnings = facts.Concat(snapshots.TakeFacts())

@@ -60,7 +60,7 @@ public static class QuorumRecovery
         return new RecoveredCluster(identity, machine.CurrentRevision, machine.Stats.Keys);
     }
 
-    // The new configuration follows the last entry, in a term that this member has not seen.
+    // Returns the id for the new configuration entry: the next index, in a term higher than any this member has seen.
     private static EntryId EntryBehind(DirectorySurvey own) =>
         new((own.HardState.Term > own.Last.Term ? own.HardState.Term : own.Last.Term).Next, own.Last.Index.Next);
 

@@ -64,8 +64,8 @@ public sealed class RecoveryPlan
 
         RequireFurthest(own, [own, .. others]);
 
-        // A sole voter needs no recovery. The exception is a member that is catching up after losing its log, which may
-        // only have reached an old single-voter configuration.
+        // A sole voter needs no recovery, unless it is still catching up after losing its log. In that case its
+        // single-voter configuration may be an outdated one.
         var config = own.Config.Config;
         Require(
             config.IsJoint || config.Voters is not [var only] || only != own.Identity.Member || own.LastHeld > own.Last,
@@ -149,8 +149,8 @@ public sealed class RecoveryPlan
             || _all.Any(other => other.Peers.Any(note => note.Member == member && note.Directory != directory));
     }
 
-    // A majority proves that nothing is lost for the same reason as in an election: each of its members would vote for
-    // the log being recovered. Returns why this directory's vote cannot be counted, or null.
+    // Returns why a directory cannot count toward the majority, or null if it can. As in an election, no committed
+    // entry is lost if a majority of the members would vote for the log being recovered.
     private string? FindDistrust(DirectorySurvey survey)
     {
         var (path, name) = (survey.Path, survey.Identity.Name);
@@ -159,8 +159,9 @@ public sealed class RecoveryPlan
             return $"{path} is not the data directory that the cluster recorded for \"{name}\" and may have been wiped";
         }
 
-        // A torn last write may really be an acknowledged write that was damaged later. Its term is at most the
-        // directory's, so it matters only if that is not older than the last term of the log being recovered.
+        // What looks like a torn last write may be an acknowledged write that was damaged later. That write cannot be
+        // from a term after the directory's current term, so it is harmless if the log being recovered ends in a later
+        // term.
         var reason = survey switch
         {
             _ when survey.LastHeld > Own.Last =>
@@ -178,8 +179,9 @@ public sealed class RecoveryPlan
         return reason is null ? null : $"{reason}; it does not count towards the majority";
     }
 
-    // Repeating a bootstrap or a restore gives a new directory the same cluster and member ids. Only a directory that
-    // took part in the cluster can confirm that it is the original.
+    // Whether this directory may have been wiped and then bootstrapped or restored again, which yields the same cluster
+    // and member ids. Only a directory that took part in the cluster can rule that out, by having recorded this one's
+    // id.
     private bool IsUnconfirmedBootstrap(DirectorySurvey survey)
     {
         var self = new PeerNote(survey.Identity.Member, survey.Identity.Directory);
@@ -188,7 +190,7 @@ public sealed class RecoveryPlan
             && !_all.Any(other => other.Last > NodeStarter.FirstId && other.Peers.Contains(self));
     }
 
-    // Whether a member lacks the committed entry although it has not lost any data that we know of.
+    // Whether a member lacks the last known committed entry, and no known data loss explains that.
     private bool LacksCommitted(NodeId member)
     {
         var copies = _all.Where(survey => survey.Identity.Member == member && !IsStranger(survey)).ToList();
@@ -196,7 +198,8 @@ public sealed class RecoveryPlan
             !survey.HoldsCommitted(KnownCommitted) && survey.LastHeld < KnownCommitted && !survey.HasTornTail);
     }
 
-    // An entry that was committed under the current configuration was stored by a majority of its voters.
+    // A majority of the voters must have stored an entry that was committed under the current configuration. Returns
+    // true if too many directories lack the entry for that to hold, which means that some may be old copies.
     private bool TooManyLackCommitted()
     {
         var voters = Own.Config.Config.Voters.ToArray();

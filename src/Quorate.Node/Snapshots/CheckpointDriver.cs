@@ -19,8 +19,8 @@ internal sealed class CheckpointDriver(
     SnapshotCoordinator snapshots,
     Action? trimMemory)
 {
-    // With this many segments' worth of values in memory, apply waits for the checkpoint that is in progress. When
-    // memory is low, one is enough, because the checkpoint keeps compacted records from being freed.
+    // Apply waits for the running checkpoint once this many segments' worth of values are in memory. When memory is
+    // low, the limit is one segment, because the checkpoint keeps compacted records from being freed.
     private const int ThrottleSegments = 4;
 
     // An idle member takes a checkpoint once 1/IdleShare of a segment is unsaved, so a restart has little to replay.

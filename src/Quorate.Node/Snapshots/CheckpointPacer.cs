@@ -8,16 +8,16 @@ namespace Quorate.Node;
 /// <param name="segmentBytes">The size of a segment.</param>
 internal sealed class CheckpointPacer(MemberOptions options, int segmentBytes)
 {
-    // The size ratio between normal and slow steps, and between unpaced and normal steps.
+    // A slow step is this many times smaller than a normal step, and a full-speed step is this many times larger.
     private const int Gear = 4;
 
     // With this many segments' worth of values in memory, the checkpoint is written at full speed.
     private const int UnpacedSegments = 2;
 
-    // A checkpoint may have to rewrite two bytes for each new one that it writes.
+    // For each new byte, a checkpoint may have to write three: the byte itself, and two old bytes that it rewrites.
     private const int WrittenPerArrived = 3;
 
-    // Slowing down a checkpoint that is over in a few ticks would gain nothing.
+    // A checkpoint smaller than this is not slowed down, because it finishes within a few ticks anyway.
     private const long GentleFromBytes = 1 << 20;
 
     private long _allowance;

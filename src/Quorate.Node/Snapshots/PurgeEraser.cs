@@ -89,8 +89,8 @@ internal sealed class PurgeEraser(CheckpointStore store, StateInUse state, Wal w
         }
         catch (StorageException)
         {
-            // If the disk is full or failing, the next checkpoint reports it. Otherwise this step is retried after that
-            // checkpoint.
+            // Ignore the error and retry after the next checkpoint. If the disk is full or failing, that checkpoint
+            // reports it.
             _clean = null;
         }
     }

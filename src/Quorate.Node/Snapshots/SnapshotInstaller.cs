@@ -11,9 +11,11 @@ internal sealed class SnapshotInstaller : IDisposable
     private readonly StateLoader? _whole;
     private readonly IEnumerator<long>? _pieces;
 
-    /// <param name="stored">The snapshot, which this owns from now on.</param>
+    /// <param name="stored">The snapshot, which the installer takes ownership of.</param>
     /// <param name="options">The settings of the state machine.</param>
-    /// <param name="stepBytes">How much of a whole state to load in a step. A checkpoint loads a segment.</param>
+    /// <param name="stepBytes">
+    /// The bytes to load per step from a single-file snapshot. A checkpoint is loaded one segment per step.
+    /// </param>
     public SnapshotInstaller(StoredState stored, StateMachineOptions options, int stepBytes)
     {
         _stored = stored;
@@ -31,7 +33,7 @@ internal sealed class SnapshotInstaller : IDisposable
     /// <summary>What is being loaded.</summary>
     public SnapshotMetadata Metadata => _stored.Metadata;
 
-    /// <summary>How many bytes it has read, and how many there are.</summary>
+    /// <summary>The bytes that have been read so far, and the total to read.</summary>
     public (long Done, long Total) Progress => _checkpoint is null
         ? (_pieces!.Current, _stored.Whole!.ContentLength)
         : (_checkpoint.LoadedBytes, _checkpoint.TotalBytes);

@@ -78,8 +78,7 @@ internal sealed class SnapshotReceiver(
         }
         catch (StateFormatException unknown)
         {
-            // This is detected before the snapshot is recorded in the log: one that cannot be loaded must not replace
-            // the state.
+            // Reject a snapshot that cannot be loaded now, before it is recorded in the log and replaces the state.
             facts.SnapshotRefused(_metadata!, unknown);
             Reject(chunk);
         }

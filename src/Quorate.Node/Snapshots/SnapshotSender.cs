@@ -32,7 +32,8 @@ internal sealed class SnapshotSender(
         switch (ack.Status)
         {
             case SnapshotAckStatus.Continue when (long)ack.Offset < transfer?.Acknowledged:
-                // The peer has restarted, or given up. It is offered the newest snapshot.
+                // The offset went backward, so the peer has restarted or abandoned the transfer. End the transfer; the
+                // leader then offers its newest snapshot.
                 End(transfer, succeeded: false);
                 break;
             case SnapshotAckStatus.Continue when transfer is not null:
@@ -89,8 +90,8 @@ internal sealed class SnapshotSender(
 
             End(transfer, succeeded: false);
 
-            // Request a new checkpoint unless a segment is damaged. In that case the repairer requests one when it can
-            // help.
+            // Request a new checkpoint unless a segment is damaged. In that case the repairer requests one as soon as a
+            // checkpoint can fix the damage.
             if (!store.Segments.Damaged.Any(file => file.Path == fault.Path))
             {
                 damaged();
@@ -121,7 +122,7 @@ internal sealed class SnapshotSender(
         var read = source.Read(transfer.Sent, transfer.Acknowledged, _chunk);
         if (read == 0)
         {
-            // This member is causing the delay, so it does not count toward the peer's timeout.
+            // The next chunk is not ready yet. That delay is ours, so it does not count toward the peer's timeout.
             transfer.QuietTicks = transfer.Sent == transfer.Acknowledged ? 0 : transfer.QuietTicks;
             return;
         }

@@ -5,10 +5,10 @@ using Quorate.Raft;
 namespace Quorate.Node;
 
 /// <summary>
-/// The bytes of a snapshot for one peer. A checkpoint is converted as it is sent, so this keeps what the peer has not
-/// acknowledged, to send it again after a broken connection.
+/// Supplies the bytes of a snapshot for one peer. They are generated from the checkpoint during the transfer, so
+/// unacknowledged bytes are buffered in case they must be resent after a broken connection.
 /// </summary>
-/// <param name="stored">The snapshot, which this owns from now on.</param>
+/// <param name="stored">The snapshot, which this object takes ownership of.</param>
 /// <param name="stepBytes">About how many bytes one call converts.</param>
 internal sealed class SnapshotSource(StoredState stored, int stepBytes) : IBufferWriter<byte>, IDisposable
 {

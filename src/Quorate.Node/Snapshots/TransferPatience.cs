@@ -1,6 +1,9 @@
 namespace Quorate.Node;
 
-/// <summary>The timeout of a stalled snapshot transfer. It grows with the progress that aborting would lose.</summary>
+/// <summary>
+/// Computes the timeout of a stalled snapshot transfer. The timeout grows with the bytes already transferred, because
+/// aborting would waste them.
+/// </summary>
 internal static class TransferPatience
 {
     private const long BytesPerElection = 4 * 1024 * 1024;

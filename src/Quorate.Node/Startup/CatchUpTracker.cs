@@ -6,7 +6,7 @@ namespace Quorate.Node;
 
 /// <summary>Decides whether a member has caught up; see docs/adr/0038-when-a-member-serves.md. Thread-safe.</summary>
 /// <param name="state">The member's state.</param>
-/// <param name="atStartup">Its core before the first input.</param>
+/// <param name="atStartup">The Raft status at startup, before any input was processed.</param>
 /// <param name="lastHeld">See <see cref="RecoveredGroup.LastHeld"/>.</param>
 /// <param name="lastAuthChange">See <see cref="FindLastAuthChange"/>.</param>
 internal sealed class CatchUpTracker(StateInUse state, RaftStatus atStartup, EntryId lastHeld, EntryId lastAuthChange)
@@ -68,9 +68,9 @@ internal sealed class CatchUpTracker(StateInUse state, RaftStatus atStartup, Ent
         }
     }
 
-    // Entry ids compare by term first, so apply also gets past an entry that a later leader has discarded. Joining ends
-    // when the member's own name is in the state: the member proposes that entry itself, so it follows everything that
-    // was committed before the member reached a leader.
+    // Entry ids compare by term first, so an awaited entry that a later leader discarded does not block catch-up. A
+    // member has finished joining once its own name is in the state. It proposes that entry itself, so the entry
+    // follows everything that was committed before the member reached a leader.
     private CatchUp Compute(StoreRoot root)
     {
         var applied = new EntryId(new Term(root.Applied.Term), new LogIndex(root.Applied.Index));

@@ -110,8 +110,8 @@ internal static class NodeStarter
         return (lone, [new MemberInfo(lone.Member, lone.Name, urls) { Directory = directory }]);
     }
 
-    // Lets a corrected token or list take effect. The directory keeps its id: if the flags are changed back, it is
-    // again the member that its peers may have met, with the same log, term and vote.
+    // Repeats an unfinished bootstrap if the cluster token or member list was changed. The directory keeps its id: if
+    // the flags are changed back, peers that have met this member still recognize it, with the same log, term and vote.
     private static void BootstrapAgainIfUnused(MemberOptions options, MemberSeams seams, DataDirectory directory)
     {
         var old = directory.Identity;
@@ -190,8 +190,9 @@ internal static class NodeStarter
         var logger = seams.Loggers.CreateLogger("Quorate.Node");
         if (identity.Token.Length == 0)
         {
-            // Warn a sole voter that was not bootstrapped from a member list: nodes that were each started or restored
-            // alone are separate clusters. A member of a larger cluster has joined it or was restored with it.
+            // This directory was not bootstrapped from a member list, so the list is ignored. Warn a sole voter,
+            // because nodes that were each started or restored alone are separate clusters. A member of a larger
+            // cluster needs no warning: it has joined that cluster or was restored with it.
             var group = recovered.First;
             var config = group.Log.Recovered.Configs is [.., var last] ? last.Config : group.Snapshot?.Config;
             if (config is { Voters.Length: 1 } && config.IsVoter(identity.Member))
@@ -293,7 +294,7 @@ internal static class NodeStarter
     internal static ClusterConfig FirstConfig(IReadOnlyList<MemberInfo> members) =>
         new(members.Select(member => member.Id), attachment: new Roster(members, []).ToBytes());
 
-    // The first entry, 1@1, is the configuration: the same bytes on every member of the list.
+    // Builds the first log entry (index 1, term 1): the configuration, which is identical on all initial members.
     internal static WalBatch FirstEntry(IReadOnlyList<MemberInfo> members)
     {
         var payload = FirstConfig(members).ToBytes();

@@ -12,9 +12,9 @@ namespace Quorate.Node;
 internal sealed class StateRecovery(CheckpointStore store, int stepBytes, Action<long, long>? progress = null)
 {
     /// <summary>
-    /// Replaces the newest snapshot by a checkpoint, if it is a whole state from a format before 4. The root takes the
-    /// old file's place in one rename, so a crash leaves one or the other. A failure changes nothing: the old file can
-    /// still be loaded, with its values in memory.
+    /// If the newest snapshot is a single file from before directory format 4, converts it to a checkpoint. The
+    /// checkpoint's root file replaces the old file in one rename, so a crash leaves one or the other. A failure
+    /// changes nothing: the old file can still be loaded, with its values in memory.
     /// </summary>
     public void Migrate(ILogger logger)
     {

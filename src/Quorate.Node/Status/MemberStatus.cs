@@ -54,7 +54,9 @@ public sealed record MemberStatus
     /// <summary>The pins and reservations of open transactions.</summary>
     public ClaimTable Claims { get; init; } = ClaimTable.Empty;
 
-    /// <summary>The alarms that are raised. A corrupt member, which applies nothing, adds its own.</summary>
+    /// <summary>
+    /// The active alarms. A corrupt member cannot apply entries, so it adds its own alarm to this list locally.
+    /// </summary>
     public IReadOnlyList<Alarm> Alarms { get; init; } = [];
 
     /// <summary>Why this member's state is considered corrupt, or null if it is not.</summary>
@@ -115,7 +117,7 @@ public sealed record MemberStatus
 
     /// <summary>
     /// Whether so many voters reject this member's handshake that it cannot be part of a quorum. A directory mismatch
-    /// counts only during bootstrap: at a member with data, it means that the other side was wiped.
+    /// counts only during bootstrap: once this member has data, a mismatch means that the peer was wiped.
     /// </summary>
     internal bool IsRejected
     {

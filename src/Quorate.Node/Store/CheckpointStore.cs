@@ -19,7 +19,7 @@ internal sealed class CheckpointStore
     private const int FreedBytesPerTick = 2 * 1024 * 1024;
     private const int PacedFilesMax = 256;
 
-    // Keeps a segment from being taken for garbage between reading a root and opening its files.
+    // Prevents a segment from being deleted as garbage after a checkpoint's root is read but before its files are open.
     private readonly Lock _gate = new();
     private readonly Queue<ulong> _garbage = new();
     private long _changes = 1;

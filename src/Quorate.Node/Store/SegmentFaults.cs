@@ -37,8 +37,8 @@ internal sealed class SegmentFaults(ulong id, string path)
     }
 
     /// <summary>
-    /// The worst known damage. A missing value prevents rewriting the file, unless no member has that value and a
-    /// damaged index requires the rewrite.
+    /// The worst known damage. A value without an intact copy normally prevents rewriting the file. The exception is
+    /// when the index is damaged too, which requires a rewrite, and no member has the value.
     /// </summary>
     public SegmentDamage Damage
     {

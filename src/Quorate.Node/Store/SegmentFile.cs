@@ -4,7 +4,9 @@ using Quorate.Storage;
 
 namespace Quorate.Node;
 
-/// <summary>An open segment file, shared by all its users. The <see cref="SegmentStore"/> counts them.</summary>
+/// <summary>
+/// An open segment file, shared by all its users. The <see cref="SegmentStore"/> keeps the reference count.
+/// </summary>
 internal sealed partial class SegmentFile(SegmentStore store, ulong id, IFile file) : ISegmentFile
 {
     private const int VerifyBytes = 64 * 1024;
@@ -67,7 +69,7 @@ internal sealed partial class SegmentFile(SegmentStore store, ulong id, IFile fi
         }
         catch (ReopenException fault)
         {
-            // The process may be out of descriptors, which is not damage.
+            // Fail this read without marking the file as damaged: the process may just be out of file descriptors.
             throw new DamageException(file.Path, offset, $"it cannot be opened ({fault.Message})", fault);
         }
         catch (StorageException)
@@ -80,7 +82,7 @@ internal sealed partial class SegmentFile(SegmentStore store, ulong id, IFile fi
     public bool TryReadResident(long offset, Span<byte> target) =>
         file is IResidentFile resident && resident.TryReadResident(offset, target);
 
-    /// <summary>Ends one use. The last one closes the file.</summary>
+    /// <summary>Releases one reference. Releasing the last one closes the file.</summary>
     public void Dispose()
     {
         if (store.Release(this))

@@ -77,7 +77,7 @@ internal sealed class SegmentStore : IRecordStore
         }
     }
 
-    /// <summary>Uses a file again if it is open; otherwise returns null.</summary>
+    /// <summary>Returns another reference to a file if it is open; otherwise returns null.</summary>
     public ISegmentFile? TryShare(ulong id)
     {
         lock (_gate)
@@ -91,7 +91,10 @@ internal sealed class SegmentStore : IRecordStore
         }
     }
 
-    /// <summary>Reports an open file that was deleted. It can still be read, so it is rewritten.</summary>
+    /// <summary>
+    /// Reports damage if an open file has been deleted from disk. The open handle is still readable, so the data is
+    /// then rewritten to a new file.
+    /// </summary>
     public void CheckExists(ISegmentFile file)
     {
         if (!_directory.Files.FileExists(PathOf(file.Id)))
@@ -117,7 +120,10 @@ internal sealed class SegmentStore : IRecordStore
     /// <summary>Deletes a file that nothing has open and no checkpoint lists.</summary>
     public void Delete(ulong id) => _directory.Files.Delete(PathOf(id));
 
-    /// <summary>Cuts the end off a file that is to be deleted. Returns false if it is no longer than that.</summary>
+    /// <summary>
+    /// Removes the given number of bytes from the end of a file that is being deleted. Returns false, and changes
+    /// nothing, if no bytes would remain.
+    /// </summary>
     public bool TryShorten(ulong id, int bytes)
     {
         using var file = _directory.Files.Open(PathOf(id), writable: true);
@@ -130,7 +136,7 @@ internal sealed class SegmentStore : IRecordStore
         return length > 0;
     }
 
-    /// <summary>Ends one use of a file, and returns whether it was the last.</summary>
+    /// <summary>Releases one reference to a file, and returns whether it was the last.</summary>
     public bool Release(SegmentFile file)
     {
         lock (_gate)
@@ -153,7 +159,7 @@ internal sealed class SegmentStore : IRecordStore
         }
     }
 
-    /// <summary>Records new damage in a file, and logs the fact if there is one.</summary>
+    /// <summary>Records new damage in a file, and logs the given event unless it is null.</summary>
     public void Report(SegmentFaults file, StorageFact.SegmentDamaged? fact)
     {
         if (fact is not null)

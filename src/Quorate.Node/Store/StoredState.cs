@@ -36,7 +36,9 @@ internal sealed record StoredState(SnapshotMetadata Metadata, Checkpoint? Checkp
         }
     }
 
-    /// <summary>Passes the content of a whole state on, in order, and verifies the file at the end.</summary>
+    /// <summary>
+    /// Passes the content of a single-file snapshot to the callback, in order, and then verifies the file.
+    /// </summary>
     /// <returns>How many bytes have been passed on, after each piece.</returns>
     public IEnumerable<long> ReadWhole(Action<ReadOnlySpan<byte>> feed, int stepBytes)
     {
@@ -69,8 +71,8 @@ internal sealed record StoredState(SnapshotMetadata Metadata, Checkpoint? Checkp
         return root;
     }
 
-    // A misplaced block from another snapshot has a valid checksum, so only the footer can distinguish such damage from
-    // an unknown format.
+    // If parsing fails, verify the whole file before reporting an unknown format. The cause may be a misplaced block
+    // from another snapshot: its own checksum is valid, so only the file's footer reveals the damage.
     private static void Verified(SnapshotReader reader, Action parse)
     {
         try

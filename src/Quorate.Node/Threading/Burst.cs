@@ -46,7 +46,9 @@ public readonly ref struct Burst : IDisposable
         }
     }
 
-    /// <summary>Removes a deferred turn of the node loop from this burst. The caller must have it executed.</summary>
+    /// <summary>
+    /// Removes and returns the node loop's deferred work item, if any. The caller must ensure that it runs.
+    /// </summary>
     internal IThreadPoolWorkItem? TakeTurn()
     {
         IThreadPoolWorkItem? turn = null;

@@ -165,8 +165,8 @@ internal sealed class LogWriter : ILogDiskListener, IDisposable
     {
         if (_stalled is { } stalled)
         {
-            // Reject proposals only if entries are waiting, not for a stalled seal (the empty frame that an idle log
-            // writes). A leader transfers leadership only when a real write is overdue.
+            // Reject proposals only if real writes are waiting for space. A stalled seal (the empty frame that an idle
+            // log writes) does not count, because a leader transfers leadership only when a real write is overdue.
             _noRoom = _groups.Exists(static group => group.HasWrites);
             if (++_stalledTicks == RetryTicks)
             {

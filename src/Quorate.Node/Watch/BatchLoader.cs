@@ -34,7 +34,7 @@ internal sealed class BatchLoader(Action<PendingBatch> loaded)
         Signal?.Invoke();
     }
 
-    /// <summary>Ends one use of a view, and disposes it if that was the last.</summary>
+    /// <summary>Releases one reference to a view, and disposes the view if that was the last.</summary>
     public void Release(ReadView view)
     {
         lock (_gate)

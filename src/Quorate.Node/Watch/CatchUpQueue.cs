@@ -1,8 +1,8 @@
 namespace Quorate.Node;
 
 /// <summary>
-/// The watchers that wait to catch up. Owners take turns, and so do the watchers of one owner. A blocked owner costs
-/// nothing, however many watchers it has.
+/// Queues the watchers that need to catch up. It serves their owners (watch streams) round-robin, and likewise the
+/// watchers within each owner. A blocked owner costs nothing, however many watchers it has.
 /// </summary>
 internal sealed class CatchUpQueue
 {
@@ -69,7 +69,9 @@ internal sealed class OwnerState
     /// <summary>How many watchers the owner has. Guarded by the hub's lock.</summary>
     public int Watchers { get; set; }
 
-    /// <summary>The pump step that will register its newest watcher. Guarded by the hub's lock.</summary>
+    /// <summary>
+    /// The number of the hub's step that will register this owner's newest watcher. Guarded by the hub's lock.
+    /// </summary>
     public long NewestJoinsIn { get; set; }
 
     /// <summary>How many of its watchers are behind.</summary>

@@ -23,7 +23,7 @@ internal sealed class EventCollector(int bytesMax)
     /// <summary>The units of work in one step. A unit is one record, or one event for one watcher.</summary>
     public int WorkMax { get; } = Math.Clamp(bytesMax / BytesPerUnit, 16, 16_384);
 
-    /// <summary>Reads once for all watchers of an index.</summary>
+    /// <summary>Reads the changes once, and collects events for all of the given watchers.</summary>
     /// <param name="changes">The changes to read.</param>
     /// <param name="last">The last revision to read.</param>
     /// <param name="watchers">The watchers.</param>
@@ -69,7 +69,7 @@ internal sealed class EventCollector(int bytesMax)
         return last + 1;
     }
 
-    /// <summary>Reads for one watcher.</summary>
+    /// <summary>Reads the changes and collects events for a single watcher.</summary>
     /// <param name="changes">The changes to read.</param>
     /// <param name="last">The last revision to read.</param>
     /// <param name="watcher">The watcher. It is marked as sparse if too few changes are in its range.</param>

@@ -23,7 +23,10 @@ internal sealed class PendingBatch(Watcher watcher, List<WatchEvent> events, lon
     /// <summary>Roughly how much memory the events take once they are loaded.</summary>
     public long Bytes { get; } = events.Sum(change => change.SizeFor(watcher));
 
-    /// <summary>Whether its owner's other watchers wait for it before they continue to catch up.</summary>
+    /// <summary>
+    /// Whether this batch is for a watcher that is catching up alone. The owner's other lagging watchers wait until the
+    /// batch is loaded.
+    /// </summary>
     public bool IsCatchUp { get; } = watcher.Index is null;
 
     /// <summary>Whether the batch is ready for delivery. Only the hub's pump uses this.</summary>

@@ -21,7 +21,10 @@ internal sealed class RetainedHistory(Action<ReadView> release)
     /// <summary>Takes ownership of a view that is newer than the others.</summary>
     public void Add(ReadView view, long expiresAt) => _views.Enqueue((view, expiresAt));
 
-    /// <summary>The view in which to read from a revision on, and its oldest revision; null if that is gone.</summary>
+    /// <summary>
+    /// Finds a view that has the history from the given revision on. Returns the view and its oldest revision, or null
+    /// if that history is no longer available.
+    /// </summary>
     public (ReadView View, long Oldest)? Find(ReadView latest, long from)
     {
         var compact = latest.CompactRevision.Value;

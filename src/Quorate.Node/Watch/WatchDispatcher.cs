@@ -25,7 +25,8 @@ internal sealed class WatchDispatcher(int batchBytesMax, Action<Watcher> remove,
     // The most revisions in one batch, as in etcd.
     private const int BatchRevisionsMax = 1000;
 
-    // With more retained views than this, lagging watchers no longer keep the oldest one open. Synced watchers do.
+    // Above this many retained views, the oldest is released even if a lagging watcher needs it. It stays open only if
+    // the synced watchers need it.
     private const int RetainedViewsMax = 64;
 
     // The number of pending batches is limited, because each may keep a read view open.
@@ -70,7 +71,7 @@ internal sealed class WatchDispatcher(int batchBytesMax, Action<Watcher> remove,
         SetBehind(watcher, isBehind: false);
     }
 
-    /// <summary>The loader has finished a batch. Delivers those of its watcher that are ready, in order.</summary>
+    /// <summary>Called when the loader has finished a batch. Delivers that watcher's ready batches, in order.</summary>
     public void OnLoaded(PendingBatch loaded)
     {
         var watcher = loaded.Watcher;
@@ -278,7 +279,8 @@ internal sealed class WatchDispatcher(int batchBytesMax, Action<Watcher> remove,
 
     private ChangeReader? ReadThroughIndex(Watcher watcher, ReadView view, ref int budget)
     {
-        // A watcher of the same range is in a shared scan, so the range is known to be too large for the index.
+        // If a watcher of the same range is in a shared scan, the range is already known to have too many keys to read
+        // through the key index.
         var query = watcher.Query;
         if (_scan.Watchers.Contains(query) || _nextScan.Watchers.Contains(query))
         {
@@ -304,8 +306,8 @@ internal sealed class WatchDispatcher(int batchBytesMax, Action<Watcher> remove,
         _nextScan.Watchers.Add(watcher);
     }
 
-    // Offers the collected events, which cover everything before the given revision. After false, the watcher's
-    // position is the first revision that its owner did not accept.
+    // Offers the collected events, which cover everything before the given revision. If this returns false, the
+    // watcher's position is the first revision that its owner did not accept.
     private bool TryDeliver(Watcher watcher, List<WatchEvent>? events, long next)
     {
         if (watcher.Failure is not null)
@@ -334,7 +336,8 @@ internal sealed class WatchDispatcher(int batchBytesMax, Action<Watcher> remove,
     {
         lock (watcher.Gate)
         {
-            // A watcher that has overflowed is passed to its owner even if that is full, so that the owner cancels it.
+            // Offer an overflowed watcher's events even if the owner's buffer is full, so that the owner can cancel
+            // that watcher.
             return !watcher.IsActive
                 || ((!watcher.OwnerState.IsBlocked || watcher.HasOverflowed)
                     && watcher.Owner.TryTake(watcher, batch, upTo));
@@ -362,7 +365,7 @@ internal sealed class WatchDispatcher(int batchBytesMax, Action<Watcher> remove,
         return events.Count;
     }
 
-    // Adds a watcher that is in no group and no queue to the one for its position.
+    // Adds an unassigned watcher to the synced group if it is up to date, and otherwise to the catch-up queue.
     private void Place(Watcher watcher)
     {
         var isCurrent = watcher.Next >= _synced.Next;

@@ -48,8 +48,8 @@ public sealed class WatchEvent
     private long SizeWithoutBefore { get; }
 
     /// <summary>Returns the encoded event. It is encoded for the first watcher, and shared with the others.</summary>
-    /// <param name="withBefore">Whether they include the previous version.</param>
-    /// <param name="encode">Encodes them; the same function for every caller.</param>
+    /// <param name="withBefore">Whether to include the previous version.</param>
+    /// <param name="encode">Encodes the event. Every caller must pass the same function.</param>
     public byte[] EncodeOnce(bool withBefore, Func<WatchEvent, bool, byte[]> encode) =>
         withBefore ? _encodedWithBefore ??= encode(this, true) : _encoded ??= encode(this, false);
 
@@ -60,7 +60,9 @@ public sealed class WatchEvent
     internal bool IsColdFor(Watcher watcher) =>
         _cold is not null || (_coldBefore is not null && watcher.Query.WithBefore);
 
-    /// <summary>Reads the values that a watcher needs from disk. Any thread, while the view is open.</summary>
+    /// <summary>
+    /// Reads the values that a watcher needs from disk. Any thread may call this while the event's read view is open.
+    /// </summary>
     internal void LoadFor(Watcher watcher)
     {
         if (_cold is { } cold)

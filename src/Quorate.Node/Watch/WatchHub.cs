@@ -18,7 +18,8 @@ public sealed class WatchHub
     // A safety limit on retained views. It is reached only if the pump has stopped running.
     private const int RetainedViewsMax = 1024;
 
-    // How many progress requests may wait for one batch. Others get no response, as for a watcher that is behind.
+    // How many progress requests may wait for one batch. Further requests get no response, just as when a watcher is
+    // behind.
     private const int DeferredQuestionsMax = 16;
 
     private readonly Lock _gate = new();
@@ -68,7 +69,10 @@ public sealed class WatchHub
     /// </summary>
     internal int GraceTicks { get; init; }
 
-    /// <summary>Reads values from disk. If it has no signal, <see cref="Pump"/> runs it between its steps.</summary>
+    /// <summary>
+    /// Reads values from disk. If the loader has no callback to wake a reader thread, <see cref="Pump"/> runs the
+    /// loader between its own steps.
+    /// </summary>
     internal BatchLoader Loader { get; }
 
     /// <summary>How many watchers there are, and how many of them are catching up.</summary>
@@ -190,7 +194,7 @@ public sealed class WatchHub
             ReleaseIfClosed();
         }
 
-        // Cancel asynchronously, or the waiting calls would continue on this thread.
+        // Cancel asynchronously. Otherwise the waiting calls would continue on this thread.
         _ = _ended.CancelAsync();
     }
 
@@ -342,8 +346,8 @@ public sealed class WatchHub
         }
     }
 
-    // Sends a progress notification. A client applies a stream-wide one even to watchers that it added after asking, so
-    // the lock keeps it from adding one between the check and the notification.
+    // Sends a progress notification. A client applies a stream-wide notification to all its watchers, even those added
+    // after its request. So the lock prevents a watcher from being added between the check and the notification.
     private void Answer(Question question, Revision reached)
     {
         lock (_gate)

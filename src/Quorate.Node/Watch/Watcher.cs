@@ -120,7 +120,10 @@ public sealed class Watcher(WatchQuery query, IWatchOwner owner)
 /// </summary>
 public interface IWatchOwner
 {
-    /// <summary>A watcher was added at this revision. It starts after it, unless its query names a revision.</summary>
+    /// <summary>
+    /// Called when a watcher has been added at this revision. Its events start at the next revision, unless its query
+    /// specifies a start revision.
+    /// </summary>
     void Added(Watcher watcher, Revision at);
 
     /// <summary>
@@ -130,7 +133,8 @@ public interface IWatchOwner
     bool TryTake(Watcher watcher, IReadOnlyList<WatchEvent> changes, Revision upTo);
 
     /// <summary>
-    /// Everything up to this revision was offered to this watcher, or to all of the owner's if it is null.
+    /// Reports that all events up to this revision were offered to the watcher. A null watcher means all of the owner's
+    /// watchers.
     /// </summary>
     void Reached(Watcher? watcher, Revision revision);
 

@@ -12,7 +12,7 @@ internal sealed class QuorateGatewayListProvider(QuorateMembershipTable table, I
 
     public bool IsUpdatable => true;
 
-    // Does not wait for Quorate: the Orleans client's connection retry filter decides how long to do that.
+    // Does not wait for Quorate to be available. The Orleans client's connection retry filter controls the waiting.
     public Task InitializeGatewayListProvider() => Task.CompletedTask;
 
     public async Task<IList<Uri>> GetGatewaysAsync(CancellationToken cancellationToken) =>

@@ -23,7 +23,7 @@ internal static class ProviderConfiguration
         this OptionsBuilder<T> builder, IConfigurationSection section, IConfiguration root)
         where T : QuorateProviderOptions
     {
-        // A misspelled key would silently select another cluster or prefix.
+        // Reject unknown settings. Otherwise a misspelled one would silently select another cluster or prefix.
         if (section.GetChildren().ExceptBy(Keys, static child => child.Key, StringComparer.OrdinalIgnoreCase)
             .FirstOrDefault() is { } unknown)
         {

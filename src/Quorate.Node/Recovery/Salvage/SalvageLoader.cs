@@ -7,7 +7,8 @@ namespace Quorate.Node;
 /// <summary>Fills an empty state machine from segment files that may be damaged. The values stay on disk.</summary>
 internal sealed class SalvageLoader(SalvageSource source, StateMachine machine, SalvageLosses losses)
 {
-    // As in a restore at an earlier revision: a key whose lease does not exist would never expire.
+    // The TTL for a lost lease. Such a lease is recreated, as in a restore at an earlier revision, because its keys
+    // would otherwise never expire.
     private const long RecreatedLeaseSeconds = 3600;
 
     private readonly List<Segment> _loaded = [];
@@ -95,8 +96,9 @@ internal sealed class SalvageLoader(SalvageSource source, StateMachine machine, 
             $"the index of {names} is damaged: of its {total} versions between revisions {after.Revision} and "
             + $"{before.Revision}, {total - (_rows - rows)} are lost with their keys, and the rest cannot be verified");
 
-        // Up to the lowest compact revision, the checkpoint marks every superseded version as dead. If the damage is
-        // within that range, no lost version can have overwritten an earlier live one.
+        // A lost version may have overwritten any earlier key, so normally all earlier versions become uncertain. They
+        // do not if the damage ends at or below the lowest compact revision, because up to there the checkpoint already
+        // marks every overwritten version as dead.
         var newest = before.Sub == 0 ? before.Revision - 1 : before.Revision;
         losses.Doubt(newest <= floor ? after : default, before);
         _unverified.Clear();

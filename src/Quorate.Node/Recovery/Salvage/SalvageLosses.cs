@@ -30,13 +30,13 @@ internal sealed class SalvageLosses
     private readonly List<(VersionId After, VersionId Before)> _doubtedVersions = [];
     private readonly SortedDictionary<ReadOnlyMemory<byte>, long> _doubtedKeys = new(KeyRange.Order);
 
-    /// <summary>One sentence for each run of missing changes. Revision numbers after a gap may be wrong.</summary>
+    /// <summary>Describes each range of missing changes. Revision numbers after a gap may be wrong.</summary>
     public List<string> Gaps { get; } = [];
 
-    /// <summary>The versions with a damaged value, once resolved.</summary>
+    /// <summary>The versions with a damaged value. Filled in by Resolve.</summary>
     public List<LostVersion> Lost { get; } = [];
 
-    /// <summary>The keys that a missing change may have written, once resolved.</summary>
+    /// <summary>The keys that a missing change may have written. Filled in by Resolve.</summary>
     public List<UncertainKey> Uncertain { get; } = [];
 
     /// <summary>Whether the current value of every key is known. Only history may be lost then.</summary>
@@ -52,7 +52,7 @@ internal sealed class SalvageLosses
     /// <summary>Records that the versions strictly between two others may be outdated or wrong.</summary>
     public void Doubt(VersionId after, VersionId before) => _doubtedVersions.Add((after, before));
 
-    /// <summary>Records that a key is unknown unless it is written after a revision.</summary>
+    /// <summary>Marks a key's value as uncertain, unless the key is written again after the given revision.</summary>
     public void Doubt(ReadOnlyMemory<byte> key, long revision) => _doubtedKeys[key] = revision;
 
     /// <summary>Fills <see cref="Lost"/> and <see cref="Uncertain"/> from the final state.</summary>

@@ -56,7 +56,7 @@ internal sealed class SalvageRun : IDisposable
         }
         catch (StorageException fault) when (fault is not IdentityException)
         {
-            // A failing disk is often mounted read-only.
+            // Continue without the lock file, because a failing disk is often mounted read-only.
             _notes.Add($"the directory is not locked, so make sure that its node is stopped ({fault.Message})");
             return null;
         }

@@ -81,7 +81,7 @@ internal sealed class SegmentSalvage
         return positions;
     }
 
-    // The longest run of entries that ends exactly where the file does.
+    // Returns the positions of the longest sequence of well-formed index entries that reaches the end of the file.
     private static List<int> FindSuffix(ReadOnlySpan<byte> bytes)
     {
         for (var at = 0; at < bytes.Length; at++)
@@ -136,7 +136,8 @@ internal sealed class SegmentSalvage
         return true;
     }
 
-    // Values have no separators. Those before the damage are counted from the start, and the others from the end.
+    // Reads the entries before and after the damage in the index. Values have no separators, so their offsets are found
+    // by adding up lengths: from the first value for entries before the damage, and back from the last for the others.
     private void ReadFragments(byte[] bytes)
     {
         var (prefix, suffix) = (Walk(_index, 0, out var end), FindSuffix(_index));
