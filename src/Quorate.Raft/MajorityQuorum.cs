@@ -13,8 +13,10 @@ internal enum VoteResult : byte
     Lost,
 }
 
-/// <summary>Arithmetic of one majority. An empty set of voters agrees to everything, so that it drops out of a joint
-/// decision.</summary>
+/// <summary>
+/// Quorum calculations for one set of voters. An empty set agrees to everything, so that it has no effect on the
+/// decision of a joint configuration.
+/// </summary>
 internal static class MajorityQuorum
 {
     /// <summary>How many of <paramref name="voters"/> are a majority.</summary>

@@ -20,7 +20,10 @@ public abstract record Message
     /// <summary>The receiver.</summary>
     public NodeId To { get; }
 
-    /// <summary>The sender's term; in a pre-vote request, and in a grant of it, the term asked for.</summary>
+    /// <summary>
+    /// The sender's term. A pre-vote request and a granted pre-vote instead carry the term in which the candidate would
+    /// campaign.
+    /// </summary>
     public Term Term { get; }
 
     /// <summary>
@@ -54,7 +57,9 @@ public abstract record Message
         NodeId From, NodeId To, Term Term, EntryId Previous, IReadOnlyList<EntryHeader> Entries, LogIndex Commit,
         IReadOnlyList<ConfigEntry> Configs) : Message(From, To, Term);
 
-    /// <summary>Says how far the receiver's log is durable and equal to the leader's, or why it is not.</summary>
+    /// <summary>
+    /// Reports the index up to which the follower's log is durable and matches the leader's, or rejects the append.
+    /// </summary>
     /// <param name="From">The receiver of the append.</param>
     /// <param name="To">The leader.</param>
     /// <param name="Term">The sender's term.</param>
@@ -107,7 +112,7 @@ public abstract record Message
     public sealed record SnapshotRequest(NodeId From, NodeId To, Term Term, SnapshotMetadata Metadata)
         : Message(From, To, Term);
 
-    /// <summary>Answers an offer: the transfer may start, or it is not needed or not wanted.</summary>
+    /// <summary>Responds to a snapshot offer: the follower either accepts the transfer or declines it.</summary>
     public sealed record SnapshotResponse(NodeId From, NodeId To, Term Term, EntryId Last, bool Wanted)
         : Message(From, To, Term);
 
@@ -116,7 +121,9 @@ public abstract record Message
     /// </summary>
     public sealed record TimeoutNow(NodeId From, NodeId To, Term Term) : Message(From, To, Term);
 
-    /// <summary>A voter on which an election was requested asks the leader to transfer leadership to it.</summary>
+    /// <summary>
+    /// Asks the leader to transfer leadership to the sender, a voter that was asked to start an election.
+    /// </summary>
     public sealed record TransferRequest(NodeId From, NodeId To, Term Term) : Message(From, To, Term);
 
     /// <summary>

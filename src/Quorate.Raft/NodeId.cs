@@ -8,7 +8,8 @@ namespace Quorate.Raft;
 /// </summary>
 public readonly record struct NodeId(ulong Value) : IComparable<NodeId>
 {
-    // Real ids are random 64-bit numbers. Ids this small occur only in diagrams and test scenarios.
+    // The largest id that is printed in the short form, such as n1. Ids this small occur only in diagrams and tests,
+    // because real ids are random 64-bit numbers.
     private const ulong DrawnMax = 0xfff;
 
     /// <summary>No member.</summary>

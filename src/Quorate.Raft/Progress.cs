@@ -64,11 +64,15 @@ internal sealed class Progress(
     /// <summary>Whether to send an empty append, to replace an acknowledgement that seems to be lost.</summary>
     public bool IsNudgeDue { get; set; }
 
-    /// <summary>Whether the round trip is too long to wait for a response in order to batch appends.</summary>
+    /// <summary>
+    /// Whether the link to the peer has high latency. If so, the leader sends new entries at once instead of batching
+    /// them until the previous append is acknowledged.
+    /// </summary>
     public bool IsFar { get; set; }
 
     /// <summary>
-    /// The tick of the peer's last message in this term. It starts at the election, as a grace period.
+    /// The tick of the peer's last message in this term. It is initially the tick of the election, which gives the peer
+    /// a grace period to respond.
     /// </summary>
     public ulong HeardAt { get; set; } = tick;
 
@@ -81,7 +85,10 @@ internal sealed class Progress(
     /// <summary>The last commit index sent to the peer.</summary>
     public LogIndex CommitTold { get; set; }
 
-    /// <summary>When the window last moved: something was acknowledged, or the first append went out.</summary>
+    /// <summary>
+    /// The tick of the peer's last acknowledgement, or of the append or probe that began the wait for one. It is used
+    /// to detect stalled replication.
+    /// </summary>
     public ulong MovedAt { get; set; } = tick;
 
     /// <summary>Records an acknowledgement. Returns false when it is stale.</summary>

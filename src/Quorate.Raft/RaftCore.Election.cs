@@ -74,8 +74,9 @@ public sealed partial class RaftCore
     }
 
     /// <summary>
-    /// Reports that peers have a committed configuration that removes this member, which its own log may never show. It
-    /// stops campaigning. It is not needed as a candidate, because any elected leader has that configuration.
+    /// Reports that, according to its peers, this member's removal is committed. Its own log may never receive that
+    /// entry. The member stops campaigning. The cluster does not need it as a candidate, because any elected leader has
+    /// the configuration without it.
     /// </summary>
     public void ToldRemoved()
     {
@@ -254,7 +255,7 @@ public sealed partial class RaftCore
             }
         }
 
-        // Compare with what this member has acknowledged, even if its disk has since lost it.
+        // Compare the candidate's log with the last entry that this member held, even if its disk has since lost it.
         var own = HasItsLog ? _log.Last : _lastHeld;
         return last >= own
             ? (true, $"log {last} is up to date")

@@ -25,7 +25,8 @@ public sealed partial class RaftCore
             TakeEntries(request, held);
         }
 
-        // Committed entries are in every later leader's log (thesis 3.6.3), so they match even if this append is stale.
+        // Our log matches the leader's at least up to our commit index, even if this append ends earlier: committed
+        // entries are in every later leader's log (thesis 3.6.3).
         var end = request.Previous.Index + request.Entries.Count;
         follower.Matched = LogIndex.Max(follower.Matched, LogIndex.Max(end, _commit));
         follower.IsAnswerDue = true;
@@ -171,7 +172,8 @@ public sealed partial class RaftCore
 
     private void RefuseAppend(Message.AppendRequest request)
     {
-        // Thesis 3.5, backing off by term: no later entry can match, because terms never decrease along a log.
+        // Give the leader a hint (thesis 3.5): our last entry whose term is at most that of request.Previous. No later
+        // entry can match, because terms never decrease along a log.
         _log.TryLastOfTermAtMost(request.Previous.Term, request.Previous.Index, out var conflict);
         Tell(new RaftFact.AppendRefused(request.From, request.Previous, conflict));
         SendHeld(new Message.AppendResponse(

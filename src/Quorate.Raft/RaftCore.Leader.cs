@@ -73,7 +73,8 @@ public sealed partial class RaftCore
         var peers = new ProgressTracker(_options, _log.Config, _log.LastIndex, _commit, _tick);
         _role = new RoleState.Leader(peers, noop.Index, _options.PendingReadsMax);
 
-        // Thesis 3.6.2: nothing of an older term commits by counting, so each term begins with an entry of its own.
+        // Thesis 3.6.2: an entry of an older term is never committed by counting its replicas. A new leader therefore
+        // appends a no-op, whose commit also commits all earlier entries.
         AppendToLog(new EntryHeader(noop, EntryKind.Noop, ProposalId.None, _options.NoopBytes));
         _next.Noop = noop;
         Tell(new RaftFact.ElectionWon(_hard.Term, noop));
@@ -108,9 +109,9 @@ public sealed partial class RaftCore
         }
     }
 
-    // If our oldest write is stalled while a quorum of other voters has persisted its entries, we are holding up the
-    // cluster. Heartbeat responses are not enough: if all disks stall (three nodes on one disk), no other leader would
-    // do better.
+    // Gives up leadership if our oldest write is stalled while a quorum of other voters has persisted its entries.
+    // Heartbeat responses alone do not trigger this: if all disks stall (three nodes on one disk), no other leader
+    // would do better.
     private void CheckOwnDisk(RoleState.Leader leader)
     {
         if (!_writes.TryOldestTick(out var since)
@@ -168,7 +169,7 @@ public sealed partial class RaftCore
         peer.JudgeRound(_commit, _tick, (ulong)_options.ElectionTicks);
         var isBack = peer.State switch
         {
-            // The probe was accepted, even if it was empty: the logs are equal up to it.
+            // An accepted probe, even an empty one, shows that the logs match up to the acknowledged index.
             ProgressState.Probe => acknowledged >= peer.Match,
 
             // The follower has installed the snapshot or otherwise caught up, so our log has its next entry.
@@ -244,8 +245,9 @@ public sealed partial class RaftCore
         ReviveIfStalled(peer, response.Sent, response.Received);
     }
 
-    // Without this, a window of lost appends or a lost acknowledgement would stall replication forever. The response
-    // may be to an old heartbeat, so entries sent after that heartbeat do not count as missing.
+    // Uses a heartbeat response to detect lost appends or a lost acknowledgement, which would otherwise stall
+    // replication forever. The response may belong to an old heartbeat, so entries sent after that heartbeat do not
+    // count as missing.
     private void ReviveIfStalled(Progress peer, LogIndex sent, LogIndex received)
     {
         if (_tick - peer.MovedAt < (ulong)_options.HeartbeatTicks)
@@ -291,7 +293,8 @@ public sealed partial class RaftCore
         leader.HasNewAcknowledgements = false;
         var agreed = new LogIndex(leader.Peers.Agreed(Measure.Match, own: _writes.Persisted.Value));
 
-        // Thesis 3.6.2: only entries of our own term commit by counting; those before it commit with them.
+        // Thesis 3.6.2: only an entry of our own term is committed by counting replicas. Earlier entries commit with
+        // it.
         if (agreed > _commit && _log.TryTermAt(agreed, out var term) && term == _hard.Term)
         {
             AdvanceCommit(agreed);

@@ -28,8 +28,9 @@ public sealed partial class RaftCore
     }
 
     /// <summary>
-    /// Rejects forwarded proposals for which the node had no queue space. They are still deduplicated in order: their
-    /// sender is notified that they were not applied, so a duplicate must never be accepted later.
+    /// Rejects forwarded proposals for which the node had no queue space. They are still recorded, in order, for
+    /// duplicate detection: the sender is notified that they were not applied, so a later duplicate must not be
+    /// accepted.
     /// </summary>
     public void RefuseForwards(Message.ForwardedProposals request)
     {
@@ -55,7 +56,8 @@ public sealed partial class RaftCore
             : null;
     }
 
-    // A small batch may exceed a limit by a quarter, so that one client's large values do not fail everybody's writes.
+    // Small batches are accepted until the limit is exceeded by a quarter, so that one client's large values do not
+    // cause the small writes of other clients to be rejected.
     private static bool IsOverLimit(long bytes, long limit, IReadOnlyList<ProposalHeader>? proposals) =>
         bytes >= limit
         && !(bytes - limit < limit / 4 && proposals?.Sum(static proposal => (long)proposal.Length) < limit / 1024);

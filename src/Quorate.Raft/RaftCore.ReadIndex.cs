@@ -33,7 +33,8 @@ public sealed partial class RaftCore
     /// </remarks>
     internal bool TryCommitAsSoleVoter()
     {
-        // Recovered entries that are not known to be durable may or may not have been acknowledged.
+        // If recovery could not sync the end of the log, we cannot tell whether those entries were acknowledged before
+        // the restart.
         var isTailUnknown = StartedWith is { DurableUpTo: not null } && _writes.Acknowledged == WriteId.None;
         var commitsAsLeader = _role is RoleState.Leader leader && leader.Noop <= _writes.Persisted;
         if (isTailUnknown || commitsAsLeader || !MayRun || _log.Configs[^1].Index > _commit
@@ -63,8 +64,9 @@ public sealed partial class RaftCore
         }
     }
 
-    // Whether a follower's read index request itself confirms our leadership. It does if it has our term and the two of
-    // us form a quorum: it was sent after its reads arrived, just as a heartbeat response would be.
+    // Whether a follower's read index request confirms our leadership without a heartbeat round. It does if the request
+    // has our term, and that follower and this leader form a quorum. Like a heartbeat response, the request was sent
+    // after the reads arrived.
     private bool IsItsOwnEcho(RoleState.Leader leader, Message.ReadIndexRequest request) =>
         request.Term == _hard.Term && leader.Noop <= _commit && leader.Peers.IsQuorumWith(request.From);
 
@@ -83,7 +85,9 @@ public sealed partial class RaftCore
     // Before an entry of our own term is committed we do not know what our predecessors have committed: reads wait.
     private bool CanStartRound(RoleState.Leader leader) => leader.Reads.CanStart && _commit >= leader.Noop;
 
-    /// <summary>Answers a round that a quorum has echoed, then starts the next at once.</summary>
+    /// <summary>
+    /// Completes the current read round if a quorum has confirmed it, and then starts the next round at once.
+    /// </summary>
     private void TurnReadRounds(RoleState.Leader leader)
     {
         leader.HasNewEchoes = false;

@@ -56,8 +56,9 @@ public sealed partial class RaftCore
             : new EntryRange(first, _log.LastWithin(first, room, last));
     }
 
-    // Entries that are being batched for the next append need no fsync yet, because they cannot commit until a follower
-    // has them. They are written when first sent to a voter, so the disk and the network work in parallel.
+    // Returns the last index that the leader should write to its disk now. Entries that are still being batched need no
+    // fsync yet, because they cannot commit until a follower has them. They are written when first sent to a voter, so
+    // the disk and the network work in parallel.
     private LogIndex LastToWrite(RoleState.Leader leader)
     {
         var sent = LogIndex.Zero;
@@ -97,7 +98,8 @@ public sealed partial class RaftCore
     /// </summary>
     private LogIndex AnswerableIndex(RoleState.Follower follower) => LogIndex.Min(follower.Matched, _writes.Handed);
 
-    // Sends one response for all appends of a turn, and another when more accepted entries are submitted to the disk.
+    // Sends one response for all appends accepted since the last Ready. If some of their entries are submitted to the
+    // disk only later, it then sends another response.
     private void AnswerAppends()
     {
         if (_role is not RoleState.Follower follower || follower.Following == NodeId.None)
@@ -112,7 +114,8 @@ public sealed partial class RaftCore
             return;
         }
 
-        // A leader may ask again while the same answer still waits for the disk. It is not sent twice.
+        // The leader may repeat an append while our response is still waiting for an fsync. Do not queue that response
+        // twice.
         follower.IsAnswerDue = false;
         if (isNew || follower.AnsweredWith <= _writes.Acknowledged)
         {
@@ -152,7 +155,8 @@ public sealed partial class RaftCore
         }
     }
 
-    // Only committed and locally durable entries are applied, and none while a snapshot's marker is not durable yet.
+    // Only committed and locally durable entries are applied. Nothing is applied while a snapshot is being installed,
+    // until the log record that marks the installation is durable.
     private EntryRange EntriesToApply()
     {
         var first = _handedToApply.Next;

@@ -1,7 +1,7 @@
 namespace Quorate.Raft;
 
 /// <summary>
-/// What a leader sends at the end of a turn: heartbeats, appends, commit notifications and snapshot offers.
+/// Builds the leader's messages for each Ready: heartbeats, appends, commit notifications and snapshot offers.
 /// </summary>
 public sealed partial class RaftCore
 {

@@ -35,8 +35,8 @@ public sealed partial class RaftCore
             && leader.Peers.Find(to) is { State: ProgressState.Snapshot, IsStreaming: true } peer
             && last.Index >= peer.PendingSnapshot.Index)
         {
-            // After success the follower's acknowledgement ends the state Snapshot. After a failure, or if that
-            // acknowledgement is lost, the next heartbeat offers the snapshot again.
+            // The peer stays in the Snapshot state until it acknowledges the snapshot. If the transfer failed, or that
+            // acknowledgement is lost, the snapshot is offered again with the next heartbeat.
             peer.IsStreaming = false;
             Tell(new RaftFact.SnapshotTransferEnded(to, last, succeeded));
         }
@@ -94,8 +94,9 @@ public sealed partial class RaftCore
         var last = snapshot.Last;
         if (_log.Matches(last))
         {
-            // On disk the entries after the snapshot are kept only if its last entry was handed to the disk too. If it
-            // was not, the disk may still hold an old tail there.
+            // The in-memory log keeps the entries after the snapshot. The on-disk log keeps them only if the snapshot's
+            // last entry was already submitted to the disk; otherwise it may still have outdated entries at those
+            // indexes.
             Tell(new RaftFact.SnapshotInstalled(last, KeptSuffix: true));
             _log.TrimPrefix(last.Index, last.Index);
         }

@@ -13,7 +13,8 @@ public sealed partial class RaftCore
     private readonly WritesInFlight _writes;
     private readonly ForwardMemory _forwards = new();
 
-    // Tracked separately, because membership changes are queued and so may arrive out of sequence with proposals.
+    // Detects duplicates of forwarded membership changes. They are tracked apart from other proposals, because they are
+    // queued and so may arrive out of sequence with them.
     private readonly ForwardMemory _forwardedChanges = new();
     private readonly List<Message> _held = [];
     private readonly EntryId _lastHeld;
@@ -39,7 +40,7 @@ public sealed partial class RaftCore
     private bool _isToldRemoved;
     private ulong _readNumber;
 
-    // The changes since the last Ready, each reported as a single event.
+    // These fields track what was appended and committed since the last Ready, so that each is reported as one event.
     private LogIndex _appendedFrom;
     private LogIndex _commitTold;
 
@@ -191,8 +192,9 @@ public sealed partial class RaftCore
         _ => NodeId.None,
     };
 
-    // Thesis 4.2.2: a removed voter may campaign until it knows that its removal is committed. It may have the only
-    // copy of that entry. Then no other member can win: they need its vote, and it must reject their shorter logs.
+    // Thesis 4.2.2: a removed voter may campaign until it knows that its removal is committed, because it may have the
+    // only copy of the removal entry. In that case no other member can win: the others still need its vote, and it must
+    // reject their shorter logs.
     private bool IsVoter
     {
         get

@@ -55,7 +55,7 @@ public abstract record RaftFact
         public override string ToString() => Transfer ? $"candidate of t{Term}, told to run" : $"candidate of t{Term}";
     }
 
-    /// <summary>A quorum rejected, in the pre-vote or in the election.</summary>
+    /// <summary>A quorum rejected this member's pre-vote or vote request.</summary>
     public sealed record ElectionLost(Term Term, RaftRole As) : RaftFact
     {
         /// <inheritdoc/>
@@ -205,7 +205,7 @@ public abstract record RaftFact
         public override string ToString() => $"needs no snapshot {Last} of {Leader}: commit={Commit}";
     }
 
-    /// <summary>A transfer to a follower ended.</summary>
+    /// <summary>A snapshot transfer to a follower succeeded or failed.</summary>
     public sealed record SnapshotTransferEnded(NodeId Peer, EntryId Last, bool Succeeded) : RaftFact
     {
         /// <inheritdoc/>

@@ -6,7 +6,9 @@ namespace Quorate.Raft;
 /// </summary>
 internal static class RaftInvariants
 {
-    /// <summary>What is compared between two states of one core.</summary>
+    /// <summary>
+    /// The values of a core that are captured before and after a step, in order to check the transition.
+    /// </summary>
     public readonly record struct Mark(
         HardState HardState, LogIndex Commit, LogIndex Applied, RaftRole Role, EntryId Last, WriteId Acknowledged);
 
@@ -61,7 +63,8 @@ internal static class RaftInvariants
             "a leader never truncates its log");
     }
 
-    // Once an entry of its term is committed, a leader knows all earlier membership changes.
+    // Checks that at most one membership change is uncommitted. This applies only after the leader has committed an
+    // entry of its own term, because only then does it know the outcome of all earlier changes.
     private static void CheckChange(RaftCore core, RoleState.Leader leader)
     {
         if (core.CommitIndex < leader.Noop)

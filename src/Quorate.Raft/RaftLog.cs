@@ -42,7 +42,7 @@ internal sealed class RaftLog
 
     public bool Holds(LogIndex index) => index > Before.Index && index <= LastIndex;
 
-    /// <summary>The term of an entry in the log, or of the one before its first.</summary>
+    /// <summary>Gets the term of an entry in the log, or of the entry just before the first one.</summary>
     public bool TryTermAt(LogIndex index, out Term term)
     {
         if (index == Before.Index)
@@ -72,7 +72,7 @@ internal sealed class RaftLog
     }
 
     /// <summary>
-    /// The configuration in effect at an index. Those before the oldest retained one are no longer known.
+    /// The configuration in effect at an index. If that one was trimmed, returns the oldest retained configuration.
     /// </summary>
     public ConfigEntry ConfigAt(LogIndex index)
     {

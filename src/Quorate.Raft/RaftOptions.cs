@@ -19,8 +19,8 @@ public sealed class RaftOptions
     public bool HastensFirstElection { get; init; }
 
     /// <summary>
-    /// Whether followers divide the range of election timeouts among them, so that one times out early and no two
-    /// together. Default false: each picks from the whole range.
+    /// Whether each follower picks its election timeout from its own part of the range, so that one follower times out
+    /// early and no two time out together. Default false: each picks from the whole range.
     /// </summary>
     public bool StaggersElections { get; init; }
 

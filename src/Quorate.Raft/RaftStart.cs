@@ -25,8 +25,8 @@ public sealed class RaftStart
     public LogIndex Applied { get; init; }
 
     /// <summary>
-    /// The last entry that this member may have held before its disk lost its log; <see cref="EntryId.Zero"/> if it
-    /// never did. See docs/raft/lost-log.md.
+    /// If this member's disk lost its log, the last entry that the log may have held; otherwise
+    /// <see cref="EntryId.Zero"/>. See docs/raft/lost-log.md.
     /// </summary>
     public EntryId LastHeld { get; init; }
 
@@ -41,8 +41,8 @@ public sealed class RaftStart
 }
 
 /// <summary>
-/// The recovered term, vote and entries become durable only with the first write of the core. The core issues that
-/// write at once, so every message that relies on the disk is held until then.
+/// Indicates that the recovered term, vote and entries become durable only with the core's first write. The core issues
+/// that write at once, and holds every message that depends on durable state until it completes.
 /// </summary>
 /// <param name="DurableUpTo">The last entry known to be on the disk; null if the whole log is.</param>
 internal readonly record struct PendingSync(LogIndex? DurableUpTo);

@@ -50,7 +50,7 @@ public sealed record RaftStatus
     /// <summary>This member.</summary>
     public required NodeId Self { get; init; }
 
-    /// <summary>Its role.</summary>
+    /// <summary>This member's role.</summary>
     public required RaftRole Role { get; init; }
 
     /// <summary>Term and vote.</summary>
@@ -95,7 +95,10 @@ public sealed record RaftStatus
     /// <summary>Ticks since this member entered its term, or since startup if that is later.</summary>
     public long TicksInTerm { get; init; }
 
-    /// <summary>Ticks until an election begins here if nothing is heard; null where no timer runs.</summary>
+    /// <summary>
+    /// Ticks until this member starts an election unless it hears from a leader; null if its election timer is not
+    /// running.
+    /// </summary>
     public int? TicksToElection { get; init; }
 
     /// <summary>On a (pre-)candidate: how many voters have said yes; else 0.</summary>

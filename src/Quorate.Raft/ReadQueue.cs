@@ -33,7 +33,9 @@ internal sealed class ReadQueue(int readsMax)
         return true;
     }
 
-    /// <summary>Starts the next round with everything that waits, at the commit index of this moment.</summary>
+    /// <summary>
+    /// Starts the next round with all waiting reads. The given commit index becomes their read index.
+    /// </summary>
     public void Start(LogIndex commit)
     {
         Invariant.Holds(CanStart, "one round is out at a time");

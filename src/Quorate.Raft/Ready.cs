@@ -1,8 +1,8 @@
 namespace Quorate.Raft;
 
 /// <summary>
-/// The actions to perform after a turn, grouped by when they are safe. <see cref="RaftCore.TakeReady"/> returns it, and
-/// its lists are valid until the next call.
+/// The actions to perform after the core has processed a batch of inputs (a turn), grouped by when they are safe.
+/// <see cref="RaftCore.TakeReady"/> returns it, and its lists are valid until the next call.
 /// </summary>
 /// <remarks>
 /// <list type="bullet">
@@ -43,8 +43,8 @@ public sealed class Ready
     public WriteId HeldUntil { get; internal set; }
 
     /// <summary>
-    /// A received snapshot to install before any later entry is applied; its marker is part of <see cref="Write"/>,
-    /// and the tables are swapped only when that write is durable.
+    /// A received snapshot to install before any later entry is applied. <see cref="Write"/> records the installation
+    /// in the log, and the state machine is replaced only once that write is durable.
     /// </summary>
     public SnapshotMetadata? Install { get; internal set; }
 
@@ -54,7 +54,9 @@ public sealed class Ready
     /// <summary>Reads whose index is confirmed: answer each once that index is applied.</summary>
     public IReadOnlyList<ReadAnswer> Reads => ReadList;
 
-    /// <summary>Peers that need a snapshot and want it: start to stream the newest one.</summary>
+    /// <summary>
+    /// Peers that have accepted a snapshot offer. The node must start streaming its newest snapshot to them.
+    /// </summary>
     public IReadOnlyList<SnapshotToSend> Snapshots => SnapshotList;
 
     /// <summary>Our forwarded proposals that the leader has rejected. They will never take effect.</summary>
@@ -119,7 +121,9 @@ public sealed record LogWrite(
     WriteId Id, HardState HardState, bool HardStateChanged, EntryRange Entries, SnapshotMetadata? Install,
     bool KeepSuffix);
 
-/// <summary>An append on its way out: a range of our log, resolved to bytes by the sender.</summary>
+/// <summary>
+/// An append to send. It names a range of our log, and the node reads those entries when it sends the message.
+/// </summary>
 /// <param name="To">The receiver.</param>
 /// <param name="Term">Our term.</param>
 /// <param name="Previous">The entry before the first.</param>
@@ -141,7 +145,7 @@ public readonly record struct ReadId(ulong Value);
 /// <param name="Refused">Null when confirmed.</param>
 public readonly record struct ReadAnswer(ReadId Id, LogIndex Index, RefusalReason? Refused);
 
-/// <summary>A peer that needs a snapshot and said that it wants it.</summary>
+/// <summary>A snapshot to stream to a peer that has accepted the offer.</summary>
 /// <param name="To">The peer.</param>
 /// <param name="Term">Our term.</param>
 /// <param name="Last">The snapshot that was offered: the last entry it includes.</param>

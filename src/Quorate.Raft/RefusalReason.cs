@@ -12,7 +12,7 @@ public enum RefusalReason : byte
     /// <summary>The member that received the request is not the leader.</summary>
     NotLeader = 2,
 
-    /// <summary>Too much is waiting for disk, quorum or apply.</summary>
+    /// <summary>Too many requests are waiting to be persisted, confirmed by a quorum or applied.</summary>
     Overloaded = 4,
 
     /// <summary>A leadership transfer is in progress.</summary>

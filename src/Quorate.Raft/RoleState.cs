@@ -20,13 +20,13 @@ internal abstract class RoleState
         /// <summary>The highest index known to match this leader's log in this term, durable or not.</summary>
         public LogIndex Matched { get; set; }
 
-        /// <summary>An append was accepted in this turn and is to be answered.</summary>
+        /// <summary>Whether an append was accepted since the last Ready and still needs a response.</summary>
         public bool IsAnswerDue { get; set; }
 
         /// <summary>The index acknowledged by the latest response.</summary>
         public LogIndex Answered { get; set; }
 
-        /// <summary>The write that the newest answer waits for.</summary>
+        /// <summary>The log write that must be durable before the latest append response is sent.</summary>
         public WriteId AnsweredWith { get; set; }
 
         public ReadRequests Reads { get; } = new(readsMax);
@@ -48,7 +48,8 @@ internal abstract class RoleState
         public VoteTally Votes { get; } = new();
 
         /// <summary>
-        /// Whether the term and vote are durable, so the requests are sent, our vote counts and the timer runs.
+        /// Whether the term and vote are durable. Only then does the candidate send its vote requests, count its own
+        /// vote and start its election timer.
         /// </summary>
         public bool IsReleased { get; set; }
     }

@@ -9,7 +9,7 @@ public enum TransferRefusal : byte
     /// <summary>The target is already the leader.</summary>
     LeadsAlready = 2,
 
-    /// <summary>No voter of that id, or no other voter at all.</summary>
+    /// <summary>The target is not a voter, or the leader is the only voter.</summary>
     NoSuchVoter = 3,
 
     /// <summary>A transfer is in progress.</summary>

@@ -16,19 +16,19 @@ public readonly record struct WriteId(ulong Value) : IComparable<WriteId>
     /// <inheritdoc/>
     public int CompareTo(WriteId other) => Value.CompareTo(other.Value);
 
-    /// <summary>Whether <paramref name="left"/> was handed over before <paramref name="right"/>.</summary>
+    /// <summary>Whether write <paramref name="left"/> was issued before write <paramref name="right"/>.</summary>
     public static bool operator <(WriteId left, WriteId right) => left.Value < right.Value;
 
-    /// <summary>Whether <paramref name="left"/> was handed over after <paramref name="right"/>.</summary>
+    /// <summary>Whether write <paramref name="left"/> was issued after write <paramref name="right"/>.</summary>
     public static bool operator >(WriteId left, WriteId right) => left.Value > right.Value;
 
     /// <summary>
-    /// Whether <paramref name="left"/> was handed over before <paramref name="right"/> or is the same.
+    /// Whether write <paramref name="left"/> was issued no later than write <paramref name="right"/>.
     /// </summary>
     public static bool operator <=(WriteId left, WriteId right) => left.Value <= right.Value;
 
     /// <summary>
-    /// Whether <paramref name="left"/> was handed over after <paramref name="right"/> or is the same.
+    /// Whether write <paramref name="left"/> was issued no earlier than write <paramref name="right"/>.
     /// </summary>
     public static bool operator >=(WriteId left, WriteId right) => left.Value >= right.Value;
 

@@ -1,8 +1,8 @@
 namespace Quorate.Raft;
 
 /// <summary>
-/// The writes handed to the disk and not yet acknowledged, in order, and what the disk is known to hold; see
-/// docs/raft/writes-in-flight.md.
+/// Tracks, in order, the log writes that were submitted to the disk but are not durable yet, and the state that is
+/// already durable; see docs/raft/writes-in-flight.md.
 /// </summary>
 /// <remarks>
 /// Invariants: write ids are consecutive; <c>Persisted &lt;= Handed</c>, unless a snapshot's marker lies between them;
@@ -20,10 +20,10 @@ internal sealed class WritesInFlight(HardState hardState, LogIndex persisted)
     /// <summary>The newest write acknowledged.</summary>
     public WriteId Acknowledged { get; private set; }
 
-    /// <summary>Term and vote as the newest write carried them.</summary>
+    /// <summary>The term and vote in the newest write, which may not be durable yet.</summary>
     public HardState HandedHardState { get; private set; } = hardState;
 
-    /// <summary>Term and vote as the disk is known to hold them.</summary>
+    /// <summary>The term and vote that are known to be durable.</summary>
     public HardState DurableHardState { get; private set; } = hardState;
 
     /// <summary>The highest index of the current log that was submitted to the disk.</summary>
@@ -35,7 +35,7 @@ internal sealed class WritesInFlight(HardState hardState, LogIndex persisted)
     /// <summary>The entry bytes in unacknowledged writes.</summary>
     public long Bytes { get; private set; }
 
-    /// <summary>Whether the marker of a snapshot waits for its acknowledgement.</summary>
+    /// <summary>Whether a write that records a snapshot installation is still in flight.</summary>
     public bool IsInstalling { get; private set; }
 
     public bool IsIdle => _unacknowledged.Count == 0;
@@ -47,7 +47,7 @@ internal sealed class WritesInFlight(HardState hardState, LogIndex persisted)
         Persisted = LogIndex.Min(Persisted, pending.DurableUpTo ?? Persisted);
     }
 
-    /// <summary>When the oldest unacknowledged write was handed out.</summary>
+    /// <summary>Gets the tick at which the oldest unacknowledged write was issued; false if there is none.</summary>
     public bool TryOldestTick(out ulong tick)
     {
         var any = _unacknowledged.TryPeek(out var oldest);
@@ -55,7 +55,7 @@ internal sealed class WritesInFlight(HardState hardState, LogIndex persisted)
         return any;
     }
 
-    /// <summary>Hands out a write that makes the log durable up to <paramref name="last"/>.</summary>
+    /// <summary>Issues a write that makes the log durable up to <paramref name="last"/>.</summary>
     public WriteId HandOut(HardState hardState, LogIndex last, long bytes, ulong tick, bool installs)
     {
         Newest = Newest.Next;

@@ -24,13 +24,18 @@ internal static class BrowserRequests
             && origin.Split('/') is [_, "", var authority]
             && authority.Equals(request.Headers.Host, StringComparison.OrdinalIgnoreCase);
 
-    /// <summary>Whether the dashboard has sent the request, under a name that DNS rebinding cannot forge.</summary>
+    /// <summary>
+    /// Whether the request comes from this node's dashboard, and uses a host name that is safe from DNS rebinding.
+    /// </summary>
     public static bool IsOwnPage(HttpRequest request, WebAccess access) =>
         access.HasDashboard && HasDashboardHeader(request.Headers) && IsSameOrigin(request)
         && HasTrustedHost(request, access);
 
     /// <summary>Whether the request uses TLS, an IP address, localhost or a host in the allowed list.</summary>
-    /// <remarks><c>Sec-Fetch-Site</c> shows HTTPS or loopback also behind a proxy that terminates TLS.</remarks>
+    /// <remarks>
+    /// Browsers send <c>Sec-Fetch-Site</c> only over HTTPS or to loopback, so that header is accepted too. This covers
+    /// a proxy that terminates TLS.
+    /// </remarks>
     public static bool HasTrustedHost(HttpRequest request, WebAccess access) =>
         request.IsHttps || FetchSiteOf(request) is not null || (HostOf(request).Trim('[', ']') is var host
             && (IPAddress.TryParse(host, out _) || host.Equals("localhost", StringComparison.OrdinalIgnoreCase)
@@ -51,7 +56,7 @@ internal static class BrowserRequests
             && (headers.Origin.Count > 0 ? !IsSameOrigin(request) : headers.ContainsKey("Accept-Language"));
     }
 
-    /// <summary>Whether the request names an origin on another host, whichever program has sent it.</summary>
+    /// <summary>Whether the Origin header names another host. The sender need not be a browser.</summary>
     /// <remarks>WebSocket libraries send an origin too: the host that they call, or localhost.</remarks>
     public static bool NamesOtherHost(HttpRequest request) =>
         request.Headers.Origin.Count > 0 && FetchSiteOf(request) != "same-origin"

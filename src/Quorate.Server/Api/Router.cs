@@ -55,7 +55,8 @@ internal sealed class Router(WebAccess access, HttpApi api, GrpcApi grpc)
     }
 
     /// <summary>
-    /// Handles a request from a host's own pipeline. Its connections are not ours, so each request counts as one.
+    /// Handles a request from the host application's pipeline. The node does not see the host's connections, so each
+    /// request counts as one connection toward the limit.
     /// </summary>
     public async Task HandleForHostAsync(HttpContext http, ConnectionLimit connections)
     {
@@ -85,7 +86,8 @@ internal sealed class Router(WebAccess access, HttpApi api, GrpcApi grpc)
 
     private bool IsMonitoring(HttpContext http) => FindRouteName(http) is "metrics" or "health" or "livez" or "readyz";
 
-    // Browsers open a WebSocket, load an image and send a plain POST without a preflight request.
+    // Whether the request is a write from an origin that is not allowed. CORS alone does not block these, because
+    // browsers open WebSockets, load images and send plain POSTs without a preflight request.
     private bool IsForbiddenWrite(HttpContext http, bool isForGateway, bool isOriginAllowed)
     {
         var (request, method) = (http.Request, http.Request.Method);

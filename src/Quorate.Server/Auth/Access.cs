@@ -18,7 +18,10 @@ internal enum Access
     /// <summary>Requires the root role, because the call reads across all keys. It changes nothing.</summary>
     Root,
 
-    /// <summary>A user with a <see cref="Privilege"/> for what the request names. The service checks it.</summary>
+    /// <summary>
+    /// Requires a user with a <see cref="Privilege"/> for the keys or other objects in the request. The service layer
+    /// checks it.
+    /// </summary>
     Scoped,
 
     /// <summary>Anyone may open the stream. Each request on it needs <see cref="Scoped"/>.</summary>

@@ -14,7 +14,7 @@ namespace Quorate.Server;
 /// </param>
 internal sealed class AdminGuard(IHostedMember member, bool isOpen, bool allowsRemoteSetup)
 {
-    /// <summary>Null if the caller may make the call, else the error.</summary>
+    /// <summary>Returns null if the caller may make the call, and otherwise the error.</summary>
     public async ValueTask<Failure?> AuthorizeAsync(Credentials caller, Access access, CancellationToken callerGone)
     {
         if (isOpen)

@@ -13,7 +13,7 @@ internal sealed record AuditEvent(Credentials Credentials, string? User, string 
     /// <summary>Whether the request may have taken effect despite its <see cref="Error"/>.</summary>
     public bool IsUnknown { get; init; }
 
-    /// <summary>The outcome, as the log spells it.</summary>
+    /// <summary>The value of the audit log's <c>result</c> field.</summary>
     public string Result => IsDenied ? "denied" : Error is null ? "ok" : IsUnknown ? "unknown" : "failed";
 
     /// <summary>The target of the request, such as a user, a member or a key.</summary>

@@ -48,7 +48,9 @@ internal sealed partial class AuditLog : IAsyncDisposable
         _timer = time.CreateTimer(_ => FlushDropped(isFinal: false), null, FlushInterval, FlushInterval);
     }
 
-    /// <summary>Queues an event. If it has to be dropped, a later line counts it.</summary>
+    /// <summary>
+    /// Queues an event. If the event has to be dropped, a later log line reports the number of dropped events.
+    /// </summary>
     public void Record(AuditEvent entry)
     {
         var now = _time.GetUtcNow();
@@ -74,7 +76,7 @@ internal sealed partial class AuditLog : IAsyncDisposable
         await _writing;
     }
 
-    // The default encoder escapes control characters and everything outside ASCII.
+    // Formats an event as one JSON line. The default encoder escapes control characters and non-ASCII text.
     private static byte[] Format(AuditEvent entry, DateTimeOffset now, long dropped)
     {
         var (line, certificate) = (new ArrayBufferWriter<byte>(), entry.Credentials.Presented);
@@ -102,7 +104,8 @@ internal sealed partial class AuditLog : IAsyncDisposable
     [LoggerMessage(2260, LogLevel.Error, "Cannot write the audit log; events are lost until this is fixed: {Reason}")]
     private static partial void LogWriteFailed(ILogger logger, string reason);
 
-    // Writes the last dropped event with the number of others dropped, since no later line may come to report them.
+    // The number of dropped events is normally reported with the next event, which may never come. So this writes the
+    // last dropped event, together with the number of other dropped events.
     private void FlushDropped(bool isFinal)
     {
         lock (_gate)

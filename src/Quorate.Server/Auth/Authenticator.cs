@@ -25,9 +25,12 @@ internal sealed class Authenticator(
     // The hash codes of secrets that have arrived while auth was off.
     private readonly int[] _ignored = new int[1024];
 
-    /// <summary>Identifies the caller. Invalid credentials give one with a <see cref="Caller.Error"/>.</summary>
+    /// <summary>
+    /// Identifies the caller. If the credentials are invalid, the result has its <see cref="Caller.Error"/> set.
+    /// </summary>
     /// <remarks>
-    /// A certificate names its user while auth is off too, so that the user's streams survive when it is enabled.
+    /// A certificate identifies its user even while auth is off, so that the user's streams stay open when auth is
+    /// enabled.
     /// </remarks>
     public ValueTask<Caller> AuthenticateAsync(Credentials credentials, CancellationToken cancellationToken)
     {
@@ -53,7 +56,7 @@ internal sealed class Authenticator(
         }
     }
 
-    // A certificate does not depend on any auth revision: it also names a user who is created later.
+    // The caller gets the maximum auth revision, because a certificate is valid even for a user who is created later.
     private static Caller OfCertificate(in Credentials credentials) =>
         credentials.Certificate?.CommonName is { Length: > 0 } name && !AuthTable.IsReserved(name)
             ? Accept(credentials, name, ulong.MaxValue)
@@ -95,8 +98,8 @@ internal sealed class Authenticator(
             : null;
     }
 
-    // Whether a token or password has not been seen yet while auth is off. That may mean that auth was just enabled,
-    // and this member has not applied the change.
+    // Whether this member sees a token or password for the first time while auth is off. New credentials may mean that
+    // auth was just enabled, and that this member has not applied the change yet.
     private bool IsNewWhileOff(in Credentials credentials) => _ignored[SlotOf(credentials, out var code)] != code;
 
     private int SlotOf(in Credentials credentials, out int code)
@@ -136,7 +139,8 @@ internal sealed class Authenticator(
             return Reject(credentials, AuthFailures.WrongPassword);
         }
 
-        // Without a quorum, the local table decides, so that an operator can still read the status.
+        // If catching up fails for lack of a quorum, use the local auth table, so that an operator can still read the
+        // status.
         await CatchUpAsync(cancellationToken);
         var user = member.Auth.Users.Find(name);
         var error = await passwords.CheckAsync(

@@ -15,7 +15,10 @@ internal sealed class Authorizer(IHostedMember member, Authenticator authenticat
 
     private volatile AuthTable _last = AuthTable.Empty;
 
-    /// <summary>The latest users and roles. While the member is being replaced or has stopped, the last seen.</summary>
+    /// <summary>
+    /// The latest users and roles. While the member restarts or after it has stopped, this is the last table that was
+    /// read.
+    /// </summary>
     public AuthTable Table
     {
         get
@@ -32,7 +35,9 @@ internal sealed class Authorizer(IHostedMember member, Authenticator authenticat
         }
     }
 
-    /// <summary>Identifies the sender of a request and checks its access. It may be denied: see the result.</summary>
+    /// <summary>
+    /// Identifies the sender of a request and checks its access. Returns the caller, and an error if access is denied.
+    /// </summary>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     public async ValueTask<(Caller Caller, Failure? Denial)> AdmitAsync(
         Credentials credentials, Access access, CancellationToken callerGone)
@@ -55,7 +60,7 @@ internal sealed class Authorizer(IHostedMember member, Authenticator authenticat
         }
     }
 
-    /// <summary>Null if the caller has the access, else the error.</summary>
+    /// <summary>Returns null if the caller has the required access, and otherwise the error.</summary>
     public ValueTask<Failure?> AuthorizeAsync(Caller caller, Access access, CancellationToken callerGone) =>
         Table is { IsEnabled: true } table
             ? access switch
@@ -84,7 +89,9 @@ internal sealed class Authorizer(IHostedMember member, Authenticator authenticat
             : default;
     }
 
-    /// <summary>Null if the caller has the permission by what this member has applied, else the error.</summary>
+    /// <summary>
+    /// Checks a permission against this member's applied state. Returns the error, or null if it is granted.
+    /// </summary>
     public Failure? Check(Caller caller, in Privilege needed)
     {
         var table = Table;
@@ -104,7 +111,9 @@ internal sealed class Authorizer(IHostedMember member, Authenticator authenticat
         }
     }
 
-    /// <summary>Null if the caller has the permission in the state that it is about to read, else the error.</summary>
+    /// <summary>
+    /// Checks a permission against the view that will be read. Returns the error, or null if it is granted.
+    /// </summary>
     public static Failure? Check(Caller caller, in Privilege needed, ReadView view) =>
         Check(caller, needed, view.Auth, view);
 
@@ -117,15 +126,21 @@ internal sealed class Authorizer(IHostedMember member, Authenticator authenticat
             : AuthFailures.Denied;
     }
 
-    /// <summary>What the caller may do with the keys of a view, for calls that omit what it may not read.</summary>
+    /// <summary>
+    /// The caller's key permissions in a view. Used by calls that filter out the keys that the caller may not read.
+    /// </summary>
     public static UserPermissions PermissionsIn(ReadView view, Caller caller) =>
         view.Auth.IsEnabled ? PermissionsOf(caller, view.Auth) : UserPermissions.Root;
 
-    /// <summary>Adds the caller to the head of its command, so that apply can authorize it again.</summary>
+    /// <summary>
+    /// Adds the caller to the command's header, so that the state machine can authorize the command again when applying
+    /// it.
+    /// </summary>
     public CommandHead Stamp(CommandHead head, Caller caller, Command command)
     {
-        // Apply treats data commands without a principal as anonymous, so they need none while auth is off. Renewals
-        // share a log entry, and only the service layer authorizes them.
+        // While auth is off, data commands need no principal, because the state machine treats a missing one as
+        // anonymous. Lease renewals never have one: several share a log entry, and only the service layer authorizes
+        // them.
         var principal = command is LeaseRenewCommand ? null
             : ReferenceEquals(caller, Caller.Node) ? AuthTable.System
             : Table.IsEnabled ? (caller.User is { } user && !AuthTable.IsReserved(user) ? user : AuthTable.Anonymous)
@@ -157,7 +172,8 @@ internal sealed class Authorizer(IHostedMember member, Authenticator authenticat
         ReferenceEquals(caller, Caller.Node) ? UserPermissions.System
         : FindUser(caller, table)?.Resolve(table.Roles) ?? UserPermissions.None;
 
-    // A stream outlives its token, but not its user or the password that it was opened with.
+    // Returns null if the user was deleted, or the password has changed since the caller authenticated. Either one ends
+    // an open stream, whereas an expired token does not.
     private static AuthUser? FindUser(Caller caller, AuthTable table) =>
         caller is { Error: null, User: { } name } && table.Users.Find(name) is { } user
         && user.PasswordRevision <= caller.AuthRevision
@@ -168,7 +184,8 @@ internal sealed class Authorizer(IHostedMember member, Authenticator authenticat
         Caller caller, Privilege needed, AuthTable table, Failure denial) =>
         await HasChangedAsync(table) ? Check(caller, needed) : denial;
 
-    // A client may have been granted a permission through another member a moment ago.
+    // Catches up with the leader, and returns whether the auth table has changed. The client may just have been granted
+    // a permission through another member.
     private async ValueTask<bool> HasChangedAsync(AuthTable seen)
     {
         if (member.Raft.Leader != NodeId.None && member.Raft.Role != RaftRole.Leader)
@@ -196,9 +213,10 @@ internal sealed class Authorizer(IHostedMember member, Authenticator authenticat
         }
     }
 
-    // Until the member has caught up, its users and roles may be from before auth was enabled. Requests for keys are
-    // held back by the service layer in any case; those with a secret wait here so that they do not count as anonymous.
-    // The status and joins stay available where possible, because restoring a quorum may need them.
+    // Whether a request may be authorized now. Until the member has caught up, its auth table may predate the enabling
+    // of auth. Key requests with a token or password must wait here, so that they are not treated as anonymous; the
+    // service layer delays the other key requests. Status and join requests are admitted where possible, because
+    // restoring a quorum may need them.
     private bool CanAdmit(Access access, bool hasSecret) => (member.CatchUp, access) switch
     {
         (CatchUp.Done, _) => true,

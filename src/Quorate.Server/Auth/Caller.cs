@@ -17,8 +17,8 @@ internal sealed record Caller(Credentials Credentials)
     public string? User { get; init; }
 
     /// <summary>
-    /// The auth revision at which the user's token or password was checked. The maximum for a certificate, which names
-    /// whichever user has that name now.
+    /// The auth revision at which the user's token or password was checked. For a certificate it is the maximum value,
+    /// because a certificate identifies whichever user currently has its name.
     /// </summary>
     public ulong AuthRevision { get; init; }
 

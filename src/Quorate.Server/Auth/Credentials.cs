@@ -7,7 +7,10 @@ namespace Quorate.Server;
 /// <param name="Address">The remote address; null for a caller in this process.</param>
 internal readonly record struct Credentials(IPAddress? Address)
 {
-    /// <summary>Marks a request that a member has forwarded. It names the certificate's user, or the address.</summary>
+    /// <summary>
+    /// The header that marks a request forwarded by a member. Its value is the user in the original client's
+    /// certificate, or that client's address.
+    /// </summary>
     public const string ForwardedHeader = "quorate-forwarded";
 
     private const string BasicScheme = "Basic ", BearerScheme = "Bearer ", NoUser = "-", UserPrefix = "user=";
@@ -40,8 +43,8 @@ internal readonly record struct Credentials(IPAddress? Address)
     public IPAddress? ForwardedFor => IPAddress.TryParse(After(AddressPrefix, Forwarded), out var given) ? given : null;
 
     /// <summary>
-    /// The verified certificate of the original caller. A forwarded request never gets the identity of its connection,
-    /// and only a member may name its user.
+    /// The verified certificate of the original caller. A forwarded request never uses the forwarding node's identity.
+    /// It uses the user in the forwarding header, and only if a member sent it.
     /// </summary>
     public VerifiedCertificate? Certificate => IgnoresCertificate ? null
         : Forwarded is null ? Presented

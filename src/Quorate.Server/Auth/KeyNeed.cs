@@ -3,8 +3,9 @@ using Quorate.Mvcc;
 namespace Quorate.Server;
 
 /// <summary>
-/// Access to keys that a request names. It only explains a denial; <see cref="CommandPolicy"/> makes the decision. The
-/// keys of a lease are left out, because the caller may not be allowed to know them.
+/// A read or write permission that a request needs for some keys. It is used only in the error message of a denial;
+/// <see cref="CommandPolicy"/> makes the decision. The keys of a lease are left out, because the caller may not be
+/// allowed to know them.
 /// </summary>
 internal readonly record struct KeyNeed(bool IsWrite, KeySpan Keys)
 {

@@ -5,7 +5,9 @@ namespace Quorate.Server;
 /// <summary>Lets a node join and read the status with its peer certificate, in place of a user's credentials.</summary>
 internal static class PeerAccess
 {
-    /// <summary>Null if the caller has the access as a user or as a node, else the error.</summary>
+    /// <summary>
+    /// Returns null if the caller is authorized either as a user or by a peer certificate, and otherwise the error.
+    /// </summary>
     /// <param name="caller">The caller.</param>
     /// <param name="table">The users.</param>
     /// <param name="denial">The result of authorizing the caller as a user.</param>

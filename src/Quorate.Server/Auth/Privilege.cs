@@ -2,7 +2,9 @@ using Quorate.Mvcc;
 
 namespace Quorate.Server;
 
-/// <summary>What an operation needs of its user while auth is enabled. Each service method states one.</summary>
+/// <summary>
+/// The permission that an operation requires while auth is enabled. Each service method specifies one.
+/// </summary>
 internal readonly struct Privilege
 {
     private readonly Kind _kind;
@@ -32,7 +34,9 @@ internal readonly struct Privilege
     /// <summary>Whether only the root role has this privilege.</summary>
     public bool NeedsRoot => _kind == Kind.Root;
 
-    /// <summary>Whether this is the privilege to run a command. No other kind needs a view.</summary>
+    /// <summary>
+    /// Whether this is the privilege to run a command, the only kind whose check may need to read the store.
+    /// </summary>
     public bool IsForCommand => _kind == Kind.Run;
 
     /// <summary>The keys that the privilege covers, for the error message when it is denied.</summary>
@@ -62,7 +66,7 @@ internal readonly struct Privilege
     /// <summary>The privilege to read several ranges.</summary>
     public static Privilege Read(IReadOnlyList<KeySpan> spans) => new(Kind.ReadAll, subject: spans);
 
-    /// <summary>The privilege to run a command. Apply checks the same policy.</summary>
+    /// <summary>The privilege to run a command. The state machine checks it again when applying the command.</summary>
     public static Privilege Run(Command command) => new(Kind.Run, subject: command);
 
     /// <summary>The privilege to view a user, which that user and the root role have.</summary>

@@ -68,7 +68,8 @@ internal readonly struct KeyPrefix : IEquatable<KeyPrefix>
 
     public override string ToString() => Encoding.UTF8.GetString(_bytes[.._length]);
 
-    // A leading separator does not end a folder.
+    // The length of the key's first segment, including its '/' or ':'; 0 if there is none. A separator in the first
+    // byte is skipped.
     private static int FolderLength(ReadOnlySpan<byte> key) =>
         !key.IsEmpty && key[1..].IndexOfAny((byte)'/', (byte)':') is >= 0 and var at ? at + 2 : 0;
 

@@ -42,7 +42,8 @@ internal static class BackupAuth
         ReadOnlySpan<byte> enabled, ReadOnlySpan<byte> revision, IEnumerable<BoltEntry> roles,
         IEnumerable<BoltEntry> users)
     {
-        // etcd reads any other value as "disabled". Here, a damaged flag must not open the cluster.
+        // etcd treats any value other than 1 as "auth disabled". Reject invalid values instead, so that a damaged flag
+        // cannot turn auth off.
         if (enabled is not ([] or [0 or 1]) || revision.Length is not (0 or sizeof(ulong)))
         {
             throw new InvalidDataException("its authentication state is damaged");

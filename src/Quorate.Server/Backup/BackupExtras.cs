@@ -4,7 +4,10 @@ using Quorate.Storage;
 
 namespace Quorate.Server;
 
-/// <summary>The buckets for stamps, policies and kept history, which etcd ignores; see docs/format/backup.md.</summary>
+/// <summary>
+/// Quorate's additional buckets in a backup, which etcd ignores. They hold stamps (each revision's time and author),
+/// policies, and the history that policies retain; see docs/format/backup.md.
+/// </summary>
 internal static class BackupExtras
 {
     public const string Origin = "quorate";
@@ -17,7 +20,9 @@ internal static class BackupExtras
 
     private static ReadOnlySpan<byte> VersionKey => "1"u8;
 
-    /// <summary>The buckets of a view; none if it has nothing that etcd's buckets lack.</summary>
+    /// <summary>
+    /// Returns the additional buckets for a view, or none if etcd's buckets already hold all of its state.
+    /// </summary>
     /// <param name="view">The state.</param>
     /// <param name="revision">The backup's revision.</param>
     /// <param name="history">The entries of the compacted versions that only a retention policy keeps.</param>
@@ -69,14 +74,18 @@ internal static class BackupExtras
                 throw new InvalidDataException($"its bucket '{Leases}' is damaged");
             }
 
-            // A grant after the restored revision becomes unknown (0), because the new cluster reuses those revisions.
+            // A grant revision after the restored revision is set to 0 (unknown), because the restored cluster reuses
+            // those revision numbers.
             grants[id] = revision <= newest.Value ? revision : 0;
         }
 
         return [.. leases.Select(lease => lease with { GrantRevision = grants.GetValueOrDefault(lease.Id) })];
     }
 
-    /// <summary>Decodes stamps. Their times are put in order, which those of a salvaged directory may not be.</summary>
+    /// <summary>
+    /// Decodes each revision's time and author. Times are adjusted so that they never decrease, because a salvaged data
+    /// directory may have them out of order.
+    /// </summary>
     public static IEnumerable<SavedStamp> DecodeStamps(IEnumerable<BoltEntry> entries)
     {
         var (last, unixMs) = (0L, 0L);
@@ -112,7 +121,8 @@ internal static class BackupExtras
         }
     }
 
-    // A backup does not store clock corrections, so they are applied to the floors' times before saving.
+    // A backup does not store clock corrections, so apply them now to the time of each floor (the oldest retained
+    // revision of a key range).
     private static FloorTable CapFloors(ReplicatedTables tables, Revision compact) => tables.Floors.WithRanges(
         tables.Floors.Ranges.Select(range => range with { UnixMs = tables.Clock.Cap(range.Floor, range.UnixMs) }),
         tables.Floors.LastCompaction(compact), compact);

@@ -6,8 +6,8 @@ using Quorate.Storage;
 namespace Quorate.Server;
 
 /// <summary>
-/// A snapshot file of etcd or of Quorate. Every member throws <see cref="InvalidDataException"/> for a damaged file,
-/// with a clause that says what is wrong.
+/// A snapshot file of etcd or of Quorate. All methods and properties throw <see cref="InvalidDataException"/> for a
+/// damaged file, with a clause that says what is wrong.
 /// </summary>
 public sealed class BackupFile
 {
@@ -40,8 +40,8 @@ public sealed class BackupFile
 
         Hash = _bolt.ComputeChecksum();
 
-        // A scheduled compaction counts even if it did not finish. It may have dropped the newest change, if that was a
-        // delete.
+        // A scheduled compaction counts even if it did not finish. The compact revision is also a lower bound of the
+        // store's revision, because compaction drops the newest change if that was a delete.
         CompactRevision = new[] { BackupSchema.FinishedCompaction, BackupSchema.ScheduledCompaction }
             .Max(name => RevisionOf(Find(BackupSchema.Meta, name)));
         var newest = ReadOnlyMemory<byte>.Empty;
@@ -57,7 +57,7 @@ public sealed class BackupFile
         _hasExtras = origin.Count > 0 && !HasStaleExtras;
     }
 
-    /// <summary>The checksum over its content, which <c>etcdctl snapshot status</c> prints too.</summary>
+    /// <summary>The checksum of the backup's content, which <c>etcdctl snapshot status</c> prints too.</summary>
     public uint Hash { get; }
 
     /// <summary>The store's revision.</summary>
@@ -69,10 +69,10 @@ public sealed class BackupFile
     /// <summary>The size of the bbolt database in the file.</summary>
     public long Bytes => _bolt.Bytes;
 
-    /// <summary>The storage version that it names; empty for Quorate, and for etcd before 3.6.</summary>
+    /// <summary>The storage version recorded in the file; empty for Quorate, and for etcd before 3.6.</summary>
     public string StorageVersion => Encoding.ASCII.GetString(Find(BackupSchema.Meta, "storageVersion"));
 
-    /// <summary>Whether its cluster had authentication enabled.</summary>
+    /// <summary>Whether the backed-up cluster had authentication enabled.</summary>
     public bool HadAuthentication => Find(BackupAuth.State, BackupAuth.EnabledKey) is [1];
 
     /// <summary>Whether the file ends with a SHA-256. A file copied from etcd's data directory does not.</summary>
@@ -83,7 +83,10 @@ public sealed class BackupFile
         .Merge(EntriesOf(BackupSchema.Keys), ExtrasOf(BackupExtras.History))
         .Select(BackupSchema.DecodeVersion).Where(static version => !version.Kv.Key.IsEmpty);
 
-    /// <summary>Whether its stamps, policies and kept history are ignored, because etcd has changed the rest.</summary>
+    /// <summary>
+    /// Whether Quorate's additional buckets (revision times and authors, policies, retained history) are ignored,
+    /// because etcd has changed the key history since they were written.
+    /// </summary>
     internal bool HasStaleExtras { get; }
 
     /// <summary>The oldest revision at which the backup has all keys.</summary>
@@ -116,7 +119,7 @@ public sealed class BackupFile
         }
     }
 
-    /// <summary>Counts the keys that exist at its revision.</summary>
+    /// <summary>Counts the keys that exist at the backup's revision.</summary>
     public int CountKeys() => SortedHistory.Of(Versions, static version => version.IsDelete)
         .Count(static version => version is { IsLatest: true, Fact: false });
 

@@ -12,8 +12,9 @@ internal sealed class BackupHistory(IEnumerable<SavedBackup> backups)
     public SavedBackup? Latest => _all.LastOrDefault();
 
     /// <summary>
-    /// The backups that a later one supersedes, oldest first. If the revision ever decreased, the disks were rolled
-    /// back: all earlier backups may hold lost writes, and the first later one stays as the record of the rollback.
+    /// The backups that a later one makes redundant, oldest first. A backup with a lower revision than its predecessor
+    /// shows that the disks were rolled back. It is excluded as evidence of the rollback, and so are all earlier
+    /// backups, which may hold the lost writes.
     /// </summary>
     public IEnumerable<SavedBackup> Superseded => _all
         .Skip(Enumerable.Range(0, _all.Length).LastOrDefault(IsRollback, -1) + 1)

@@ -29,7 +29,7 @@ internal static class BackupSchema
     // nor their alarms are saved.
     private static readonly string[] EmptyBuckets = ["alarm", "cluster", "members", "members_removed"];
 
-    /// <summary>The buckets that hold a view, which must stay open while they are read.</summary>
+    /// <summary>Converts a view of the store to etcd's buckets. The view must stay open while they are read.</summary>
     /// <param name="view">The state.</param>
     /// <param name="isOutline">Whether the keys' entries only need the right lengths. That reads no file.</param>
     /// <param name="cancellationToken">Ends the enumerations.</param>
@@ -133,7 +133,8 @@ internal static class BackupSchema
             (blank = blank.Length >= length ? blank : new byte[2 * length]).AsMemory(0, length);
     }
 
-    // The storage version is omitted: etcd rejects a file with a later version than its own, and this one suits all.
+    // The storage version is omitted, so that every etcd release accepts the file. etcd rejects a version later than
+    // its own.
     private static IEnumerable<BoltEntry> MetaOf(ReadView view)
     {
         yield return new BoltEntry("consistent_index"u8.ToArray(), BigEndian((long)view.Applied.Index));

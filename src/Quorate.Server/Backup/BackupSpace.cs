@@ -2,7 +2,10 @@ using Quorate.Storage;
 
 namespace Quorate.Server;
 
-/// <summary>Decides how much of a local disk backups may use. On the data's own disk, the data comes first.</summary>
+/// <summary>
+/// Decides how much of a local disk backups may use. If they share a disk with the data directory, the data has
+/// priority.
+/// </summary>
 /// <param name="path">The backup directory.</param>
 /// <param name="dataDirectory">The node's data directory.</param>
 /// <param name="reserveBytes">The free space below which the node rejects puts.</param>
@@ -30,7 +33,9 @@ internal sealed class BackupSpace(string path, string dataDirectory, long reserv
                 + "--backup-dir to another disk or to S3");
     }
 
-    /// <summary>Returns the oldest backups to delete because the data has grown.</summary>
+    /// <summary>
+    /// Returns the oldest backups to delete in order to free space for a growing data directory on the same disk.
+    /// </summary>
     public IReadOnlyList<SavedBackup> PlanForData(BackupHistory history) =>
         Measure() is (var free, var floor, IsDataDisk: true) ? Oldest(history, floor - free) : [];
 
@@ -46,7 +51,8 @@ internal sealed class BackupSpace(string path, string dataDirectory, long reserv
         return victims;
     }
 
-    // Comparing free space, unlike comparing devices, also recognizes subvolumes and datasets that share a pool.
+    // The two directories count as being on one disk if they report about the same free space. Unlike comparing
+    // devices, this also detects subvolumes and datasets that share a storage pool.
     private (long Free, long Floor, bool IsDataDisk)? Measure()
     {
         var (before, backups, after) = (measure(dataDirectory), measure(path), measure(dataDirectory));

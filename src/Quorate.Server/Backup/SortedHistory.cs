@@ -3,8 +3,8 @@ using Quorate.Mvcc;
 namespace Quorate.Server;
 
 /// <summary>
-/// Sorts a history by key. It keeps no values and no object per key, so it needs about 32 bytes and the key for each
-/// version.
+/// Sorts a history by key. It keeps no values and no object per key, so each version costs about 32 bytes plus the
+/// length of its key.
 /// </summary>
 internal static class SortedHistory
 {

@@ -2,7 +2,9 @@ using Quorate.Storage;
 
 namespace Quorate.Server;
 
-/// <summary>Syncs a file as it grows. One large fsync at the end would delay those of a WAL on the same disk.</summary>
+/// <summary>
+/// Syncs a file as it grows. One large fsync at the end would delay the fsyncs of a WAL on the same disk.
+/// </summary>
 internal sealed class SyncingStream(FileStream file) : SequentialStream(FileAccess.Write)
 {
     private const long SyncEveryBytes = 1 << 20;

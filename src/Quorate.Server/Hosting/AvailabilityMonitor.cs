@@ -11,7 +11,9 @@ internal static class AvailabilityMonitor
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan CatchUpInterval = TimeSpan.FromMilliseconds(10);
 
-    /// <summary>Updates the listener before it returns, and then until the node stops.</summary>
+    /// <summary>
+    /// Sets the listener's availability once synchronously, and then keeps it up to date until the node stops.
+    /// </summary>
     public static async Task RunAsync(
         IHostedMember member, ClientListener listener, ILogger logger, TimeProvider time, CancellationToken stopping)
     {

@@ -6,7 +6,7 @@ using Quorate.Storage;
 
 namespace Quorate.Server;
 
-/// <summary>A node on real files, sockets and threads.</summary>
+/// <summary>Runs a node with real files, sockets and threads, as opposed to simulated ones.</summary>
 internal sealed class NodeProcess : IAsyncDisposable
 {
     private readonly TcpPeerTransport _transport;

@@ -199,7 +199,8 @@ public sealed class QuorateServer : INodeControl, IAsyncDisposable
     internal void AdvertiseIfNone(IEnumerable<string> urls) =>
         _settings.DeriveClientUrls(AdvertisedUrls.ForListeners(urls, _settings));
 
-    // All ports are opened before storage: a port in use then leaves nothing on disk, and early callers wait.
+    // Ports are opened before storage. If a port is in use, startup then fails before it writes to disk, and clients
+    // that connect early wait instead of being refused.
     private static async Task<QuorateServer> OpenAsync(
         ServerOptions options, MemberOptions settings, ILoggerFactory loggers, IMeterFactory? meters)
     {

@@ -22,7 +22,8 @@ internal static class Readiness
     {
         try
         {
-            // Whether authentication is enabled is certain only once the member has caught up.
+            // Delay the warning about insecure listeners, because the member knows whether auth is enabled only after
+            // it has caught up.
             var ready = WaitUntilReadyAsync();
             await ready.WaitAsync(WarningDelayMax, time, CancellationToken.None)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

@@ -56,7 +56,7 @@ internal sealed class ServerListeners : IDisposable
         }
         finally
         {
-            // A listener that failed to start throws again from StartAsync.
+            // Ignore a listener's startup error here, because the later call of its StartAsync throws it again.
             await loaded.CancelAsync();
             await starting.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }

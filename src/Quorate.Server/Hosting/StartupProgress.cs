@@ -18,7 +18,9 @@ internal sealed class StartupProgress : IDisposable
         _ = LogAsync(logger);
     }
 
-    /// <summary>The progress of the first phase. The WAL is read in parallel, and may take longer.</summary>
+    /// <summary>
+    /// Describes the progress of loading the store. The WAL is read in parallel, and may take longer.
+    /// </summary>
     public string Loading =>
         _percent is var percent and < 100 ? $"loading the store ({percent}%)" : "reading the log (store 100% loaded)";
 

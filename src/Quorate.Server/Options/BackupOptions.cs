@@ -15,7 +15,10 @@ public sealed record BackupOptions
     /// <summary>Gets whether backups are compressed with gzip.</summary>
     public bool Gzip { get; init; }
 
-    /// <summary>Opens <see cref="Directory"/> if it is a URL. Only the executable has the AWS SDK for that.</summary>
+    /// <summary>
+    /// Opens <see cref="Directory"/> if it is a URL. The executable supplies this function, because this library does
+    /// not reference the AWS SDK.
+    /// </summary>
     internal Func<IBackupDestination>? OpenRemote { get; init; }
 
     internal IEnumerable<string> Faults()

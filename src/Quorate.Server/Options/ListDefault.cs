@@ -3,9 +3,9 @@ using System.Runtime.CompilerServices;
 namespace Quorate.Server;
 
 /// <summary>
-/// The default of a list option, which configured values replace. The configuration binder reads the property, appends
-/// the configured values and assigns the result. Each options object therefore has its own copy of the default string,
-/// which its setter recognizes by reference. An equal string from configuration or from another object is kept.
+/// The default of a list option. Configured values should replace it, but .NET's configuration binder appends them to
+/// the property's current list. So each options object gets its own instance of the default string, which the setter
+/// recognizes by reference and removes. An equal string from configuration or from another object is kept.
 /// </summary>
 internal sealed class ListDefault(string value)
 {
@@ -14,7 +14,9 @@ internal sealed class ListDefault(string value)
     /// <summary>The default list of an options object.</summary>
     public IReadOnlyList<string> For(object options) => [_copies.GetValue(options, _ => new string(value))];
 
-    /// <summary>An assigned list without the object's own default, or null if that is all it has.</summary>
+    /// <summary>
+    /// Removes the options object's default item from an assigned list. Returns null if that was the only item.
+    /// </summary>
     public IReadOnlyList<string>? RemoveFrom(IReadOnlyList<string> list, object options) =>
         list is not [var first, ..] || !_copies.TryGetValue(options, out var own) || !ReferenceEquals(first, own) ? list
         : list.Count > 1 ? [.. list.Skip(1)]

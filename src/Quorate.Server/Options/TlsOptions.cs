@@ -36,11 +36,14 @@ public sealed record TlsOptions
     public string? CrlFile { get; init; }
 
     /// <summary>
-    /// Gets the host names and IP addresses of which the other side's certificate must match one. Empty allows all.
+    /// Gets the allowed host names and IP addresses. The remote certificate must match one of them. An empty list
+    /// allows all.
     /// </summary>
     public IReadOnlyList<string> AllowedHostnames { get; init; } = [];
 
-    /// <summary>Gets the common names of which the other side's certificate must have one. Empty allows all.</summary>
+    /// <summary>
+    /// Gets the allowed common names. The remote certificate must have one of them. An empty list allows all.
+    /// </summary>
     public IReadOnlyList<string> AllowedCommonNames { get; init; } = [];
 
     /// <summary>

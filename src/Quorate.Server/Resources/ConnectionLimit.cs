@@ -3,7 +3,7 @@ namespace Quorate.Server;
 /// <summary>Admits client connections up to a maximum number, and while they fit in the memory budget.</summary>
 internal sealed class ConnectionLimit(MemoryBudget budget, int max)
 {
-    /// <summary>The reason of the error for a connection above the maximum number.</summary>
+    /// <summary>The machine-readable error reason for a connection that exceeds the connection limit.</summary>
     public const string Reason = "max_connections";
 
     // The memory charged for each connection: its socket, its buffers, and one small HTTP/1.1 request.
@@ -18,13 +18,13 @@ internal sealed class ConnectionLimit(MemoryBudget budget, int max)
     /// <summary>How many admitted connections are open.</summary>
     public int Open => Volatile.Read(ref _open);
 
-    /// <summary>The budget that connections charge.</summary>
+    /// <summary>The memory budget that connections are charged to.</summary>
     public MemoryBudget Budget => budget;
 
     /// <summary>The maximum number of open connections.</summary>
     public int Max => max;
 
-    /// <summary>How many connections were rejected, for either reason.</summary>
+    /// <summary>How many connections were rejected because of the connection limit or the memory budget.</summary>
     public long Rejections => Volatile.Read(ref _rejections);
 
     /// <summary>Admits or rejects a new connection. Dispose the result when the connection has closed.</summary>
@@ -57,7 +57,7 @@ internal sealed class ConnectionLimit(MemoryBudget budget, int max)
     }
 }
 
-/// <summary>The decision on one connection, and the account that it charges.</summary>
+/// <summary>The result of admitting or rejecting a connection, with the connection's memory account.</summary>
 internal sealed class Admission(MemoryAccount account, Failure? rejection, Action? leave) : IDisposable
 {
     /// <summary>The connection's account in the memory budget.</summary>

@@ -5,15 +5,16 @@ namespace Quorate.Server;
 /// charges are ignored. Thread-safe.
 /// </summary>
 /// <remarks>
-/// A connection may grow while it holds no more than remains free below the ceiling, so no connection can take the
-/// whole budget (the "dynamic threshold" of shared-buffer switches). Above the ceiling it gets only a small share.
+/// The budget has a ceiling for each kind of use. A connection may charge more only while its usage is at most the
+/// memory still free below that ceiling. So no connection can take the whole budget (the "dynamic threshold" of
+/// shared-buffer switches). Above the ceiling it gets only a small share.
 /// </remarks>
 internal sealed class MemoryAccount(MemoryBudget budget) : IDisposable
 {
     // Each connection gets this much even if the budget is full, so that it can always put, get and renew leases.
     private const long GuaranteedBytes = 24 << 10;
 
-    // Above the ceiling, a connection may still hold 1/64 of the unused budget.
+    // When total usage is above the budget's ceiling, a connection may still hold 1/64 of the unused budget.
     private const int SmallShareDivisor = 64;
 
     // The value of a disposed account's counters. It is so negative that later charges cannot bring it near zero.
@@ -33,7 +34,7 @@ internal sealed class MemoryAccount(MemoryBudget budget) : IDisposable
     /// <param name="own">What the same request holds already; one request may grow beyond a fair share.</param>
     public bool TryAdd(MemoryUse use, long bytes, long own = 0)
     {
-        // Threads that pass this check together can exceed the ceiling by one charge each.
+        // The check and the charge are not atomic, so concurrent threads can each exceed the ceiling by one charge.
         var (held, total) = (Volatile.Read(ref _used[(int)use]), budget.Used + bytes);
         var guaranteed = use == MemoryUse.Watches ? 0 : GuaranteedBytes;
         if (held + bytes > Math.Max(guaranteed, (budget.Limit - total) / SmallShareDivisor)

@@ -44,7 +44,9 @@ internal sealed class MemoryBudget(long limit)
     /// <summary>A budget of the given size; for null, the default one that all nodes of this process share.</summary>
     public static MemoryBudget Of(long? bytes) => bytes is { } given ? new MemoryBudget(given) : ProcessDefault;
 
-    /// <summary>The total above which a connection gets only a small share for this use.</summary>
+    /// <summary>
+    /// The total usage above which each connection gets only a small share of memory for this kind of use.
+    /// </summary>
     public long CeilingOf(MemoryUse use) => use == MemoryUse.Data ? limit / 4 * 3 : limit / 2;
 
     /// <summary>Charges bytes, or releases them if negative, and returns the new total.</summary>
@@ -69,7 +71,10 @@ internal sealed class MemoryBudget(long limit)
         };
     }
 
-    /// <summary>Calls a function every few milliseconds, oldest first, until it returns true.</summary>
+    /// <summary>
+    /// Calls a function every few milliseconds until it returns true. Waiting functions are called in the order in
+    /// which they were added.
+    /// </summary>
     /// <param name="isDone">Runs on the thread pool. It must be brief and must not throw.</param>
     public void Poll(Func<bool> isDone)
     {

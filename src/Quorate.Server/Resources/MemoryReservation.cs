@@ -52,7 +52,10 @@ internal sealed class MemoryReservation(MemoryAccount account) : IDisposable
         return true;
     }
 
-    /// <summary>Like <see cref="TryReserve"/>, but waits up to <see cref="MaxWait"/> if it could ever fit.</summary>
+    /// <summary>
+    /// Like <see cref="TryReserve"/>, but waits up to <see cref="MaxWait"/> for memory to be freed. A size that can
+    /// never fit fails at once.
+    /// </summary>
     /// <exception cref="OperationCanceledException">The client has cancelled or disconnected.</exception>
     public ValueTask<bool> ReserveAsync(long bytes, CancellationToken callerGone) =>
         TryReserve(bytes) ? new(true) : bytes > MaxBytes ? new(false) : new(WaitAsync(bytes, callerGone));
@@ -79,10 +82,12 @@ internal sealed class MemoryReservation(MemoryAccount account) : IDisposable
         }
     }
 
-    /// <summary>Keeps the reservation until the transport charges the same bytes: see <see cref="OnSent"/>.</summary>
+    /// <summary>
+    /// Makes <see cref="OnSent"/> release this reservation, because the transport then charges the same bytes itself.
+    /// </summary>
     public void ReleaseWhenSent() => _endsWhenSent = true;
 
-    /// <summary>The transport is taking over a message, and charges it from now on.</summary>
+    /// <summary>Called when the transport takes over a message and starts charging it to the memory budget.</summary>
     public void OnSent()
     {
         if (_endsWhenSent)

@@ -7,8 +7,8 @@ using Quorate.Server.Services;
 namespace Quorate.Server.Api.Dashboard;
 
 /// <summary>
-/// The <c>cluster</c> event, once a second: what any user gets from <c>/members</c>, <c>/alarms</c> and each member's
-/// <c>/status</c>, and whether this user may change the cluster.
+/// Sends the <c>cluster</c> event once a second. It contains the data of <c>/members</c>, <c>/alarms</c> and each
+/// member's <c>/status</c>, which any user may read, and whether this user may change the cluster.
 /// </summary>
 internal sealed class ClusterEvents(
     ServiceLayer services, WebAccess access, TimeSpan tick, StatusEndpoint own, OtherMembers others, TimeProvider time)

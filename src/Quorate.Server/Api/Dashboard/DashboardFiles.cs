@@ -18,7 +18,7 @@ internal static class DashboardFiles
     // Loaded on the first request, so that startup does not pay for it.
     private static readonly Lazy<FrozenDictionary<string, StaticFile>> Files = new(Load);
 
-    /// <summary>Whether there is such a file. The empty name is the page.</summary>
+    /// <summary>Whether the dashboard has a file with this name. An empty name means the main page.</summary>
     public static bool Contains(string name) => Find(name) is not null;
 
     /// <summary>Sends a file, or 304 if the browser has it, or 404.</summary>
@@ -39,7 +39,7 @@ internal static class DashboardFiles
         headers["Referrer-Policy"] = "same-origin";
         headers["Cross-Origin-Resource-Policy"] = "same-origin";
 
-        // The names do not change with the version, so the browser must revalidate.
+        // File names are the same in every release, so the browser must revalidate its cached copies.
         headers.CacheControl = "no-cache";
         headers.ETag = file.ETag;
         if (http.Request.Headers.IfNoneMatch.ToString() is var known
@@ -80,7 +80,7 @@ internal static class DashboardFiles
         return files.ToFrozenDictionary(StringComparer.Ordinal);
     }
 
-    // Not SHA-256, which would need OpenSSL on a node that does not use TLS.
+    // Uses CRC-32C, because SHA-256 would require OpenSSL even on a node that does not use TLS.
     private static uint ChecksumOf(byte[] bytes) => bytes.Aggregate(uint.MaxValue, BitOperations.Crc32C);
 
     private static string ContentTypeOf(string name) => Path.GetExtension(name) switch

@@ -4,14 +4,15 @@ using Microsoft.AspNetCore.Http;
 namespace Quorate.Server.Api.Dashboard;
 
 /// <summary>
-/// Under <c>quorate dev</c>, replaces the static file that tells the page whether there is a Raft view, and where.
+/// Generates the script that gives the dashboard the URL of the Raft view. Under <c>quorate dev</c>, it is served
+/// instead of the static file of the same name.
 /// </summary>
 internal static class DevScript
 {
     /// <summary>The file's path under <c>/ui/</c>.</summary>
     public const string Name = "lib/dev.js";
 
-    /// <summary>Sends the replacement.</summary>
+    /// <summary>Sends the generated script.</summary>
     /// <param name="http">A GET or HEAD request.</param>
     /// <param name="url">The URL of the Raft view.</param>
     /// <param name="isSupervisor">Whether this is the <c>dev</c> process rather than one of its nodes.</param>

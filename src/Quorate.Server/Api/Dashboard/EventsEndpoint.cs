@@ -5,8 +5,8 @@ using Quorate.Server.Services;
 namespace Quorate.Server.Api.Dashboard;
 
 /// <summary>
-/// <c>GET /ui/api/events</c>: the one stream of a page, which all sources share. It stays open without a leader. It
-/// closes when the node stops, and with an <c>error</c> event when its credentials are no longer valid.
+/// <c>GET /ui/api/events</c>: each open dashboard receives all its events on this one stream. The stream stays open
+/// without a leader. It closes when the node stops, or with an <c>error</c> event when its credentials become invalid.
 /// </summary>
 internal sealed class EventsEndpoint(
     ServiceLayer services, IReadOnlyList<IEventSource> sources, Responder responder, TimeProvider time)
@@ -83,7 +83,8 @@ internal sealed class EventsEndpoint(
         }
     }
 
-    // Unlike a watch, the stream does not outlive its token: the page must notice that it needs a new one.
+    // Closes the stream once its credentials are invalid, so that the dashboard notices that it needs a new token. A
+    // watch, in contrast, stays open after its token expires.
     private async Task CloseWhenDeniedAsync(EventStream stream, CancellationTokenSource closing)
     {
         var (caller, denial) = (stream.Caller, (Failure?)null);
@@ -95,7 +96,8 @@ internal sealed class EventsEndpoint(
                 : (await services.Authorizer.AdmitAsync(caller.Credentials, Access.User, closing.Token)).Denial;
         }
 
-        // Limit the time to send the error, or a client that has stopped reading would keep the event sources running.
+        // Limit the time to send the error. Otherwise a client that has stopped reading would keep the event sources
+        // running.
         closing.CancelAfter(AuthInterval);
         await stream.SendErrorAsync("error", denial);
         await closing.CancelAsync();

@@ -27,7 +27,8 @@ internal sealed class LatencyWindow
         return count == 0 ? default : new Latency(count, TimeAt(counts, 0.5 * count), TimeAt(counts, 0.99 * count));
     }
 
-    // Interpolates within the bucket. The last bucket has no upper bound, so it yields its lower one.
+    // Interpolates the latency at a rank within its bucket. The last bucket has no upper bound, so its lower bound is
+    // returned.
     private static double TimeAt(long[] counts, double rank)
     {
         for (var at = 0; at < BoundsMs.Length; rank -= counts[at++])

@@ -6,12 +6,12 @@ using Quorate.Server.Services;
 
 namespace Quorate.Server.Api.Dashboard;
 
-/// <summary>What another member returned for <c>GET /status</c>, or why it did not.</summary>
+/// <summary>Another member's response to <c>GET /status</c>, or the error if the request failed.</summary>
 internal sealed record MemberReport(JsonElement? Status, string? Error);
 
 /// <summary>
-/// Calls the HTTP API of the other members for a page, which cannot reach other origins. Each call carries the
-/// credentials of the page's user.
+/// Calls the HTTP API of the other members on behalf of a dashboard page, because the browser cannot call other
+/// origins. Each call carries the credentials of the page's user.
 /// </summary>
 internal sealed class OtherMembers
 {
@@ -152,8 +152,8 @@ internal sealed class OtherMembers
     }
 
     // Verifies which member is at a URL: a published URL such as localhost:2379 may lead to a different node on this
-    // machine, which must not get the credentials. The 404 for this path names the member, and needs neither
-    // credentials nor a leader.
+    // machine, which must not get the credentials. The check requests "/", whose 404 response has the member id in a
+    // header and needs neither credentials nor a leader.
     private static async Task<bool> IsMemberAsync(NodeConnection connection, NodeId id, CancellationToken cancellation)
     {
         using var request = new HttpRequestMessage(HttpMethod.Head, connection.UriOf("/"));

@@ -8,7 +8,8 @@ namespace Quorate.Server.Api.Dashboard;
 
 /// <summary>
 /// The <c>samples</c> event, for the charts. It reads the counters of <c>/metrics</c> once a second, so requests do no
-/// extra work. Sampling starts with the first page and keeps five minutes, which a new page gets at once.
+/// extra work. Sampling starts when a dashboard is first opened. The last five minutes are kept, and sent to each newly
+/// opened dashboard.
 /// </summary>
 internal sealed class SampleEvents(
     ServiceLayer services, ServerMetrics metrics, Func<IEnumerable<Route>> routes, TimeProvider time) : IEventSource

@@ -59,7 +59,8 @@ internal static class CountedMessages
 
         private T Count(T message)
         {
-            // A watch stream charges its events itself, and waits instead of failing.
+            // Skip watch responses: a watch stream charges them to the memory budget itself, and waits for memory
+            // instead of failing.
             var bytes = SizeOf(message);
             if (memory is not null && message is not (EncodedEvents or WatchResponse))
             {
@@ -68,8 +69,8 @@ internal static class CountedMessages
                     throw GrpcErrors.Of(memory.Reject());
                 }
 
-                // A handler may hold a message until it sends the next one, so the message stays charged. An encoded
-                // range hands its buffers to the transport, so its charge ends when it is sent.
+                // An encoded range passes its buffers to the transport, so its memory reservation ends when it is sent.
+                // Any other message stays reserved, because the handler may keep it until it sends the next one.
                 if (message is EncodedRange)
                 {
                     memory.ReleaseWhenSent();

@@ -2,7 +2,7 @@ using Grpc.Core;
 
 namespace Quorate.Server.Api.Grpc;
 
-/// <summary>The credentials and the caller of a gRPC call, however it has arrived.</summary>
+/// <summary>Gets the credentials and the caller of a gRPC call, on any transport.</summary>
 internal static class GrpcCallers
 {
     /// <summary>The metadata key in which etcd's clients send their token.</summary>

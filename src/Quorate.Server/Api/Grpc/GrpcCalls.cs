@@ -68,7 +68,7 @@ internal sealed class GrpcCalls(ServiceLayer services, TimeProvider time)
         }
         catch (InvalidProtocolBufferException invalid)
         {
-            // The status code that etcd's gRPC library uses.
+            // Use INTERNAL, as etcd's gRPC library does for a request that it cannot decode.
             throw GrpcErrors.Of(new Failure(FailureCode.Internal, $"cannot decode a request: {invalid.Message}"));
         }
     }
@@ -80,7 +80,7 @@ internal sealed class GrpcCalls(ServiceLayer services, TimeProvider time)
     {
         if (services.Cluster.Status.NodeState == NodeState.Unconfigured)
         {
-            // Like any write, the call gives the node time to join its cluster.
+            // The node has not joined a cluster yet. Wait for a leader, as a write does, instead of failing at once.
             await services.Cluster.WaitForLeaderAsync(OptionsOf(context));
         }
 

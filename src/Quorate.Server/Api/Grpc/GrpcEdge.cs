@@ -94,7 +94,9 @@ internal sealed class GrpcEdge(
         }
     }
 
-    /// <summary>Serves a unary call. It begins and admits the call, unless the caller has done both.</summary>
+    /// <summary>
+    /// Serves a unary call. It first calls Begin and AdmitAsync, unless an already admitted call is passed in.
+    /// </summary>
     public async Task<TResponse> AnswerAsync<TRequest, TResponse>(
         Method<TRequest, TResponse> method, Rpc rpc, TRequest request, ServerCallContext context,
         UnaryServerMethod<TRequest, TResponse> handler, Call? admitted = null)
@@ -163,11 +165,13 @@ internal sealed class GrpcEdge(
 
     private static RpcException Refused(StatusCode code, string words) => new(new Status(code, words));
 
-    // Tells etcd's services from Quorate's own, which a learner serves too, as it does the HTTP API.
+    // Whether the call is to one of etcd's services rather than Quorate's own. The difference matters on a learner,
+    // which serves Quorate's own services just as it serves the HTTP API.
     private static bool IsEtcds(ServerCallContext context) =>
         !context.Method.StartsWith("/quorate.", StringComparison.Ordinal);
 
-    // Anything that is not known to be a read counts as a write, so that no write is reported as not done.
+    // Any request that is not known to be a read counts as a write, so that a write that may have taken effect is never
+    // reported as having had none.
     private static bool MayWrite(object request) => request switch
     {
         RangeRequest or LeaseTimeToLiveRequest or LeaseLeasesRequest or LeaderRequest or MemberListRequest
@@ -178,7 +182,7 @@ internal sealed class GrpcEdge(
         _ => true,
     };
 
-    // Our listener replaces invalid UTF-8 with U+FFFD.
+    // Our listener decodes invalid UTF-8 as U+FFFD, so that character indicates invalid input.
     private static bool IsUtf8(string? text) => text?.Contains('\uFFFD') != true;
 
     private async Task StreamAsync(ServerCallContext context, Rpc rpc, object? request, Func<Action<Cost>, Task> serve)
@@ -198,7 +202,8 @@ internal sealed class GrpcEdge(
         }
     }
 
-    // Grpc.AspNetCore throws this at a write after the client has cancelled, and would log it as an error of ours.
+    // Grpc.AspNetCore throws InvalidOperationException on a write after the client has cancelled. Convert it to a
+    // cancellation, so that it is not logged as a server error.
     private static async Task ServeAsync(ServerCallContext context, Func<Task> serve)
     {
         try

@@ -88,7 +88,7 @@ internal static class GrpcErrors
         return Encoding.UTF8.GetString(kept[..length]) + Ellipsis;
     }
 
-    /// <summary>An error in the form in which etcd reports it as the reason for cancelling a watch.</summary>
+    /// <summary>Formats a failure as etcd does in the cancel reason of a watch.</summary>
     public static string ToCancelReason(Failure failure)
     {
         var status = Of(failure).Status;

@@ -17,13 +17,16 @@ internal sealed class GzipRequests(int bytesMax) : ICompressionProvider
     // RFC 1952: ten bytes of header, then a CRC and the uncompressed size at the end.
     private const int FramingBytes = 18;
 
-    // Grpc.AspNetCore does not tell a provider which call a message belongs to.
+    // The current call's memory reservation. It is async-local, because Grpc.AspNetCore does not pass the call to a
+    // compression provider.
     private static readonly AsyncLocal<MemoryReservation?> CallMemory = new();
 
     /// <inheritdoc/>
     public string EncodingName => "gzip";
 
-    /// <summary>Serves a call whose latest decompressed message is charged to its connection.</summary>
+    /// <summary>
+    /// Serves a call, and charges its most recently decompressed message to the connection's memory account.
+    /// </summary>
     public static async Task ServeAsync(HttpContext http, RequestDelegate serve)
     {
         using var memory = http.Features.Get<MemoryReservation>() is { } response

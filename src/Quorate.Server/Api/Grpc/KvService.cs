@@ -33,7 +33,7 @@ internal sealed class KvService(ServiceLayer services, GrpcCalls calls) : KV.KVB
     public async Task<EncodedRange> RangeEncodedAsync(
         RangeRequest request, ServerCallContext context, Services.CallOptions options)
     {
-        // Only our own transport can send a message before all of it exists.
+        // A large response is sent while it is still being read. Only our own HTTP/2 listener supports that.
         var direct = request.RangeEnd.IsEmpty ? null : context as DirectContext;
         for (var attempt = 1; ; attempt++)
         {

@@ -6,7 +6,7 @@ using CallOptions = Grpc.Core.CallOptions;
 
 namespace Quorate.Server.Api.Grpc;
 
-/// <summary>A call that this member has not started because its own disk is full.</summary>
+/// <summary>Thrown when this member rejects a call, without starting it, because its disk is full.</summary>
 internal sealed class DiskFullException(Status status, Metadata trailers) : RpcException(status, trailers);
 
 /// <summary>
@@ -19,7 +19,8 @@ internal sealed class LeaderRelay(ServiceLayer services, TimeProvider time) : ID
     private readonly Dictionary<string, NodeConnection?> _connections = [];
 
     /// <summary>
-    /// Whether a method may be forwarded. Admin calls may not, because with auth off the leader trusts all members.
+    /// Whether a method may be forwarded to the leader. Admin methods may not: with auth off, the leader would accept
+    /// them just because they come from a member.
     /// </summary>
     public static bool Carries(IMethod method) => method.ServiceName == Lease.Descriptor.FullName
         || (method.ServiceName == KV.Descriptor.FullName && method.Name != nameof(KV.KVBase.Compact));
@@ -91,8 +92,8 @@ internal sealed class LeaderRelay(ServiceLayer services, TimeProvider time) : ID
     }
 
     // Verifies that the leader is at a URL: a published URL such as localhost:2379 may lead to a different node on this
-    // machine, which must not get the credentials. AuthStatus needs none, and it fails at a member that would forward
-    // the call again.
+    // machine, which must not get the credentials. The check calls AuthStatus, which needs no credentials and fails at
+    // a member that would forward the call again.
     private async Task<bool> LeadsAsync(GrpcChannel channel, CallOptions options)
     {
         try

@@ -9,13 +9,15 @@ namespace Quorate.Server.Api.Grpc;
 /// <summary>etcd's Lease service.</summary>
 internal sealed class LeaseService(ServiceLayer services, GrpcCalls calls, LeaderRelay relay) : Lease.LeaseBase
 {
-    // Clients renew all their leases on one stream. If renewals ran serially, a slow disk would let leases expire.
+    // The limit on concurrent renewals per stream. Clients renew all their leases on one stream, so serial renewals on
+    // a slow disk would let leases expire.
     private const int RenewalsMax = 1024;
 
     // What one renewal in progress is charged to the memory budget.
     private const int RenewalBytes = MemoryReservation.FreeBytes;
 
-    // With hasleader, the client learns early that it must renew at another member.
+    // The conditions for keeping a keep-alive stream open. The leader condition applies only if the client sent the
+    // hasleader header; that client then learns early that it must renew at another member.
     private const StreamNeeds KeepAliveNeeds = StreamNeeds.Membership | StreamNeeds.SteadyLeader;
 
     /// <inheritdoc/>

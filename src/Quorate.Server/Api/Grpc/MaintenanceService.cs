@@ -13,7 +13,7 @@ namespace Quorate.Server.Api.Grpc;
 /// <summary>etcd's Maintenance service.</summary>
 internal sealed class MaintenanceService(ServiceLayer services, GrpcCalls calls) : Maintenance.MaintenanceBase
 {
-    // etcd's file is never empty, and etcdctl divides by its size.
+    // The smallest database size that is reported. etcdctl divides by this size, which is never zero in etcd.
     private const long DbBytesMin = 4096;
 
     /// <inheritdoc/>
@@ -134,7 +134,7 @@ internal sealed class MaintenanceService(ServiceLayer services, GrpcCalls calls)
     private static string StorageVersionOf(bool isDowngradeEnabled) =>
         $"{(isDowngradeEnabled ? MaintenanceCalls.DowngradeTarget : MaintenanceCalls.ApiVersion)}";
 
-    // Protobuf's text form, as etcd prints it.
+    // Formats an alarm in protobuf's text format, as etcd prints it.
     private static string Describe(Alarm alarm) =>
         $"{(alarm.MemberId == 0 ? "" : $"memberID:{alarm.MemberId} ")}alarm:{$"{alarm.Kind}".ToUpperInvariant()} ";
 

@@ -46,10 +46,12 @@ internal static class RpcAccess
         .SelectMany(static row => row.Methods.Split(' ').Select(name => ($"/{row.Service}/{name}", row.Access)))
         .ToFrozenDictionary(static row => row.Item1, static row => row.Access, StringComparer.Ordinal);
 
-    /// <summary>The access of an RPC. One that declares none needs the root role.</summary>
+    /// <summary>The access that an RPC requires. An RPC that is not listed requires the root role.</summary>
     public static Access Of(IMethod method) => Declared.GetValueOrDefault(method.FullName, Access.Admin);
 
-    /// <summary>The access of one request. Listing alarms needs less than changing them.</summary>
+    /// <summary>
+    /// The access that a specific request requires. Listing alarms requires less access than changing them.
+    /// </summary>
     public static Access Of(object? request, Access declared) =>
         request is AlarmRequest { Action: AlarmRequest.Types.AlarmAction.Get } ? Access.User : declared;
 }

@@ -52,7 +52,7 @@ internal static class RpcAudit
             log.Record(denial with { Target = AuditKeys.Of(watch.Key, watch.RangeEnd), Error = status.Detail });
     }
 
-    /// <summary>Attaches to the error that ends a stream the request that caused it.</summary>
+    /// <summary>Stores in a stream's error the request that caused it, for the audit log.</summary>
     public static void SetRequest(RpcException error, object request) => error.Data[nameof(RpcAudit)] = request;
 
     /// <summary>The request from <see cref="SetRequest"/>, if any.</summary>

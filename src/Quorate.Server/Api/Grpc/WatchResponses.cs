@@ -34,7 +34,9 @@ internal static class WatchResponses
             WithBefore = request.PrevKv,
         };
 
-    /// <summary>A batch as one response, however large, or as several if the client accepts fragments.</summary>
+    /// <summary>
+    /// Converts a batch of events to one response of any size, or to several if the client accepts fragments.
+    /// </summary>
     public static IEnumerable<EncodedEvents> Of(
         long id, WatchCreateRequest request, IReadOnlyList<WatchEvent> changes, ResponseHeader header,
         int fragmentBytes)

@@ -10,7 +10,8 @@ namespace Quorate.Server.Api.Grpc;
 internal sealed class WatchService(ServiceLayer services, GrpcCalls calls, TimeProvider time, ClientLimits limits)
     : Watch.WatchBase
 {
-    // Spreads the progress notifications of clients that connect at the same time.
+    // The progress interval gets a random jitter of up to a tenth, so that clients that connect together are not
+    // notified together.
     private const int JitterPart = 10;
 
     private const StreamNeeds Needs = StreamNeeds.Changes | StreamNeeds.Leader;
@@ -93,7 +94,8 @@ internal sealed class WatchService(ServiceLayer services, GrpcCalls calls, TimeP
         }
         catch (Exception error) when (!cancellationToken.IsCancellationRequested)
         {
-            // Otherwise the client would wait forever for the response to a request that was not read.
+            // Fail the stream, so that the client does not wait forever for a response to a request that could not be
+            // read.
             stream.Fail(error);
         }
     }

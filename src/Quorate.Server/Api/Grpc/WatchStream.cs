@@ -34,7 +34,8 @@ internal sealed class WatchStream(
     private const long UnflushedBytesMax = 32 << 10;
     private static readonly WriteOptions MoreFollows = new(WriteFlags.BufferHint);
 
-    // Keeps a snapshot from cancelling a watcher that is only half created. The hub never waits for this lock.
+    // Keeps a snapshot installation from cancelling a watcher that is still being created. The watch hub never waits
+    // for this lock.
     private readonly Lock _creating = new();
     private readonly Lock _gate = new();
     private readonly SortedDictionary<long, Entry> _entries = [];
@@ -105,7 +106,7 @@ internal sealed class WatchStream(
         var waiting = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         Volatile.Write(ref _waiting, waiting);
 
-        // The writer may have drained the queue before it could see this waiter.
+        // Check again, because the writer may have drained the queue before _waiting was set.
         return _room.IsFull() ? waiting.Task.WaitAsync(cancellationToken) : Task.CompletedTask;
     }
 
@@ -249,7 +250,8 @@ internal sealed class WatchStream(
     /// <inheritdoc/>
     public void Reached(Watcher? watcher, Revision revision)
     {
-        // Drop the progress notification of a cancelled watcher. It must not be sent as one for all watchers.
+        // A null watcher means all watchers. A watcher that is not found has been cancelled, so its progress
+        // notification is dropped; it must not be sent with the id for all watchers.
         if ((watcher is null ? AllWatchers : Find(watcher)?.Id) is { } id)
         {
             Send(new WatchResponse { Header = calls.HeaderAt(revision), WatchId = id });

@@ -10,7 +10,7 @@ namespace Quorate.Server.Api.Http;
 /// <param name="Options">The caller and the deadline.</param>
 internal sealed record ClusterRequest(HttpContext Http, string Rest, bool Force, CallOptions Options);
 
-/// <summary>Reads what all requests about the cluster have in common: <c>?timeout=</c> and <c>?force=</c>.</summary>
+/// <summary>Parses the parameters that all cluster requests share: <c>?timeout=</c> and <c>?force=</c>.</summary>
 internal sealed class ClusterRequests(
     Responder responder, TimeProvider time, TimeSpan usualTimeout, TimeSpan timeoutMax)
 {

@@ -218,7 +218,7 @@ internal sealed class HttpApi
         await ServeAsync(http, verb, admitted, rest, query);
     }
 
-    // A request is denied before its body is read.
+    // Serves an admitted request, or sends the denial without reading the request body.
     private Task ServeAsync(
         HttpContext http, Verb verb, (Caller Caller, Failure? Denial) admitted, ReadOnlySpan<char> rest,
         ReadOnlySpan<char> query)

@@ -52,7 +52,7 @@ internal static class HttpAudit
         }
     }
 
-    /// <summary>Records a request that the rules for browsers have rejected before it was routed.</summary>
+    /// <summary>Records a request that the host or origin checks rejected before it was routed.</summary>
     public static void RecordUnrouted(AuditLog? log, HttpContext http, int status) => log?.Record(
         new AuditEvent(HttpCallers.CredentialsOf(http), null, $"{http.Request.Method} {PathOf(http)}", IsDenied: true)
         {

@@ -52,7 +52,9 @@ internal sealed class MembersEndpoint(ClusterCalls cluster, Responder responder,
         return responder.SendAsync(http.Response, buffer);
     }
 
-    /// <summary>Adds a node, or announces one.</summary>
+    /// <summary>
+    /// Adds a running node to the cluster or, with <c>announce</c>, registers a member that will start later.
+    /// </summary>
     public async Task AddAsync(ClusterRequest request)
     {
         var fields = await JsonFields.ReadAsync(request.Http);

@@ -5,7 +5,7 @@ using Quorate.Server.Services;
 namespace Quorate.Server.Api.Http;
 
 /// <summary>
-/// Writes keys as JSON while they are read, one piece of the response at a time, with at least one key each.
+/// Writes keys as JSON while they are read. The response is built in pieces, each of which has at least one key.
 /// </summary>
 /// <param name="buffer">The response buffer.</param>
 /// <param name="how">The output format of keys and values.</param>
@@ -15,7 +15,7 @@ namespace Quorate.Server.Api.Http;
 internal sealed class RangeBody(
     AnswerBuffer buffer, KeyQuery how, RangeQuery query, long bytesMax, MemoryReservation? memory = null) : IRangeSink
 {
-    /// <summary>Bytes reserved for each byte of a value that is printed: JSON is longer, and buffers double.</summary>
+    /// <summary>Bytes reserved per byte of a value: its JSON form is longer, and buffers grow by doubling.</summary>
     public const int Copies = 3;
 
     private const int PieceBytes = 64 * 1024;
@@ -38,7 +38,9 @@ internal sealed class RangeBody(
     /// <summary>Whether the current piece has a key.</summary>
     public bool HasPiece { get; private set; }
 
-    /// <summary>What must be reserved before the next key can be printed; 0 if memory did not stop it.</summary>
+    /// <summary>
+    /// The bytes to reserve before the next key can be written; 0 unless writing stopped for lack of memory.
+    /// </summary>
     public long NeededBytes { get; private set; }
 
     /// <summary>Starts a new piece after the previous one was sent.</summary>

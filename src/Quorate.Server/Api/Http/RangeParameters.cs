@@ -136,7 +136,7 @@ internal sealed partial class RangeParameters
         return query;
     }
 
-    // Reject empty bounds, so that an unset shell variable cannot widen a write.
+    // Reject empty bounds, so that an unset shell variable cannot make a write affect more keys than intended.
     private void RequireBounds(string verb)
     {
         var all = Flag("all");

@@ -17,7 +17,7 @@ internal sealed class RouteTable
             Keys("PUT", to.Kv.InQuery(to.Kv.PutAsync)), Keys("DELETE", to.Kv.InQuery(to.Kv.DeleteAsync))]),
         ("range", "/range", to => [Keys("GET", to.Ranges.GetAsync), Keys("DELETE", to.Ranges.DeleteAsync)]),
 
-        // The handler applies the rate, once the body shows whether the transaction only deletes.
+        // The handler applies the rate limit itself, because only the body shows whether the transaction just deletes.
         ("txn", "/txn", to => [Keys("POST", to.Txn.PostAsync) with { OverRate = OverRate.Ignore }]),
         ("watch", "/watch", to => [Delayed("GET", to.Watch.GetAsync)]),
         ("history", "/history", to => History(to, keyInPath: false)),
@@ -58,8 +58,8 @@ internal sealed class RouteTable
         ("stepdown", "/leader/step-down", to => [Admin("POST", to.Cluster.Timed(to.Leader.StepDownAsync))]),
         ("election", "/election", to => [Admin("POST", to.Cluster.Timed(to.Leader.ElectAsync))]),
 
-        // The join route of raftdb, hraftd and balsa. Only POST can be open to other hosts, because a browser sends no
-        // Origin with a GET, so a web page could forge one.
+        // The join route of raftdb, hraftd and balsa. Only POST may be opened to other hosts. A web page could forge a
+        // GET undetected, because browsers send no Origin header with it.
         ("join", "/join", to => [Admin("GET", to.Join.AnswerAsync), new("POST", Access.Join, to.Join.AnswerAsync)]),
 
         // balsa's routes.

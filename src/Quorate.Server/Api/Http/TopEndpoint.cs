@@ -42,7 +42,7 @@ internal sealed class TopEndpoint(
         NodeId[] ids = isCluster ? [.. status.Members.Select(static member => member.Id).Union([self])] : [self];
         var reports = await Task.WhenAll(ids.Select(ReadAsync));
 
-        // Merging takes too long for an I/O thread.
+        // Continue on the thread pool, because merging the members' reports takes too long for an I/O thread.
         await Task.Yield();
         var buffer = responder.Rent();
         var json = buffer.Json;

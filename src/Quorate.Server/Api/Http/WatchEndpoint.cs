@@ -17,7 +17,8 @@ namespace Quorate.Server.Api.Http;
 internal sealed class WatchEndpoint(
     ServiceLayer services, ServerOptions options, TimeProvider time, Responder responder)
 {
-    // Keeps proxies from closing a quiet stream, and its last id from falling behind compaction.
+    // Periodic progress events keep proxies from closing an idle stream. They also advance the client's Last-Event-ID,
+    // so that it does not refer to a compacted revision.
     private static readonly TimeSpan ProgressInterval = TimeSpan.FromSeconds(15);
 
     /// <summary>Handles the request.</summary>
@@ -136,8 +137,8 @@ internal sealed class WatchEndpoint(
                 json.WriteEndObject();
             }
 
-            // GetBytes passes a size hint, and Write does not. Without one, an aborted connection may return an empty
-            // buffer.
+            // Use GetBytes rather than Write, because it requests a minimum buffer size. Without that, an aborted
+            // connection may return an empty buffer.
             Encoding.UTF8.GetBytes("\n\n", body);
         }
     }

@@ -69,7 +69,7 @@ internal static partial class HashingThreads
     }
 
     /// <summary>
-    /// Groups client addresses for fair queuing. IPv6 is grouped by /64, since one host usually has all of one.
+    /// Groups client addresses for fair queuing. IPv6 is grouped by /64, since one host usually has a whole /64.
     /// </summary>
     public static object SourceOf(IPAddress? address) => address switch
     {
@@ -84,7 +84,7 @@ internal static partial class HashingThreads
         Job job;
         lock (Gate)
         {
-            // The job may have been cancelled after this call left the pool's queue.
+            // The queue can be empty, if a job was cancelled after the pool had already started this call for it.
             if (Waiting.Count == 0)
             {
                 return;
@@ -100,8 +100,9 @@ internal static partial class HashingThreads
             return;
         }
 
-        // On Linux a thread cannot raise its priority again, and threads that it starts inherit it. Completing the job
-        // may start a pool thread, so only the hash runs on this short-lived thread.
+        // Hash on a temporary thread, because on Linux a thread that lowers its priority cannot raise it again.
+        // Complete the job on the current thread: completion may start a pool thread, which would inherit the low
+        // priority.
         var startedAt = Stopwatch.GetTimestamp();
         var thread = new Thread(() =>
         {
@@ -113,8 +114,8 @@ internal static partial class HashingThreads
         thread.Join();
         job.Complete();
 
-        // Even at a low priority, a running hash keeps its core until its time slice ends. Resting leaves the core free
-        // most of the time, and slows down guessing.
+        // Even at a low priority, a running hash keeps its core until its time slice ends. Pausing after each hash
+        // leaves the core free most of the time, and slows down password guessing.
         var rest = 2 * Stopwatch.GetElapsedTime(startedAt);
         using var rested = new CancellationTokenSource(rest < RestMax ? rest : RestMax);
         rested.Token.WaitHandle.WaitOne();

@@ -5,12 +5,15 @@ using System.Text;
 namespace Quorate.Server;
 
 /// <summary>
-/// The passwords that bcrypt has verified. A miss reveals at once that a guess is wrong, even to a client that hangs
-/// up, so after a miss the cache does not serve that user and source address for a while. Thread-safe.
+/// Caches the passwords that bcrypt has verified. An attacker could use the cache to test guesses quickly: if success
+/// is not immediate, the guess is wrong, and the attacker can disconnect. So after a miss, the cache is bypassed for
+/// that user and source address for a while. Thread-safe.
 /// </summary>
 internal sealed class PasswordCache(TimeProvider time)
 {
-    /// <summary>With misses from this many sources, the cache does not serve the user for any source.</summary>
+    /// <summary>
+    /// After recent misses from this many source addresses, the cache is bypassed for all logins of that user.
+    /// </summary>
     public const int SourcesMax = 16;
 
     private const int CachedMax = 10_000;

@@ -14,7 +14,10 @@ internal sealed record JwtClaims(string User, ulong Revision, double Expires, do
     /// <summary>The auth revision that this member had when it last caught up with the leader for this token.</summary>
     public ulong CaughtUpAt { get; set; }
 
-    /// <summary>Whether the token may come from changes that a member at this auth revision has not applied.</summary>
+    /// <summary>
+    /// Whether the token may have been issued after auth changes that a member at the given auth revision has not
+    /// applied yet.
+    /// </summary>
     public bool IsAheadOf(ulong revision) => Revision > revision && CaughtUpAt != revision;
 }
 

@@ -10,7 +10,9 @@ namespace Quorate.Server;
 /// Checks simple tokens against the replicated table, and tracks when each was last used at this member. A token is 16
 /// random letters, a dot, and the log index of the entry that issued it.
 /// </summary>
-/// <remarks>The TTL counts from a token's last use here or its time in the table, whichever is later.</remarks>
+/// <remarks>
+/// The TTL counts from a token's last use at this member or its last use recorded in the table, whichever is later.
+/// </remarks>
 internal sealed class SimpleTokenTracker(TimeSpan ttl, TimeProvider time)
 {
     private const string Letters = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ";
@@ -38,7 +40,7 @@ internal sealed class SimpleTokenTracker(TimeSpan ttl, TimeProvider time)
             ? index
             : null;
 
-    /// <summary>The user of a valid token, whose time to live restarts; otherwise null.</summary>
+    /// <summary>Returns the token's user and restarts the token's TTL. Returns null if the token is invalid.</summary>
     public string? Touch(string token, AuthTable table)
     {
         var now = time.GetTimestamp();
@@ -56,11 +58,14 @@ internal sealed class SimpleTokenTracker(TimeSpan ttl, TimeProvider time)
         return table.Tokens.Find(use.Hash)?.User;
     }
 
-    /// <summary>Whether the table has the token, but no use of it within the TTL.</summary>
+    /// <summary>Whether the token is in the table, but its last recorded use is older than the TTL.</summary>
     public bool HasExpired(string token, AuthTable table) =>
         Find(token, table) is { } issued && AgeOf(issued) > ttl.TotalSeconds;
 
-    /// <summary>Keeps a caller's token in use until the result is disposed; null if it has no valid one.</summary>
+    /// <summary>
+    /// Keeps the caller's token from expiring until the result is disposed. Returns null if the caller has no valid
+    /// token.
+    /// </summary>
     public IDisposable? Hold(Caller caller) =>
         caller.Credentials.Token is { } token && _uses.TryGetValue(token, out var use)
         && IsActive(use, time.GetTimestamp())
@@ -68,8 +73,8 @@ internal sealed class SimpleTokenTracker(TimeSpan ttl, TimeProvider time)
             : null;
 
     /// <summary>
-    /// Returns the token uses to replicate: those whose replicated time is already a third of the TTL old. It also
-    /// forgets tokens that have expired or been revoked.
+    /// Returns the token uses that must be replicated, because the last use recorded in the table is already a third of
+    /// the TTL old. It also forgets tokens that have expired or been revoked.
     /// </summary>
     /// <param name="table">Returns the current table.</param>
     public List<TokenUse> CollectRenewals(Func<AuthTable> table)

@@ -164,7 +164,7 @@ public sealed class EmbeddedNode : BackgroundService, IHostedLifecycleService
             _loggers.CreateLogger("Quorate.Server").EmbeddedNodeStopped(fault);
         }
 
-        // Closing its ports makes peers and remote clients fail over at once.
+        // Stop the failed server to close its ports, so that peers and remote clients fail over at once.
         await server.StopAsync("a fatal error", isGraceful: false)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         var stopped = _stopped;

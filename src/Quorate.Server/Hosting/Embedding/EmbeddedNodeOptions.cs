@@ -89,7 +89,10 @@ public sealed class EmbeddedNodeOptions
     /// Gets or sets the storage quota. 0 selects the default, and <see langword="null"/> or a negative number disables
     /// the quota.
     /// </summary>
-    /// <value>By default this reads 2 GiB, and the node derives its quota from the size of its file system.</value>
+    /// <value>
+    /// The default quota is computed at startup from the size of the file system. While the default is selected, this
+    /// property returns 2 GiB as a placeholder.
+    /// </value>
     public long? QuotaBytes
     {
         get => HasDefaultQuota ? Member.QuotaBytes : field;
@@ -174,7 +177,10 @@ public sealed class EmbeddedNodeOptions
     /// <inheritdoc cref="MemberOptions.SlowApply"/>
     internal TimeSpan SlowApply { get; set; } = Member.SlowApply;
 
-    /// <summary>Whether <see cref="Name"/> was derived, so that a name in the data directory overrides it.</summary>
+    /// <summary>
+    /// Whether <see cref="Name"/> is a default rather than the user's choice. If so, the name stored in the data
+    /// directory overrides it.
+    /// </summary>
     internal bool NameIsAssumed { get; set; }
 
     /// <summary>Whether the advertised peer URLs were derived from the machine's host name.</summary>

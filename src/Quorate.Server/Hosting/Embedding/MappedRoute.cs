@@ -23,7 +23,7 @@ internal sealed class MappedRoute(EmbeddedNode node, string path)
     // Matches after all of the host's routes, but before its fallback.
     private const int LastOrder = int.MaxValue - 1;
 
-    // A host may have routes with these names, which must keep working.
+    // The host application may have its own routes with these names, which take precedence over the node's.
     private static readonly string[] SharedNames =
     [
         "health", "livez", "readyz", "metrics", "version", "history", "diff", "revert", "copy", "move", "policies",
@@ -34,8 +34,8 @@ internal sealed class MappedRoute(EmbeddedNode node, string path)
     private readonly int _segments = path.Count('/');
 
     /// <summary>
-    /// The paths of the APIs without process control, and without balsa's routes: they write on GET, so a link could
-    /// use the cookie of a signed-in user.
+    /// The API paths, except those that stop or reset the node, and except the balsa-compatible routes. The latter
+    /// write on GET, so a link could trigger a write with a signed-in user's cookie.
     /// </summary>
     public static IEnumerable<string> SafePaths =>
         Router.Beginnings.Except(["/kill", "/shutdown", "/init", "/setup", "/info", "/set", "/get", "/remove"]);
@@ -118,8 +118,9 @@ internal sealed class MappedRoute(EmbeddedNode node, string path)
         }
     }
 
-    // The node routes by the raw target, which preserves keys, but the host has routed by the normalized path. A target
-    // that does not lead to this route is rejected, so that it cannot reach one that the host has not mapped.
+    // Returns the raw request target without the host's prefix, or null if it does not match this route. The host
+    // routes by the normalized path, but the node uses the raw target to keep keys intact. Without this check, a
+    // request could reach a route that the host has not mapped.
     private string? FindTarget(HttpContext http, int prefixSegments)
     {
         var request = http.Request;

@@ -10,7 +10,8 @@ internal static class AuthSettingTypes
 
     private static readonly string[] JwtNames = ["sign-method", "pub-key", "priv-key", "ttl"];
 
-    // As in etcd, a cost that is out of range selects the default. An embedded node cannot log that, and rejects it.
+    // As in etcd, a cost that is out of range selects the default. An embedded node cannot log a warning about that, so
+    // it rejects such a cost.
     private static int ParseCost(SettingInput input)
     {
         var range = $"from {AuthOptions.BcryptCostMin} to {AuthOptions.BcryptCostMax}";

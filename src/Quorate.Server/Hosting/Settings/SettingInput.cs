@@ -7,7 +7,7 @@ internal sealed class SettingInput(RawSetting raw, SettingValues values)
 
     public string Text => raw.Text;
 
-    /// <summary>The values of the earlier rows of the table.</summary>
+    /// <summary>The settings parsed so far, from earlier rows of the setting table.</summary>
     public SettingValues Values => values;
 
     public IReadOnlyList<string> Items =>

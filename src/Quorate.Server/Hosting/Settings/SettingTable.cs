@@ -51,7 +51,9 @@ internal static class SettingTable
             (o, v) => o.BootstrapQuorum = v, o => o.BootstrapQuorum),
     ]);
 
-    /// <summary>The settings that every flag style has, also for a node in <c>quorate shell</c>.</summary>
+    /// <summary>
+    /// The settings that are available in every flag style, and for a node started in <c>quorate shell</c>.
+    /// </summary>
     public static IReadOnlyList<SettingGroup> Common { get; } =
     [
         new("Cluster", ClusterRows()), new("Storage", StorageRows()), new("Client limits", LimitRows()),
@@ -279,7 +281,8 @@ internal static class SettingTable
             (o, v) => o.Client = o.Client with { LeaderTimeout = v }, o => o.Client.LeaderTimeout),
     ];
 
-    // The last four flags are the same for clients and peers, so each of them sets two keys.
+    // Creates the TLS settings for clients or for peers. The last four flags are shared by both, so each of those sets
+    // both a ClientTls key and a PeerTls key.
     private static Setting[] TlsRows(
         bool isPeer, Func<EmbeddedNodeOptions, TlsOptions> getTls, Action<EmbeddedNodeOptions, TlsOptions> setTls)
     {
@@ -352,7 +355,7 @@ internal static class SettingTable
         Func<EmbeddedNodeOptions, T>? get = null) =>
         HostRow(flag, key, type, help, (o, v) => set(o.Node, v), get is null ? null : o => get(o.Node));
 
-    /// <summary>A setting that the program which hosts the node interprets.</summary>
+    /// <summary>Creates a setting that is interpreted by the hosting program, not by the node.</summary>
     private static Setting HostRow<T>(
         string? flag, string? key, SettingType<T> type, string help, Action<SettingValues, T> set,
         Func<SettingValues, T>? get = null) => new(flag, key, type, help)

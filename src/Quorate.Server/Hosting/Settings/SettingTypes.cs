@@ -44,7 +44,8 @@ internal static class SettingTypes
     public static readonly SettingType<TimeSpan> Seconds =
         (Duration with { Placeholder = "SECONDS", Parse = ParseSeconds }).InConfiguration(ParseDuration);
 
-    // An embedded node keeps its URLs as written, because its cluster id is computed from them. It may also have none.
+    // URLs from .NET configuration are not normalized, because an embedded node's cluster id is computed from their
+    // exact text. That list may also be empty.
     public static readonly SettingType<Strings> Urls = ListOf("URLS")
         .Then((input, _) => UrlList.TryParse(input.Text, out var urls) is { } fault ? input.Fail<Strings>(fault) : urls)
         .InConfiguration(input => input.Items);

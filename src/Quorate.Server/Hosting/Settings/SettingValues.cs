@@ -74,7 +74,7 @@ internal sealed class SettingValues(EmbeddedNodeOptions node)
 
     public void AddError(string error)
     {
-        // Some TLS flags are read twice, for clients and for peers.
+        // Skip duplicate errors, which occur because some TLS flags are read twice: for clients and for peers.
         if (!_errors.Contains(error))
         {
             _errors.Add(error);

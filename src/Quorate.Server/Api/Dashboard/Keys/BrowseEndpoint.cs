@@ -5,7 +5,9 @@ using Quorate.Server.Services;
 
 namespace Quorate.Server.Api.Dashboard;
 
-/// <summary>The dashboard's routes for reading keys, leases and locks. It writes through the usual APIs.</summary>
+/// <summary>
+/// The dashboard's routes for reading keys, leases and locks. The dashboard's writes use the usual APIs.
+/// </summary>
 internal sealed class BrowseEndpoint(ServiceLayer services, TimeProvider time, Responder responder)
 {
     private const int KeysMax = 100, VersionsMax = 25, LeasesMax = 50, LocksMax = 25;

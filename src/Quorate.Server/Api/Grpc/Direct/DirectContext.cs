@@ -82,7 +82,8 @@ internal sealed class DirectContext(Http2Client client, Http2Stream stream) : Ow
         }
     }
 
-    // Omits the headers of the transport, credentials and binary metadata, which no handler reads.
+    // Converts request headers to gRPC metadata. Transport headers, credentials and binary headers are omitted, because
+    // no handler reads them from the metadata.
     private static Metadata MetadataOf(RequestHead head)
     {
         Metadata? metadata = null;

@@ -57,7 +57,7 @@ internal class DirectMethod<TRequest, TResponse>(
         return true;
     }
 
-    /// <summary>Ends a call that the client no longer waits for. Returns whether it did.</summary>
+    /// <summary>Ends the call if the client is no longer waiting for it, and then returns true.</summary>
     protected static bool RejectIfLate(DirectContext call)
     {
         var isLate = call.IsExpired || call.IsGivenUp;

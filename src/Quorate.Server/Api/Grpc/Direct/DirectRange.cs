@@ -12,9 +12,9 @@ using CallOptions = Quorate.Server.Services.CallOptions;
 namespace Quorate.Server.Api.Grpc.Direct;
 
 /// <summary>
-/// Range, with a cheaper encoding for the most frequent request: the current value of one key. That request waits in a
-/// single async method, and the read pipeline writes the value straight into the response. If the value is large or the
-/// read fails, the call continues in the general handler.
+/// Serves Range calls, with a fast path for the most frequent request: the current value of one key. The fast path
+/// awaits in only one async method, and the read writes the value straight into the response buffer. If the value is
+/// large or the read fails, the call continues in the general handler.
 /// </summary>
 internal sealed class DirectRange(
     Method<RangeRequest, EncodedRange> method, KvService kv, KvCalls store, GrpcCalls calls, GrpcEdge edge,
@@ -54,7 +54,7 @@ internal sealed class DirectRange(
         }
     }
 
-    // A separate method, because it usually completes synchronously and then allocates no state.
+    // This is a separate method because it usually completes synchronously, and then allocates no async state machine.
     private async Task RespondAsync(
         RangeRequest request, DirectContext context, GrpcEdge.Call call, ReadOutcome readIndex, CallOptions options)
     {
@@ -83,7 +83,8 @@ internal sealed class DirectRange(
         context.Answer(response);
     }
 
-    // Errors also pass through GrpcEdge, which may relay the call to the leader.
+    // Leaves the fast path after a large value or an error. Errors must pass through GrpcEdge too, because it may relay
+    // the call to the leader.
     private Task ContinueAsync(
         RangeRequest request, DirectContext context, GrpcEdge.Call call, Failure? error, CallOptions options)
     {
@@ -94,10 +95,12 @@ internal sealed class DirectRange(
             : Task.FromResult(calls.Settle<EncodedRange>(error));
     }
 
-    // The other fields are known only after the read, so the key-value is written after a gap that is left for them.
+    // Writes the key-value during the read, and leaves a gap before it for the response's header and count, which are
+    // known only after the read.
     private sealed class ResponseEncoder : IResponseSink
     {
-        // The header's four numbers take up to 11 bytes each. Its tag and length take 2, and so does a count of 1.
+        // The gap holds the gRPC message prefix, the header's four numbers (up to 11 bytes each), the header's tag and
+        // length (2 bytes), and the count field (2 bytes).
         private const int GapBytes = HeadBytes + (4 * 11) + 2 + 2;
         private const byte HeaderTag = (RangeResponse.HeaderFieldNumber << 3) | 2;
         private const byte CountTag = RangeResponse.CountFieldNumber << 3;
@@ -111,7 +114,7 @@ internal sealed class DirectRange(
 
         public bool TryTake(in StoredKeyValue kv)
         {
-            // A large response must be charged to the memory budget, which the general handler does.
+            // Leave a large response to the general handler, which charges it to the memory budget.
             var length = KvEncoder.LengthOf(kv, out var fieldsLength);
             if (GapBytes + length >= SendBacklog.LargeBytes)
             {

@@ -84,7 +84,7 @@ internal sealed class DirectWrite<TRequest, TResponse>(
         }
     }
 
-    // A separate method, because it usually completes synchronously and then allocates no state.
+    // This is a separate method because it usually completes synchronously, and then allocates no async state machine.
     private async Task RespondAsync(
         RequestBytes request, DirectContext context, GrpcEdge.Call call, AdmittedWrite write,
         Node.ProposeOutcome first)
@@ -114,7 +114,8 @@ internal sealed class DirectWrite<TRequest, TResponse>(
         context.Answer(response);
     }
 
-    // GrpcEdge may relay a failed call to the leader, and it charges a large response to the memory budget.
+    // Leaves the fast path and finishes the call through GrpcEdge, which may relay a failed call to the leader, and
+    // which charges a large response to the memory budget.
     private Task ContinueAsync(
         RequestBytes request, DirectContext context, GrpcEdge.Call call, Outcome<ApplyResult> outcome)
     {

@@ -16,7 +16,10 @@ internal interface IWriteCodec<out TResponse>
     /// <summary>Whether a decoded command is cheap enough for an I/O thread.</summary>
     bool IsBrief(Command command);
 
-    /// <summary>The most bytes that follow the response's header; null if it needs <see cref="ToMessage"/>.</summary>
+    /// <summary>
+    /// The maximum encoded size of the response's fields after its header; null if the response must be built with
+    /// <see cref="ToMessage"/>.
+    /// </summary>
     int? BytesMaxOf(in ApplyResult result);
 
     /// <summary>Writes the fields that follow the response's header, and returns their length.</summary>

@@ -14,7 +14,8 @@ internal sealed class LargeRange(KvCalls store, GrpcCalls calls, DirectContext c
 {
     private const int HeadBytes = 5, PieceBytes = 512 << 10;
 
-    // A pinned view protects the response from compactions, but keeps the store from reusing memory.
+    // How long a response may pin its view of the store. Pinning protects the read from compaction, but keeps the store
+    // from reusing memory.
     private static readonly TimeSpan PinTimeMax = TimeSpan.FromSeconds(15);
 
     private readonly ByteChain _bytes = new();
@@ -31,7 +32,8 @@ internal sealed class LargeRange(KvCalls store, GrpcCalls calls, DirectContext c
             var size = new SizeCounter();
             var more = calls.Settle(await reading.MeasureAsync(size)).More;
 
-            // Each piece of a sorted range sorts it again, so those pieces are as large as possible.
+            // Unless the order is by key, reading each piece sorts the whole range again, so use the largest possible
+            // pieces.
             var pieceBytes = query.OrderBy == SortTarget.Key ? PieceBytes : BufferedBytesMax(call.Memory);
             var first = size.IsTooLarge
                 ? throw GrpcErrors.Of((await store.Values.ReserveAsync(long.MaxValue, options))!)

@@ -153,7 +153,8 @@ internal sealed class TxnCodec : IWriteCodec<TxnResponse>
             }
         }
 
-        // The operands' fields are numbered in the order of their targets.
+        // Check that the operand matches the compare target. The operands' protobuf field numbers have the same order
+        // as the CompareTarget values.
         return !fields.IsAtEnd || operand.Field.Number != Compare.VersionFieldNumber + (int)target ? null
             : target == CompareTarget.Value ? new TxnCompare(key, default, target, relation, Value: operand.Bytes)
             : new TxnCompare(key, default, target, relation, operand.Value);

@@ -67,7 +67,8 @@ internal sealed class GatewayCall(GatewayMethod method, InProcessContext context
         }
         catch (RpcException refused)
         {
-            // End the call: a watch stream outlives its requests, so the client would otherwise never see the error.
+            // End the call explicitly. A watch stays open after its request stream ends, so the client would otherwise
+            // never see the error.
             _badInput = refused;
             context.End();
             throw;

@@ -61,8 +61,8 @@ internal sealed class JsonGateway
         }
     }
 
-    // Patroni up to 4.1.0 never logs in again after a keep-alive fails with 401, so an expired token would demote its
-    // primary. It does recover from the same error inside a stream that began with 200.
+    // An unauthenticated keep-alive gets status 200, with the error in the body. Patroni up to 4.1.0 recovers from
+    // that, but never logs in again after a 401, so an expired token would demote its primary.
     private static int HttpStatusOf(string method, StatusCode code) =>
         code == StatusCode.Unauthenticated && method == "/etcdserverpb.Lease/LeaseKeepAlive"
             ? StatusCodes.Status200OK

@@ -78,7 +78,8 @@ internal static class JsonResponses
         _ => StatusCodes.Status500InternalServerError,
     };
 
-    // The formatter puts spaces between tokens, etcd does not, and scripts look for text such as "deleted":"1".
+    // Removes the spaces that protobuf's formatter puts between tokens. etcd writes none, and scripts search for exact
+    // text such as "deleted":"1".
     private static int DropSpaces(Span<byte> json)
     {
         var (kept, isInString, isEscaped) = (0, false, false);

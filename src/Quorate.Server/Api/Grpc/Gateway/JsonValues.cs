@@ -12,7 +12,8 @@ namespace Quorate.Server.Api.Grpc.Gateway;
 /// <param name="memory">Where the latest value is charged; null if the transport does that.</param>
 internal sealed class JsonValues(PipeReader input, int bytesMax, MemoryReservation? memory = null)
 {
-    // Matches protobuf's limit of 100 nested messages: in a transaction, two messages take three JSON levels.
+    // Matches protobuf's limit of 100 nested messages: each nested transaction adds two messages, but three JSON
+    // levels.
     private const int DepthMax = 150;
 
     private static readonly JsonReaderOptions Form = new() { MaxDepth = DepthMax, AllowMultipleValues = true };
@@ -63,8 +64,8 @@ internal sealed class JsonValues(PipeReader input, int bytesMax, MemoryReservati
         }
     }
 
-    // Kestrel logs an exception if a client leaves while its complete body is only partly consumed, as happens with a
-    // newline after the request of a long call. So the rest is read from a copy.
+    // Once the whole body has arrived, this consumes all of it and continues reading from a copy. Kestrel would log an
+    // exception if the client disconnected with bytes still unread, such as a newline after the request of a long call.
     private void Advance(in ReadResult read, SequencePosition consumed, SequencePosition examined)
     {
         if (_isCopy || !read.IsCompleted || read.Buffer.Slice(consumed) is not { IsEmpty: false } rest)

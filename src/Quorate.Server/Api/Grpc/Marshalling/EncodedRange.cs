@@ -18,16 +18,18 @@ namespace Quorate.Server.Api.Grpc.Marshalling;
 /// <param name="memory">The reservation that its buffers are charged to; null for no limit.</param>
 internal sealed class EncodedRange(long bytesMax, MemoryReservation? memory = null) : IResponseSink
 {
-    /// <summary>The most bytes of keys and values in one message, which has at most 2 GiB.</summary>
+    /// <summary>The maximum size of the keys and values in one message. Protobuf limits a message to 2 GiB.</summary>
     public const long MessageBytesMax = int.MaxValue - PieceBytes;
 
     private const int PieceBytes = 32 * 1024;
     private const int FullBytes = PieceBytes * 7 / 8;
 
-    // Beyond this, large values get arrays of their own: the pool would round them up, and keep them afterwards.
+    // Once the response exceeds this size, large values use unpooled arrays, because the pool would round their sizes
+    // up and retain them after use.
     private const int PooledBytesMax = 4 << 20;
 
-    // The gateway's objects and field names per key, before the reservation's weight is applied.
+    // The extra memory per key for the JSON gateway's objects and field names. The reservation multiplies it by its
+    // Weight.
     private const int JsonBytesPerKey = 48;
 
     // The tag of the RangeStreamResponse field that holds the range.
@@ -45,7 +47,7 @@ internal sealed class EncodedRange(long bytesMax, MemoryReservation? memory = nu
     /// </summary>
     public long NeededBytes { get; private set; }
 
-    /// <summary>Whether it has declined a key.</summary>
+    /// <summary>Whether a key was left out because it did not fit.</summary>
     public bool IsFull { get; private set; }
 
     /// <summary>If not 0, this object is a placeholder for an already sent message of this length.</summary>
@@ -54,7 +56,7 @@ internal sealed class EncodedRange(long bytesMax, MemoryReservation? memory = nu
     /// <summary>The response without its key-values.</summary>
     public RangeResponse Rest { get; } = new();
 
-    /// <summary>Its size as a RangeResponse.</summary>
+    /// <summary>The size of the range when encoded as a RangeResponse.</summary>
     public int MessageLength => checked((int)(Rest.CalculateSize() + _length + SentBytes));
 
     /// <summary>Serializes the range as a RangeResponse and releases its buffers.</summary>
@@ -133,8 +135,8 @@ internal sealed class EncodedRange(long bytesMax, MemoryReservation? memory = nu
     private bool TryReserve(MemoryReservation reservation) =>
         _charge <= MessageBytesMax && reservation.TryReserve(_charge + (_pieces.Count > 0 ? PieceBytes : 0));
 
-    // Called when the memory reservation fails. A streamed piece just ends early. A whole range continues without
-    // copying, to measure the memory that it needs. Returns whether to continue.
+    // Called when memory for the next key cannot be reserved; returns whether to keep reading. A piece of a streamed
+    // range just ends early. An unstreamed range is read further without copying, to measure how much memory it needs.
     private bool Measure(MemoryReservation reservation)
     {
         var isWhole = bytesMax == long.MaxValue;

@@ -5,7 +5,8 @@ namespace Quorate.Server.Api.Grpc.Marshalling;
 /// <summary>Batches small writes to a response, because each call to its writer takes the stream's locks.</summary>
 internal ref struct GatheringWriter(IBufferWriter<byte> output)
 {
-    // After the client disconnects, the stream returns only the requested size: one byte if there is no size hint.
+    // The minimum buffer size to request. After the client disconnects, the stream returns buffers of only the
+    // requested size, which is one byte without a size hint.
     private const int RoomMin = 1024;
 
     private Span<byte> _room;

@@ -60,7 +60,8 @@ internal ref struct KvEncoder(Span<byte> output)
         return at + 1;
     }
 
-    // Neighboring keys have similar numbers, so the branches are predictable and cheaper than the logarithm.
+    // Small numbers are handled by branches, which are cheaper than Log2. They predict well, because neighboring keys
+    // have similar field values.
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static int VarintLength(long number) =>
         (ulong)number < 1 << 7 ? 1

@@ -55,7 +55,8 @@ internal sealed class HistoryEndpoint(
         });
     });
 
-    // Ignoring a body such as {"dry_run":true}, or a condition, would write what the client did not intend.
+    // Rejects a body such as {"dry_run":true}, or a conditional header. Ignoring them would perform a write that the
+    // client did not intend.
     private static async ValueTask<string?> ValidateWriteAsync(HttpContext http)
     {
         using var body = await RequestBody.ReadAsync(http.Request, bytesMax: 0, http.RequestAborted);

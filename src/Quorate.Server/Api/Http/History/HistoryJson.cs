@@ -90,7 +90,7 @@ internal sealed class HistoryJson(Utf8JsonWriter json, bool isAllBase64)
         WriteVersion("after", item.After, item.Sizes.After, item.HasValues, isBase64);
     }
 
-    // Returns whether the item is base64.
+    // Writes an item's key, and returns whether the item is base64-encoded.
     private bool WriteKey(ReadOnlySpan<byte> key, bool hasBinaryValue)
     {
         var isBase64 = isAllBase64 || hasBinaryValue || !Utf8.IsValid(key);

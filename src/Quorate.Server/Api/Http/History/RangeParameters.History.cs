@@ -19,7 +19,7 @@ internal sealed partial class RangeParameters
         var read = new RangeParameters();
         read.Take(text, [.. known, "key"], timeoutMax);
 
-        // Unlike /key, this rejects standard base64, which a plain key such as /app/pw could be mistaken for.
+        // Unlike /key, accept only base64url. A plain key such as /app/pw could be mistaken for standard base64.
         read.Require(
             Base64Url.IsValid(read.Bytes("key")),
             "key= must be base64url (letters, digits, '-' and '_'); put a plain key in the path, as on /key/<key>");

@@ -126,7 +126,7 @@ internal static class RequestSeries
         var outcomes = new[] { (Success: "true", Times: method.Successes), (Success: "false", Times: method.Failures) };
         foreach (var (success, times) in outcomes.Where(static outcome => outcome.Times.Count > 0))
         {
-            // These calls last as long as another client holds the lock, which says nothing about the server.
+            // Lock and Campaign calls wait for other clients, so their duration does not reflect the server's latency.
             if (method.Name is "Lock" or "Campaign")
             {
                 page.Histogram(

@@ -15,7 +15,8 @@ internal static class TlsSeries
 
         foreach (var context in (TlsContext[])[tls.Client, tls.Peer])
         {
-            // A series that starts at zero lets rate() see the first failure.
+            // Export each counter from zero if TLS is configured, so that rate() in Prometheus detects the first
+            // failure.
             var counts = context.Failures.Counts;
             foreach (var reason in context.Options.HasCertificate || counts.Count > 0 ? TlsFailure.Reasons : [])
             {

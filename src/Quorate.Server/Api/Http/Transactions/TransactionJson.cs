@@ -48,7 +48,8 @@ internal static class TransactionJson
         json.WriteEndObject();
     }
 
-    // An error or a stream cannot fail just because bytes are not UTF-8, so fall back to base64 and mark the object.
+    // Writes the fields as text if all are UTF-8, and otherwise as base64 with an "encoding" field. An error response
+    // or a watch stream must not fail just because its data is binary.
     private static void WriteBytes(
         Utf8JsonWriter json, bool wantsBase64, (string Name, ReadOnlyMemory<byte> Bytes)[] fields)
     {

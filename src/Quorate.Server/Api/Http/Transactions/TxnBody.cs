@@ -48,7 +48,7 @@ internal sealed class TxnBody(bool isBase64)
         var other => Refuse<object>(write, $"\"op\" must be put, remove or adjust, not \"{other}\""),
     };
 
-    // Reject empty bounds, so that an unset shell variable cannot widen a removal.
+    // Reject empty bounds, so that an unset shell variable cannot delete more keys than intended.
     private KeySpan ReadSpan(JsonFields span) =>
         (Bytes(span, "key"), Bytes(span, "prefix"), Bytes(span, "start"), Bytes(span, "end")) switch
         {
