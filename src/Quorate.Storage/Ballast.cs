@@ -1,7 +1,7 @@
 namespace Quorate.Storage;
 
 /// <summary>
-/// A file without content that keeps disk space from other programs, so that deleting it frees some on a full disk.
+/// A placeholder file that reserves disk space, so that deleting it frees space when the disk is full.
 /// </summary>
 /// <param name="files">The file system.</param>
 /// <param name="directory">The data directory.</param>

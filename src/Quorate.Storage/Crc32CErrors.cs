@@ -12,8 +12,8 @@ internal static class Crc32CErrors
     /// <param name="syndrome">Its actual CRC, exclusive-or the expected one.</param>
     public static List<(int Offset, byte Bits)> Find(int length, uint syndrome)
     {
-        // A CRC is linear, so the syndrome is the CRC of the error alone. Running the register backwards leaves just
-        // the error in it on reaching the damaged byte.
+        // A CRC is linear, so the syndrome is the CRC of the flipped bits alone. Run the CRC backwards, byte by byte:
+        // at the damaged byte, the register holds only those bits.
         var errors = new List<(int, byte)>();
         for (var at = length - 1; at >= 0 && syndrome != 0; at--)
         {

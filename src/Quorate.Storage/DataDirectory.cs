@@ -37,7 +37,7 @@ public sealed class DataDirectory : IDisposable
     public DirectoryIdentity Identity => _content.Identity;
 
     /// <summary>
-    /// The last entry that this member may have held before its log was lost, if it was; see docs/raft/lost-log.md.
+    /// If this member has lost its log, the last entry that the log may have held; see docs/raft/lost-log.md.
     /// </summary>
     public EntryId LastHeld => _content.LastHeld;
 
@@ -210,8 +210,8 @@ public sealed class DataDirectory : IDisposable
     }
 
     /// <summary>
-    /// Opens the log, first migrating a directory of format 1. A directory is made with the first frame in its log. So
-    /// a log without any frame is lost, not empty.
+    /// Opens the log, first migrating a directory of format 1. Every directory is created with one frame in its log, so
+    /// a log without frames is treated as lost, not as empty.
     /// </summary>
     /// <exception cref="DamageException">The log is damaged or gone.</exception>
     public Wal OpenLog(WalOptions options)
@@ -279,8 +279,8 @@ public sealed class DataDirectory : IDisposable
     {
         lock (_migrationGate)
         {
-            // After a failure only reopening the directory tells which identity file is on the disk. A retry here
-            // could remove the files that it names.
+            // Never retry a failed migration. Until the directory is reopened, it is unknown whether the old or the new
+            // identity file is on disk, so a retry could remove files that the identity refers to.
             if (_migrationFault is not null)
             {
                 throw _migrationFault;
@@ -495,8 +495,8 @@ public sealed class DataDirectory : IDisposable
         }
     }
 
-    // The file has the peers' directory ids from before the log recorded them. If it is lost, they are recorded again
-    // at the next contact.
+    // Reads the peers file, which holds the peers' directory ids from before the Raft log recorded them. If the file is
+    // lost, each id is recorded again at the next contact with that peer.
     private void ReadPeers()
     {
         var name = _content.Life.Peers;

@@ -150,7 +150,9 @@ internal sealed class DirectoryInventory(IFileSystem files, string path, FactLis
         files.SyncDirectory(path);
     }
 
-    /// <summary>The directory is complete: its identity is durable, and so is all that the identity names.</summary>
+    /// <summary>
+    /// Marks the directory as complete. Its identity file and all files that it refers to are durable by now.
+    /// </summary>
     public void Finished()
     {
         var mark = PathOf(Unfinished);

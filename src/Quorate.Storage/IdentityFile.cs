@@ -39,7 +39,9 @@ internal sealed record IdentityFile(DirectoryIdentity Identity, DirectoryLife Li
     /// <summary>What is wrong with one of the copies; null when nothing is.</summary>
     public string? Fault { get; private init; }
 
-    /// <summary>The bytes of the file: two copies, each of whole pages. Format 1 stays as it was.</summary>
+    /// <summary>
+    /// Encodes the file as two copies of the identity, each padded to whole pages. Format 1 keeps its single copy.
+    /// </summary>
     public byte[] ToBytes()
     {
         var copy = ToCopy();

@@ -39,10 +39,10 @@ public sealed class LogArena
         _options = options;
     }
 
-    /// <summary>The lowest index here; meaningless when empty.</summary>
+    /// <summary>The lowest log index in the arena; meaningless if the arena is empty.</summary>
     public LogIndex First { get; private set; }
 
-    /// <summary>The highest index here, or zero when empty.</summary>
+    /// <summary>The highest log index in the arena, or zero if the arena is empty.</summary>
     public LogIndex Last => _count == 0 ? LogIndex.Zero : First + (_count - 1);
 
     /// <summary>Bytes of the chunks in use.</summary>
@@ -89,7 +89,10 @@ public sealed class LogArena
         return here;
     }
 
-    /// <summary>Forgets the records from this index on; their memory stays until the watermarks pass it.</summary>
+    /// <summary>
+    /// Removes the records from this index on. Their memory stays allocated until the writes and apply batches that use
+    /// it have completed.
+    /// </summary>
     public void TruncateFrom(LogIndex first)
     {
         if (_count == 0 || first > Last)
@@ -100,7 +103,7 @@ public sealed class LogArena
         var kept = first <= First ? 0 : (int)(first - First);
         for (var position = kept; position < _count; position++)
         {
-            // The live records of a chunk now end before the cut. A chunk without live records may be freed.
+            // This chunk's live records now end before the truncation point. A chunk without any may be freed.
             PlaceAt(position).Chunk.LastIndex = kept == 0 ? LogIndex.Zero : first.Previous;
             PlaceAt(position) = default;
         }
@@ -241,7 +244,7 @@ public sealed class LogArena
     }
 }
 
-/// <summary>One piece of pinned memory and the watermarks that hold it.</summary>
+/// <summary>One block of pinned memory, with the watermarks that decide when it can be freed.</summary>
 internal sealed class ArenaChunk(byte[] bytes)
 {
     public byte[] Bytes { get; } = bytes;

@@ -59,7 +59,8 @@ public sealed class LogStore
     }
 
     /// <summary>
-    /// Whether a damaged segment would leave the log if its entries were trimmed. The newest segment stays in any case.
+    /// Whether this group's untrimmed entries prevent the removal of a damaged segment. The newest segment does not
+    /// count, because it is never removed.
     /// </summary>
     public bool HoldsUpDamaged
     {
@@ -73,7 +74,9 @@ public sealed class LogStore
         }
     }
 
-    /// <summary>The term of an entry, also of <see cref="Before"/>; false when it is not here.</summary>
+    /// <summary>
+    /// Gets the term of a stored entry or of <see cref="Before"/>. Returns false for any other index.
+    /// </summary>
     public bool TryGetTerm(LogIndex index, out Term term)
     {
         lock (_segments.Gate)

@@ -2,7 +2,7 @@ using Quorate.Raft;
 
 namespace Quorate.Storage;
 
-/// <summary>A storage event. This project does not log, so the node logs and counts these.</summary>
+/// <summary>A storage event. This assembly has no logger, so the node logs and counts the events.</summary>
 public abstract record StorageFact
 {
     private StorageFact()

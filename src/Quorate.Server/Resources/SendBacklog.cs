@@ -7,7 +7,10 @@ namespace Quorate.Server;
 /// </summary>
 internal sealed class SendBacklog
 {
-    /// <summary>Reads wait when complete responses reach this size. Clients consume those without pausing.</summary>
+    /// <summary>
+    /// Reads wait once the complete but unsent responses total this size. Unlike open streams, complete responses are
+    /// consumed by clients without pausing.
+    /// </summary>
     public const long CrowdedBytes = 32 << 20;
 
     /// <summary>Watchers also wait when open streams, which a client may leave unread, hold this many bytes.</summary>
@@ -52,7 +55,9 @@ internal sealed class SendBacklog
     /// <summary>Whether large reads must wait in <see cref="TurnAsync"/>, taking turns with other clients.</summary>
     public bool AreMany => Bytes >= ManyBytes || IsOverShare || _isClosed;
 
-    /// <summary>Whether streams should keep their queues short, so that many can stall at once.</summary>
+    /// <summary>
+    /// Whether streams should keep their queues short, so that many stalled streams fit in the backlog.
+    /// </summary>
     public bool IsScarce => Volatile.Read(ref _streamed) >= FullBytes / 4;
 
     /// <summary>Whether watchers must wait in <see cref="Watchers"/> before they receive more events.</summary>
@@ -91,7 +96,8 @@ internal sealed class SendBacklog
     /// <exception cref="OperationCanceledException">The client has cancelled or disconnected.</exception>
     public async Task TurnAsync(CancellationToken callerGone)
     {
-        // The caller continues inline within its turn, so its response is counted before many more reads start.
+        // The awaiting read continues inline, during the queue's turn. Its response is therefore added to the backlog
+        // before many more reads start.
         var turn = new TaskCompletionSource();
         var place = _reads.Add(() => turn.TrySetResult());
         using var leaving = callerGone.Register(() => turn.TrySetResult());

@@ -34,8 +34,8 @@ internal sealed class ThreadScheduler : WorkScheduler
     }
 
     /// <summary>
-    /// Whether the caller is on the pool for this kind of work. It is false in a burst, because the thread may then be
-    /// running the node loop.
+    /// Whether the current thread belongs to the pool for this kind of work. Always false inside a Burst, because the
+    /// thread may then be running the node loop.
     /// </summary>
     protected override bool IsCurrent(WorkKind kind) =>
         WorkerPool.Current is { } pool && pool == PoolOf(kind) && !Burst.IsOpen;

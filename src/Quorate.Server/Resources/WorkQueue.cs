@@ -67,7 +67,8 @@ internal sealed class WorkQueue(Func<bool>? isPaused = null, bool isForReads = f
 
     private bool MayGoOn => _pieces.Count > 0 && isPaused?.Invoke() != true;
 
-    // An item may take long, so the queue is rescheduled to let another thread run the remaining ones.
+    // Dequeues the next item. That item may run for a long time, so the queue is scheduled again to let another thread
+    // run the remaining items.
     private Action? Take(bool isFirst)
     {
         lock (_gate)

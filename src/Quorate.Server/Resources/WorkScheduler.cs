@@ -9,8 +9,8 @@ internal enum WorkKind
     Brief,
 
     /// <summary>
-    /// An expensive read of memory. Only for requests from the network: the request continues on the same thread, which
-    /// a caller in this process might block.
+    /// An expensive read of in-memory data. Use it only for requests from the network: the caller continues on the read
+    /// thread, and an in-process caller might block that thread.
     /// </summary>
     Read,
 
@@ -27,10 +27,14 @@ internal abstract class WorkScheduler
     /// <summary>Queues work, which must not throw. It never runs within this call.</summary>
     public abstract void Queue(WorkKind kind, Action work);
 
-    /// <summary>Continues the awaiting method as this kind of work, until it next has to wait.</summary>
+    /// <summary>
+    /// Moves the awaiting method to a thread for this kind of work, where it runs until it next has to wait.
+    /// </summary>
     public Switch SwitchToAsync(WorkKind kind) => new(this, kind);
 
-    /// <summary>Runs a function, and then continues the caller as <see cref="WorkKind.Brief"/> work.</summary>
+    /// <summary>
+    /// Runs a function as the given kind of work, and then resumes the caller as <see cref="WorkKind.Brief"/> work.
+    /// </summary>
     /// <remarks>It can be cancelled only until it starts, so it never outlives the task.</remarks>
     public async Task<T> RunAsync<T>(WorkKind kind, Func<T> work, CancellationToken cancellationToken)
     {

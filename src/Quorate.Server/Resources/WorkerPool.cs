@@ -73,7 +73,7 @@ internal sealed class WorkerPool(string name, int threadsMax)
         }
     }
 
-    // A method of its own, so that an idle thread keeps no finished request alive.
+    // This is a separate method so that an idle thread's stack holds no reference to a finished request.
     [MethodImpl(MethodImplOptions.NoInlining)]
     private bool TryRunNext()
     {

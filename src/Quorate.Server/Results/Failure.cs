@@ -140,7 +140,9 @@ internal sealed record Failure(FailureCode Code, string Message)
     /// <summary>The store's result, if the failure concerns a transaction, a claim or a request id.</summary>
     public ApplyResult? Result { get; init; }
 
-    /// <summary>If a revision cannot be undone for all keys, a prefix for which it can be.</summary>
+    /// <summary>
+    /// If a revision cannot be undone for all keys, a key prefix within which it can still be undone.
+    /// </summary>
     public byte[]? KeptPrefix { get; init; }
 
     /// <summary>The likely cause, if the failure is a timeout.</summary>

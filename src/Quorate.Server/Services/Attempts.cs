@@ -29,7 +29,8 @@ internal sealed class Attempts(IHostedMember member, TimeProvider time, Cancella
     public CancellationToken Stopping => stopping;
 
     /// <summary>
-    /// Retries until there is a final outcome or the caller's wait expires. Tries once if it is zero.
+    /// Retries until there is a final outcome or the caller's wait time expires. Makes a single attempt if the wait
+    /// time is zero.
     /// </summary>
     public ValueTask<TOutcome> AskAsync<TAttempt, TOutcome>(TAttempt attempt, CallOptions options)
         where TAttempt : struct, IAttempt<TOutcome> => options.Wait <= TimeSpan.Zero
@@ -94,7 +95,8 @@ internal sealed class Attempts(IHostedMember member, TimeProvider time, Cancella
         return await SettleAsync(attempt, await attempt.OnceAsync(member, options.Deadline.Left), options);
     }
 
-    // The known leader may be down or transferring leadership. The pause leaves time for an election.
+    // Returns whether to retry. It pauses before a retry to leave time for an election, because the known leader may be
+    // down or transferring leadership.
     private async ValueTask<bool> MayAskAgainAsync(RefusalReason? refused, CallOptions options)
     {
         if (options.Wait - options.Deadline.Elapsed <= TimeSpan.Zero
@@ -119,7 +121,7 @@ internal sealed class Attempts(IHostedMember member, TimeProvider time, Cancella
         or RefusalReason.NoLeader or RefusalReason.NotLeader
         or RefusalReason.Transferring or RefusalReason.Joining
 
-        // This is worth retrying, because the feature level rises within a few heartbeats of bootstrap.
+        // A feature level rejection is worth retrying, because the level rises within a few heartbeats of bootstrap.
         or RefusalReason.FeatureLevel;
 
     /// <summary>Runs a wait, but returns early on shutdown, so that the member itself rejects the request.</summary>

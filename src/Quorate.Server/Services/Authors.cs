@@ -19,7 +19,9 @@ internal sealed class Authors(AdminGuard guard)
 
     private readonly CallerAuthor?[] _recent = new CallerAuthor?[4096];
 
-    /// <summary>The caller's user, else its address, else the server itself.</summary>
+    /// <summary>
+    /// Returns the author: the caller's user if it has one, otherwise its address, otherwise the server itself.
+    /// </summary>
     public ValueTask<CallerAuthor> OfAsync(Caller caller, CancellationToken callerGone) => caller switch
     {
         { User: { } user } => new(Find(user)),
@@ -37,7 +39,8 @@ internal sealed class Authors(AdminGuard guard)
             return new CallerAuthor(source, AuthorKind.Address, Encoding.UTF8.GetBytes(plain.ToString()));
         }
 
-        // While auth is off, a certificate can have a longer name than any user. It is cut after a whole character.
+        // While auth is off, the name in a certificate can exceed the length limit for user names. Truncate it at a
+        // character boundary.
         Span<byte> name = stackalloc byte[Stamp.NameBytesMax];
         _ = Utf8.FromUtf16((string)source, name, out _, out var length);
         return new CallerAuthor(source, AuthorKind.User, name[..length].ToArray());

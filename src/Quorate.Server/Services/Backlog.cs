@@ -19,8 +19,8 @@ internal sealed class Backlog(IHostedMember member, int entriesMax)
     /// <summary>Whether the backlog is too long to accept a command.</summary>
     public bool IsTooLongFor(Command command)
     {
-        // A member with a full disk is exempt, although it keeps falling behind. The write then fails with the
-        // disk-full error instead, which leads to a retry at the leader.
+        // Skip the backlog limit if this member's disk is full, even though it keeps falling behind. The write then
+        // fails with the disk-full error instead, which leads to a retry at the leader.
         var raft = member.Raft;
         if (raft.Commit.Value <= raft.Applied.Value + (ulong)entriesMax || member.Status.NoSpace)
         {

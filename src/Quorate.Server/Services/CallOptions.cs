@@ -10,8 +10,8 @@ internal sealed record CallOptions(Deadline Deadline, Caller Caller)
     public TimeSpan Wait { get; init; }
 
     /// <summary>
-    /// Also retries while the member is overloaded, for requests such as lease renewals that heavy writes must not
-    /// fail.
+    /// Whether to retry while the member is overloaded, too. Set for requests that must survive heavy write load, such
+    /// as lease renewals.
     /// </summary>
     public bool WaitsForRoom { get; init; }
 
@@ -34,8 +34,8 @@ internal sealed record CallOptions(Deadline Deadline, Caller Caller)
     public SendBacklog? Unsent { get; init; }
 
     /// <summary>
-    /// Where a large response is reserved before it is built. The transport releases it when the response has been
-    /// handed over. Null for callers in this process.
+    /// Reserves the memory for a large response before it is built. The transport releases the reservation once it has
+    /// been given the response. Null for callers in this process.
     /// </summary>
     public MemoryReservation? Memory { get; init; }
 

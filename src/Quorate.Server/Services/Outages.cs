@@ -140,7 +140,7 @@ internal sealed class Outages(IHostedMember member, MemberOptions settings, Func
                     + "lets a majority start an empty cluster"));
     }
 
-    // This also applies while there is a leader, which may not have noticed the loss of quorum yet.
+    // Diagnoses a lost quorum. This is checked even while there is a leader, which may not have noticed the loss yet.
     private Outage? WithoutQuorum(MemberStatus status)
     {
         var config = status.Raft.Config;
@@ -158,8 +158,8 @@ internal sealed class Outages(IHostedMember member, MemberOptions settings, Func
             + $"{string.Join(", ", faults)}; {TlsErrors(status, away) ?? HowToRegainQuorum(away)}");
     }
 
-    // This node cannot tell whether the others are down or have a quorum without it. In the second case, a recovery
-    // would create a second cluster from outdated data.
+    // Suggests a recovery only as a last resort. This node cannot tell whether the other members are down or have a
+    // quorum without it. If they have one, a recovery would create a second cluster from outdated data.
     private string HowToRegainQuorum(PeerAway[] away)
     {
         var (them, disks) = away.Length == 1 ? ("it", "its data is") : ("them", "their data is");
@@ -171,7 +171,8 @@ internal sealed class Outages(IHostedMember member, MemberOptions settings, Func
                 + $"`{TypedCommand.Recover(settings.DataDirectory)}`, which may lose writes";
     }
 
-    // A member that fails TLS is running, so the advice to start it or to continue without it would mislead.
+    // Describes the TLS errors of unreachable members. Such a member is running, so the usual advice to start it or to
+    // continue without it would mislead.
     private static string? TlsErrors(MemberStatus status, IEnumerable<PeerAway> away) => string.Join(
         "; ",
         from peer in away

@@ -12,7 +12,9 @@ internal sealed class Proposal(ValidCommand valid, CallOptions options, CommandH
 
     public CallOptions Options => options;
 
-    /// <summary>Encodes it for one attempt. The time and the feature level change between attempts.</summary>
+    /// <summary>
+    /// Encodes the command for one attempt, because the time and feature level can change between attempts.
+    /// </summary>
     public ReadOnlyMemory<byte> Encode(IHostedMember member)
     {
         var stamp = author is null || member.FeatureLevel < Stamp.FirstLevel

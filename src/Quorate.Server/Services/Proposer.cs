@@ -21,7 +21,7 @@ internal sealed class Proposer(
 
     private volatile bool _hasGivenUpOnLevel;
 
-    /// <summary>How old the local state may be. Each applied write proves it current.</summary>
+    /// <summary>Tracks how stale the local state may be. Each applied write proves that the state is current.</summary>
     public Freshness Freshness { get; } = new(member);
 
     /// <summary>
@@ -61,7 +61,8 @@ internal sealed class Proposer(
 
         head = auth.Stamp(head, options.Caller, command);
 
-        // These create no revision, and renewals share a log entry only if their headers are empty.
+        // These commands need no author, because they create no revision. Also, lease renewals can share a log entry
+        // only if their headers are empty.
         var author = command is LeaseRenewCommand or LeaseGrantCommand or AuthCommand or AlarmCommand
             ? null
             : await authors.OfAsync(options.Caller, options.CallerGone);
@@ -99,7 +100,8 @@ internal sealed class Proposer(
             : outcome.Result;
     }
 
-    // The feature level rises just after the first election. A new cluster's first writes would have no stamps.
+    // Waits briefly for the feature level that stamps writes with their time and author. The level rises just after the
+    // first election, so a new cluster's first writes would otherwise have no stamps.
     private async ValueTask WaitForStampsAsync(CallOptions options)
     {
         await attempts.WaitForLeaderAsync(options);

@@ -139,7 +139,7 @@ internal sealed class RequestMonitor(
         : caller.User is { } user ? $"user {Quote(Encoding.UTF8.GetBytes(user))} at {caller.Credentials}"
         : $"{caller.Credentials}";
 
-    // Never includes a value, which may be a secret.
+    // Describes a command for the log. The text never includes a value, which may be a secret.
     private static string Describe(Command command, in KeySpan keys) => command switch
     {
         PutCommand => Describe("put", keys),
@@ -163,7 +163,7 @@ internal sealed class RequestMonitor(
 
     private bool IsSlow(in Deadline deadline, long now) => time.GetElapsedTime(deadline.StartedAt, now) > slow;
 
-    // Returns whether the request should also be logged.
+    // Counts a slow request, and returns whether it should also be logged.
     private bool CountSlow(long now)
     {
         Interlocked.Increment(ref _slowRequests);

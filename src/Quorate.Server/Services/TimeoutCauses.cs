@@ -11,8 +11,8 @@ internal sealed class TimeoutCauses(IHostedMember member, MemberOptions settings
         ? refusal with { Cause = Find(member.Raft, settings.Ticks(waited)) }
         : refusal;
 
-    // An election takes up to two election timeouts, so a request that began that shortly before the current term was
-    // waiting for the previous leader.
+    // Blames a failed leader if the request began less than two election timeouts before the current term. An election
+    // can take that long, so the request was waiting for the previous leader.
     private TimeoutCause Find(RaftStatus raft, int waited)
     {
         var sinceElection = raft.TicksInTerm;

@@ -25,7 +25,7 @@ internal sealed class ClientListener : IHttpApplication<HttpContext>, IDisposabl
     /// </summary>
     public const int RequestLineBytesMax = 64 * 1024;
 
-    // Connections that were not admitted stay open briefly to receive their error. More than these are just closed.
+    // The most rejected connections that stay open briefly to receive their error. Further ones are closed at once.
     private const int RejectedMax = 1024;
 
     // Limits Kestrel's read-ahead buffer, because it is not charged to the memory budget.
@@ -47,7 +47,7 @@ internal sealed class ClientListener : IHttpApplication<HttpContext>, IDisposabl
     private readonly ClientLimits _limits;
     private readonly NodeTls? _tls;
 
-    // True when the APIs can serve requests, false if they never will.
+    // Completes with true once the APIs can serve requests, or with false if they never will.
     private readonly TaskCompletionSource<bool> _canServe = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile Func<HttpContext, Task?>? _respondEarly;
     private Task? _accepting;

@@ -117,8 +117,9 @@ internal sealed class ClientSocket : DefaultConnectionContext
     }
 
     /// <summary>
-    /// Waits briefly for the client to close the connection. If it ends right after the status of a stream that is
-    /// still sending, the .NET client can report the closed connection instead of that status.
+    /// Waits briefly for the client to close the connection. If the server closes it right after sending the status of
+    /// a stream whose request is still being sent, the .NET client can report a closed connection instead of that
+    /// status.
     /// </summary>
     public async Task WaitForClientCloseAsync()
     {
@@ -133,7 +134,7 @@ internal sealed class ClientSocket : DefaultConnectionContext
         }
         catch (Exception fault) when (IsGone(fault))
         {
-            // The caller closes it now.
+            // The wait has timed out or the client has disconnected. The caller closes the socket next.
         }
     }
 

@@ -113,7 +113,7 @@ public readonly record struct ListenUrl
     {
         if (IPAddress.TryParse(Host, out var address))
         {
-            // "[::]" means both IP versions where the system has both, and else the one it has.
+            // "[::]" listens on both IPv6 and IPv4. Without IPv6 support, fall back to the IPv4 wildcard address.
             return [address.Equals(IPAddress.IPv6Any) && !Socket.OSSupportsIPv6 ? IPAddress.Any : address];
         }
 
@@ -140,7 +140,8 @@ public readonly record struct ListenUrl
         }
     }
 
-    // A name may have addresses elsewhere, or of an IP version that is switched off here.
+    // Tests an address by binding to it. A host name may also resolve to other machines, or to an IP version that is
+    // disabled on this one.
     private static bool IsOfThisMachine(IPAddress address)
     {
         try

@@ -70,7 +70,7 @@ internal sealed class PriorKnowledge : ITlsConnectionFeature, ITlsApplicationPro
             var (matches, isKnown) = Judge(read.Buffer);
             isKnown |= read.IsCompleted;
 
-            // Bytes that are marked as examined are not returned again until more arrive.
+            // Mark the bytes as examined only if more are needed, because the next read then waits for new bytes.
             input.AdvanceTo(read.Buffer.Start, isKnown ? read.Buffer.Start : read.Buffer.End);
             if (isKnown)
             {

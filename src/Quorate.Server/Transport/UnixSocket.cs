@@ -49,7 +49,7 @@ internal static class UnixSocket
         }
     }
 
-    // .NET does not expose the type of a file, but a socket is the kind that cannot be opened.
+    // Distinguishes a regular file from a socket file, which cannot be opened. .NET does not expose a file's type.
     private static bool CanOpen(FileInfo file)
     {
         try

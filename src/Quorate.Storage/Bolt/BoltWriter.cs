@@ -39,15 +39,15 @@ public sealed class BoltWriter
     /// <summary>The length of the file.</summary>
     public long Bytes => _root.End * PageBytes;
 
-    /// <summary>The file, in runs of whole pages.</summary>
+    /// <summary>Produces the file's bytes, in chunks of whole pages.</summary>
     public IEnumerable<byte[]> Write() =>
         new[] { EncodeMeta(0), EncodeMeta(1), Encode(new Node(FreeListPage, PageKind.FreeList, [])) }
             .Concat(LayOut(_buckets).Select(Encode));
 
     private static int PagesFor(int bytes) => (bytes + PageBytes - 1) / PageBytes;
 
-    // The nodes of one tree on consecutive pages. A branch is written as soon as it is full, so only the open nodes of
-    // each level are in memory. The root is the last.
+    // Lays out the nodes of one tree on consecutive pages, with the root last. A branch is written as soon as it is
+    // full, so only the unfinished nodes of each level are in memory.
     private static IEnumerable<Node> LayOutTree(IEnumerable<Item> items, long page)
     {
         var (levels, ready) = (new List<Level> { new() }, new Queue<Node>());
@@ -84,7 +84,7 @@ public sealed class BoltWriter
             }
         }
 
-        // Returns the node's item in its parent.
+        // Assigns pages to a node, and returns the item that points to it from its parent.
         Item Place(List<Item> group, int height)
         {
             var node = new Node(page, height == 0 ? PageKind.Leaf : PageKind.Branch, group);
@@ -163,7 +163,9 @@ public sealed class BoltWriter
         public int Bytes => ElementBytes + Key.Length + Value.Length;
     }
 
-    /// <summary>Groups the items of one level. A node ends before the item that would begin another page.</summary>
+    /// <summary>
+    /// Groups the items of one tree level into nodes. A node ends before the item that would need another page.
+    /// </summary>
     private sealed class Level
     {
         private List<Item>? _full;
@@ -181,7 +183,8 @@ public sealed class BoltWriter
             _open.Add(item);
             _bytes += item.Bytes;
 
-            // The previous node is returned only now, so that a single leftover item could still have joined it.
+            // Hold back the previous, full node until the new node has ItemsMin items. If the level ends sooner, the
+            // single leftover item is added to the previous node.
             return _open.Count == ItemsMin ? Interlocked.Exchange(ref _full, null) : null;
         }
 

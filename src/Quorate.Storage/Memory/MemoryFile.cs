@@ -3,8 +3,9 @@ using System.Numerics;
 namespace Quorate.Storage;
 
 /// <summary>
-/// The bytes of one file in memory, in chunks so that it grows without being copied. Trailing zeros in a chunk take no
-/// memory: the log zeroes its segments ahead. Its handles are the file itself, which outlives its name as on a disk.
+/// The bytes of one in-memory file, stored in chunks so that it grows without being copied. Trailing zeros in a chunk
+/// take no memory, because the WAL preallocates its segments with zeros. This object also serves as every handle to the
+/// file, so open handles still work after the file is deleted, as on a disk.
 /// </summary>
 internal sealed class MemoryFile(string path) : IFile, IResidentFile
 {

@@ -20,7 +20,7 @@ internal static class Format1Command
     {
         if (command is not [1, var kind, .. var body])
         {
-            // Too short to be a command in either version, or of a version that format 1 could not apply either.
+            // The command is too short, or has a version that format 1 could not apply either. It stays invalid.
             return command is [1] ? [2] : command.ToArray();
         }
 
@@ -30,7 +30,8 @@ internal static class Format1Command
         if (kind == Compact && body.Length == sizeof(long)
             && BinaryPrimitives.ReadInt64LittleEndian(body) is <= 0 and var revision)
         {
-            // "The current revision" was 0 and is now the smallest number. Negative revisions fail in both versions.
+            // "The current revision" is 0 in version 1 and long.MinValue in version 2. A negative revision fails in
+            // version 1, so it becomes -1, which fails in version 2.
             BinaryPrimitives.WriteInt64LittleEndian(newBody, revision == 0 ? long.MinValue : -1);
         }
         else if (kind == Txn)

@@ -166,7 +166,7 @@ internal sealed class Format1Log : IDisposable
     {
         for (var at = start; at < image.Bytes.Length; at += Block)
         {
-            // Older segments may have been trimmed, so the oldest one begins with any number.
+            // Older segments may have been trimmed, so the first frame of the oldest segment may have any number.
             if (Format1Frame.Read(image, at, _crcStart) is { } frame && frame.Start == start && frame.IsIntact(image)
                 && ((_end.Number == 0 && image.Segment == _segments[0])
                     || (frame.Number == _end.Number + 1 && frame.PreviousHash == _end.Hash)))
@@ -179,8 +179,8 @@ internal sealed class Format1Log : IDisposable
     }
 
     /// <summary>
-    /// Searches the rest of a segment for a frame that proves that the chain was once longer, and otherwise for the
-    /// offset of a torn write (-1 for none).
+    /// Searches the rest of a segment for a later frame, which would prove that frames are missing from the log. If
+    /// there is none, returns the offset of a torn write, or -1.
     /// </summary>
     private (Format1Frame? Later, int Remains) SearchTail(SegmentImage image, int start)
     {

@@ -30,7 +30,10 @@ internal sealed class Format1Migration : IDisposable
             .Select(reason => new StorageFact.NotMigrated(reason)),
     ];
 
-    /// <summary>The new files. They are converted while they are written, so this must stay open until then.</summary>
+    /// <summary>
+    /// Plans the new files. Their content is converted while they are written, so keep this object open until they are
+    /// complete.
+    /// </summary>
     /// <exception cref="DamageException">No intact snapshot covers the entries before the log.</exception>
     public DirectoryStart Plan(WalOptions options)
     {

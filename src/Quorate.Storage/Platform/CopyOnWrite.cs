@@ -4,8 +4,8 @@ using Microsoft.Win32.SafeHandles;
 namespace Quorate.Storage;
 
 /// <summary>
-/// Turns off copy-on-write for new files in a directory, like <c>chattr +C</c>. On btrfs, blocks that were written
-/// before then reserve space, as they do on ext4, so a full disk does not fail the next write to them.
+/// Turns off copy-on-write for new files in a directory, like <c>chattr +C</c>. btrfs then overwrites existing blocks
+/// in place, as ext4 does, so overwriting them succeeds even on a full disk.
 /// </summary>
 internal static partial class CopyOnWrite
 {

@@ -77,10 +77,13 @@ internal static partial class DiskSync
         Sync(handle);
     }
 
-    /// <summary>Opens a file or directory with access rights that .NET does not offer. It may be invalid.</summary>
+    /// <summary>
+    /// Opens a file or directory with access rights that .NET does not offer. The returned handle is invalid on
+    /// failure.
+    /// </summary>
     public static SafeFileHandle OpenOnWindows(string path, uint access)
     {
-        // The prefix lifts the limit of 260 characters.
+        // The extended-length path prefix lifts the Windows limit of 260 characters.
         var full = Path.GetFullPath(path);
         return CreateFile(
             full.StartsWith(@"\\", StringComparison.Ordinal) ? full : $@"\\?\{full}", access,

@@ -55,7 +55,8 @@ internal sealed partial class FileLock : IDisposable
     /// <inheritdoc/>
     public void Dispose()
     {
-        // Closing alone is not enough: a child process shares the descriptor between fork and exec.
+        // Unlock explicitly. Closing may not release the lock, because a child process shares the descriptor between
+        // fork and exec.
         if (!OperatingSystem.IsWindows() && !_file.IsClosed)
         {
             _ = Flock(_file, Unlock);

@@ -23,7 +23,10 @@ internal static partial class NativeHeap
         }
     }
 
-    /// <summary>Maps the whole pages of a block, at half the cost of a fault for each. Needs Linux 5.14.</summary>
+    /// <summary>
+    /// Faults in all whole pages of a memory block with one call, which costs half as much as a page fault for each.
+    /// Needs Linux 5.14.
+    /// </summary>
     public static void Prefault(nint address, nint length)
     {
         nint page = Environment.SystemPageSize;

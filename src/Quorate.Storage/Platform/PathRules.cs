@@ -36,7 +36,9 @@ public static class PathRules
         : OperatingSystem.IsMacOS() ? SystemKind.MacOS
         : SystemKind.Unix;
 
-    /// <summary>Says why a name cannot be a file's or directory's, as the end of a sentence; null if it can.</summary>
+    /// <summary>
+    /// Returns why a file or directory name is invalid, as the end of a sentence; null if it is valid.
+    /// </summary>
     public static string? NameFault(SystemKind system, string name)
     {
         ArgumentNullException.ThrowIfNull(name);
@@ -76,7 +78,7 @@ public static class PathRules
             name.Append(IsPlain(system, rune) ? rune.ToString() : Escaped(rune));
         }
 
-        // A device name stays one with any extension: CON.quorate is the console.
+        // Windows treats a reserved name as a device even with an extension: CON.quorate is the console.
         if (system == SystemKind.Windows && IsDevice(name.ToString()))
         {
             name.Insert(0, '_');

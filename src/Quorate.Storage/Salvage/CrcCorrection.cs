@@ -32,7 +32,7 @@ internal readonly record struct CrcCorrection(int Offset, byte Bits, bool IsReli
     /// <param name="crcStart">The state of the CRC before the block.</param>
     public static CrcCorrection? TryApply(Span<byte> block, uint crcStart)
     {
-        // Every block that is followed by its own CRC leaves this state.
+        // The CRC state after any intact block followed by its own CRC is this constant.
         const uint residue = 0xB798_B438;
         var correction = Find(block.Length, Crc32CLanes.Append(crcStart, block) ^ residue);
         correction?.Flip(block);

@@ -17,7 +17,10 @@ internal sealed record SalvagedFrame(string Path, FrameHeader Header, List<Salva
     public int? DamagedAt { get; init; }
 }
 
-/// <summary>Finds the frames of one WAL segment without following their chain, so damage hides no later one.</summary>
+/// <summary>
+/// Finds the frames of one WAL segment without following their hash chain, so that a damaged frame does not hide later
+/// frames.
+/// </summary>
 internal sealed class FrameSalvage(SalvageSource source, IFile file, ulong id)
 {
     private const int SegmentIdOffset = 8;
@@ -26,7 +29,7 @@ internal sealed class FrameSalvage(SalvageSource source, IFile file, ulong id)
     private readonly byte[] _bytes = ReadSegment(source.Files, file);
     private readonly uint _crcStart = source.Identity.CrcStart();
 
-    /// <summary>Whether the file is shorter than it was created.</summary>
+    /// <summary>Whether the file is shorter than when it was created.</summary>
     public bool IsTruncated => file.Length < _bytes.Length;
 
     public IEnumerable<SalvagedFrame> ReadFrames()
@@ -90,7 +93,8 @@ internal sealed class FrameSalvage(SalvageSource source, IFile file, ulong id)
         return new SalvagedFrame(file.Path, header, records) { DamagedAt = damagedAt };
     }
 
-    // The length field is tried first, because a value may itself contain bytes that look like a record.
+    // Finds the next record after a damaged one. It tries the damaged record's length field before scanning, because a
+    // value may itself contain bytes that look like a record.
     private int FindNext(FrameHeader header, int damaged, int end)
     {
         var stated = (long)damaged + EntryRecord.PeekLength(_bytes.AsSpan(damaged..end));

@@ -59,7 +59,7 @@ internal sealed record SalvageSource(
 
     private static OverlayFileSystem MigrateInMemory(IFileSystem disk, string path)
     {
-        // The lower overlay hides the lock file, which the caller has locked.
+        // Hide the lock file in an overlay, so that the directory can be opened while the caller holds its lock.
         var (unlocked, lockPath) = (new OverlayFileSystem(disk), Path.Join(path, DirectoryInventory.LockName));
         if (unlocked.FileExists(lockPath))
         {

@@ -82,8 +82,8 @@ internal sealed class WalSalvage
             }
         }
 
-        // Drop torn writes. One has the same number as the frame that replaced it, but the next frame's hash chain does
-        // not lead to it.
+        // Drop torn writes. A torn frame has the same number as the frame that replaced it, but its hash does not match
+        // the next frame's PreviousHash.
         return
         [
             .. frames.Values.Where(frame => !frames.TryGetValue(frame.Header.Number + 1, out var next)
@@ -148,7 +148,8 @@ internal sealed class WalSalvage
         }
     }
 
-    // A leader never replaces its own entries. After a change of term, a lost frame may have replaced uncommitted ones.
+    // Drops the entries after the given one. After damage, it also drops uncommitted entries of other terms, because a
+    // lost frame may have replaced them. Entries of the same term stay: a leader never replaces its own entries.
     private void ContinueAfter(EntryId previous, bool followsDamage)
     {
         while (_entries is [.., var last] && (last.Id.Index > previous.Index
@@ -167,8 +168,9 @@ internal sealed class WalSalvage
 
     private long? TruncatedAt(SalvagedFrame frame) => _segments.Find(one => one.Id == frame.Header.Segment).TruncatedAt;
 
-    // Whether frames may have been lost after the last one, because the place of the next is missing or unreadable. A
-    // frame that the state slot names is already accounted for; if it names the last one, the node was idle.
+    // Whether frames may have been lost after the last one found, because the bytes where the next frame would be are
+    // missing or unreadable. A later frame that the state slot reports as durable is already accounted for. If the slot
+    // reports the last frame found, the node was idle.
     private bool MayContinue(SalvagedFrame last, ulong? durable)
     {
         var (id, number) = (last.Header.Segment, last.Header.Number);

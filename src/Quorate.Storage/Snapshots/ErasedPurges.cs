@@ -3,8 +3,8 @@ using System.Buffers.Binary;
 namespace Quorate.Storage;
 
 /// <summary>
-/// The number of purges whose versions have left the data directory; see docs/format/directory.md. Losing it only
-/// repeats work.
+/// Stores the number of purges whose key versions have been erased from the data directory; see
+/// docs/format/directory.md. If the number is lost, the erasure is only repeated.
 /// </summary>
 internal static class ErasedPurges
 {
@@ -31,7 +31,9 @@ internal static class ErasedPurges
         }
     }
 
-    /// <summary>Makes the deletions in the directory durable, and then the number.</summary>
+    /// <summary>
+    /// Syncs the directory to make its file deletions durable, and then durably saves the purge count.
+    /// </summary>
     public static void Save(SnapshotDirectory directory, long purges)
     {
         Span<byte> bytes = stackalloc byte[FileBytes];

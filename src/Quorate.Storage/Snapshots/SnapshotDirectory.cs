@@ -65,7 +65,9 @@ public sealed class SnapshotDirectory
         }
     }
 
-    /// <summary>Bytes of content of the snapshot that was last written, or loaded at the start; 0 for none.</summary>
+    /// <summary>
+    /// The content size of the snapshot that was last written, or loaded at startup; 0 if there is none.
+    /// </summary>
     public long NewestBytes => Interlocked.Read(ref _newestBytes);
 
     /// <summary>The file system that holds the directory.</summary>

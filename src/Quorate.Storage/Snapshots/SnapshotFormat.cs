@@ -155,8 +155,8 @@ internal static class SnapshotFormat
             throw new DamageException(path, 0, "header checksum mismatch");
         }
 
-        // All versions have the length and checksum in the same place, so a corrupt version field is reported as
-        // damage.
+        // Check the version after the checksum, so that a corrupt version field is reported as damage. This works
+        // because all versions have the length and checksum in the same place.
         FormatVersion.Require(BinaryPrimitives.ReadUInt32LittleEndian(bytes.AsSpan(8)), Version, path, "snapshot");
 
         var owner = LogIdentity.Read(bytes.AsSpan(16));

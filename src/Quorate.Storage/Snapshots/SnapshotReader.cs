@@ -33,7 +33,9 @@ public sealed class SnapshotReader : IDisposable
     /// <summary>Bytes of content.</summary>
     public long ContentLength { get; }
 
-    /// <summary>Reads on from where the last call ended; 0 at the end.</summary>
+    /// <summary>
+    /// Continues reading where the last call ended. Returns the number of bytes read, or 0 at the end.
+    /// </summary>
     /// <exception cref="DamageException">A block is damaged or cannot be read.</exception>
     public int ReadNext(Span<byte> target)
     {

@@ -74,7 +74,7 @@ internal sealed class EntryTable
 
         if (frameBase.Index < Before.Index)
         {
-            // The truncated entries were in a segment that was trimmed.
+            // The frame truncates the log at an entry whose segment has since been trimmed, so restart the table there.
             Restart(frameBase);
             return null;
         }
@@ -116,8 +116,8 @@ internal sealed class EntryTable
         }
     }
 
-    // Whether an install marker needs no action, because the entries that its snapshot replaced have been trimmed and
-    // only those that it kept remain. A marker at the end of its frame kept none.
+    // Whether an install marker needs no action: the entries that its snapshot replaced have been trimmed, and only the
+    // entries kept after the snapshot remain. A marker that is the last record in its frame kept no entries.
     private bool IsPassed(InstallMarker marker, EntryId frameBase) =>
         marker.KeepSuffix && marker.Metadata.Last.Index < Before.Index && frameBase != marker.Metadata.Last;
 

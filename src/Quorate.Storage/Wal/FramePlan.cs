@@ -14,6 +14,9 @@ internal sealed class FramePlan
     /// <summary>The state slot to write once the frame is durable; null on the hot path.</summary>
     public required SyncedWrite? Slot { get; init; }
 
-    /// <summary>The frame is durable and only its slot is left. A retry must not touch the frame again.</summary>
+    /// <summary>
+    /// Whether the frame is durable and only the state slot remains to be written. A retry must not write the frame
+    /// again.
+    /// </summary>
     public bool IsFrameSynced { get; set; }
 }

@@ -30,7 +30,7 @@ public sealed class GroupLog
     public LogStore Store { get; }
 
     /// <summary>
-    /// An index known to be committed. A seal frame records this, because it has no batch to take it from.
+    /// An index known to be committed. It is written to seal frames, which have no batch to supply a commit hint.
     /// </summary>
     public LogIndex CommitHint { get; set; }
 

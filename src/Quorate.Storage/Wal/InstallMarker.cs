@@ -4,8 +4,8 @@ using Quorate.Raft;
 namespace Quorate.Storage;
 
 /// <summary>
-/// The record that says that a received snapshot took the place of the log; only in the log, never on the wire. The
-/// shape of an <see cref="EntryRecord"/> of kind 128; see docs/format/wal.md.
+/// A WAL record that marks where a received snapshot replaced the log. It is never sent to peers. It is encoded as an
+/// <see cref="EntryRecord"/> of kind 128; see docs/format/wal.md.
 /// </summary>
 internal sealed record InstallMarker(SnapshotMetadata Metadata, bool KeepSuffix)
 {

@@ -131,8 +131,8 @@ internal sealed class LogSegments(List<WalSegment> segments, FactList facts)
     }
 
     /// <summary>
-    /// The oldest segment that must be kept. The one with the newest durable frame always is, because its first frame
-    /// has every group's term and vote.
+    /// Returns the oldest segment that must be kept. The segment with the newest durable frame is always kept, because
+    /// its first frame has every group's term and vote.
     /// </summary>
     private ulong OldestNeeded() => _stores.Aggregate(_newest, static (least, store) =>
         Math.Min(least, store.OldestNeeded ?? least));

@@ -44,7 +44,7 @@ internal sealed class SegmentMaker : IDisposable
     /// <summary>Whether the disk was full at the last attempt to create a segment.</summary>
     public bool NoRoom => _refused is not null;
 
-    /// <summary>The error of that attempt, or null.</summary>
+    /// <summary>The disk-full error of the last attempt to create a segment, or null.</summary>
     public DiskFullException? Refused => _refused;
 
     /// <summary>

@@ -15,7 +15,9 @@ internal sealed class BrowseCalls(IHostedMember member, KvCalls kv)
     public ValueTask<Outcome<KeyPage>> ListAsync(PageQuery query, CallOptions options) =>
         ReadAsync(Privilege.AnyUser, options, (view, user) => FolderListing.Read(view, user.Readable, query));
 
-    /// <summary>The keys under a prefix that contain a text, ignoring case. A page may be empty and not last.</summary>
+    /// <summary>
+    /// Finds the keys under a prefix that contain a text, ignoring case. More pages may follow an empty page.
+    /// </summary>
     public ValueTask<Outcome<KeyPage>> SearchAsync(PageQuery query, KeySearch search, CallOptions options) =>
         ReadAsync(Privilege.AnyUser, options, (view, user) => search.Read(view, user.Readable, query));
 

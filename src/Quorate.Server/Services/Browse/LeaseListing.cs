@@ -3,8 +3,8 @@ using Quorate.Mvcc;
 namespace Quorate.Server.Services;
 
 /// <summary>
-/// Lists the leases whose keys a user may all read. A lease without keys is listed only for the root role, because any
-/// user who knows its id can revoke it.
+/// Lists leases. A user sees a lease only if the user may read all its keys. A lease without keys is listed only for
+/// the root role, because any user who knows its id can revoke it.
 /// </summary>
 internal sealed class LeaseListing(ReadView view, UserPermissions user, Func<Lease, ReadView, LeaseFound> timeOf)
 {

@@ -57,22 +57,32 @@ internal sealed record KeyFolder(Excerpt Prefix, KeyCount Count);
 internal sealed record KeyPage(
     Revision At, IReadOnlyList<KeyFolder> Folders, IReadOnlyList<KeySummary> Keys, byte[]? Cursor)
 {
-    /// <summary>For a folder, all keys under its prefix. For a search, the keys that this page examined.</summary>
+    /// <summary>
+    /// For a folder listing, the number of keys under its prefix. For a search, the number of keys examined for this
+    /// page.
+    /// </summary>
     public required KeyCount Count { get; init; }
 }
 
-/// <summary>Versions of a key, newest first, and the lease of the first one if that still exists.</summary>
+/// <summary>
+/// A page of a key's versions, newest first, with the first version's lease if that lease still exists.
+/// </summary>
 internal sealed record HistoryPage(
     Revision At, Revision CompactRevision, long OldestRevision, IReadOnlyList<KeySummary> Versions, bool More,
     bool IsWritable, LeaseFound? Lease);
 
-/// <summary>Changes up to a revision, oldest first. If it is not complete, some were left out.</summary>
+/// <summary>
+/// A page of changes up to a revision, oldest first. The page is marked incomplete if changes were left out.
+/// </summary>
 internal sealed record ChangePage(Revision At, IReadOnlyList<KeySummary> Changes, bool IsComplete);
 
 /// <summary>A lease with some of its keys, and the key from which to continue if there are more.</summary>
 internal sealed record LeaseSummary(LeaseFound Time, int KeyCount, IReadOnlyList<Excerpt> Keys, byte[]? Cursor);
 
-/// <summary>Leases by id, how many the caller may see in all, and the id at which the next page starts.</summary>
+/// <summary>
+/// A page of leases in id order, with the total number that the caller may see and the id at which the next page
+/// starts.
+/// </summary>
 internal sealed record LeasePage(Revision At, IReadOnlyList<LeaseSummary> Leases, int Count, long? Next);
 
 /// <summary>A key in the queue of a lock or an election.</summary>
@@ -81,6 +91,8 @@ internal sealed record Contender(KeySummary Key, LeaseFound? Lease);
 /// <summary>A lock or an election: the holder and the first waiters, and the length of the whole queue.</summary>
 internal sealed record LockSummary(Excerpt Name, IReadOnlyList<Contender> Queue, KeyCount Count);
 
-/// <summary>Locks and elections by name. If it is not complete, there were too many leased keys to examine.</summary>
+/// <summary>
+/// A page of locks and elections in name order. It is marked incomplete if there were too many leased keys to examine.
+/// </summary>
 internal sealed record LockPage(
     Revision At, IReadOnlyList<LockSummary> Locks, int Count, byte[]? Cursor, bool IsComplete);

@@ -49,7 +49,7 @@ internal static class RecentChanges
 
     private static ChangePage Collect(ReadView view, SpanSet scope, ChangeReader reader)
     {
-        // Only the last matches are copied.
+        // Keep the positions of the latest matches in a ring buffer, and copy only those changes afterwards.
         var (latest, records, matches) = (new ChangeReader.Mark[ChangesMax], 0, 0);
         for (; records < RecordsMax && reader.MoveNext(); records++)
         {

@@ -263,7 +263,8 @@ internal sealed class ClusterCalls(
         return refused;
     }
 
-    // The change is already applied locally, so the status shows it within one turn of the node loop.
+    // Waits until the status shows the changed member. The change is already applied locally, so this takes at most one
+    // iteration of the node loop.
     private async ValueTask<Outcome<MemberInfo?>> SettleAsync(
         ChangeOutcome outcome, IReadOnlyList<string> urls, CallOptions options)
     {

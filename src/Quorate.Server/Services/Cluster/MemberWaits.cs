@@ -29,8 +29,9 @@ internal static class MemberWaits
     }
 
     /// <summary>
-    /// Whether a request needs no election first. Either a leader is known, or this is the only voter and its disk is
-    /// full: it cannot elect itself then, but it serves reads and rejects writes with the real reason.
+    /// Whether a request can proceed without waiting for an election. True if a leader is known, or if this member is
+    /// the only voter and its disk is full. Such a member cannot elect itself, but it serves reads and rejects writes
+    /// with the disk-full error.
     /// </summary>
     public static bool NeedsNoElection(this IHostedMember member) => member.Raft.Leader != NodeId.None
         || (member.Raft.Config is { IsJoint: false, Voters: [var only] } && only == member.Raft.Self

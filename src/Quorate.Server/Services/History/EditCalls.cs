@@ -7,11 +7,17 @@ namespace Quorate.Server.Services;
 internal sealed record EditResult(
     Revision At, long Revision, KeyTransition[] Changes, IReadOnlyList<KeyValue> Skipped, byte[] Preview)
 {
-    /// <summary>Whether an earlier call with the same request id wrote it. Only kept changes are listed then.</summary>
+    /// <summary>
+    /// Whether an earlier call with the same request id already wrote this edit. If so, the result lists only the
+    /// changes that are still in the history.
+    /// </summary>
     public bool IsReplayed { get; init; }
 }
 
-/// <summary>Reverts, copies and moves keys: plans a commit from a view, and plans again if that is outdated.</summary>
+/// <summary>
+/// Reverts, copies and moves keys. It plans a commit from a view of the store, and plans again if the keys change
+/// before the commit is applied.
+/// </summary>
 /// <remarks>
 /// A retry may plan a different commit, which apply would not recognize. So the commit's request id is a hash of the
 /// caller's id and the edit, and each plan first looks it up in its own view.
@@ -95,7 +101,8 @@ internal sealed class EditCalls(KvCalls kv, HistoryCalls history)
             return HistoryFailures.Of(fault, view.Revision);
         }
 
-        // Authorize again after planning, because only the plan knows the leases and the keys of an undone revision.
+        // Authorize again after planning, because only the plan shows which leases the edit uses and which keys an undo
+        // affects.
         if (view.Scope is not null && plan.ToCommit(withValues: false) is { } outline
             && Authorizer.Check(options.Caller, Privilege.Run(outline), view) is { } denial)
         {
@@ -111,8 +118,8 @@ internal sealed class EditCalls(KvCalls kv, HistoryCalls history)
                 isDryRun ? null : plan.ToCommit(), id));
     }
 
-    // Finds the result of an earlier attempt. A commit that failed because its lease had ended has used up its request
-    // id, so the id is hashed again for the next plan.
+    // Finds the result of an earlier attempt at this edit. A commit that failed because its lease no longer existed has
+    // still used up its request id, so the next id is derived by hashing that one.
     private static ApplyResult? FindEarlier(ReadView view, KeyEdit edit, CallOptions options, out byte[] id)
     {
         id = [.. SHA256.HashData(edit.Identify()), .. options.RequestId.Span];

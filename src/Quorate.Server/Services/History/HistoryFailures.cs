@@ -4,14 +4,15 @@ using Quorate.Node;
 
 namespace Quorate.Server.Services;
 
-/// <summary>Validates history calls and edits, and words their errors.</summary>
+/// <summary>Validates history calls and edits, and builds their error messages.</summary>
 internal static class HistoryFailures
 {
     public const string KeysChanged = "keys_changed", KeyExists = "key_exists", NoSource = "no_source";
 
     private const int ShownBytesMax = 200;
 
-    // This advice suggests no retention period, which could be shorter than the current one and so discard history.
+    // This advice deliberately names no retention period. A suggested period could be shorter than the current one, and
+    // setting it would discard history.
     private const string KeepMore =
         "`quorate policy list` shows which prefixes keep history longer, and `quorate policy set` can add one";
 
@@ -110,7 +111,8 @@ internal static class HistoryFailures
 
     private static string Quote(ReadOnlySpan<byte> key) => $"\"{Show(key)}\"";
 
-    // Another user may have chosen the key, so control characters must not reach a terminal.
+    // Formats a key for an error message. Another user may have chosen the key, so its control characters must not
+    // reach a terminal.
     private static string Show(ReadOnlySpan<byte> key) =>
         string.Concat(Encoding.UTF8.GetString(key[..Math.Min(key.Length, ShownBytesMax)])
             .Select(static letter => char.IsControl(letter) ? $"\\x{(int)letter:x2}" : $"{letter}"))

@@ -2,14 +2,15 @@ using Quorate.Mvcc;
 
 namespace Quorate.Server.Services;
 
-/// <summary>Versions that are selected, and the memory that copying them needs.</summary>
+/// <summary>A deferred copy of the selected key versions, with the number of bytes that it will need.</summary>
 internal sealed record PendingCopy<T>(long Bytes, Func<T> Run);
 
 /// <summary>A read in three steps on one view: select versions, reserve memory for them, and copy them.</summary>
 internal static class HistoryRead
 {
     /// <summary>
-    /// Runs the three steps as an expensive read. Selecting and copying may wait for the disk, and be repeated.
+    /// Runs the three steps as an expensive read. The select and copy steps may wait for the disk, and may run more
+    /// than once.
     /// </summary>
     public static ValueTask<Outcome<T>> RunAsync<T>(
         ReadPipeline reads, Privilege needed, CallOptions options, Func<ReadContext, Outcome<PendingCopy<T>>> select) =>

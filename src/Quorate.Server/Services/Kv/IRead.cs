@@ -2,7 +2,9 @@ using Quorate.Mvcc;
 
 namespace Quorate.Server.Services;
 
-/// <summary>The part of a read that is specific to it. The <see cref="ReadPipeline"/> does the rest.</summary>
+/// <summary>
+/// The logic that is specific to one kind of read. The <see cref="ReadPipeline"/> runs the shared steps.
+/// </summary>
 /// <remarks>Implementations are structs, so that the pipeline allocates nothing for them.</remarks>
 internal interface IRead<T>
 {
@@ -15,7 +17,7 @@ internal interface IRead<T>
     /// <summary>The required privilege, which must cover everything that the read returns.</summary>
     Privilege Needed { get; }
 
-    /// <summary>Estimates its cost from the index.</summary>
+    /// <summary>Estimates the read's cost from the key index.</summary>
     ReadCost EstimateCost(ReadView view, CallOptions options);
 
     /// <summary>Performs the read. Stored values must be read through <see cref="ReadContext.Values"/>.</summary>

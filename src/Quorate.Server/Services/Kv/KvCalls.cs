@@ -16,7 +16,7 @@ internal sealed class KvCalls(
 {
     private const int HashStepBytes = 4 << 20;
 
-    // Longer than any caller waits.
+    // A timeout that is effectively infinite: no caller waits this long.
     private static readonly TimeSpan Unlimited = TimeSpan.FromDays(1);
 
     private readonly StoreQuota _quota = new(member, auth, proposer, attempts, bounds.QuotaBytes);
@@ -211,7 +211,8 @@ internal sealed class KvCalls(
         }
     }
 
-    // A write that is blocked by a reservation waits here, not in the log, so that its caller sees only a delay.
+    // Waits until the claim table changes. A write that is blocked by a transaction's key reservation waits here,
+    // outside the log, so that its caller sees only a delay.
     private async ValueTask<bool> ClaimsChangeAsync(ClaimTable claims, CallOptions options)
     {
         var local = options with { Level = ReadLevel.Stale, Unsent = null };

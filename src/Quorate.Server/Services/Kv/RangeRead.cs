@@ -5,7 +5,7 @@ namespace Quorate.Server.Services;
 /// <summary>A sink that builds one response.</summary>
 internal interface IResponseSink : IRangeSink
 {
-    /// <summary>Whether it declines values that are larger than <see cref="SendBacklog.LargeBytes"/>.</summary>
+    /// <summary>Whether the sink rejects values that are larger than <see cref="SendBacklog.LargeBytes"/>.</summary>
     bool IsSmall => false;
 
     /// <summary>Discards its contents, so that an interrupted read can start again.</summary>

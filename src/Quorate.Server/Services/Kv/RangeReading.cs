@@ -10,7 +10,7 @@ namespace Quorate.Server.Services;
 /// </summary>
 internal sealed class RangeReading
 {
-    // Unless the order is by key, each piece visits every key of the range, and keeps this many of them.
+    // The most keys in one piece of a range that is not sorted by key. Each such piece must scan the whole range.
     private const int SortedPieceKeysMax = 64 * 1024;
 
     private readonly ReadPipeline _pipeline;
@@ -84,7 +84,9 @@ internal sealed class RangeReading
         return piece.Refused;
     }
 
-    /// <summary>Releases the view of a pinned read, which can still continue. No piece may be in progress.</summary>
+    /// <summary>
+    /// Releases the pinned view; later pieces open their own views. Do not call this while a piece is being read.
+    /// </summary>
     public void Unpin()
     {
         _pinned?.Dispose();
@@ -121,8 +123,8 @@ internal sealed class RangeReading
         }
         catch (Exception fault) when (fault is StorageException or BlockingReadException && tally.Taken > 0)
         {
-            // The sink keeps the keys before the unreadable one, so the cursor must move past them. If that fails too,
-            // the piece must not be repeated: the sink would get them twice.
+            // The sink already has the keys before the unreadable one, so move the cursor past them. If moving it fails
+            // too, return an error instead of throwing: a retry would give the sink those keys twice.
             try
             {
                 Advance(view.Range(_rest with { Limit = tally.Taken }, new NullSink()));

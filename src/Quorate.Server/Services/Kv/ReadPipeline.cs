@@ -113,7 +113,7 @@ internal sealed class ReadPipeline(
         return view;
     }
 
-    // Returns whether the read has to wait for its turn.
+    // Returns whether the read has to wait for its turn, and disposes the view if so.
     private static bool CloseIfQueued<TRead, T>(TRead read, ReadView view, ref CallOptions options)
         where TRead : struct, IRead<T>
     {

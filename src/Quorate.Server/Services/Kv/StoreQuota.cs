@@ -57,8 +57,9 @@ internal sealed class StoreQuota(
                         return denial;
                     }
 
-                    // A write that a prefix limit will reject must not raise the alarm. If apply accepts it after all,
-                    // the store exceeds the quota as it can with concurrent writes, and the next put raises the alarm.
+                    // Admit a write that will probably exceed a prefix limit, so that apply rejects it and no alarm is
+                    // raised. If apply accepts it after all, the store exceeds the quota, which concurrent writes can
+                    // also cause. The next put then raises the alarm.
                     if (size < max && cost == requestCost && MayExceedPrefixLimit(command))
                     {
                         return 0;
@@ -101,8 +102,8 @@ internal sealed class StoreQuota(
         }
     }
 
-    // Only self-clearing alarms count. The others are disarmed by an operator, and the next put must then succeed even
-    // if this member has not applied the disarm yet.
+    // Whether a self-clearing NOSPACE alarm is raised. Other alarms are ignored, because an operator disarms them, and
+    // the next put must then succeed even if this member has not applied the disarm yet.
     private static bool IsShortage(AlarmTable alarms) =>
         alarms.Alarms.Any(alarm => alarm.Kind == AlarmKind.NoSpace && alarms.ClearsItself(alarm));
 

@@ -35,8 +35,8 @@ internal readonly struct TxnRead(TxnCommand txn) : IRead<ApplyResult>
                 return wasApplied ? Failures.ResultUnreadable : unreadable;
             }
 
-            // The copies and the serialized response exist at the same time. The wait for memory is short, so a
-            // client that does not read cannot keep the view pinned.
+            // Reserve twice the size, because the copied values and the serialized response exist at the same time. The
+            // wait for memory is short, so a client that stops reading cannot keep the view pinned.
             if (await values.ReserveAsync(2 * bytes, options, wasApplied) is { } rejection)
             {
                 return rejection;

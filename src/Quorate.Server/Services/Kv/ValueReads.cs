@@ -65,7 +65,9 @@ internal sealed class ValueReads(WorkScheduler scheduler, TimeProvider time, ILo
         };
     }
 
-    /// <summary>Runs a read inline, or on a disk thread if it is cold. Its view must stay open until then.</summary>
+    /// <summary>
+    /// Runs a read inline, or on a disk thread if it is cold. Keep its view open until the read completes.
+    /// </summary>
     /// <param name="isCold">Whether it is expected to wait for the disk.</param>
     /// <param name="state">Passed to <paramref name="read"/>, so that an inline read allocates nothing.</param>
     /// <param name="read">Reads the values. It must be safe to call again after it has thrown.</param>
@@ -82,7 +84,7 @@ internal sealed class ValueReads(WorkScheduler scheduler, TimeProvider time, ILo
         }
         catch (Exception fault) when (fault is BlockingReadException or StorageException)
         {
-            // A value has left the caches since it was probed, or it is unreadable.
+            // A value was evicted from the caches after it was checked, or is unreadable. Retry on a disk thread.
         }
 
         return RunColdAsync(state, read, options);

@@ -15,7 +15,9 @@ internal static class WriteIds
     public static Failure Invalid { get; } = Failure.Invalid(
         $"{Header} must be a slot, a sequence number and a floor, each as 16 hexadecimal digits and greater than 0");
 
-    /// <summary>The floor for new ids: the index that this member has applied.</summary>
+    /// <summary>
+    /// Returns the floor that a client includes in new write ids: the log index that this member has applied.
+    /// </summary>
     public static long FloorAt(ReadPipeline reads, Caller caller)
     {
         using var view = reads.Open(Privilege.AnyUser, caller).TryGet(out var opened, out _) ? opened : null;

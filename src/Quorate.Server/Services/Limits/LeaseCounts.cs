@@ -3,8 +3,9 @@ using Quorate.Mvcc;
 namespace Quorate.Server.Services;
 
 /// <summary>
-/// The leases that each caller was granted through this member. A lease can end in many ways, including inside a
-/// snapshot, so ends are not tracked: a sweep compares the recorded ids with the lease table.
+/// Counts the leases that each caller was granted through this member. A lease can disappear in many ways, including
+/// when a snapshot is installed, so removals are not tracked. Instead, a sweep compares the recorded ids with the lease
+/// table.
 /// </summary>
 /// <param name="readTable">Returns the current leases, or null while the member cannot serve.</param>
 /// <param name="time">Orders grants and sweeps.</param>
@@ -34,7 +35,10 @@ internal sealed class LeaseCounts(Func<LeaseTable?> readTable, TimeProvider time
         }
     }
 
-    /// <summary>Counts a grant until <see cref="End"/>; false at the maximum, unless that is 0.</summary>
+    /// <summary>
+    /// Counts a grant as in progress until <see cref="End"/> is called. Returns false if the caller has reached the
+    /// maximum. A maximum of 0 means no limit.
+    /// </summary>
     public bool TryBegin(string name, long max)
     {
         lock (_gate)
@@ -70,7 +74,10 @@ internal sealed class LeaseCounts(Func<LeaseTable?> readTable, TimeProvider time
         }
     }
 
-    /// <summary>Forgets a caller's ended leases, unless it has many and they were swept a moment ago.</summary>
+    /// <summary>
+    /// Stops counting a caller's leases that no longer exist. Does nothing if the caller has many leases and they were
+    /// swept a moment ago.
+    /// </summary>
     public void Sweep(string name)
     {
         long[] ids = [];
@@ -86,7 +93,10 @@ internal sealed class LeaseCounts(Func<LeaseTable?> readTable, TimeProvider time
         Sweep(ids);
     }
 
-    /// <summary>Forgets all ended leases. It is due whenever the records have doubled, which bounds them.</summary>
+    /// <summary>
+    /// Stops counting all leases that no longer exist. This is due whenever the number of recorded leases has doubled,
+    /// which keeps that number bounded.
+    /// </summary>
     public void SweepAll()
     {
         long[] ids;

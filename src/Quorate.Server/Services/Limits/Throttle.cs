@@ -1,8 +1,9 @@
 namespace Quorate.Server.Services;
 
 /// <summary>
-/// A token bucket that holds one second of requests, and the delays of the requests that exceed it. A client that waits
-/// for its responses is slowed by the delays, and they are staggered so that its next requests do not come in a burst.
+/// Limits a request rate with a token bucket that holds one second of requests, and delays the excess requests. The
+/// delays slow a client that waits for its responses. They are staggered so that the client's next requests do not come
+/// in a burst.
 /// </summary>
 internal sealed class Throttle(TimeProvider time)
 {
@@ -10,7 +11,7 @@ internal sealed class Throttle(TimeProvider time)
 
     private const int GapMs = 5;
 
-    // A delayed request keeps its memory. Beyond this much, requests are not delayed.
+    // A delayed request keeps its memory. Once the delayed requests total this size, further ones are not delayed.
     private const long DelayedBytesMax = 8 << 20, RequestOverheadBytes = 2 << 10;
 
     private readonly Lock _gate = new();

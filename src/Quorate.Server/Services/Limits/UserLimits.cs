@@ -9,7 +9,8 @@ internal enum OverRate
     Reject,
 
     /// <summary>
-    /// The request is served after a short delay, because it frees something or clients would not retry it.
+    /// The request is served after a short delay. Used for requests that free resources, or that clients would not
+    /// retry.
     /// </summary>
     Delay,
 
@@ -23,7 +24,7 @@ internal enum OverRate
 internal sealed class UserLimits(
     UserRules rules, LimitRejections rejections, ReadPipeline reads, MemoryBudget memory, TimeProvider time)
 {
-    // How long a grant with an unknown outcome is expected to take effect, if it ever does.
+    // The time within which a lease grant with an unknown outcome is expected to take effect, if it ever does.
     private static readonly TimeSpan GrantDoubt = TimeSpan.FromSeconds(10);
 
     private readonly WatcherCounts _watchers = new();
@@ -129,7 +130,7 @@ internal sealed class UserLimits(
             return null;
         }
 
-        // The caller may have revoked a lease through another member a moment ago.
+        // Catch up with the leader and count again: the caller may have just revoked a lease through another member.
         await reads.RequestReadIndexAsync(options);
         if (await SweepAndBeginAsync(name, limit))
         {

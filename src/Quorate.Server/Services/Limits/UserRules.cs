@@ -55,7 +55,10 @@ internal sealed class UserRules(IHostedMember member, TimeProvider time)
             : lookup.ByName.GetValueOrDefault(NameOf(caller));
     }
 
-    /// <summary>The address that a policy names, if any. The parser alone would also accept the user "42".</summary>
+    /// <summary>
+    /// Parses a policy's name as an IP address; null if it is a user name. TryParse alone would also accept a user name
+    /// such as "42" as an address.
+    /// </summary>
     public static IPAddress? AddressIn(string name) =>
         IPAddress.TryParse(name, out var address) && (name.Contains(':') || name == $"{address}") ? address : null;
 

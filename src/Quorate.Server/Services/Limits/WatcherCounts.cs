@@ -1,6 +1,8 @@
 namespace Quorate.Server.Services;
 
-/// <summary>The number of watchers of each caller, with or without a limit, since one may be set later.</summary>
+/// <summary>
+/// Counts the watchers of each caller. Callers without a limit are counted too, because a limit may be set later.
+/// </summary>
 internal sealed class WatcherCounts
 {
     private readonly Lock _gate = new();
@@ -14,7 +16,10 @@ internal sealed class WatcherCounts
         }
     }
 
-    /// <summary>Counts a watcher until the result is disposed; null at the maximum, unless that is 0.</summary>
+    /// <summary>
+    /// Counts a watcher until the result is disposed. Returns null if the caller has reached the maximum. A maximum of
+    /// 0 means no limit.
+    /// </summary>
     public WatcherSlot? TryAdd(string name, long max)
     {
         lock (_gate)

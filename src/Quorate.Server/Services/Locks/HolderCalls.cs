@@ -5,8 +5,8 @@ using Quorate.Raft;
 namespace Quorate.Server.Services;
 
 /// <summary>
-/// Locks and elections, with the keys of etcd's clients: a caller puts a key under the name, and holds the lock once no
-/// older key is left.
+/// Implements locks and elections with the same key layout as etcd's clients. A caller puts a key under the lock's
+/// name, and holds the lock once no older key is left there.
 /// </summary>
 /// <param name="auth">Authorizes calls.</param>
 /// <param name="kv">The store.</param>
@@ -164,7 +164,8 @@ internal sealed class HolderCalls(
                 found = await FindHolderAsync(name, newCall());
                 if (found.Refused is { Code: FailureCode.NotHeld })
                 {
-                    // Also returns when a snapshot skips the changes; the next round reads the holder again.
+                    // This wait also ends if an installed snapshot skips the watched changes. The next iteration reads
+                    // the holder again.
                     await arrivals.NextAsync(options.CallerGone);
                     continue;
                 }
@@ -204,7 +205,7 @@ internal sealed class HolderCalls(
 
     private static WatchQuery QueryOf(in RangeQuery range) => new(range.Key, range.RangeEnd);
 
-    // Returns the revision at which the ticket was first in the queue.
+    // Waits until the ticket is first in the lock's queue, and returns the revision at which it was.
     private async ValueTask<Outcome<Revision>> WaitForTurnAsync(
         LockTicket ticket, long unattended, Func<CallOptions> newCall)
     {

@@ -13,8 +13,9 @@ internal sealed class LockQueue(KvCalls kv, TimeSpan timeout, TimeProvider time,
 {
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(250);
 
-    // The create revisions of keys that this member recently reported as held. No cleanup can delete such a key, so
-    // locking it again needs no takeover and leaves the store's revision unchanged, as in etcd.
+    // The create revisions of the lock keys that this member recently reported as held. No cleanup of an abandoned call
+    // can delete such a key, so locking it again need not rewrite it. The store's revision then stays unchanged, as in
+    // etcd.
     private readonly long[] _granted = new long[1024];
 
     /// <summary>Creates the lease's key, or takes it over if it exists. A null value keeps the stored one.</summary>

@@ -49,7 +49,8 @@ internal sealed partial class BackupCatalog(
         var files = destination.List(cancellationToken);
         _unverified.IntersectWith(files.Select(static file => file.Name));
 
-        // A time far in the future means that a clock was wrong. It must not postpone backups.
+        // Ignore backups that are dated far in the future. They come from a wrong clock, and would postpone new
+        // backups.
         _history = new BackupHistory(
             from file in files
             let name = BackupName.Parse(file.Name)
@@ -91,7 +92,7 @@ internal sealed partial class BackupCatalog(
     private bool IsOwn(BackupName name, MemberStatus status) => name.IsFrom(status.Raft.Self, status.DirectoryId)
         || (destination.IsShared && status.Members.Any(member => name.IsFrom(member.Id, member.Directory)));
 
-    // The disk is measured throughout, because the data and other members write to it too.
+    // Checks the free disk space repeatedly while copying, because this node and other members also write to the disk.
     private void Copy(
         IEnumerable<(byte[] Bytes, long Remaining)> pieces, Stream target, CancellationToken cancellationToken)
     {
@@ -129,7 +130,7 @@ internal sealed partial class BackupCatalog(
         }
     }
 
-    // A bucket may forbid deletes on purpose, and that must not stop backups.
+    // Tolerates a failed delete: a bucket may forbid deletes on purpose, and that must not stop backups.
     private void CleanUp(Action delete)
     {
         try

@@ -42,7 +42,10 @@ internal sealed partial class BackupScheduler(
     /// <summary>Why the last attempt failed; null if it succeeded.</summary>
     public string? Error => _error;
 
-    /// <summary>Whether two backups in a row are missing. A standby sees a new one only at its next listing.</summary>
+    /// <summary>
+    /// Whether two backups in a row are missing. Extra time is allowed, because a standby member sees a new backup only
+    /// when it next lists the destination.
+    /// </summary>
     public bool IsOverdue => (Latest is { } latest ? AgeOf(latest) : Uptime) > (2 * Interval) + PauseMax;
 
     private TimeSpan Uptime => time.GetElapsedTime(_started);
@@ -79,7 +82,8 @@ internal sealed partial class BackupScheduler(
             }
             catch (Exception error)
             {
-                // A failure between attempts is reported by the next one, so that it does not flood the log.
+                // Report only the failures of backup attempts, to avoid flooding the log. An error between attempts is
+                // left for the next attempt to report.
                 next = isAttempt && !stopping.IsCancellationRequested ? OnFailed(error) + Uptime : next;
             }
 

@@ -93,7 +93,10 @@ internal enum HealthCheck
     /// <summary>A local read succeeds.</summary>
     SerializableRead,
 
-    /// <summary>A local read succeeds, or will after startup. A restart would only repeat the startup.</summary>
+    /// <summary>
+    /// A local read succeeds, or the node is still starting up. Startup passes the check, because a restart would only
+    /// repeat it.
+    /// </summary>
     Liveness,
 
     /// <summary>A majority confirms a read.</summary>

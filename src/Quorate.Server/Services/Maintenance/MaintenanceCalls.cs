@@ -25,7 +25,10 @@ internal sealed class MaintenanceCalls(IHostedMember member, Authorizer auth, Kv
             : error;
     }
 
-    /// <summary>Only waits, because the store reclaims the space of compacted history in the background.</summary>
+    /// <summary>
+    /// Waits until the space of compacted history is reclaimed. The store does that in the background, so there is
+    /// nothing to start.
+    /// </summary>
     public async ValueTask<Failure?> DefragmentAsync(CallOptions options)
     {
         var refused = await auth.AuthorizeAsync(options.Caller, Access.Admin, options.CallerGone);

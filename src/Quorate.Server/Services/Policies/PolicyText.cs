@@ -14,7 +14,9 @@ internal static class PolicyText
     private static readonly string[] PrefixSettings = ["keep-history-seconds", "max-bytes", "max-keys"];
     private static readonly string[] UserSettings = ["max-requests-per-second", "max-watchers", "max-leases"];
 
-    /// <summary>The failure of a write. Clients match the message up to the word "prefix".</summary>
+    /// <summary>
+    /// The failure for a write that exceeds a limit. Clients match the message up to the word "prefix".
+    /// </summary>
     public static Failure FailureOf(ExceededLimit limit)
     {
         var prefix = limit.Prefix.Length <= ShownBytesMax

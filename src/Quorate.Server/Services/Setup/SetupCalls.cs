@@ -33,7 +33,8 @@ internal sealed class SetupCalls(
             : new SetupOutcome(fault, checks, IsBegun: false);
     }
 
-    // Nothing is begun unless all nodes are ready. This node is checked first.
+    // Checks that this node is ready for the setup, before the other nodes are checked. The setup begins only if all
+    // nodes are ready.
     private async ValueTask<Failure?> CheckSelfAsync(SetupPlan plan, CallOptions options)
     {
         await member.SeesAsync(static status => status.NodeState != NodeState.Starting, options);
@@ -154,7 +155,8 @@ internal sealed class SetupCalls(
                 "all nodes were added, but some did not catch up in time; check their progress with GET /members");
         }
 
-        // A leader is elected soon in any case. If it is another node, this one takes over.
+        // Wait for the cluster to elect a leader. If another node wins, force an election to make the local node the
+        // leader.
         await member.SeesLeaderAsync(options.Deadline.Left, options.CallerGone);
         if (member.Raft.Role == RaftRole.Leader)
         {

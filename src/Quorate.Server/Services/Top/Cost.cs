@@ -1,13 +1,15 @@
 namespace Quorate.Server.Services;
 
-/// <summary>What some requests have cost.</summary>
+/// <summary>The total cost of a group of requests.</summary>
 /// <param name="Requests">The number of requests, including those that failed.</param>
 /// <param name="Bytes">The size of the requests and responses.</param>
 /// <param name="Time">The sum of their latencies.</param>
 /// <param name="Rejected">How many exceeded the limit of a policy.</param>
 internal readonly record struct Cost(long Requests = 0, long Bytes = 0, TimeSpan Time = default, long Rejected = 0)
 {
-    /// <summary>One positive number, in which a request, a kilobyte and a millisecond count the same.</summary>
+    /// <summary>
+    /// The cost as one positive number, in which a request, a kilobyte and a millisecond weigh the same.
+    /// </summary>
     public long Weight => Math.Max(1, (Requests * 1000) + Bytes + (Time.Ticks / TimeSpan.TicksPerMicrosecond));
 
     public static Cost operator +(in Cost a, in Cost b) =>

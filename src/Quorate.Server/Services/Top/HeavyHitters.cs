@@ -42,7 +42,8 @@ internal sealed class HeavyHitters<TKey>
             lightest = _weights[at] < _weights[lightest] ? at : lightest;
         }
 
-        // The new key inherits the weight. Otherwise each new key would evict the previous one.
+        // The new key inherits the evicted key's weight. Otherwise it would be the lightest, and the next new key would
+        // evict it.
         (_hashes[lightest], _entries[lightest]) = (hash, (key, default));
         return lightest;
     }

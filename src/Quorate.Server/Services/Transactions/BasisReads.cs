@@ -29,7 +29,10 @@ internal sealed class BasisReads(IHostedMember member, KvCalls kv, Attempts atte
         return TransactionFailures.Behind(least);
     }
 
-    /// <summary>The basis at the end of the log; null if it is too far ahead, or needs an unreadable value.</summary>
+    /// <summary>
+    /// Returns a basis that includes this member's whole log. Returns null if the log is too far ahead of the view, or
+    /// if applying its entries needs an unreadable value.
+    /// </summary>
     public async ValueTask<Basis?> FindEndOfLogAsync(ReadView view, CallOptions options)
     {
         if (await ReadTailAsync(view.Applied.Index, ulong.MaxValue, options) is not { } tail)
@@ -87,7 +90,8 @@ internal sealed class BasisReads(IHostedMember member, KvCalls kv, Attempts atte
     public ValueTask<Outcome<Revision>> ConfirmAsync(Basis basis, CallOptions options) =>
         AtBasisAsync<Revision>(basis, Privilege.AnyUser, static view => new(view.Revision), ahead: null, options);
 
-    // Null if the entries cannot be applied to a copy. The caller then uses the committed state.
+    // Applies the log tail to a copy of the view, and reads from that copy. Returns null if the entries cannot be
+    // applied; the caller then uses the committed state.
     private async ValueTask<T?> WithTailAsync<T>(
         ReadView view, CommittedEntry[] tail, Func<TailView, T> read, CallOptions options)
     {
@@ -134,7 +138,8 @@ internal sealed class BasisReads(IHostedMember member, KvCalls kv, Attempts atte
         return TransactionFailures.Behind(basis.Revision);
     }
 
-    // Raft 5.3: an applied entry implies all earlier entries of its term. For another term, the log must be checked.
+    // If the last applied entry has the same term and at least the same index, the given entry is committed (Raft 5.3).
+    // If the terms differ, check that the log still contains the entry.
     private async ValueTask<bool> IsCommittedAsync(AppliedId entry, AppliedId applied, CallOptions options) =>
         applied.Index >= entry.Index
         && (applied.Term == entry.Term

@@ -21,7 +21,9 @@ internal sealed class Freshness(IHostedMember member)
         Volatile.Write(ref _provedFor, member.Raft.Self.Value);
     }
 
-    /// <summary>The wall clock time of the latest proof, for monitoring; null before the first.</summary>
+    /// <summary>
+    /// The wall clock time at which the local state was last proved current, for monitoring; null if it never was.
+    /// </summary>
     public DateTimeOffset? FindLastProof(TimeProvider time) =>
         Volatile.Read(ref _provedAt) is var at and not 0 ? time.GetUtcNow() - time.GetElapsedTime(at) : null;
 

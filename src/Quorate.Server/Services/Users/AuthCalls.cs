@@ -118,7 +118,8 @@ internal sealed class AuthCalls(
             : failure;
     }
 
-    // The token gets the latest revision, so the password that was checked must still be the user's at that revision.
+    // The token carries the latest auth revision, so it is issued only if the password has not changed since it was
+    // checked.
     private async ValueTask<Outcome<string>> IssueJwtAsync(JwtTokens tokens, AuthUser user)
     {
         try

@@ -36,7 +36,8 @@ internal sealed class TokenRenewer : IDisposable
 
         try
         {
-            // Until all members support the command, this member rejects it and nothing reaches the log.
+            // No version check is needed: until all members support RenewTokens, this member rejects the command before
+            // it reaches the log.
             var due = _tokens.CollectRenewals(() => _member.Auth).OrderBy(static use => use.Hash.High);
             foreach (var uses in due.Chunk(UsesPerEntry))
             {

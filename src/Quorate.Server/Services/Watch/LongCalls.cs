@@ -48,7 +48,7 @@ internal sealed class LongCall(List<StreamSignal> signals, CancellationToken sto
         : signals.Find(static one => one.Token.IsCancellationRequested) is { } raised ? ErrorOf(raised.Reason)
         : null;
 
-    /// <summary>The error for a member that has ended while its node continues.</summary>
+    /// <summary>The error for a call whose member was stopped or replaced while the node keeps running.</summary>
     public static Failure Replaced { get; } = new(
         FailureCode.NoLeader, "this member restarted to join a cluster or to be repaired; retry the call")
     {
@@ -58,7 +58,7 @@ internal sealed class LongCall(List<StreamSignal> signals, CancellationToken sto
     /// <inheritdoc/>
     public void Dispose() => _ends.Dispose();
 
-    // Outages.Explain adds the details and the next step.
+    // Returns only the basic error. Outages.Explain later adds the details and the suggested remedy.
     private static Failure ErrorOf(StreamEnd reason) => reason switch
     {
         StreamEnd.Replaced => Replaced,

@@ -64,7 +64,10 @@ internal sealed class WatchCalls : IDisposable
         return error;
     }
 
-    /// <summary>Starts a watch whose reader reports those errors instead. It is not counted. Dispose it.</summary>
+    /// <summary>
+    /// Starts a watch that does not count toward the user's watcher limit. A denied permission or a compacted revision
+    /// is reported by the reader, not by this call. Dispose the reader.
+    /// </summary>
     public Outcome<WatchReader> Read(WatchQuery query, Caller caller, MemoryReservation? memory = null) =>
         Open(caller).TryGet(out var session, out var error) ? new WatchReader(session, query, Stopping, memory) : error;
 
@@ -72,7 +75,9 @@ internal sealed class WatchCalls : IDisposable
     public async ValueTask<Outcome<WatchSession>> OpenAsync(CallOptions options) =>
         await _member.WaitUntilServingAsync(options, Stopping) ?? Open(options.Caller);
 
-    /// <summary>Opens a session for any number of watchers. They end with the current member.</summary>
+    /// <summary>
+    /// Opens a session for any number of watchers. They are closed when the node's current member stops.
+    /// </summary>
     public Outcome<WatchSession> Open(Caller caller)
     {
         try

@@ -1,8 +1,9 @@
 namespace Quorate.Server.Services;
 
 /// <summary>
-/// What one watch stream has charged for its watchers and its queued events. Events that do not fit stay in the store
-/// and are offered again once memory has been set aside for them. Thread-safe; dispose it when the stream ends.
+/// Tracks the memory that one watch stream has charged to the budget for its watchers and queued events. Events that do
+/// not fit stay in the store and are offered again once memory has been set aside for them. Thread-safe; dispose it
+/// when the stream ends.
 /// </summary>
 /// <param name="response">The reservation of the stream's call, which supplies the account and the weight.</param>
 /// <param name="resume">Called when events that did not fit can be offered again.</param>
@@ -22,13 +23,13 @@ internal sealed class WatchMemory(MemoryReservation response, Action resume) : I
     /// <summary>Bytes charged for each byte of events: the queued event, and the response made from it.</summary>
     public int Weight { get; } = response.Weight + 1;
 
-    /// <summary>The most that a watcher can be sent for one revision.</summary>
+    /// <summary>The most bytes of events that a watcher can be sent for one revision.</summary>
     public long RevisionBytesMax => _account.Budget.DataLimit / Weight;
 
     /// <summary>The memory budget that the stream charges.</summary>
     public MemoryBudget Budget => _account.Budget;
 
-    /// <summary>Charges a new watcher unless it does not fit.</summary>
+    /// <summary>Charges a new watcher to the memory budget. Returns false if it does not fit.</summary>
     public bool TryAddWatcher(long bytes)
     {
         lock (_gate)
@@ -39,7 +40,7 @@ internal sealed class WatchMemory(MemoryReservation response, Action resume) : I
         }
     }
 
-    /// <summary>Releases a watcher, and whatever may have been set aside for it.</summary>
+    /// <summary>Releases a watcher's memory, and any memory that was set aside for waiting events.</summary>
     public void RemoveWatcher(long bytes)
     {
         lock (_gate)
@@ -53,7 +54,9 @@ internal sealed class WatchMemory(MemoryReservation response, Action resume) : I
         }
     }
 
-    /// <summary>Charges events. If they do not fit, it returns false and resumes the stream once they do.</summary>
+    /// <summary>
+    /// Charges events to the memory budget. If they do not fit, returns false and resumes the stream when they do.
+    /// </summary>
     public bool TryQueue(long bytes)
     {
         lock (_gate)

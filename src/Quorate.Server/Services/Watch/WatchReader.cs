@@ -67,7 +67,7 @@ internal sealed class WatchReader : IWatchConsumer, IDisposable
             _session.Ended, _stopping, cancellationToken);
         try
         {
-            // The caller has sent the previous changes by now.
+            // Release the memory of the previous batch, which the caller has sent by now.
             _memory?.Add(-Interlocked.Exchange(ref _lastCharged, 0));
             var news = await _news.Reader.ReadAsync(either.Token);
             var size = SizeOf(news.Changes);

@@ -6,7 +6,7 @@ namespace Quorate.Server.Services;
 /// <summary>Receives the events of a <see cref="WatchSession"/>.</summary>
 internal interface IWatchConsumer : IWatchOwner
 {
-    /// <summary>Its watchers that have been added and not removed.</summary>
+    /// <summary>The consumer's watchers that have been added and not removed.</summary>
     IReadOnlyList<Watcher> Watchers { get; }
 
     /// <summary>The caller may no longer read a watcher's keys. Nothing more may be delivered for it.</summary>

@@ -3,7 +3,7 @@ using System.IO.Pipelines;
 
 namespace Quorate.Server;
 
-/// <summary>The input of a connection. It passes its first bytes to a callback.</summary>
+/// <summary>Wraps a connection's input, and passes the first bytes that are read to a callback.</summary>
 internal sealed class FirstBytesReader(PipeReader inner, Action<ReadOnlySequence<byte>> look) : PipeReader
 {
     private bool _hasLooked;

@@ -26,7 +26,9 @@ internal sealed class RejectionWriter(PipeWriter inner, Func<int, byte[]> bodyOf
     /// <summary>How often the output was flushed. This stops growing while a client does not read.</summary>
     public int Flushes { get; private set; }
 
-    /// <summary>Replaces the rejection for a client that does not use HTTP; otherwise null.</summary>
+    /// <summary>
+    /// The bytes to send instead of Kestrel's rejection if the client does not speak HTTP; otherwise null.
+    /// </summary>
     public byte[]? InOtherWords { get; set; }
 
     /// <inheritdoc/>

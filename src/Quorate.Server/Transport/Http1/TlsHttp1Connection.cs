@@ -68,7 +68,7 @@ internal sealed class TlsHttp1Connection(Stream tls, int readAheadBytes) : IDupl
         }
         catch (Exception fault) when (IsGone(fault))
         {
-            // Kestrel treats a reset like the end of the stream.
+            // Just complete the pipe, because Kestrel treats a connection reset like the end of the stream.
         }
 
         await writer.CompleteAsync();

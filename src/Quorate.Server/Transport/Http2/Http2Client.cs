@@ -9,7 +9,7 @@ namespace Quorate.Server.Transport.Http2;
 /// <param name="Work">Runs work that is too slow for the I/O thread.</param>
 internal sealed record Http2Client(IPEndPoint Remote, Http2Sender Sender, SendBacklog Unsent, WorkQueue Work)
 {
-    /// <summary>The error for all its requests if the connection was not admitted.</summary>
+    /// <summary>The error for every request on this connection, if the connection was not admitted.</summary>
     public Failure? Rejection { get; init; }
 
     /// <summary>Whether the connection uses TLS.</summary>

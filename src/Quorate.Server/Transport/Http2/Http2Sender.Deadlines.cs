@@ -1,8 +1,8 @@
 namespace Quorate.Server.Transport.Http2;
 
 /// <content>
-/// Ends direct calls at their <c>grpc-timeout</c>. One timer serves the connection and is set only for the earliest
-/// deadline, so a call that finishes in time costs one comparison.
+/// Ends direct (fast-path) calls at their <c>grpc-timeout</c>. One timer serves the connection and is set only for the
+/// earliest deadline, so a call that finishes in time costs one comparison.
 /// </content>
 internal sealed partial class Http2Sender
 {
@@ -34,7 +34,7 @@ internal sealed partial class Http2Sender
             _nextExpiry = DateTime.MaxValue;
             ForAllOpen(stream =>
             {
-                // The gRPC package has its own timer for the calls that were passed on to it.
+                // Skip calls that went to the general handler, because the gRPC library enforces their deadlines.
                 if (stream.Body is not null)
                 {
                     return;

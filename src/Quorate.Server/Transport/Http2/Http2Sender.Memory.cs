@@ -21,7 +21,7 @@ internal sealed partial class Http2Sender
     private long _bufferCharged;
 
     /// <summary>
-    /// Whether to stop reading: the client keeps asking without reading its socket, and memory is short.
+    /// Whether to stop reading requests, because the client is not reading its responses and memory is short.
     /// </summary>
     public bool IsBackedUp => _frames.Buffer.Length > 2 * BufferedBytesMax && Account.Budget.IsTight;
 
@@ -75,7 +75,8 @@ internal sealed partial class Http2Sender
         }
     }
 
-    // Small requests such as lease renewals are exempt, because they use less memory than their streams.
+    // Whether a request exceeds its connection's memory limit. Small requests such as lease renewals are exempt,
+    // because their bodies use less memory than their streams.
     private bool IsTooMuch(long ofStream) => _held > HeldBytesMax && ofStream >= SendBacklog.LargeBytes;
 
     private bool TryChargeCall(Http2Stream stream)
@@ -96,8 +97,8 @@ internal sealed partial class Http2Sender
         return false;
     }
 
-    // Small bodies are charged to the budget for calls, so that they are still accepted while their connection holds
-    // much data.
+    // Small bodies are charged to MemoryUse.Calls, separately from large bodies. Small requests are therefore still
+    // accepted while their connection holds a lot of data.
     private bool TryChargeBody(Http2Stream stream, long bytes)
     {
         var held = stream.Held + bytes;

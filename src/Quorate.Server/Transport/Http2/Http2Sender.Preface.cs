@@ -12,7 +12,7 @@ internal sealed partial class Http2Sender
         init => _isWithheld = value;
     }
 
-    /// <summary>Starts writing, if that was withheld.</summary>
+    /// <summary>Sends the server preface and the output queued after it, if they were withheld.</summary>
     public void SendPreface()
     {
         lock (_gate)

@@ -6,7 +6,7 @@ namespace Quorate.Server.Transport.Http2;
 /// </content>
 internal sealed partial class Http2Sender
 {
-    // The minimum allowance for handlers that are still running after their streams have closed.
+    // At least this many handlers may keep running after their streams have closed, before new streams are rejected.
     private const int LateHandlersMin = 100;
 
     private readonly Dictionary<int, Http2Stream> _open = [];

@@ -186,7 +186,8 @@ internal sealed partial class Http2Sender : IThreadPoolWorkItem
 
     private bool HasRoom => _window > 0 && _frames.Buffer.Length < BufferedBytesMax;
 
-    // Writes as much as flow control allows. The stream then ends, or waits for its writer, its window or its turn.
+    // Writes as much of a stream's response as flow control allows. The stream then either ends, or waits for more data
+    // from its handler, a window update or its next turn to send.
     private void Advance(Http2Stream stream, bool hasTurn)
     {
         while (hasTurn && HasRoom && Sendable(stream) is var sendable and > 0)

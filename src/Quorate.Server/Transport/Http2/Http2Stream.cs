@@ -37,7 +37,7 @@ internal sealed class Http2Stream(int id, RequestHead head, MemoryAccount accoun
     /// <summary>Streams the body to the general handler.</summary>
     public RequestPipe? Body { get; set; }
 
-    /// <summary>Where a direct stream reads the body.</summary>
+    /// <summary>The request body of a streaming fast-path call.</summary>
     public InlineBody? Inline { get; set; }
 
     /// <summary>Whether the headers of the response were sent.</summary>
@@ -46,19 +46,19 @@ internal sealed class Http2Stream(int id, RequestHead head, MemoryAccount accoun
     /// <summary>The bytes that the request counts toward its connection's limit.</summary>
     public long Held { get; set; }
 
-    /// <summary>What the call itself was charged to the memory budget.</summary>
+    /// <summary>The bytes charged to the memory budget for the call itself.</summary>
     public int CallCharged { get; set; }
 
-    /// <summary>The charge for <see cref="Held"/> once that is large.</summary>
+    /// <summary>The memory reservation for the <see cref="Held"/> bytes, once the request body is large.</summary>
     public MemoryReservation? LargeBody { get; set; }
 
-    /// <summary>The charge for a large response until it is handed to the sender.</summary>
+    /// <summary>The memory reservation for a large response, held until the response is passed to the sender.</summary>
     public MemoryReservation Response { get; } = new(account);
 
-    /// <summary>Whether its body did not fit in the memory budget; the rest is discarded.</summary>
+    /// <summary>Whether the request body exceeded the memory budget. If so, the rest of it is discarded.</summary>
     public bool IsOverBudget { get; set; }
 
-    /// <summary>When a direct call expires.</summary>
+    /// <summary>The deadline of a fast-path call.</summary>
     public DateTime Deadline { get; init; } = DateTime.MaxValue;
 
     /// <summary>Whether a handler was given the request and has not returned.</summary>

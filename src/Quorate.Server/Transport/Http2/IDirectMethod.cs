@@ -7,7 +7,8 @@ internal interface IDirectMethod
     byte[] ExpiredHeaders { get; }
 
     /// <summary>
-    /// Whether it starts when the headers arrive, and reads the body from <see cref="Http2Stream.Inline"/>.
+    /// Whether the handler starts as soon as the headers arrive, and reads the body from
+    /// <see cref="Http2Stream.Inline"/>.
     /// </summary>
     bool IsStreaming => false;
 

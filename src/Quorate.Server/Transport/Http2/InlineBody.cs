@@ -1,8 +1,8 @@
 namespace Quorate.Server.Transport.Http2;
 
 /// <summary>
-/// The request body of a direct stream. Unlike with a <see cref="RequestPipe"/>, a waiting reader continues on the
-/// thread that received the bytes, so it must be brief.
+/// The request body of a streaming fast-path call. Unlike with a <see cref="RequestPipe"/>, a waiting reader resumes on
+/// the thread that received the bytes, so the reader must not do slow work.
 /// </summary>
 internal sealed class InlineBody(Http2Sender sender, Http2Stream stream)
 {
@@ -12,7 +12,7 @@ internal sealed class InlineBody(Http2Sender sender, Http2Stream stream)
     private Exception? _error;
     private bool _hasEnded;
 
-    // Positions in the body.
+    // These fields are byte offsets from the start of the request body.
     private long _released;
     private long _read;
     private long _allowed = RequestPipe.NarrowBytes;

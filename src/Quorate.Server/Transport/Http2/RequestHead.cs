@@ -31,7 +31,7 @@ internal sealed class RequestHead
     /// <summary>The total HPACK size of all fields.</summary>
     public int Size { get; private set; }
 
-    /// <summary>The share of the memory budget that its stream counts against.</summary>
+    /// <summary>The share of the memory budget that this request's stream counts against.</summary>
     public MemoryUse Use { get; private set; }
 
     /// <summary>Validates the fields of a header block; null if they are malformed.</summary>

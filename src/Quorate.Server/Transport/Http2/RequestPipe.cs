@@ -28,7 +28,7 @@ internal sealed class RequestPipe(Http2Client client, Http2Stream stream) : Pipe
     private bool _hasEnded;
     private bool _hasPlace;
 
-    // Positions in the body.
+    // These fields are byte offsets from the start of the request body.
     private long _released;
     private long _consumed;
     private long _examined;
@@ -120,7 +120,8 @@ internal sealed class RequestPipe(Http2Client client, Http2Stream stream) : Pipe
             return;
         }
 
-        // The bytes read last are still in use as a message, so they stay charged until the next one is read.
+        // Release only the previous message's memory. The handler still uses the message that it has just read, so that
+        // one stays charged until the next read.
         client.Sender.TryHold(stream, _released - _consumed);
         (_released, _consumed) = (_consumed, _consumed + used);
         LeavePlace();

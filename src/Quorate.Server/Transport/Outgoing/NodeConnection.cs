@@ -35,7 +35,7 @@ internal sealed class NodeConnection : IDisposable
     /// <param name="path">Starts with a slash, or is empty.</param>
     public Uri UriOf(string path) => new(_root + path);
 
-    /// <summary>Sends an HTTP/1.1 request to one of the <see cref="UriOf"/>, and buffers the response.</summary>
+    /// <summary>Sends an HTTP/1.1 request to a URI from <see cref="UriOf"/>, and buffers the response.</summary>
     /// <exception cref="HttpRequestException">There is no response; see <see cref="Explain"/>.</exception>
     public Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken) =>
         _http.SendAsync(request, cancellationToken);
@@ -48,13 +48,17 @@ internal sealed class NodeConnection : IDisposable
     public GrpcChannel CreateChannel() =>
         GrpcChannel.ForAddress(_root, new GrpcChannelOptions { HttpClient = _http, MaxReceiveMessageSize = null });
 
-    /// <summary>Why a server that is listening did not respond, as a clause; null if none was reached.</summary>
+    /// <summary>
+    /// Explains why a server that was reached did not respond, for use in an error message. Returns null if no server
+    /// was reached.
+    /// </summary>
     public string? Explain(HttpRequestException fault) => fault switch
     {
         { InnerException: TlsException failed } => failed.Message,
         { HttpRequestError: HttpRequestError.ConnectionError or HttpRequestError.NameResolutionError } => null,
 
-        // In TLS 1.3 a client completes its handshake before the server has looked at the client's certificate.
+        // In TLS 1.3 the client completes its handshake before the server checks the client's certificate, so a
+        // rejected certificate appears only as a closed connection.
         { InnerException: IOException } when _target.IsTls =>
             "the server closed the connection without a response, so it has probably rejected this node's "
             + "certificate; its log has the cause",
@@ -66,7 +70,8 @@ internal sealed class NodeConnection : IDisposable
     /// <inheritdoc/>
     public void Dispose() => _http.Dispose();
 
-    // The handler performs no handshake of its own on an SslStream.
+    // Connects, and performs the TLS handshake if needed. The HTTP handler skips its own handshake when it is given an
+    // SslStream.
     private async ValueTask<Stream> ConnectAsync(
         SocketsHttpConnectionContext context, CancellationToken cancellationToken)
     {

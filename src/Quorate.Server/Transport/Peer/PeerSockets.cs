@@ -16,7 +16,9 @@ internal static class PeerSockets
         }
     }
 
-    /// <summary>The other end, for logs. The client of a unix socket has no address, so the file stands in.</summary>
+    /// <summary>
+    /// The remote address, for logs. A unix socket's client has none, so the socket's path is used instead.
+    /// </summary>
     /// <exception cref="SocketException">The connection is gone.</exception>
     public static string RemoteOf(Socket socket) => socket.RemoteEndPoint switch
     {

@@ -14,13 +14,14 @@ internal sealed class PeerTls(TlsContext context, string? discoveryDomain = null
     private static readonly byte[] TlsRequired = StrayHello.Reject(
         RefusedBecause.TlsRequired, "this peer port requires TLS, so its URL must use https:// or unixs://");
 
-    // In TLS 1.3 a client completes its handshake before the server has looked at the client's certificate.
+    // In TLS 1.3 the client completes its handshake before the server checks the client's certificate, so a rejected
+    // certificate appears only as a closed connection.
     private static readonly TlsFailure Dropped = new(
         TlsFailure.RejectedByRemote,
         "the peer closed the connection without a response, so it has probably rejected this node's certificate; "
         + "its log has the cause");
 
-    /// <summary>Performs the server's side. The caller keeps ownership of the socket.</summary>
+    /// <summary>Performs the server side of a TLS handshake. The caller keeps ownership of the socket.</summary>
     /// <exception cref="IOException">The handshake failed.</exception>
     public async Task<SslStream> AcceptAsync(Socket socket, CancellationToken cancellationToken)
     {
@@ -36,7 +37,7 @@ internal sealed class PeerTls(TlsContext context, string? discoveryDomain = null
         }
     }
 
-    /// <summary>Performs the client's side. The caller keeps ownership of the socket.</summary>
+    /// <summary>Performs the client side of a TLS handshake. The caller keeps ownership of the socket.</summary>
     /// <exception cref="IOException">The handshake failed.</exception>
     public Task<SslStream> ConnectAsync(Socket socket, NodeUrl url, CancellationToken cancellationToken)
     {

@@ -13,8 +13,8 @@ namespace Quorate.Server;
 internal readonly record struct TcpDial(Socket? Socket, bool Refused, string Why)
 {
     /// <summary>
-    /// Resolves the host again and tries its addresses in turn, within the dial timeout. Never throws: the URL comes
-    /// from the log, so an exception would stop every member that dials it, at every restart.
+    /// Resolves the host again and tries its addresses in turn, within the dial timeout. Never throws: the URL is
+    /// stored in the Raft log, so an exception would stop every member that dials it, at every restart.
     /// </summary>
     public static async Task<TcpDial> ConnectAsync(
         NodeUrl url, TcpPeerOptions options, CancellationToken cancellationToken)

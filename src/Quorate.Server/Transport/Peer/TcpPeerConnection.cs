@@ -6,9 +6,9 @@ using Quorate.Node;
 namespace Quorate.Server;
 
 /// <summary>
-/// One socket to some peer, with or without TLS. At most one send is in flight, which is also all that
-/// <see cref="SslStream"/> allows; what is handed over meanwhile leaves in the next one. Input is parsed in place by
-/// the handler. Without TLS, nothing is allocated per send or receive.
+/// One socket to a peer, with or without TLS. At most one send is in flight, as <see cref="SslStream"/> requires; bytes
+/// queued meanwhile go out in the next send. Input is parsed in place by the handler. Without TLS, nothing is allocated
+/// per send or receive.
 /// </summary>
 internal sealed class TcpPeerConnection : IPeerConnection
 {
@@ -27,7 +27,7 @@ internal sealed class TcpPeerConnection : IPeerConnection
     private bool _isClosed;
     private bool _isReleased;
 
-    /// <summary>Takes over a connected socket, and the stream on it whose handshake is complete.</summary>
+    /// <summary>Takes ownership of a connected socket and, with TLS, of its stream after the handshake.</summary>
     /// <exception cref="SocketException">It is no longer connected.</exception>
     public TcpPeerConnection(Socket socket, SslStream? tls, TcpPeerOptions options)
     {
@@ -59,7 +59,7 @@ internal sealed class TcpPeerConnection : IPeerConnection
     {
         lock (_gate)
         {
-            // One large send at a time does not count against the bound, which it may exceed by itself.
+            // One large message at a time is exempt from the send buffer limit, because it alone may exceed the limit.
             _exemptBytes = Math.Min(_exemptBytes, _output.Length);
             var isExempt = bytes.Length > LargeBytes && _exemptBytes <= LargeBytes;
             var counted = isExempt ? _output.Length : (long)_output.Length - _exemptBytes + bytes.Length;
@@ -101,7 +101,7 @@ internal sealed class TcpPeerConnection : IPeerConnection
 
             _isClosed = true;
 
-            // If the other side never closes, closing the socket ends the receive.
+            // If the peer does not close its side in time, this timer closes the socket to end the receive loop.
             _linger = _options.Time.CreateTimer(
                 static socket => ((Socket)socket!).Dispose(), _socket, _options.LingerTime, Timeout.InfiniteTimeSpan);
         }
@@ -160,7 +160,7 @@ internal sealed class TcpPeerConnection : IPeerConnection
         }
     }
 
-    // Runs on the thread that handed over the bytes, or on the one that completed the send before.
+    // Runs on the thread that queued the bytes, or on the thread that completed the previous send.
     private void SendAll()
     {
         while (PrepareSend())
@@ -185,7 +185,7 @@ internal sealed class TcpPeerConnection : IPeerConnection
         }
     }
 
-    // Like SendAll, it stays on the caller's thread for as long as the socket takes the bytes at once.
+    // The TLS version of SendAll. It also stays on the caller's thread as long as writes complete synchronously.
     private async Task SendAllAsync(SslStream tls)
     {
         for (var next = NextForTls(sent: 0); !next.IsEmpty; next = NextForTls(next.Length))
@@ -285,14 +285,17 @@ internal sealed class TcpPeerConnection : IPeerConnection
         }
     }
 
-    /// <summary>Frees the socket. <see cref="ReceiveAsync"/> does it; call it only if that is never run.</summary>
+    /// <summary>
+    /// Frees the socket. Call this only if <see cref="ReceiveAsync"/>, which also frees it, is never run.
+    /// </summary>
     public void Release()
     {
         lock (_gate)
         {
             _linger?.Dispose();
 
-            // The stream must not be disposed during a write: a sender that is still running does it.
+            // The TLS stream must not be disposed during a write. If the send loop is running, it disposes the stream
+            // instead.
             _isReleased = true;
             if (!_isSending)
             {

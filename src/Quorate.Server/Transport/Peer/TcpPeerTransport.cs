@@ -145,7 +145,7 @@ public sealed class TcpPeerTransport : IPeerTransport, IAsyncDisposable
         }
     }
 
-    // A connection counts as accepted only after its TLS handshake. Those before it have their own limit.
+    // A connection counts toward AcceptedMax only after its TLS handshake. Pending handshakes have their own limit.
     private async Task ServeAcceptedAsync(Socket socket, bool isTls)
     {
         if (await TryAcceptAsync(socket, isTls) is not { } connection)

@@ -72,8 +72,8 @@ internal sealed class CertificateVerifier
                 : null);
 
     /// <summary>
-    /// A peer's address if only DNS can match it with the certificate; otherwise null. As in etcd, a certificate
-    /// without SANs may connect from anywhere.
+    /// Returns a peer's source address if its certificate does not list that address, so that a DNS check is needed;
+    /// otherwise null. As in etcd, a peer whose certificate has no SANs may connect from anywhere.
     /// </summary>
     public IPAddress? FindUnlistedAddress(PresentedCertificate certificate, EndPoint? remote) =>
         _role == TlsRole.Peer && !_options.SkipClientSanVerification && certificate.HasSans
@@ -90,7 +90,7 @@ internal sealed class CertificateVerifier
                 + $"({certificate.SansText})")
             : checkAllowed ? CheckAllowed(certificate) : null);
 
-    /// <summary>Checks everything that the other side has sent against the CRLs only.</summary>
+    /// <summary>Checks all certificates that the other side has sent against the CRLs, and nothing else.</summary>
     public TlsFailure? CheckRevocation(PresentedCertificate certificate) =>
         certificate.Intermediates.Prepend(certificate.Leaf).Select(FindRevocation).OfType<CertificateError>()
             .Select(static error => new TlsFailure(TlsFailure.Revoked, error.Message)).FirstOrDefault();

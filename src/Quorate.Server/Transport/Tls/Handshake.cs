@@ -9,7 +9,9 @@ using System.Text;
 
 namespace Quorate.Server;
 
-/// <summary>One handshake: its deadline, its place in the limits and the other side's certificate.</summary>
+/// <summary>
+/// The state of one TLS handshake: its deadline, the limits that it counts toward, and the other side's certificate.
+/// </summary>
 internal sealed class Handshake : IDisposable
 {
     private const string PlainHttpHelp =

@@ -17,7 +17,10 @@ internal sealed class HandshakeThreads(string name, int count)
     private readonly WorkerPool _pool = new(name, count);
     private readonly Lock _gate = new();
 
-    /// <summary>Checks that the caller may do slow work. Socket threads are not thread pool threads.</summary>
+    /// <summary>
+    /// Asserts that the current thread may do slow work: it must be a worker pool or thread pool thread. A socket I/O
+    /// thread is neither.
+    /// </summary>
     public static void CheckNotInline() => Invariant.Holds(
         !Burst.IsOpen && (WorkerPool.Current is not null || Thread.CurrentThread.IsThreadPoolThread),
         "a TLS handshake never runs on a socket thread or in a burst");

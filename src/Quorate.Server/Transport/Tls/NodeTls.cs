@@ -57,7 +57,9 @@ internal sealed class NodeTls : IDisposable
     public IEnumerable<string> ExpiryWarnings =>
         Expiries.Select(expiry => expiry.Warning(_time.GetUtcNow())).OfType<string>();
 
-    /// <summary>Loads the files of valid options, and generates the certificates of auto TLS.</summary>
+    /// <summary>
+    /// Loads the certificate files that the validated options name, and generates those for auto TLS.
+    /// </summary>
     /// <exception cref="IOException">A file is missing or invalid. The message names it and its flag.</exception>
     public static NodeTls Open(ServerOptions options, MemberOptions settings, ILogger logger, TimeProvider time)
     {
@@ -214,8 +216,9 @@ internal sealed class NodeTls : IDisposable
         }
     }
 
-    // A client certificate from a CA that also issues peer certificates must not count, so a node's certificate is one
-    // that could also serve: it allows serverAuth and names a host. The CRL of this port applies to it as well.
+    // Whether a certificate belongs to a node. One CA may issue both client and peer certificates, so the certificate
+    // must also be usable by a server: it must allow serverAuth and name a host. It must pass the client port's CRL
+    // too.
     private bool IsNodeCertificate(PresentedCertificate certificate)
     {
         if (!Peer.Options.RequiresCertificate)

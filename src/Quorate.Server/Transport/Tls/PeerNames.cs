@@ -4,7 +4,10 @@ using DnsClient;
 
 namespace Quorate.Server;
 
-/// <summary>Matches an address with DNS names by etcd's rule: a name resolves to it, or it resolves to one.</summary>
+/// <summary>
+/// Matches an IP address with DNS names by etcd's rule: one of the names resolves to the address, or a reverse lookup
+/// of the address returns one of the names.
+/// </summary>
 /// <param name="resolve">Looks up the addresses of a name.</param>
 /// <param name="reverse">The ways to look up the names of an address.</param>
 internal sealed class PeerNames(

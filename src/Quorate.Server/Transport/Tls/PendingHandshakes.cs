@@ -3,8 +3,8 @@ using System.Net;
 namespace Quorate.Server;
 
 /// <summary>
-/// Limits the number of unfinished handshakes. At the limit, the oldest one of the address that has the most is
-/// cancelled. Rejecting the newest instead would let stalled connections lock everyone else out.
+/// Limits the number of unfinished handshakes. At the limit, it finds the address with the most handshakes and cancels
+/// that address's oldest one. Rejecting the newest instead would let stalled connections lock everyone else out.
 /// </summary>
 internal sealed class PendingHandshakes(int max)
 {

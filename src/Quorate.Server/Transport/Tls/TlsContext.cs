@@ -22,7 +22,10 @@ internal sealed class TlsContext
     private readonly PendingHandshakes _accepted;
     private readonly PendingHandshakes _started;
 
-    /// <summary>Loads the files of valid options. A context without any can still make outgoing connections.</summary>
+    /// <summary>
+    /// Loads the certificate files that the validated options name. A context without files can still make outgoing
+    /// connections.
+    /// </summary>
     /// <exception cref="IOException">A file is missing or invalid. The message names it and its flag.</exception>
     public TlsContext(
         TlsRole role, TlsOptions options, ILogger logger, TimeProvider time, SelfSignedCertificate? selfSigned = null,
@@ -58,7 +61,8 @@ internal sealed class TlsContext
                 OnFailed = logger.TlsReloadFailed,
             };
 
-            // The node still starts: its other ports work, and a reload repairs this one.
+            // An unusable certificate is only logged and does not stop startup. The node's other ports still work, and
+            // reloading a good certificate repairs this port.
             if (pair.Test(pair.Value) is { } problem)
             {
                 logger.UnusableCertificate(certFlag, cert, problem);
@@ -92,7 +96,8 @@ internal sealed class TlsContext
     public SslStreamCertificateContext? ClientCertificate => _clientCertificate?.Value ?? ServerCertificate;
 
     /// <summary>
-    /// When each certificate file expires. A chain counts by its earliest expiry, and a CA bundle by its latest.
+    /// When each certificate file expires. A chain expires with its first certificate to expire, and a CA bundle with
+    /// its last.
     /// </summary>
     public IEnumerable<CertificateExpiry> Expiries
     {
@@ -150,7 +155,8 @@ internal sealed class TlsContext
         using var handshake = new Handshake(stream, address, Role, Limits.Timeout, _time, cancellationToken);
         try
         {
-            // There are two limits, because a connection costs little more than its socket until its handshake starts.
+            // Accepted connections and started handshakes have separate limits, because a connection costs little more
+            // than its socket until its handshake starts.
             handshake.Join(_accepted);
             await handshake.WaitForHelloAsync();
             await handshake.StartAsync();

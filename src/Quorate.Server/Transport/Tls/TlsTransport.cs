@@ -4,8 +4,9 @@ using System.Net.Security;
 namespace Quorate.Server;
 
 /// <summary>
-/// The stream under an <see cref="SslStream"/>, which continues on whichever thread completes a read or write. During
-/// the handshake, they complete on the <see cref="HandshakeThreads"/>. Afterwards they pass straight through.
+/// The stream under an <see cref="SslStream"/>. TLS processing resumes on whichever thread completes a read or write,
+/// so during the handshake this stream completes them on the <see cref="HandshakeThreads"/>. After the handshake, reads
+/// and writes pass straight through.
 /// </summary>
 internal sealed class TlsTransport(Stream inner, HandshakeThreads threads, IPAddress address) : Stream
 {
