@@ -73,7 +73,7 @@ internal sealed class TestNetwork
             }
             else
             {
-                // A transport never calls a handler from inside Dial.
+                // Report the failure from another thread, because Dial must never call the handler directly.
                 _ = Task.Run(() => handler.Closed(refused: false, "the test cluster is partitioned"));
             }
         }

@@ -53,7 +53,8 @@ public sealed partial class CliLayersTests
 
     private static string FolderOf(string file) => file.Split('/')[2];
 
-    // A using directive, a qualified name, or the root command, which every folder can see without either.
+    // Matches a reference to a folder in a using directive or a qualified name. Also matches the root command, because
+    // any folder can use that class without naming its namespace.
     [GeneratedRegex(
         @"(\bCli\.|(?<![\w.]))(?<name>Common|Serve|Ctl|Certs|Dev|Offline|Shell|QuorateCommand)(\.[A-Z]|;$)")]
     private static partial Regex Reference();

@@ -42,7 +42,8 @@ public sealed partial class ConnectionRulesTests
         + @"|\b(Socket|Http(Client|Handler)) \w+ = new\(|\.ForAddress")]
     private static partial Regex Connection();
 
-    // A whole string that is a scheme, or a URL that is built on one. Examples in messages are fine.
+    // Matches a string literal that is exactly a URL scheme, or that builds a URL from one. Example URLs in messages do
+    // not match.
     [GeneratedRegex("""UriScheme|(?<!name=)"(https?|unixs?)(:|://)?"(?!u8)|\$"(https?|unixs?)://\{""")]
     private static partial Regex Scheme();
 }

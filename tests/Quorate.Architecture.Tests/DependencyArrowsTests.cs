@@ -62,14 +62,14 @@ public sealed class DependencyArrowsTests
     }
 
     [Fact]
-    public void Internals_are_visible_only_to_the_product_own_tests_the_simulator_the_fuzzer_and_the_benchmarks()
+    public void Internals_are_visible_only_to_product_projects_their_tests_the_simulator_the_fuzzer_and_benchmarks()
     {
         // The assembly of Quorate.Cli is named after its command.
         string[] always =
         [
             .. Arrows.Select(arrow => arrow.Project), "quorate",
 
-            // The server's tests use the plumbing that the server itself uses.
+            // The server's tests need the same internal types as the server.
             "Quorate.Server.Tests",
             "Quorate.Simulator", "Quorate.Simulator.Tests", "Quorate.Benchmarks", "Quorate.Fuzz",
         ];
@@ -96,7 +96,7 @@ public sealed class DependencyArrowsTests
     [Fact]
     public void Every_project_is_in_the_solution()
     {
-        // It benchmarks another library, which the solution should not have to restore.
+        // This project is exempt: it benchmarks another library, which the solution should not have to restore.
         const string byHand = "bench/Quorate.DotNextFront/Quorate.DotNextFront.csproj";
         var solution = XDocument.Parse(Repository.Read("Quorate.slnx"));
         var listed = solution.Descendants("Project").Select(project => project.Attribute("Path")!.Value);

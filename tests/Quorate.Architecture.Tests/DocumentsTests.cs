@@ -85,7 +85,7 @@ public sealed partial class DocumentsTests
             select new Finding(file, 1, $"is not in {index}"));
     }
 
-    // The thesis and the paper of Raft number their sections differently.
+    // The Raft thesis and the Raft paper number their sections differently.
     [Fact]
     public void Section_references_name_the_thesis_or_the_paper()
     {

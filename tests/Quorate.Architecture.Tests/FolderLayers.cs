@@ -76,8 +76,8 @@ internal static partial class FolderLayers
     [GeneratedRegex(@"(?<=\benum \w+[^{]*)\{[^}]*\}")]
     private static partial Regex EnumBody();
 
-    // Any capitalized name, except after a member access and before "=" or ":" in an initializer or argument. It is
-    // certainly a type, even where a member has the same name, after "new" or before the name of a variable.
+    // Matches a capitalized name, unless it follows a member access or precedes "=" or ":". The group "certain" matches
+    // if the name follows "new" or precedes a variable name: it is then a type even if a member has the same name.
     [GeneratedRegex(
         @"(?<certain>\bnew )?(?<!\w|(?<!\.|\bQuorate(\.\w+)+)\.)(?<name>[A-Z]\w*)\b(?!:| = | =\r?\n)"
         + @"(?<certain>(?=(\?|\[\]|>)* (?!(is|as|and|or|switch|with|when)\b)[A-Za-z_]))?")]

@@ -38,7 +38,7 @@ public sealed class FolderLayersTests
     }
 
     [Fact]
-    public void An_unlisted_folder_is_a_finding() =>
+    public void A_folder_without_an_assigned_layer_is_reported() =>
         Assert.Equal("the folder Other has no layer", Assert.Single(Check("Other", "")).What);
 
     private static IEnumerable<Finding> Check(string folder, string member) => FolderLayers.Violations(

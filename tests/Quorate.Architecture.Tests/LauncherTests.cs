@@ -66,7 +66,7 @@ public sealed class LauncherTests : IDisposable
     }
 
     [FactNeeding(Needs.Unix)]
-    public async Task An_sdk_that_is_too_old_is_named()
+    public async Task Error_names_the_required_sdk_if_the_installed_one_is_too_old()
     {
         _room.Write("old", "A compatible .NET SDK was not found.");
         var run = await _room.StartAsync();

@@ -4,8 +4,8 @@ using static Shared.GeneratedPage;
 namespace Quorate.Architecture.Tests;
 
 /// <summary>
-/// Generates docs/operations/metrics.md, and fails if the committed page differs. It reads the source, because a
-/// scrape lacks the series that need an alarm, a peer, a certificate or a first call.
+/// Generates docs/operations/metrics.md, and fails if the committed page differs. Metrics are read from the source
+/// code, because some appear in a scrape only once there is an alarm, a peer, a certificate or a first call.
 /// </summary>
 public sealed partial class MetricsPageTests
 {

@@ -13,7 +13,7 @@ public sealed class PublicApiTests
             Repository.Lines($"src/{library}/PublicAPI.Shipped.txt"),
             line => line.StartsWith($"{library}.", StringComparison.Ordinal));
 
-    // The analyzer accepts a removal that is declared with this marker.
+    // The analyzer allows removing a public member if it is listed as *REMOVED*, so this test forbids that marker.
     [Theory]
     [MemberData(nameof(Libraries))]
     public void No_released_member_is_marked_as_removed(string library) =>

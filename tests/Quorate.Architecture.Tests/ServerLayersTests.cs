@@ -23,7 +23,7 @@ public sealed class ServerLayersTests
         ["Hosting"],
     ];
 
-    // The one exception is that options validate their URLs and TLS settings with the transport's parsers.
+    // One upward reference is allowed: options use the transport's parsers to validate URLs and TLS settings.
     [Fact]
     public void A_folder_uses_only_lower_layers() => Finding.AssertNone(FolderLayers
         .Violations(Server, Layers.SelectMany((folders, at) => folders.Select(folder => (folder, at))).ToDictionary())
@@ -65,7 +65,7 @@ public sealed class ServerLayersTests
         AssertNone(@"\bCaller\.Node\b", Repository.FilesUnder(".cs", $"{Server}/Api"));
 
     [Fact]
-    public void No_api_reaches_the_member_its_views_or_its_watch_hub() => AssertNone(
+    public void No_api_handler_accesses_the_member_its_views_or_its_watch_hub_directly() => AssertNone(
         @"\b(IHostedMember|NodeHost|ReadView|WatchHub|ViewAsync|ViewFromAsync)\b",
         Repository.FilesUnder(".cs", $"{Server}/Api"));
 

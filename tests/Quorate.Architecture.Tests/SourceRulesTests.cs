@@ -13,7 +13,7 @@ public sealed class SourceRulesTests
 
     private static IEnumerable<string> Sources => Repository.FilesUnder(".cs", Everywhere);
 
-    // The words are written in two parts, so that this file does not find itself.
+    // Each banned word is split into two strings, so that the search does not match this file.
     [Theory]
     [InlineData("#" + "region", "src tests bench eng", "a file that needs folding has two duties")]
     [InlineData("go" + "to ", "src tests bench eng", "loops and methods have names")]
@@ -37,7 +37,7 @@ public sealed class SourceRulesTests
         where Regex.IsMatch(Repository.Read(file), @"if \(.*(OperatingSystem\.|IsPrivileged).*\s*\{\s*return;")
         select new Finding(file, 1, "passes without running; use FactNeeding"));
 
-    // That class throws unless it runs on a hashing thread.
+    // All calls must go through the wrapper class, which throws unless it runs on a password hashing thread.
     [Fact]
     public void Only_one_class_calls_the_bcrypt_library() => Assert.Equal(
         ["src/Quorate.Server/Auth/Passwords/Bcrypt.cs"],

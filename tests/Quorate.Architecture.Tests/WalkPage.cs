@@ -32,7 +32,7 @@ internal sealed partial class WalkPage
     /// <summary>The steps, in page order.</summary>
     public IReadOnlyList<Step> Rows { get; }
 
-    /// <summary>The names that are not where the page says.</summary>
+    /// <summary>Finds code names that do not occur in the source file of their step.</summary>
     public IEnumerable<Finding> FindStrayNames() =>
         from row in Rows
         let source = WithoutComments(_sourceOf(row.File))
@@ -40,7 +40,7 @@ internal sealed partial class WalkPage
         where !Holds(source, name)
         select new Finding(_file, row.Line, $"`{name}` is not in {row.File}");
 
-    /// <summary>The names outside of the tables that no source file has.</summary>
+    /// <summary>Finds code names in the page's prose that occur in no source file.</summary>
     public IEnumerable<Finding> FindUnknownNames(string allSources)
     {
         var inRows = Rows.Select(static row => row.Line).ToHashSet();

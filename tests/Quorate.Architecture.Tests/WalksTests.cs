@@ -58,7 +58,7 @@ public sealed partial class WalksTests
     }
 
     [Fact]
-    public void A_name_that_was_changed_in_the_code_is_found()
+    public void A_name_that_was_renamed_in_the_code_is_reported()
     {
         var walk = Walk("| 1 | pool | `src/A.cs` | `Turn` calls `Loop.Pump` and answers `404` |");
 
@@ -68,7 +68,7 @@ public sealed partial class WalksTests
     }
 
     [Fact]
-    public void A_step_without_a_thread_and_a_wrong_number_are_found()
+    public void A_missing_thread_and_a_wrong_step_number_are_reported()
     {
         var walk = Walk("| 1 | pool | `src/A.cs` | in |", "| 2 | `src/B.cs` | on |", "| 4 | I/O | `src/A.cs` | out |");
 
@@ -78,7 +78,7 @@ public sealed partial class WalksTests
     }
 
     [Fact]
-    public void A_thread_that_was_renamed_is_found()
+    public void A_thread_that_was_renamed_in_the_code_is_reported()
     {
         var walk = Walk("| 1 | `quorate-log` | `src/A.cs` | writes |")("");
 

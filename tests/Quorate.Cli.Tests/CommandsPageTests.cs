@@ -94,7 +94,7 @@ public sealed class CommandsPageTests
             option.Description + (option.Required ? " Required." : ""));
     }
 
-    // The parser reports false for every switch, including those whose absence means true, so that is not shown.
+    // A default of false is omitted, because the parser reports false even for switches that are on by default.
     private static string[] Row(string usage, object? fallback, string? help)
     {
         const string described = @" \[default: (.*?)\]";
@@ -116,7 +116,7 @@ public sealed class CommandsPageTests
         string.Join('|', option.GetCompletions(CompletionContext.Empty).Select(item => item.Label)
             .Order(StringComparer.Ordinal).DefaultIfEmpty("VALUE"));
 
-    // Flags, and words that Markdown would interpret, become code.
+    // Formats flags, and words that Markdown would interpret, as inline code.
     private static string Escape(string? help) => Regex.Replace(
         Regex.Replace(help ?? "", @"\s+", " "), @"`[^`]*`|--[a-z][a-z=-]*|\B[*<]\S*\w|\b_\S*\w",
         match => match.Value.StartsWith('`') ? match.Value : Code(match.Value));

@@ -3,7 +3,9 @@ using Quorate.Raft;
 
 namespace Quorate.Cli.Tests;
 
-/// <summary>A forced collection pauses the node, so it happens only when the node is idle and can gain.</summary>
+/// <summary>
+/// A forced garbage collection pauses the node, so it runs only when the node is idle and memory can be freed.
+/// </summary>
 public sealed class IdleCollectorTests : IdleCollector.IManagedHeap
 {
     private const long MiB = 1 << 20;

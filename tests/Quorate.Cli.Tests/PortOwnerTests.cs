@@ -20,7 +20,7 @@ public sealed class PortOwnerTests
     }
 
     [Fact]
-    public void A_free_port_is_free()
+    public void An_unused_port_is_reported_as_free()
     {
         var port = FreePorts.Take();
 

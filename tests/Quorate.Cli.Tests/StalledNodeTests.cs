@@ -10,7 +10,7 @@ public sealed class StalledNodeTests(RealNode node) : IClassFixture<RealNode>, I
     public void Dispose() => _stalled.Dispose();
 
     [FactNeeding("true")]
-    public async Task Write_with_a_long_timeout_outlasts_the_failover_of_a_lock_and_a_read()
+    public async Task Pending_write_succeeds_after_a_stall_while_a_lock_and_a_read_fail_over()
     {
         await node.RunAsync("put", "ready", "1");
         _stalled.Freeze();

@@ -37,7 +37,8 @@ public sealed partial class SurfaceTests
             new ReplCommands(session).Groups.SelectMany(group => group).SelectMany(one => EntriesOf("", one.Syntax)));
     }
 
-    // To the parser every flag of serve is a text option; its style and whether it is a switch are recorded here.
+    // The parser treats every flag of serve as a text option, so this test separately records each flag's style and
+    // whether it is a switch.
     [Fact]
     public void Flag_styles_of_serve_are_never_removed()
     {
@@ -68,7 +69,7 @@ public sealed partial class SurfaceTests
         _ = new ServeStart(context.Environment, () => null).Read(new GivenFlags(_ => null, null), out _);
         _ = (context with { OutputIsTerminal = true }).HasColor;
 
-        // Some settings are only read when another one is given.
+        // Derive variable names from all config keys too, because some variables are read only if another is set.
         var ofSettings = ServeStart.FileKeys.Select(key => key.ToUpperInvariant().Replace('-', '_'))
             .SelectMany(name => new[] { Variables.OwnPrefix + name, Variables.EtcdPrefix + name });
 

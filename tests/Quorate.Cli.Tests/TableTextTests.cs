@@ -77,7 +77,7 @@ public sealed class TableTextTests
     }
 
     [Fact]
-    public void No_line_is_wider_than_the_terminal_where_the_needed_columns_fit()
+    public void No_line_is_wider_than_the_terminal_if_the_required_columns_fit()
     {
         var cells = Gen.Elements("", "n1", "127.0.0.1:2379", "日本", "a value of some length", "😀");
         Prop.ForAll(

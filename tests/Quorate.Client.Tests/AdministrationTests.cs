@@ -10,7 +10,7 @@ public sealed class AdministrationTests
     private const string TooFewStarted = "re-configuration failed due to not enough started members";
 
     [Fact]
-    public async Task Member_joins_as_kubeadm_joins_it()
+    public async Task Member_can_join_with_the_calls_that_kubeadm_makes()
     {
         await using var nodes = new CalmNodes();
         var (first, url) = (await nodes.StartFirstAsync(), CalmNodes.NewPeerUrl());
@@ -86,7 +86,7 @@ public sealed class AdministrationTests
     }
 
     [Fact]
-    public async Task Checks_can_be_loosened_but_the_last_voter_stays()
+    public async Task Last_voter_cannot_be_removed_even_with_strict_reconfig_checks_off()
     {
         await using var nodes = new CalmNodes { Limits = new() { StrictReconfigCheck = false, Learners = 2 } };
         var first = await nodes.StartFirstAsync();

@@ -10,7 +10,7 @@ public sealed class AtomicUpdateTests(OneNode node) : IClassFixture<OneNode>
     private readonly string _key = $"{Guid.NewGuid()}";
 
     [Fact]
-    public async Task One_creator_wins_and_the_others_leave_no_lease()
+    public async Task One_concurrent_create_succeeds_and_the_others_leave_no_lease_behind()
     {
         var before = (await node.OverSocket.Lease.ListAsync()).Ids;
         var expiring = new PutOptions { TimeToLive = TimeSpan.FromHours(1) };

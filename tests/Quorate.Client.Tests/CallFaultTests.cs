@@ -52,7 +52,8 @@ public sealed class CallFaultTests
         Assert.Equal((reason, isNotDone, mayPass), (fault.Reason, fault.IsNotDone, fault.MayPass));
     }
 
-    // etcd may have proposed the write before it stopped. Quorate has not, and its message has extra text.
+    // etcd may have proposed a write before it reports a shutdown. Quorate reports one only for writes that it has not
+    // proposed, and adds its own message in a trailer so that the client can tell the two apart.
     [Fact]
     public void Shutdown_error_from_Quorate_means_not_applied()
     {
@@ -65,9 +66,9 @@ public sealed class CallFaultTests
         Assert.Equal(("this node is stopping", "etcdserver: server stopped"), (fault.Message, fault.ServerMessage));
     }
 
-    // ENHANCE_YOUR_CALM, by which a node drops a response that is not read, arrives as this status.
+    // A node resets a stream with ENHANCE_YOUR_CALM to drop an unread response. The client sees the status below.
     [Fact]
-    public void Stream_that_is_reset_for_lack_of_memory_may_have_been_done()
+    public void Stream_reset_for_lack_of_memory_leaves_the_outcome_unknown()
     {
         var fault = CallFault.Of(new RpcException(new Status(StatusCode.ResourceExhausted, "x", Broken)));
 

@@ -200,7 +200,7 @@ public sealed class FailoverTests : IAsyncLifetime
         return [.. found.KeyValues.Select(static kv => (long.Parse(kv.Value.ToString()), kv.CreateRevision))];
     }
 
-    // A write whose outcome is not known is repeated only if it was not done.
+    // Retries after an unknown outcome. The compare skips the put if an earlier attempt was applied.
     private static async Task PutOnceAsync(QuorateClient client, string key, string value)
     {
         while (true)

@@ -88,7 +88,7 @@ public sealed class HistoryTests(OneNode node) : IClassFixture<OneNode>, IAsyncL
     }
 
     [Fact]
-    public async Task Copy_without_a_preview_follows_a_concurrent_write()
+    public async Task Copy_without_a_preview_copies_the_value_of_a_concurrent_write()
     {
         await using var client = Intercepted(call => call == 1 ? Kv.PutAsync(_key, "new") : Task.CompletedTask);
 
@@ -98,7 +98,7 @@ public sealed class HistoryTests(OneNode node) : IClassFixture<OneNode>, IAsyncL
     }
 
     [Fact]
-    public async Task Failures_have_their_own_reasons()
+    public async Task Bad_revision_existing_target_and_missing_source_have_distinct_error_reasons()
     {
         await Kv.CompactAsync((await Kv.PutAsync($"{_key}/to", "v")).Header.Revision);
         var future = HistoryPoint.AtRevision(long.MaxValue);
@@ -110,7 +110,7 @@ public sealed class HistoryTests(OneNode node) : IClassFixture<OneNode>, IAsyncL
     }
 
     [Fact]
-    public async Task Server_without_the_service_is_explained()
+    public async Task Error_explains_that_the_server_lacks_the_history_service()
     {
         await using var client = Intercepted(static _ => throw new RpcException(new(StatusCode.Unimplemented, "")));
 

@@ -91,7 +91,7 @@ public sealed class PrefixViewTests(OneNode node) : IClassFixture<OneNode>, IDis
     }
 
     [Fact]
-    public async Task View_reloads_after_a_restore_that_keeps_the_cluster_id_and_has_passed_its_revision()
+    public async Task View_reloads_after_a_restore_with_the_same_cluster_id_and_a_higher_revision()
     {
         await using var originals = new CalmNodes();
         var original = await originals.StartFirstAsync();
@@ -127,7 +127,8 @@ public sealed class PrefixViewTests(OneNode node) : IClassFixture<OneNode>, IDis
         await Assert.ThrowsAsync<ObjectDisposedException>(() => waiting);
     }
 
-    // A single node gets a random cluster ID, whereas a larger cluster derives it from its members and token.
+    // Makes two single nodes report the same cluster ID, as a larger cluster does before and after a restore. A single
+    // node's ID is random, whereas a larger cluster derives it from its members and token.
     private sealed class SameClusterId : Interceptor
     {
         public override AsyncDuplexStreamingCall<TRequest, TResponse> AsyncDuplexStreamingCall<TRequest, TResponse>(

@@ -104,7 +104,7 @@ public sealed class RepetitionTests(OneNode node) : IClassFixture<OneNode>
     }
 
     [Fact]
-    public async Task Next_write_goes_elsewhere_after_one_whose_outcome_is_unknown()
+    public async Task Write_after_an_unknown_outcome_goes_to_another_endpoint()
     {
         await using var breaking = new BreakingListener();
         await using var client = new QuorateClient(breaking.Endpoint, _good);

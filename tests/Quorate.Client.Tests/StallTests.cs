@@ -36,7 +36,7 @@ public sealed class StallTests(OneNode node, SecureNode secure)
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task Change_without_a_write_id_is_not_resent_and_the_next_goes_elsewhere(bool isConnected)
+    public async Task Write_without_an_id_is_not_resent_and_the_next_write_goes_to_another_member(bool isConnected)
     {
         await using var client = NewClient(_frozen.Endpoint, _good);
         if (isConnected)

@@ -55,7 +55,7 @@ public abstract class WatchTests(QuorateClient client)
         Assert.True(await watch.MoveNextAsync());
         var elsewhere = await _kv.PutAsync("loud", "1");
 
-        // Members answer only while all watches of the stream have caught up.
+        // Repeat the request, because a member ignores it until all watches on the stream have caught up.
         var next = watch.MoveNextAsync().AsTask();
         await Eventually.HoldsAsync(async () =>
         {

@@ -72,7 +72,7 @@ static void Fuzz(Lazy<IFuzzTarget> target, string log) => Fuzzer.OutOfProcess.Ru
     }
     catch (Exception finding)
     {
-        // A finding that depends on timing may not occur again in a replay.
+        // Log the exception now, because a failure that depends on timing may not recur when the input is replayed.
         if (!File.Exists(log) || new FileInfo(log).Length < 1 << 20)
         {
             File.AppendAllText(log, $"{finding}\n\n");

@@ -35,7 +35,7 @@ public sealed class AspireTests : IDisposable
 
     [FactNeeding(Needs.Linux)]
     [Trait("Tier", "System")]
-    public async Task Single_node_uses_its_port_and_temporary_data_and_a_failed_cluster_ends_the_wait()
+    public async Task Single_node_uses_the_given_port_and_temporary_data_and_waiting_for_a_failed_cluster_throws()
     {
         await using var builder = CreateBuilder();
         var (port, data) = (FreePorts.Take(), "");

@@ -54,7 +54,7 @@ public sealed class SiloKillTests(ITestOutputHelper output) : IDisposable
             _silos[list.Single(member => member.Id == leader).Name[^1] - '0'].Kill();
         });
 
-        // The last silo has no quorum in which to record that it leaves.
+        // Every silo must exit cleanly, even the last one, which has no quorum left to record its departure.
         foreach (var silo in _silos.Where(silo => silo.IsRunning))
         {
             silo.Type("stop");

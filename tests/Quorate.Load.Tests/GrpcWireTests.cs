@@ -20,7 +20,7 @@ public sealed class GrpcWireTests : IAsyncLifetime
     [InlineData(1, 1, 100)]
     [InlineData(2, 300, 100)]
 
-    // Larger than a frame and than the initial flow-control windows.
+    // The values are larger than an HTTP/2 frame and than the initial flow-control windows.
     [InlineData(1, 3, 1_000_000)]
     public async Task Every_kind_of_operation_is_done(int connections, int outstanding, int valueBytes)
     {

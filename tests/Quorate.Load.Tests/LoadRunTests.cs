@@ -7,7 +7,7 @@ public sealed class LoadRunTests
     [Theory]
     [InlineData(4, 4)]
     [InlineData(2, 7)]
-    public async Task The_count_is_kept_exactly_and_spread_over_the_endpoints(int connections, int outstanding)
+    public async Task Exact_operation_count_is_spread_over_the_endpoints(int connections, int outstanding)
     {
         await using var one = new FakeNode(_ => FakeNode.Answer("200 OK", ""));
         await using var two = new FakeNode(_ => FakeNode.Answer("200 OK", ""));

@@ -126,7 +126,7 @@ public sealed class AlarmTests : IDisposable
     [InlineData(AlarmKind.NoSpace, false, true)]
     [InlineData(AlarmKind.NoSpace, true, false)]
     [InlineData(AlarmKind.Corrupt, false, false)]
-    public void Second_feature_level_allows_only_the_alarm_that_it_knows(AlarmKind kind, bool clears, bool isAllowed)
+    public void Feature_level_2_rejects_alarms_introduced_by_later_levels(AlarmKind kind, bool clears, bool isAllowed)
     {
         using var older = new StoreDriver();
         older.Apply(new FeatureLevelCommand(2));

@@ -114,7 +114,7 @@ public sealed class CommandValidatorTests
     }
 
     [Fact]
-    public void One_path_must_not_write_a_key_twice()
+    public void One_execution_path_of_a_transaction_must_not_write_a_key_twice()
     {
         TxnCommand[] duplicates =
         [

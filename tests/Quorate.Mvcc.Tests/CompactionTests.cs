@@ -203,7 +203,7 @@ public sealed class CompactionTests
     }
 
     [Fact]
-    public void Small_chunks_that_rewriting_leaves_are_joined()
+    public void Small_chunks_left_by_compaction_are_merged()
     {
         using var store = new StoreDriver(Small);
         for (var i = 0; i < 2_000; i++)
@@ -264,8 +264,8 @@ public sealed class CompactionTests
         Assert.Equal(StoreDriver.SnapshotOf(lazy.State), StoreDriver.SnapshotOf(eager.State));
     }
 
-    // Long chains stay alive above the compact revision while their parts are moved one after the other, so that every
-    // pointer between neighbours is moved many times.
+    // Compaction lags, so each key keeps a long chain of versions. Those versions are relocated one after another,
+    // which updates every pointer between neighbours many times.
     [Theory]
     [InlineData(1)]
     [InlineData(2)]

@@ -107,7 +107,7 @@ public sealed class FeatureLevelTests
     [InlineData(1)]
     [InlineData(7)]
     [InlineData(4096)]
-    public void An_inspector_takes_pieces_of_any_size_and_finds_what_a_loader_finds(int pieceBytes)
+    public void Snapshot_inspector_detects_truncation_and_bad_checksums_at_any_piece_size(int pieceBytes)
     {
         using var store = new StoreDriver();
         store.Put("k", new string('v', 5000));

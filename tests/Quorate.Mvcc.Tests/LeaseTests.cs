@@ -105,9 +105,9 @@ public sealed class LeaseTests : IDisposable
         Assert.Equal(_machine.Hash, restored.Hash);
     }
 
-    // Existing logs can hold a put of the empty key, which Election.Proclaim once let through.
+    // Older logs can hold a put of the empty key, because earlier versions of Election.Proclaim accepted one.
     [Fact]
-    public void Revoking_a_lease_with_the_empty_key_has_the_same_result_after_a_snapshot_load()
+    public void Empty_key_is_deleted_with_its_lease_in_both_the_original_and_a_restored_store()
     {
         Apply(new LeaseGrantCommand(7, 10));
         Put("", 7);

@@ -59,7 +59,7 @@ public sealed class RangePagingTests
     }
 
     [Fact]
-    public void Cursor_is_no_longer_than_it_must_be()
+    public void Cursor_is_shortened_to_a_distinguishing_key_prefix()
     {
         using var store = new StoreDriver();
         store.Put("a", "1");

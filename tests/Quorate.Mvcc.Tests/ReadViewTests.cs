@@ -52,7 +52,7 @@ public sealed class ReadViewTests
     [InlineData(SortOrder.None, 2, "cb")]
     [InlineData(SortOrder.Ascend, 2, "dc")]
     [InlineData(SortOrder.None, 0, "dcba")]
-    public void Without_a_sort_order_limit_plus_one_keys_are_sorted_and_then_truncated(
+    public void Without_a_sort_order_only_the_first_limit_plus_one_keys_are_sorted(
         SortOrder order, int limit, string keys)
     {
         using var store = new StoreDriver();
@@ -125,7 +125,7 @@ public sealed class ReadViewTests
     }
 
     [Fact]
-    public void More_views_than_a_segment_of_pins_has_slots_can_be_open_at_once()
+    public void Open_views_can_outnumber_the_slots_of_one_pin_segment()
     {
         using var store = new StoreDriver();
         var views = new List<ReadView>();

@@ -69,7 +69,7 @@ public sealed class StampTests : IDisposable
     [InlineData(new long[] { 0, 5 }, -Day, new long[] { 0, 5, 5 })]
     [InlineData(new[] { 0, Day }, 1 - Start, new[] { 0, Day, Day })]
     [InlineData(new[] { 0, Day, 2 * Day }, Hour, new[] { 0, Day, 2 * Day, 2 * Day })]
-    public void Only_a_clock_that_returns_from_a_jump_caps_stamps(long[] written, long now, long[] expected)
+    public void Stamps_are_lowered_only_after_a_clock_jump_is_undone(long[] written, long now, long[] expected)
     {
         Array.ForEach(written, PutAt);
 

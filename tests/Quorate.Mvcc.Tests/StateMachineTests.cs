@@ -150,7 +150,7 @@ public sealed class StateMachineTests
     [Theory]
     [InlineData(1, 1, "version 1")]
     [InlineData(2, 200, "kind 200")]
-    public void An_unknown_command_stops_the_node_before_anything_of_its_batch_shows(
+    public void An_unknown_command_stops_the_node_before_any_write_of_its_batch_is_visible(
         byte version, byte kind, string expected)
     {
         using var store = new StoreDriver();

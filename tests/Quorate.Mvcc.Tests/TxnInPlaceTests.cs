@@ -4,7 +4,9 @@ using static Quorate.Mvcc.Tests.StoreDriver;
 
 namespace Quorate.Mvcc.Tests;
 
-/// <summary>Apply reads a transaction from its bytes, and must agree with the decoder and with releases.</summary>
+/// <summary>
+/// Apply reads a transaction directly from its bytes. The results must match the decoder and earlier releases.
+/// </summary>
 public sealed class TxnInPlaceTests
 {
     [Fact]
@@ -30,7 +32,8 @@ public sealed class TxnInPlaceTests
         }
     }
 
-    // The digest is from a build that decodes every transaction. It changes with CommandMaker, but never with apply.
+    // The expected digest comes from a build that fully decodes every transaction. Update it if CommandMaker changes,
+    // but never because of a change to apply.
     [Fact]
     public void Results_and_hashes_are_those_of_earlier_versions()
     {
@@ -79,7 +82,7 @@ public sealed class TxnInPlaceTests
         var before = GC.GetAllocatedBytesForCurrentThread();
         store.State.ApplyBatch(entries.AsSpan(count), store);
 
-        // One object for every other entry would take at least 12 bytes per entry.
+        // Allocating even one 24-byte object per two entries would exceed this limit of 11 bytes per entry.
         Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 11 * count);
     }
 

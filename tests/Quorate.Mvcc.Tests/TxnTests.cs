@@ -11,7 +11,7 @@ public sealed class TxnTests : IDisposable
     [InlineData(CompareTarget.CreateRevision, CompareRelation.Less, 1, true)]
     [InlineData(CompareTarget.ModRevision, CompareRelation.Greater, 0, false)]
     [InlineData(CompareTarget.Lease, CompareRelation.NotEqual, 0, false)]
-    public void A_missing_key_counts_as_zeros(
+    public void A_missing_key_has_zero_version_and_revisions_in_a_compare(
         CompareTarget target, CompareRelation relation, long number, bool expected)
     {
         Assert.Equal(expected, Run([Compare("missing", target, relation, number)]).Succeeded);
@@ -101,7 +101,7 @@ public sealed class TxnTests : IDisposable
     }
 
     [Fact]
-    public void Put_error_is_reported_when_two_operations_fail()
+    public void Put_error_takes_precedence_over_a_range_error()
     {
         var range = Range(9);
         var put = new TxnOperation.Put(new PutCommand(Bytes("x"), default, IgnoreValue: true));

@@ -52,7 +52,7 @@ public sealed class WriteSlotsTests : IDisposable
     }
 
     [Fact]
-    public void Write_that_met_a_reservation_can_be_retried()
+    public void Write_rejected_by_a_reservation_can_be_retried_with_the_same_id()
     {
         _store.Apply(Claim(7, Span("a")));
         Assert.Equal(ApplyError.Reserved, _store.Apply(Id(1, 1), Put("a")).Error);

@@ -3,7 +3,9 @@ using Quorate.Raft;
 
 namespace Quorate.Storage;
 
-/// <summary>The content of a state slot: a frame that is durable, and each group's state as of that frame.</summary>
+/// <summary>
+/// The content of a state slot: the number and hash of a durable frame, and each group's state as of that frame.
+/// </summary>
 internal readonly record struct SlotState(ulong Number, ulong Hash, GroupState[] Groups);
 
 /// <summary>A group's last durable entry, term and vote.</summary>
@@ -28,9 +30,9 @@ internal readonly record struct GroupState(GroupId Group, EntryId Last, HardStat
 }
 
 /// <summary>
-/// The small file beside the log whose two blocks are written alternately when term or vote change and when the log
-/// becomes idle, always after the frame itself is durable; see docs/format/wal.md. A log that ends before the frame
-/// that a slot names is damaged.
+/// A small file next to the WAL that records a durable frame, so that a log that ends before that frame is known to be
+/// damaged. Its two blocks (slots) are written alternately: when the term or vote changes and when the log becomes
+/// idle, always after the frame is durable. See docs/format/wal.md.
 /// </summary>
 internal sealed class StateSlots : IDisposable
 {
@@ -62,7 +64,7 @@ internal sealed class StateSlots : IDisposable
 
     private static ReadOnlySpan<byte> Magic => "QWALSLOT"u8;
 
-    /// <summary>Makes the file, with one block that says that there is no frame.</summary>
+    /// <summary>Creates the file with one slot, which records that no frame has been written yet.</summary>
     public static void Create(IFileSystem files, string directory, LogIdentity identity)
     {
         var blocks = new byte[2 * BlockBytes];
@@ -99,7 +101,9 @@ internal sealed class StateSlots : IDisposable
         };
     }
 
-    /// <summary>Plans the next slot; to be run when the frame it names is durable.</summary>
+    /// <summary>
+    /// Prepares the write of the next slot. Run it only after the frame that the slot refers to is durable.
+    /// </summary>
     public SyncedWrite Next(SlotState state)
     {
         _sequence++;
@@ -110,7 +114,7 @@ internal sealed class StateSlots : IDisposable
 
     public void Dispose() => _file.Dispose();
 
-    // A new file has one slot, and zeros in the place of the other.
+    // A block of zeros is not damage: a new file has only one slot, and its other block is zeroed.
     private static bool IsBad(ReadOnlySpan<byte> blocks, int block, bool isWhole) =>
         !isWhole && blocks.Length >= (block + 1) * BlockBytes
         && blocks.Slice(block * BlockBytes, BlockBytes).ContainsAnyExcept((byte)0);

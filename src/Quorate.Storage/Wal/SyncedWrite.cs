@@ -1,6 +1,8 @@
 namespace Quorate.Storage;
 
-/// <summary>A write and its sync. It may be run again after a failure, since that writes the bytes again.</summary>
+/// <summary>
+/// A write followed by an fsync. It is safe to retry after a failure, because a retry rewrites the bytes.
+/// </summary>
 internal sealed class SyncedWrite(IFile file, long offset, byte[] bytes)
 {
     public void Run()

@@ -61,23 +61,25 @@ public sealed class Wal : IDisposable
     public bool NoRoom => _maker.NoRoom || _isFrameStalled || _postponed is not null;
 
     /// <summary>
-    /// Whether damage to the last frame would be mistaken for a torn write, or its segment must be erased. If so, seal
-    /// the log when it is idle.
+    /// Whether the caller should write a seal (a frame without records) when the log is idle. A seal is needed if
+    /// damage to the last frame would be mistaken for a torn write, or if the current segment must be erased.
     /// </summary>
     public bool SealNeeded { get => field || LeavesSegmentEarly; private set; }
 
-    /// <summary>Whether a file may hold bytes from before <see cref="BeginErasing"/>. Background thread.</summary>
+    /// <summary>
+    /// Whether a file may still hold data written before <see cref="BeginErasing"/>. Background thread only.
+    /// </summary>
     internal bool IsErasing => _segments.IsErasing || _maker.HasUnfinishedFile;
 
-    // While erasing, each old segment gets one frame and is then left, so that it can be trimmed. This includes
-    // prepared segments, which may be recycled ones with old data.
+    // While erasing, the WAL writes only one frame to each old segment and moves on, so that the segment can be
+    // trimmed. Prepared segments count as old too, because a recycled one still holds old data.
     private bool LeavesSegmentEarly =>
         _segment.Id < _segments.FirstClean && _position > _segment.FirstFrame && _maker.HasPrepared;
 
-    /// <summary>The size of all frames written since it was opened. Thread-safe.</summary>
+    /// <summary>The size of all frames written since the log was opened. Thread-safe.</summary>
     internal long WrittenBytes => Volatile.Read(ref _writtenBytes);
 
-    /// <summary>Opens the log of a directory, makes it if there is none, and recovers it. Blocks.</summary>
+    /// <summary>Opens and recovers the log in a directory, or creates one if there is none. This call blocks.</summary>
     /// <exception cref="DamageException">Acknowledged data is damaged or cannot be read.</exception>
     /// <exception cref="IdentityException">The data belongs to another node or has an unsupported format.</exception>
     public static Wal Open(WalOptions options, IFileSystem files, string directory, LogIdentity identity)
@@ -110,8 +112,8 @@ public sealed class Wal : IDisposable
     }
 
     /// <summary>
-    /// Reads what is still certain about a group whose log is unusable, without changing anything. Returns null if that
-    /// is not enough to continue safely.
+    /// Reads the state that can still be trusted, such as the term and vote, of a group whose log is unusable. Changes
+    /// no file. Returns null if too little is left for the group to continue safely.
     /// </summary>
     /// <exception cref="StorageException">The remaining files cannot be read either.</exception>
     public static LogRemains? ReadRemains(IFileSystem files, string directory, LogIdentity identity, GroupId group)
@@ -164,7 +166,7 @@ public sealed class Wal : IDisposable
         return SealNeeded && TryBuild([], isSeal: true, out write);
     }
 
-    /// <summary>The frame is durable: its entries can be read.</summary>
+    /// <summary>Records that the frame in flight is durable, which makes its entries readable.</summary>
     public void Written(DiskWrite write)
     {
         ArgumentNullException.ThrowIfNull(write);
@@ -219,7 +221,8 @@ public sealed class Wal : IDisposable
     }
 
     /// <summary>
-    /// Moves on from all existing segments, and deletes or zeroes each once it is trimmed. Background thread only.
+    /// Starts erasing old data: writing moves to new segments, and each existing segment is deleted or zeroed once it
+    /// is trimmed. Background thread only.
     /// </summary>
     internal void BeginErasing() => _segments.FirstClean = _maker.NextId;
 
@@ -232,7 +235,7 @@ public sealed class Wal : IDisposable
     /// <summary>Returns the storage events since the last call.</summary>
     public IReadOnlyList<StorageFact> TakeFacts() => _facts.Take();
 
-    /// <summary>Closes all files. What was not written is lost, as it would be by a crash.</summary>
+    /// <summary>Closes all files. Unwritten data is lost, as in a crash.</summary>
     public void Dispose()
     {
         _maker.Dispose();

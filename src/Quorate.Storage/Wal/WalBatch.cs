@@ -54,7 +54,9 @@ public sealed class WalBatch(GroupId group)
         HardState = hardState;
     }
 
-    /// <summary>Adds a record, the bytes of <see cref="EntryRecord"/>; they stay untouched until written.</summary>
+    /// <summary>
+    /// Adds an encoded <see cref="EntryRecord"/>. The caller must not change its bytes until they are written.
+    /// </summary>
     public void Add(EntryHeader header, ReadOnlyMemory<byte> record)
     {
         Invariant.Holds(!IsEmpty, "a record belongs to a hand-over");
@@ -80,8 +82,8 @@ public sealed class WalBatch(GroupId group)
         Invariant.Holds(!IsEmpty, "a marker belongs to a hand-over");
         var last = metadata.Last.Index;
 
-        // The batch's first record truncates older frames from its index on. If that is right after the snapshot or
-        // earlier, nothing of the older frames remains to keep.
+        // The batch's first record replaces all previously written entries from its index on. So written entries after
+        // the snapshot can survive only if there is a gap between the snapshot and that record.
         var olderStays = (Install is null || KeepSuffix) && (Count == 0 || _headers[0].Id.Index > last.Next);
         Install = metadata;
         KeepSuffix = keepSuffix && olderStays;

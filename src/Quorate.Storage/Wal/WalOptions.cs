@@ -25,7 +25,7 @@ public sealed class WalOptions
     /// <summary>Bytes zeroed by one step of <see cref="Wal.PumpBackground"/>. Default 256 KiB.</summary>
     public int ZeroBytesPerStep { get; init; } = 256 * 1024;
 
-    /// <summary>Trimmed segments kept in the log to be recycled; more are removed. Default 2.</summary>
+    /// <summary>The maximum number of trimmed segments kept for recycling. Any others are deleted. Default 2.</summary>
     public int SpareSegmentsMax { get; init; } = 2;
 
     /// <summary>The alignment of frames in new segments.</summary>

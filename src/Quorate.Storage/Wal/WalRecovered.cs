@@ -2,13 +2,13 @@ using Quorate.Raft;
 
 namespace Quorate.Storage;
 
-/// <summary>What recovery found in the log of one group: all of it durable, unless the disk is full.</summary>
+/// <summary>The state that recovery found in one group's log. It is durable unless the disk is full.</summary>
 public sealed class WalRecovered
 {
     /// <summary>Term and vote.</summary>
     public HardState HardState { get; init; }
 
-    /// <summary>The newest install marker still in the log, or null: a snapshot that was installed.</summary>
+    /// <summary>The newest installed snapshot whose marker is still in the log, or null.</summary>
     public SnapshotMetadata? Install { get; init; }
 
     /// <summary>The entry before the first one in <see cref="Entries"/>.</summary>

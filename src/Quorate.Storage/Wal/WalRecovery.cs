@@ -48,7 +48,7 @@ internal sealed class WalRecovery(IFileSystem files, string directory, LogIdenti
     private byte[]? _spare;
     private (SegmentImage Image, FoundFrame Frame)? _last;
 
-    /// <summary>Recovers; null when there is no log yet.</summary>
+    /// <summary>Recovers the log. Returns null if there is no log yet.</summary>
     public RecoveredLog? Run()
     {
         var names = TakeInventory();
@@ -79,8 +79,8 @@ internal sealed class WalRecovery(IFileSystem files, string directory, LogIdenti
     }
 
     /// <summary>
-    /// Reads what is still certain about a group whose log is unusable, without changing anything. Returns null if its
-    /// term and vote are uncertain.
+    /// Reads the state that can still be trusted of a group whose log is unusable. Changes no file. Returns null if the
+    /// group's latest term and vote may have been lost.
     /// </summary>
     public LogRemains? ReadRemains(GroupId group)
     {
@@ -94,14 +94,14 @@ internal sealed class WalRecovery(IFileSystem files, string directory, LogIdenti
         var isWhole = TryReadAll(slots.Newest);
         var config = _replay.Groups.FirstOrDefault(replay => replay.Id == group)?.ToRecovered().Configs.LastOrDefault();
 
-        // Entries may have been written after the slot. All that is certain is that their term is not higher.
+        // Entries may have been written after the slot, but their term cannot be higher than the slot's.
         return new LogRemains(
             newest.HardState,
             isWhole ? newest.Last : new EntryId(newest.HardState.Term.Next, LogIndex.Zero),
             config);
     }
 
-    /// <summary>Closes what was opened, when recovery has failed.</summary>
+    /// <summary>Closes the opened segments after a failed recovery.</summary>
     public void Abandon() => _segments.ForEach(segment => segment.Dispose());
 
     // Whether the log is whole and ends with the frame that the slot names.
@@ -248,7 +248,10 @@ internal sealed class WalRecovery(IFileSystem files, string directory, LogIdenti
         }
     }
 
-    /// <summary>Classifies the end of the chain by the data after it and by the newest slot.</summary>
+    /// <summary>
+    /// Decides whether the log is intact, torn or damaged, from the data after its last valid frame and the newest
+    /// slot.
+    /// </summary>
     /// <param name="behind">What was found after the end.</param>
     /// <param name="slotIsLater">Whether the slot refers to a frame after the end.</param>
     private static LogEnd JudgeEnd(TailKind behind, bool slotIsLater) => (behind, slotIsLater) switch
@@ -277,8 +280,9 @@ internal sealed class WalRecovery(IFileSystem files, string directory, LogIdenti
         }
     }
 
-    // The segment with the last frame is synced when that frame is rewritten. A torn frame in a later segment may be
-    // only in the page cache, and too short to be recognized. A power failure must not change what recovery has read.
+    // Syncs the segments after the last valid frame, so that a power failure cannot change what recovery has read: they
+    // may hold a torn frame that is only in the page cache and too short to be recognized. The last valid frame's own
+    // segment is synced when that frame is rewritten.
     private void SyncLaterSegments()
     {
         try
@@ -295,7 +299,7 @@ internal sealed class WalRecovery(IFileSystem files, string directory, LogIdenti
     }
 
     /// <summary>
-    /// Scans everything after the end of the chain. A later frame takes precedence over any torn remains.
+    /// Scans everything after the last valid frame. Finding a later frame takes precedence over finding a torn one.
     /// </summary>
     private Tail SearchTail()
     {
@@ -357,8 +361,9 @@ internal sealed class WalRecovery(IFileSystem files, string directory, LogIdenti
         return writes;
     }
 
-    // A torn write can destroy its whole page, and the copy that an earlier recovery wrote last may not be on disk. So
-    // the second copy is written only if it is missing, and the first only once the second is certainly there.
+    // Plans the rewrite of the last frame as two copies. A torn write can destroy its whole page, and the copy that an
+    // earlier recovery wrote last may not be on disk. So the second copy is written only if it is missing, and the
+    // first is overwritten only once the second is durable.
     private void PlanRewrite(RecoveryWrites writes, SegmentImage image, FoundFrame last)
     {
         var frame = last.Header;
@@ -426,7 +431,7 @@ internal sealed class WalRecovery(IFileSystem files, string directory, LogIdenti
         };
     }
 
-    /// <summary>What follows the end of the chain.</summary>
+    /// <summary>What follows the last valid frame of the log.</summary>
     private enum TailKind
     {
         Nothing,
@@ -435,7 +440,8 @@ internal sealed class WalRecovery(IFileSystem files, string directory, LogIdenti
         Remains,
 
         /// <summary>
-        /// An intact frame with the next number, or a later header. The next frame must have been acknowledged.
+        /// An intact frame with the next number, or the header of a later frame. Either proves that the missing frame
+        /// was acknowledged.
         /// </summary>
         LaterFrame,
     }

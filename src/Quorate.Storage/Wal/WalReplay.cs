@@ -129,7 +129,7 @@ internal sealed class GroupReplay(GroupId id)
         var before = Table.Before.Index;
         if (!_isBegun)
         {
-            // The entries of older segments were trimmed. The base says where the log begins.
+            // Older segments were trimmed, so the log starts at the base entry of the first part replayed.
             Table.Restart(partBase);
             _isBegun = true;
         }

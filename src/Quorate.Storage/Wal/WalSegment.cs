@@ -64,7 +64,7 @@ internal static class SegmentHeader
 {
     public const int Bytes = 512;
 
-    // The two versions differ only in block size.
+    // The two segment format versions differ only in block size.
     private const uint SmallBlocks = 2;
     private const uint Version = 3;
     private const int ChecksumOffset = 72;

@@ -39,7 +39,7 @@ internal static class CertificateFiles
         return OwnCertificate.CreateContext(leaf, [.. chain, .. moreIntermediates ?? []]);
     }
 
-    /// <summary>Creates the error for a file that lacks a kind of block.</summary>
+    /// <summary>Creates the error for a file that has no PEM block of the expected type.</summary>
     public static IOException Missing(TlsFile file, List<(string Label, string Body)> blocks, string label) =>
         file.Error(file.Bytes.Length == 0 ? "is empty"
             : blocks.Count == 0 ? $"is not a PEM file: it has no line -----BEGIN {label}-----"

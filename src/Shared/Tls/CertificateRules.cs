@@ -49,7 +49,9 @@ internal static class CertificateRules
                 $"is not yet valid: it starts at {Date(certificate.NotBefore)}; check the clocks")
         : null;
 
-    /// <summary>Checks the extended key usage, if there is one. That of a CA restricts what it issues.</summary>
+    /// <summary>
+    /// Checks the extended key usage, if present. A CA's usage also restricts the certificates that it issues.
+    /// </summary>
     public static CertificateError? CheckUsage(X509Certificate2 certificate, string usage) =>
         certificate.Extensions.OfType<X509EnhancedKeyUsageExtension>().All(
             allowed => allowed.EnhancedKeyUsages.Cast<Oid>().Any(oid => oid.Value == usage || oid.Value == AnyUsage))
@@ -57,7 +59,9 @@ internal static class CertificateRules
             : new(CertificateProblem.KeyUsage, certificate, "has the wrong key usage: it is not valid for "
                 + (usage == ServerAuth ? "server authentication (serverAuth)" : "client authentication (clientAuth)"));
 
-    /// <summary>Checks the key size and the signature algorithm. Nothing depends on an anchor's signature.</summary>
+    /// <summary>
+    /// Checks the key size and the signature algorithm. A trust anchor's own signature does not matter.
+    /// </summary>
     public static CertificateError? CheckStrength(X509Certificate2 certificate, bool isAnchor)
     {
         try
@@ -80,7 +84,7 @@ internal static class CertificateRules
     private static long RsaBitsOf(X509Certificate2 certificate) =>
         new AsnReader(certificate.GetPublicKey(), AsnEncodingRules.BER).ReadSequence().ReadInteger().GetBitLength();
 
-    // RFC 4055, 3.1. Null is the default hash, SHA-1.
+    // Returns the hash algorithm of an RSA-PSS signature (RFC 4055, 3.1), or null for the default, SHA-1.
     private static string? PssHashOf(X509Certificate2 certificate)
     {
         var fields = new AsnReader(certificate.RawDataMemory, AsnEncodingRules.BER).ReadSequence();

@@ -15,7 +15,7 @@ namespace Shared;
 /// <param name="now">The current time.</param>
 internal sealed class ChainVerifier(X509Certificate2Collection? trusted, string[] usages, DateTimeOffset now)
 {
-    // The other side chooses the intermediates, so the total length of the paths that are tried is limited.
+    // Limits the total length of the paths tried, because the remote side can send any intermediate certificates.
     private const int SearchStepsMax = 100;
 
     private const X509ChainStatusFlags NoRoot = X509ChainStatusFlags.PartialChain | X509ChainStatusFlags.UntrustedRoot;
@@ -72,7 +72,7 @@ internal sealed class ChainVerifier(X509Certificate2Collection? trusted, string[
 
     private bool IsAnchor(X509Certificate2 certificate) => trusted?.Any(ca => AreSame(ca, certificate)) == true;
 
-    // Tries the shortest paths first. If all fail, the error of one that reaches an anchor is the most useful.
+    // Tries the shortest paths first. If all fail, prefers the error of a path that reaches a trust anchor.
     private CertificateError? Search(PresentedCertificate certificate, CertificateError error)
     {
         X509Certificate2[] issuers = [.. trusted ?? [], .. certificate.Intermediates.Where(one => !IsAnchor(one))];
@@ -98,8 +98,8 @@ internal sealed class ChainVerifier(X509Certificate2Collection? trusted, string[
         return error.Problem == CertificateProblem.UnknownAuthority ? CheckNamesake(certificate.Leaf) ?? error : error;
     }
 
-    // Explains a leaf that has its CA's subject and no key ids. OpenSSL treats it as self-signed, and never tries the
-    // CA's key.
+    // Returns a specific error for a leaf that has the same subject as its CA and no key ids. OpenSSL treats such a
+    // leaf as self-signed, and never tries the CA's key.
     private CertificateError? CheckNamesake(X509Certificate2 leaf) =>
         leaf.Subject == leaf.Issuer && IssuerKeyIdOf(leaf) is null
         && trusted?.Any(ca => MayHaveIssued(ca, leaf)) == true

@@ -40,7 +40,9 @@ internal static class HandshakeProbe
         }));
     }
 
-    /// <summary>One side's first messages. It reads the given input, and collects what is written.</summary>
+    /// <summary>
+    /// The stream for one side of the handshake. Reads return the given input, and writes are collected.
+    /// </summary>
     private sealed class Flight(byte[] input) : MemoryStream
     {
         private ReadOnlyMemory<byte> _unread = input;
@@ -55,7 +57,7 @@ internal static class HandshakeProbe
             return count;
         }
 
-        // A side has succeeded if it gets as far as waiting for the other's response.
+        // Runs one side of the handshake. Returns null if it gets as far as waiting for a response, or else the error.
         public string? Run(Action<SslStream> authenticate)
         {
             try

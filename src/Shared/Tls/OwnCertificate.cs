@@ -7,7 +7,7 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace Shared;
 
-/// <summary>Prepares the certificate that this side presents for the platform's TLS library.</summary>
+/// <summary>Converts the local certificate to the form that the platform's TLS library needs.</summary>
 internal static class OwnCertificate
 {
     /// <summary>Creates a context that sends the leaf and then the other certificates, in their order.</summary>
@@ -19,7 +19,8 @@ internal static class OwnCertificate
         X509Certificate2[] others = [.. chain.Where(one => !CertificateRules.AreSame(one, leaf))];
         if (OperatingSystem.IsWindows())
         {
-            // SChannel always builds the chain itself, from the store to which this adds the intermediates.
+            // SChannel always builds the chain itself from a certificate store. Create adds the intermediates to that
+            // store.
             return SslStreamCertificateContext.Create(WithKeyContainer(leaf), [.. others], offline: true);
         }
 
@@ -29,8 +30,9 @@ internal static class OwnCertificate
             return built;
         }
 
-        // .NET keeps one path, but the other side may need another, such as the one through a cross-signed CA. If the
-        // TLS library rejects one of the additional certificates, one path is better than none.
+        // .NET sends only one certificate path, but the remote side may need another, such as one through a
+        // cross-signed CA. So send all intermediates, and fall back to the single path if the TLS library rejects one
+        // of them.
         var whole = Create();
         return TrySetIntermediates(whole, others) && HandshakeProbe.Run(whole) is null ? whole : built;
 

@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace Shared;
 
-/// <summary>The content of a certificate, key or CRL file, with the setting that names it in errors.</summary>
+/// <summary>The content of a certificate, key or CRL file. Its setting and path are kept for error messages.</summary>
 internal sealed partial record TlsFile(string Setting, string Path, byte[] Bytes)
 {
     private const int BytesMax = 64 << 20;
@@ -27,7 +27,7 @@ internal sealed partial record TlsFile(string Setting, string Path, byte[] Bytes
         var file = new TlsFile(setting, path, []);
         try
         {
-            // Windows lets another process replace the file only if it is shared this way.
+            // Without these share flags, Windows would not let another process replace the open file.
             using var stream = new FileStream(
                 path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete, bufferSize: 0);
             using var content = new MemoryStream();

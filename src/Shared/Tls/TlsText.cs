@@ -3,7 +3,7 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace Shared;
 
-/// <summary>Formats names and dates for messages. The other side chooses the names in its certificate.</summary>
+/// <summary>Formats names and dates for messages. Names in a remote certificate are untrusted input.</summary>
 internal static class TlsText
 {
     private const int LengthMax = 200;

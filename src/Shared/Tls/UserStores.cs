@@ -14,7 +14,7 @@ internal static class UserStores
     /// <summary>Makes the stores empty if there is no home directory. Call it before building a chain.</summary>
     public static void Prepare() => _ = IsRedirected.Value;
 
-    // .NET locates the stores once per process, so the variable is changed only for that moment.
+    // .NET locates the stores once per process, so HOME is set only until that lookup is done.
     private static bool Redirect()
     {
         var home = Environment.GetEnvironmentVariable("HOME");

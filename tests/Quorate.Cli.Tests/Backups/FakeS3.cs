@@ -32,7 +32,7 @@ internal sealed class FakeS3 : IAsyncDisposable
 
     public async Task StartAsync()
     {
-        // The SDK reads this one from the process, not from a command's context.
+        // The AWS SDK reads this variable from the process environment, not from a command's context.
         Environment.SetEnvironmentVariable("AWS_EC2_METADATA_DISABLED", "true");
         _server = await FakeNode.StartAsync((seen, response) => ServeAsync(response.HttpContext, seen.Body));
     }

@@ -93,7 +93,7 @@ public sealed class S3BackupTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Status_reports_failures_and_the_next_backup_deletes_what_they_left()
+    public async Task Status_reports_failed_backups_and_the_next_backup_deletes_their_leftovers()
     {
         string[] running = ["p/a.db", "p/b.db", ForeignKey(1, 2999)];
         Array.ForEach([.. running, ForeignKey(2, 2020)], key => _s3.Uploads[key] = []);
@@ -122,7 +122,7 @@ public sealed class S3BackupTests : IAsyncLifetime
     [InlineData("s3://", "must have the form")]
     [InlineData("s3://id:hunter2@bucket/x", "without credentials")]
     [InlineData("s3://bucket/a/../x", "must not contain")]
-    public async Task Other_urls_are_never_used_as_paths(string url, string message)
+    public async Task Unsupported_urls_are_never_treated_as_file_paths(string url, string message)
     {
         TestRun[] runs =
         [

@@ -99,7 +99,7 @@ public sealed class S3DrillTests(ITestOutputHelper output) : IAsyncLifetime
         .Matches(File.ReadAllText(GeneratedPage.PathOf("backup.md")), "```sh\n(.*?)\n```", RegexOptions.Singleline)
         .Select(static block => block.Groups[1].Value).Single(block => block.Contains(words));
 
-    // A poll is a whole command, with TLS handshakes, so frequent ones would starve the nodes.
+    // Polls slowly: each poll runs a whole command with TLS handshakes, so frequent polls would starve the nodes.
     private static async Task WaitAsync(string what, Func<Task<bool>> holds)
     {
         using var pace = new PeriodicTimer(TimeSpan.FromMilliseconds(400));
@@ -131,7 +131,7 @@ public sealed class S3DrillTests(ITestOutputHelper output) : IAsyncLifetime
         }
     }
 
-    // A kill rarely hits an upload, so this starts one under a name that the cluster has used.
+    // A kill rarely happens during a real upload, so the test leaves an unfinished upload named like a real backup.
     private async Task KillLeaderDuringUploadAsync()
     {
         await AwaitWritesAsync();

@@ -23,7 +23,7 @@ public sealed class CatchUpTests
     [InlineData(1023, "1023 B")]
     [InlineData(1536, "1.5 KiB")]
     [InlineData(3 * 1024 * 1024, "3 MiB")]
-    public void Size_has_the_unit_that_fits(long bytes, string text) => Assert.Equal(text, SizeText.Of(bytes));
+    public void Size_is_shown_in_a_suitable_unit(long bytes, string text) => Assert.Equal(text, SizeText.Of(bytes));
 
     [Fact]
     public async Task Add_waits_until_the_member_is_a_voter()
@@ -96,7 +96,7 @@ public sealed class CatchUpTests
     }
 
     [Fact]
-    public async Task Replace_waits_until_the_old_one_is_gone()
+    public async Task Replace_waits_until_the_old_member_is_removed()
     {
         await using var node = await NodeAsync(
             FakeCluster.List(FakeCluster.N1, FakeCluster.N2),

@@ -4,7 +4,9 @@ using Quorate.Cli.Tests.Fakes;
 
 namespace Quorate.Cli.Tests.Cluster;
 
-/// <summary><c>status</c> at the follower n2 of a cluster of three: all members, the quorum, the exit code.</summary>
+/// <summary>
+/// Runs <c>status</c> against follower n2 of three nodes, and checks the members, the quorum and the exit code.
+/// </summary>
 public sealed class ClusterStatusTests : IAsyncLifetime
 {
     // Longer than any test runs, so it never counts as recent.
@@ -86,7 +88,7 @@ public sealed class ClusterStatusTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Majority_without_a_leader_exits_with_6_and_wait_waits_for_one()
+    public async Task Majority_without_a_leader_exits_with_6_and_the_wait_flag_waits_for_a_leader()
     {
         Array.Fill(_leaders, "");
 
@@ -110,7 +112,7 @@ public sealed class ClusterStatusTests : IAsyncLifetime
         Assert.EndsWith(" up=2 down=n3\n", run.Out);
     }
 
-    // This happens when a container advertises internal URLs, or when every host advertises "localhost".
+    // A client URL is unusable if a container advertises internal URLs, or if every host advertises "localhost".
     [Theory]
     [InlineData("closed")]
     [InlineData("another member")]
@@ -129,7 +131,7 @@ public sealed class ClusterStatusTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Leader_that_only_the_follower_can_reach_proves_the_quorum()
+    public async Task Quorum_is_ok_if_the_follower_can_reach_the_leader_but_the_client_cannot()
     {
         (_advertised[0], _advertised[2], _contactMs) = (FreePorts.TakeAddress(), FreePorts.TakeAddress(), 0);
 
@@ -199,7 +201,7 @@ public sealed class ClusterStatusTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Json_is_still_an_array_and_gains_the_member_and_the_quorum()
+    public async Task Json_output_is_an_array_of_nodes_with_member_and_quorum_fields()
     {
         _advertised[2] = FreePorts.TakeAddress();
 

@@ -84,7 +84,7 @@ public sealed class LeaderCommandTests
     }
 
     [Fact]
-    public async Task Transfer_to_the_leader_says_that_it_leads()
+    public async Task Transfer_to_the_current_leader_reports_that_it_already_leads()
     {
         await using var node = await FakeCluster.StartAsync(("POST /leader", 200, FakeCluster.Leader(FakeCluster.N1)));
 

@@ -111,7 +111,7 @@ public sealed class RaftCommandTests
     }
 
     [Fact]
-    public async Task Follower_does_not_step_down_and_asks_no_other_node_to()
+    public async Task Step_down_on_a_follower_fails_and_is_not_redirected_to_the_leader()
     {
         await using var leader = await FakeCluster.StartAsync();
         await using var follower = await FakeNode.StartAsync((request, response) =>

@@ -22,6 +22,6 @@ public sealed class DevWordsTests
     [InlineData("2026-11-21T03:08:22.824Z info  became leader", "03:08:22.824 info  became leader")]
     [InlineData("   at Some.Method()", "   at Some.Method()")]
     [InlineData("", "")]
-    public void The_date_of_a_line_is_left_out(string line, string expected) =>
+    public void The_date_is_removed_from_a_log_line(string line, string expected) =>
         Assert.Equal(expected, DevWords.WithoutDate(line));
 }

@@ -8,7 +8,7 @@ public sealed class NodeCountTests : IDisposable
     private readonly string _directory = Directory.CreateTempSubdirectory("quorate-dev-test-").FullName;
 
     [Fact]
-    public void A_directory_remembers_its_size()
+    public void A_directory_remembers_its_node_count()
     {
         NodeCount.Save(NodeCount.Resolve("5", _directory), _directory);
 
@@ -19,7 +19,7 @@ public sealed class NodeCountTests : IDisposable
     }
 
     [Fact]
-    public void An_existing_cluster_without_the_file_has_three_nodes()
+    public void An_existing_cluster_without_a_node_count_file_has_three_nodes()
     {
         Directory.CreateDirectory(Path.Combine(_directory, "n1"));
 
@@ -44,7 +44,7 @@ public sealed class NodeCountTests : IDisposable
         Assert.Throws<CommandException>(() => NodeCount.Resolve(flag, directory: null)).Message);
 
     [Fact]
-    public void Every_size_has_distinct_ports_and_commands_to_try()
+    public void Every_cluster_size_has_distinct_ports_and_suggested_commands()
     {
         foreach (var count in Enumerable.Range(1, NodeCount.Max))
         {

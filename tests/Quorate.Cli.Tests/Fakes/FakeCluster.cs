@@ -45,7 +45,7 @@ internal static class FakeCluster
          "directory":"/var/lib/n1","heartbeatMs":100,"electionMs":1000,"electionMaxMs":2000,"requestTimeoutMs":7000}
         """;
 
-    /// <summary>The voter that the learner becomes.</summary>
+    /// <summary>The learner's member entry after its promotion to voter.</summary>
     public static string Promoted => Learner.Replace("\"learner\"", "\"voter\"", StringComparison.Ordinal);
 
     public static string List(params string[] members) =>

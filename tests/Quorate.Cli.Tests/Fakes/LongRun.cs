@@ -41,20 +41,20 @@ internal sealed class LongRun : IDisposable
     public static LongRun StartOnTerminal(RealNode node, params string[] words) =>
         new(["--endpoints", node.Endpoint, .. words], "", isTerminal: true);
 
-    /// <summary>Waits until it has printed this.</summary>
+    /// <summary>Waits until the command has printed the text.</summary>
     public Task AwaitAsync(string text) => AwaitAsync(_output, text);
 
-    /// <summary>Waits until it has printed this to standard error.</summary>
+    /// <summary>Waits until the command has printed the text to standard error.</summary>
     public Task AwaitErrorAsync(string text) => AwaitAsync(_error, text);
 
-    /// <summary>Presses Ctrl-C, and waits until it has ended.</summary>
+    /// <summary>Presses Ctrl-C, and waits until the command exits.</summary>
     public Task<TestRun> StopAsync()
     {
         _stop.Cancel();
         return EndAsync();
     }
 
-    /// <summary>Waits until it has ended by itself.</summary>
+    /// <summary>Waits until the command exits by itself.</summary>
     public async Task<TestRun> EndAsync() => new(await _exit.WaitAsync(Limit), $"{_output}", $"{_error}");
 
     public void Dispose()

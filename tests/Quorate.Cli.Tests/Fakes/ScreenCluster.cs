@@ -27,7 +27,9 @@ internal sealed partial class ScreenCluster : IAsyncDisposable
         return cluster;
     }
 
-    /// <summary>Ports differ from run to run: here they are 10001, 10002 and 10003, and others 10009.</summary>
+    /// <summary>
+    /// Replaces ports, which vary between runs: the nodes' with 10001 to 10003, and all others with 10009.
+    /// </summary>
     public string WithFixedPorts(string text)
     {
         for (var i = 0; i < _nodes.Length; i++)

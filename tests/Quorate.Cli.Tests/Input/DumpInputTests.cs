@@ -3,7 +3,7 @@ using Quorate.Cli.Tests.Fakes;
 
 namespace Quorate.Cli.Tests.Input;
 
-/// <summary>The files that people give to <c>kvload</c>, and the ones that <c>kvsave</c> writes for them.</summary>
+/// <summary>Tests the file formats that <c>kvload</c> reads and <c>kvsave</c> writes.</summary>
 public sealed class DumpInputTests(RealNode node) : InputFixture(node)
 {
     private const string Plain = "{\"key\":\"name\",\"value\":\"John\"}\n{\"key\":\"port\",\"value\":\"8080\"}\n";
@@ -22,7 +22,7 @@ public sealed class DumpInputTests(RealNode node) : InputFixture(node)
     [InlineData("key,value\ncity,Köln\n,\nn,1\n")]
     [InlineData("sep=;\n\"Value\";\"Key\";note;\n\"Köln\";city;\"a;\nb\";\n1;n\n")]
     [InlineData("key, value\ncity, \"Köln\" \nn, 1 \n")]
-    public async Task Every_format_is_read_however_it_was_saved(string text)
+    public async Task Every_format_is_read_regardless_of_encoding_and_line_endings(string text)
     {
         foreach (var (name, bytes) in SavedText.Variants(text))
         {
@@ -60,7 +60,7 @@ public sealed class DumpInputTests(RealNode node) : InputFixture(node)
     }
 
     [Fact]
-    public async Task Plain_text_needs_an_option_and_a_warning_names_it()
+    public async Task Loading_plain_text_without_the_text_flag_warns_and_suggests_the_flag()
     {
         Save("plain.jsonl", Encoding.UTF8.GetBytes(Plain));
 

@@ -46,7 +46,7 @@ public sealed class ImportTests(RealNode node) : InputFixture(node)
     [InlineData("Error: context deadline exceeded\n", "--format yaml")]
     [InlineData("a: 1\nb: !vault x\n", "line 2: the tag !vault")]
     [InlineData("A=1\nB=\"x\nC=3\n", "line 2: expected NAME=value")]
-    public async Task Ambiguous_or_partial_file_changes_nothing_in_either_command(string text, string error)
+    public async Task Ambiguous_or_partial_file_changes_nothing_in_import_or_kvload(string text, string error)
     {
         Save("dump", Encoding.UTF8.GetBytes(text));
 
@@ -66,7 +66,7 @@ public sealed class ImportTests(RealNode node) : InputFixture(node)
     [InlineData("A=1", "--prefix", "--prefix", "--dry-run")]
     [InlineData("```json\n{}\n```", "Markdown code fence")]
     [InlineData("", "no key/value pairs")]
-    public async Task Import_does_not_guess(string text, string error, params string[] options)
+    public async Task Import_rejects_ambiguous_input(string text, string error, params string[] options)
     {
         var run = await ImportAsync(text, options);
 
@@ -75,7 +75,7 @@ public sealed class ImportTests(RealNode node) : InputFixture(node)
     }
 
     [Fact]
-    public async Task Kvload_decodes_a_consul_export_even_with_text_and_reports_ignored_fields()
+    public async Task Kvload_decodes_a_consul_export_despite_the_text_flag_and_reports_ignored_fields()
     {
         Save("dump", [.. """[{"key":"a/b","flags":0,"value":"NTQzMg==","x":{"y":[]}}]"""u8]);
 
@@ -163,7 +163,7 @@ public sealed class ImportTests(RealNode node) : InputFixture(node)
     }
 
     [Fact]
-    public async Task Binary_keys_are_copied_to_another_prefix_but_are_not_settings()
+    public async Task Binary_keys_can_be_copied_to_another_prefix_but_not_exported_as_yaml()
     {
         await ShellAsync("put \"a/\\xff\" \"\\x00\"");
 
@@ -175,7 +175,7 @@ public sealed class ImportTests(RealNode node) : InputFixture(node)
     }
 
     [Fact]
-    public async Task File_is_one_revision_if_it_fits_and_batches_otherwise()
+    public async Task File_is_imported_in_one_transaction_if_it_fits_and_in_batches_otherwise()
     {
         var before = await RevisionAsync();
         await ImportAsync(Env("A", 140));

@@ -7,7 +7,7 @@ namespace Quorate.Cli.Tests.Input;
 public sealed class ScriptInputTests(RealNode node) : InputFixture(node)
 {
     [Fact]
-    public async Task Scripts_and_txn_are_read_however_they_were_saved()
+    public async Task Scripts_and_txn_input_are_read_regardless_of_encoding_and_line_endings()
     {
         const string script = "# Städte\n\nput city Köln\nget city\n";
         foreach (var (name, bytes) in SavedText.Variants(script))
@@ -42,7 +42,7 @@ public sealed class ScriptInputTests(RealNode node) : InputFixture(node)
     }
 
     [Fact]
-    public async Task Every_file_is_checked_to_its_end_before_any_runs_and_comments_may_be_in_any_encoding()
+    public async Task Invalid_utf8_outside_comments_is_rejected_before_any_script_file_runs()
     {
         var first = Save("first", SavedText.Legacy("# Städte\nput a 1\n"));
         var second = Save("second", SavedText.Legacy($"put b 1{new string('\n', 100_000)}put c ä"));
@@ -79,7 +79,7 @@ public sealed class ScriptInputTests(RealNode node) : InputFixture(node)
     [InlineData("set \"\\x1b[2J\" 1; set \"'q\" 1; keys *", "\"\\x1b[2J\"\n\"'q\"\nkeep\n")]
     [InlineData("\\TIMING OFF; LEASE LIST", "Timing is off.\nfound 0 leases\n")]
     [InlineData("put a 1\r\r\n\ufeffget a\n\u001a", "\"1\"\n")]
-    public async Task Shell_accepts_what_people_type(string script, string output) =>
+    public async Task Shell_accepts_common_input_variations(string script, string output) =>
         Assert.Equal(new TestRun(0, output, ""), await RunAsync(Encoding.UTF8.GetBytes(script), "shell"));
 
     [Theory]
@@ -100,7 +100,7 @@ public sealed class ScriptInputTests(RealNode node) : InputFixture(node)
     [InlineData("value('keep') = 'me'\n\nput a 1\n")]
     [InlineData("VALUE(keep)==me\n\nPUT a 1\n")]
     [InlineData("value(keep) = me\r\r\n\r\r\nput a 1\r\r\n")]
-    public async Task Txn_accepts_what_people_type(string text)
+    public async Task Txn_accepts_common_input_variations(string text)
     {
         await RunAsync(Encoding.UTF8.GetBytes(text), "txn");
 

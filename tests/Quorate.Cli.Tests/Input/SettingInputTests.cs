@@ -4,7 +4,7 @@ using Quorate.Cli.Tests.Offline;
 
 namespace Quorate.Cli.Tests.Input;
 
-/// <summary>Config files, variables and paths as people save and type them.</summary>
+/// <summary>Tests config files, variables and paths with unusual encodings, stray whitespace or shell syntax.</summary>
 public sealed class SettingInputTests : IDisposable
 {
     private const string Urls =
@@ -13,7 +13,7 @@ public sealed class SettingInputTests : IDisposable
     private readonly string _home = Directory.CreateTempSubdirectory("quorate-settings-").FullName;
 
     [Fact]
-    public void Config_files_are_read_however_they_were_saved()
+    public void Config_files_are_read_regardless_of_encoding_and_line_endings()
     {
         foreach (var (name, bytes) in SavedText.Variants($"{Urls}quota-backend-bytes: 8GiB\ndata-dir: ~/quorate\n"))
         {
@@ -54,7 +54,7 @@ public sealed class SettingInputTests : IDisposable
     }
 
     [Fact]
-    public void Directory_that_was_created_with_a_stray_character_is_still_used()
+    public void Existing_data_directory_with_trailing_whitespace_in_its_name_is_still_used()
     {
         var stray = Directory.CreateDirectory(Path.Combine(_home, "data\u00a0")).FullName;
 
@@ -65,12 +65,12 @@ public sealed class SettingInputTests : IDisposable
     }
 
     [Fact]
-    public void Variable_in_the_wrong_case_is_named() => Assert.Contains(
+    public void Variable_name_in_the_wrong_letter_case_is_reported() => Assert.Contains(
         "etcd_data_dir is ignored; did you mean ETCD_DATA_DIR?",
         Assert.Single(StartLineRun.Of("", ("etcd_data_dir", "d"), ("quorate_home", "x")).Settings.Notes));
 
     [Fact]
-    public void Directory_argument_explains_its_default_port()
+    public void Positional_data_directory_adds_a_note_about_the_different_default_port()
     {
         Assert.Matches("11000.*2379.*--endpoints localhost:11000", StartLineRun.Of("./data").Settings.Notes.Single());
         Assert.Empty(StartLineRun.Of("-haddr :11001 ./data").Settings.Notes);

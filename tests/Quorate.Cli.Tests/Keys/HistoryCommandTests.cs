@@ -78,7 +78,7 @@ public sealed class HistoryCommandTests(RealNode node) : IClassFixture<RealNode>
     [InlineData("\n", true, "new")]
     [InlineData("", true, "new")]
     [InlineData("y\n", false, "new")]
-    public async Task Revert_needs_a_yes_at_a_terminal(string answer, bool interactive, string expected)
+    public async Task Revert_asks_for_confirmation_on_a_terminal(string answer, bool interactive, string expected)
     {
         await WriteAsync("put k old");
         var revision = await WriteAsync("put k new");
@@ -90,7 +90,7 @@ public sealed class HistoryCommandTests(RealNode node) : IClassFixture<RealNode>
     }
 
     [Fact]
-    public async Task Revert_fails_if_a_key_appears_while_it_asks()
+    public async Task Revert_fails_if_a_key_is_created_during_the_confirmation_prompt()
     {
         var before = await WriteAsync("put k/a 1") - 1;
         var context = CliContext.OfThisProcess() with { Out = TextWriter.Null, Error = TextWriter.Null };
@@ -184,7 +184,7 @@ public sealed class HistoryCommandTests(RealNode node) : IClassFixture<RealNode>
     }
 
     [Fact]
-    public async Task Purge_asks_and_keeps_the_current_value()
+    public async Task Purge_asks_for_confirmation_and_keeps_the_current_value()
     {
         await WriteAsync("put token leaked");
         await WriteAsync("put token rotated");
@@ -212,7 +212,7 @@ public sealed class HistoryCommandTests(RealNode node) : IClassFixture<RealNode>
     [InlineData("begin; mv k j", "cannot run in a transaction")]
     [InlineData("mv k j", "--read-only", "--read-only")]
     [InlineData("revert --revision N\ny", "add --yes")]
-    public async Task Shell_guards_edits(string script, string expected, params string[] options)
+    public async Task Rejected_shell_edit_changes_nothing(string script, string expected, params string[] options)
     {
         var run = await node.RunScriptAsync(script.Replace("N", $"{await WriteAsync("put k 1")}"), options);
 

@@ -3,7 +3,7 @@ using Quorate.Protocol;
 
 namespace Quorate.Cli.Tests.Keys;
 
-/// <summary><c>put</c>, <c>get</c> and <c>del</c> of one key, and what becomes of them when nodes fail.</summary>
+/// <summary>Tests <c>put</c>, <c>get</c> and <c>del</c> of one key, including when nodes fail.</summary>
 public sealed class KeyCommandTests(RealNode node) : IClassFixture<RealNode>
 {
     private const string NoLeader = "etcdserver: no leader";
@@ -104,7 +104,7 @@ public sealed class KeyCommandTests(RealNode node) : IClassFixture<RealNode>
     [InlineData(5, "compact", "5")]
     [InlineData(5, "compaction", "5")]
     [InlineData(17, "compact")]
-    public async Task Compact_takes_a_revision_or_the_newest(long revision, params string[] words)
+    public async Task Compact_uses_the_given_revision_or_the_latest_one(long revision, params string[] words)
     {
         await using var store = await FakeStore.StartAsync();
 

@@ -245,7 +245,7 @@ public sealed class RangeCommandTests
     [InlineData]
     [InlineData("get")]
     [InlineData("status")]
-    public async Task Help_names_the_variables_of_the_endpoints(params string[] command)
+    public async Task Help_lists_the_environment_variables_that_set_the_endpoints(params string[] command)
     {
         var run = await TestRun.OfAsync([.. command, "--help"]);
 

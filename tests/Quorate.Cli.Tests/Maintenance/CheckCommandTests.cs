@@ -32,7 +32,7 @@ public sealed class CheckCommandTests(RealNode node) : IClassFixture<RealNode>
     [InlineData(100, 501, null, "Slowest request took too long: 0.501000s", "FAIL")]
     [InlineData(100, 2010, null, "Stddev too high: 0.198997s", "FAIL")]
     [InlineData(100, 10, "no leader", "FAIL: ERROR(no leader) -> 1", "FAIL")]
-    public void Verdict_has_the_limits_of_etcdctl(int rate, int lastMs, string? error, string line, string verdict)
+    public void Verdict_uses_the_etcdctl_thresholds(int rate, int lastMs, string? error, string line, string verdict)
     {
         var tally = new PutStatistics();
         for (var i = 0; i < 99; i++)

@@ -2,7 +2,9 @@ using Quorate.Cli.Tests.Fakes;
 
 namespace Quorate.Cli.Tests.Maintenance;
 
-/// <summary>A mirror from one prefix of a node to another. Those to and from etcd are in Compat.Tests.</summary>
+/// <summary>
+/// Mirrors one prefix to another on the same node. Mirroring to and from etcd is tested in Compat.Tests.
+/// </summary>
 public sealed class MirrorCommandTests(RealNode node) : IClassFixture<RealNode>
 {
     [Fact]

@@ -3,7 +3,7 @@ using Quorate.Cli.Tests.Fakes;
 
 namespace Quorate.Cli.Tests.Maintenance;
 
-/// <summary><c>quorate policy</c>, and commands that meet a limit.</summary>
+/// <summary>Tests <c>quorate policy</c>, and commands that exceed a policy's limit.</summary>
 public sealed class PolicyCommandTests(RealNode node) : IClassFixture<RealNode>
 {
     [Fact]

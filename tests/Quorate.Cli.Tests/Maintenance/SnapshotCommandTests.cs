@@ -8,7 +8,7 @@ using Quorate.Storage;
 
 namespace Quorate.Cli.Tests.Maintenance;
 
-/// <summary>Backups of a real node, and the clusters that are made of them.</summary>
+/// <summary>Tests backups of a real node, and clusters restored from them.</summary>
 public sealed class SnapshotCommandTests : IAsyncLifetime
 {
     private const string List = "--initial-cluster=a=http://127.0.0.1:1,b=http://127.0.0.1:2";
@@ -81,7 +81,7 @@ public sealed class SnapshotCommandTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Revision_must_be_in_the_history_and_a_bump_counts_from_the_latest()
+    public async Task Restore_rejects_a_revision_outside_the_backup_and_bumps_from_the_latest_revision()
     {
         await _node.RunAsync("compact", "3");
         await _node.RunAsync("snapshot", "save", Saved);
@@ -144,7 +144,8 @@ public sealed class SnapshotCommandTests : IAsyncLifetime
             .RootElement.GetProperty("clusterId").GetString();
     }
 
-    // etcd's restore puts an entry without key or value at the bumped revision. HashKV is the CRC of the key bucket.
+    // etcd's restore writes an empty entry to its key bucket at the bumped revision. HashKV is the CRC of that bucket,
+    // so the entry changes the hash.
     [Theory]
     [InlineData("by etcd", 1005)]
     [InlineData("here", 1005)]

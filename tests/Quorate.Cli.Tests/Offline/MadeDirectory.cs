@@ -14,7 +14,7 @@ internal sealed class MadeDirectory : IDisposable
 {
     private readonly string _root = Directory.CreateTempSubdirectory("quorate-offline-").FullName;
 
-    /// <summary>Makes the directory of a member; its puts have these terms.</summary>
+    /// <summary>Creates a member's data directory, with one put entry for each of the given terms.</summary>
     public string Make(int number, ulong commit, params ulong[] terms)
     {
         var identity = new DirectoryIdentity(

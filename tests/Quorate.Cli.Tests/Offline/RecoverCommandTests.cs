@@ -118,7 +118,7 @@ public sealed class RecoverCommandTests : IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Directory_that_restarted_empty_after_damage_is_no_part_of_a_majority(bool asJson)
+    public async Task Directory_that_lost_its_log_to_damage_does_not_count_toward_a_majority(bool asJson)
     {
         var own = _made.Make(1, commit: 2, 2);
         var other = _made.Make(2, commit: 3, 2, 2);
@@ -146,7 +146,7 @@ public sealed class RecoverCommandTests : IDisposable
     }
 
     [Fact]
-    public async Task Json_names_the_assumption_under_which_a_majority_loses_nothing()
+    public async Task Json_lists_the_assumption_that_no_surveyed_directory_is_an_older_copy()
     {
         var (own, other) = (_made.Make(1, commit: 2, 2), _made.Make(2, commit: 2, 2));
 
@@ -193,7 +193,7 @@ public sealed class RecoverCommandTests : IDisposable
     }
 
     [Fact]
-    public async Task Damaged_survey_is_named_and_nothing_changes()
+    public async Task Damaged_surveyed_directory_is_reported_and_nothing_changes()
     {
         var own = _made.Make(1, commit: 2, 2);
         var other = _made.Make(2, commit: 2, 2);

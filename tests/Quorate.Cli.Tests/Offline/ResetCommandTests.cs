@@ -74,7 +74,7 @@ public sealed class ResetCommandTests : IDisposable
     }
 
     [Fact]
-    public async Task Directory_of_a_running_node_is_refused_with_its_process()
+    public async Task Directory_of_a_running_node_is_rejected_and_the_error_names_its_process()
     {
         var path = _made.Make(1, commit: 1, 2);
         using var held = DataDirectory.Open(new RealFileSystem(), path);
@@ -128,7 +128,7 @@ public sealed class ResetCommandTests : IDisposable
     }
 
     [Fact]
-    public async Task Directory_must_be_named()
+    public async Task Data_directory_argument_is_required()
     {
         var run = await TestRun.OfAsync(["reset", "--yes"]);
 

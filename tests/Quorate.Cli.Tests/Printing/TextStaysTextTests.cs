@@ -27,7 +27,7 @@ public sealed class TextStaysTextTests(RealNode node) : IClassFixture<RealNode>
         Assert.Contains(words[0] == "lease" ? "\\x1b[2J" : ClearScreen, piped.Out);
     }
 
-    // Nodes reject such names now, but an older cluster may have one.
+    // Nodes reject member names with control characters, but an older cluster may still have one.
     [Theory]
     [InlineData("member", "list", "-w", "simple")]
     [InlineData("leader", "-w", "simple")]

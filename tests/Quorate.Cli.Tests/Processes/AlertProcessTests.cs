@@ -159,7 +159,8 @@ public sealed class AlertProcessTests : IDisposable
         from target in panel!["targets"]!.AsArray()
         select $"{target!["expr"]}".Replace("$job", "kv").Replace("$__rate_interval", "5m").Replace(" > 0", "");
 
-    // A rule with a misspelled metric is silent too. This cluster has no alarm and no certificate.
+    // Lists the metrics that must exist, because a rule with a misspelled metric would never fire. The alarm and
+    // certificate metrics are excluded, since this cluster has neither.
     private static IEnumerable<string> MetricsOfRules() =>
         Regex.Matches(Read("alerts.yaml"), @"\b(etcd|quorate|grpc_server)_\w+").Select(match => match.Value)
             .Except(["etcd_debugging_server_alarms", "quorate_tls_certificate_expiry_timestamp_seconds"]);

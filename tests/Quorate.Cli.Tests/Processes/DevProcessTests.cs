@@ -53,7 +53,7 @@ public sealed partial class DevProcessTests : IDisposable
         dev.AwaitLine("ready: n");
         var written = await TestRun.OfAsync(put.Trim().Split(' ')[1..]);
 
-        // curl reads at n2, which the put does not need for its quorum.
+        // Wait until n2 has the value: curl reads from n2, and the put may have committed without it.
         await Say("color\ngreen\n", node: 1, ["get", "color", .. put[put.IndexOf("--cacert")..].Split(' ')]);
         using var read = QuorateProcess.StartScript("-c", [], curl);
 

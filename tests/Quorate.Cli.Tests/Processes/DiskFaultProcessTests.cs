@@ -78,7 +78,8 @@ public sealed class DiskFaultProcessTests : IDisposable
     {
         using var calls = new NodeCalls();
 
-        // strace counts per thread. Startup writes the segment twice, so this hits the third write of the log thread.
+        // Fail the log thread's third write. strace counts calls per thread, so the two writes at startup are not
+        // affected.
         string[] rejectDirectWrite =
             [.. Inject("pwrite64", "EINVAL:when=3"), "-P", $"{_directory}/wal/0000000000000001.wal"];
         using (var node = QuorateProcess.StartTraced(rejectDirectWrite, ServeLine(_clients, _peers)))

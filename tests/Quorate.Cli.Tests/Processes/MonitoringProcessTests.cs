@@ -15,7 +15,7 @@ namespace Quorate.Cli.Tests.Processes;
 public sealed class MonitoringProcessTests
 {
     [FactNeeding(Needs.Unix)]
-    public async Task Write_shows_in_the_log_at_the_metrics_listener_and_at_a_collector()
+    public async Task Write_appears_in_the_log_the_metrics_and_the_exported_traces()
     {
         var exports = Channel.CreateUnbounded<string>();
         await using var collector = await StartCollectorAsync(exports.Writer);

@@ -34,11 +34,11 @@ internal sealed class NodeCalls : IDisposable
             return (answer.StatusCode == HttpStatusCode.OK, await answer.Content.ReadAsStringAsync());
         });
 
-    /// <summary>Waits until a field of a node's status is this.</summary>
+    /// <summary>Waits until a field of a node's status has the given value.</summary>
     public async Task AwaitStatusAsync(int port, string field, string value) =>
         await GetAsync(port, "/status", body => Field(body, field) == value);
 
-    /// <summary>Waits until these are the voters, by name, with these Raft ports.</summary>
+    /// <summary>Waits until the voters have the given names and Raft ports.</summary>
     public async Task AwaitVotersAsync(int port, params (string Name, int RaftPort)[] voters)
     {
         var expected = voters.Select(voter => $"{voter.Name} http://127.0.0.1:{voter.RaftPort}").Order().ToArray();

@@ -22,7 +22,7 @@ internal sealed class QuorateProcess(string[] command, (string, string)[] enviro
     public static QuorateProcess StartTraced(string[] straceOptions, params string[] arguments) =>
         new(["strace", "-f", "-qq", "--seccomp-bpf", "--signal=none", .. straceOptions, .. Command, .. arguments], []);
 
-    /// <summary>Runs a shell script instead.</summary>
+    /// <summary>Runs a shell script instead of the executable.</summary>
     public static QuorateProcess StartScript(
         string path, (string Variable, string Value)[] environment, params string[] arguments) =>
         new(["sh", path, .. arguments], environment);

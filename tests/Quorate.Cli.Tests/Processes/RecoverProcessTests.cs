@@ -6,7 +6,7 @@ using Quorate.Eng;
 
 namespace Quorate.Cli.Tests.Processes;
 
-/// <summary>A quorum lost for good, with real processes and directories.</summary>
+/// <summary>Tests recovery from a permanent loss of quorum, with real processes and directories.</summary>
 [UnsupportedOSPlatform("windows")]
 [Trait("Tier", "System")]
 public sealed class RecoverProcessTests : IAsyncLifetime

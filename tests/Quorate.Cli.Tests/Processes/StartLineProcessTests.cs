@@ -165,7 +165,7 @@ public sealed class StartLineProcessTests : IDisposable
 
     private QuorateProcess Balsa(int number, int client, int peer)
     {
-        // Written once: a script that is being started must not change.
+        // Write the wrapper script only once, because another node may be executing it.
         var executable = Path.Combine(_directory, "quorate");
         if (!File.Exists(executable))
         {

@@ -18,7 +18,7 @@ public sealed class ReplParserTests
         string.Join('/', ReplParser.Parse(line).Select(words => string.Join('|', words.Select(word => word.Text)))));
 
     [Fact]
-    public void A_word_remembers_its_quotes() =>
+    public void A_parsed_word_records_whether_it_was_quoted() =>
         Assert.Equal(new ReplWord("\"12\"", "12"), ReplParser.Parse("kvget \"12\"")[0][1]);
 
     [Theory]

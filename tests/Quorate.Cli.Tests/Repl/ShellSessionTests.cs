@@ -65,7 +65,7 @@ public sealed class ShellSessionTests(RealNode node) : IClassFixture<RealNode>, 
         Assert.Contains("--read-only", (await node.RunScriptAsync(script, "--read-only")).Error);
 
     [Fact]
-    public async Task Lock_and_pin_are_seen_by_others_and_end_with_the_shell()
+    public async Task Lock_and_compaction_pin_are_visible_to_other_clients_until_the_shell_exits()
     {
         const string look = "raft-status; lock --try --ttl 600 door; unlock door";
         await using (var shell = await LiveShell.StartAsync(node, variable: null))
@@ -98,7 +98,7 @@ public sealed class ShellSessionTests(RealNode node) : IClassFixture<RealNode>, 
     }
 
     [Fact]
-    public async Task Conflicts_are_listed_as_json_without_weak_reads()
+    public async Task Json_conflict_list_does_not_blame_weakly_read_keys()
     {
         await using var shell = await LiveShell.StartAsync(node, variable: null);
         await shell.EnterAsync($"{Begin} --label slow; get --weak a; get jobs/1; put b 1");

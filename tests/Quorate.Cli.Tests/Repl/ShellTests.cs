@@ -5,7 +5,7 @@ using Quorate.Protocol;
 
 namespace Quorate.Cli.Tests.Repl;
 
-/// <summary>Whole shells, at a node that runs in this process.</summary>
+/// <summary>Runs complete shell sessions against an in-process node.</summary>
 public sealed class ShellTests(RealNode node) : IClassFixture<RealNode>
 {
 
@@ -202,7 +202,7 @@ public sealed class ShellTests(RealNode node) : IClassFixture<RealNode>
     }
 
     [Fact]
-    public async Task Error_that_already_has_advice_gets_no_more()
+    public async Task No_advice_is_added_to_an_error_that_already_has_some()
     {
         await using var follower = await FakeCluster.StartAsync(
             ("POST /leader/step-down", 503, FakeCluster.Refusal("no_leader", "no_leader", "because")));

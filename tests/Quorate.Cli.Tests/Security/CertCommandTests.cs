@@ -72,7 +72,7 @@ public sealed class CertCommandTests : IDisposable
     }
 
     [Fact]
-    public async Task Renewal_keeps_hosts_keys_and_the_CA_even_if_a_key_has_moved_to_its_node()
+    public async Task Renewal_keeps_the_hosts_the_keys_and_the_CA_even_if_a_key_file_was_moved_away()
     {
         await CertAsync("--node", "n1=10.0.0.1", "--client", "app", "--valid-for", "1h");
         var moved = Path.Combine(_parent, "n1.key");
@@ -89,7 +89,7 @@ public sealed class CertCommandTests : IDisposable
     }
 
     [Fact]
-    public async Task A_new_host_needs_a_renewal()
+    public async Task Adding_a_host_to_a_certificate_requires_renewing_it()
     {
         await CertAsync("--node", "n1=10.0.0.1");
 

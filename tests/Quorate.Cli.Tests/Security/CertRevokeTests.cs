@@ -10,7 +10,7 @@ public sealed class CertRevokeTests : IDisposable
     public void Dispose() => Directory.Delete(_certs, recursive: true);
 
     [Fact]
-    public async Task Revoking_covers_earlier_renewals_and_retires_the_key()
+    public async Task Revoking_a_certificate_also_revokes_its_earlier_versions_and_its_key_is_not_reused()
     {
         await CertAsync("--client", "app,other", "--node", "n1");
         List<X509Certificate2> revoked = [Load("client-app")];
@@ -51,7 +51,7 @@ public sealed class CertRevokeTests : IDisposable
     [InlineData("revoke ca.crt", "is the CA itself")]
     [InlineData("revoke foreign.crt", "was not issued by")]
     [InlineData("--client=app revoke", "cannot come before")]
-    public async Task A_mistake_changes_nothing(string line, string expected)
+    public async Task An_invalid_revoke_command_changes_nothing(string line, string expected)
     {
         using var foreign = new TestCertificates();
         File.Copy(foreign.Client().CertFile, FileOf("foreign.crt"));

@@ -106,7 +106,7 @@ public sealed class ConnectionFlagTests(ConnectionFlagTests.TlsNode node) : ICla
     }
 
     [Fact]
-    public async Task Credentials_do_not_follow_a_member_list_to_plaintext()
+    public async Task Credentials_are_not_sent_to_a_plaintext_url_from_the_member_list()
     {
         var run = await RunAsync($"endpoint status --cluster --user {Login}");
 

@@ -28,7 +28,7 @@ public sealed class SecuredNode : IAsyncLifetime
     internal Task<TestRun> RunWithAsync(string input, params string[] words) =>
         TestRun.OfAsync([.. words, .. Flags], input: Encoding.UTF8.GetBytes(input));
 
-    /// <summary>Runs a command at a terminal at which the keys are typed.</summary>
+    /// <summary>Runs a command on a terminal, and types the given keystrokes.</summary>
     internal Task<TestRun> TypeAsync(string keys, params string[] words) =>
         TestRun.OfAsync([.. words, .. Flags], terminal: true, interactive: true, keys: new TypedKeys(keys));
 

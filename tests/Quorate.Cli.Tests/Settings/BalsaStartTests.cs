@@ -3,7 +3,7 @@ using Quorate.Server;
 
 namespace Quorate.Cli.Tests.Settings;
 
-/// <summary>balsa's environment.</summary>
+/// <summary>Tests startup from the environment variables that balsa uses.</summary>
 public sealed class BalsaStartTests
 {
     private static readonly (string, string)[] Whole =

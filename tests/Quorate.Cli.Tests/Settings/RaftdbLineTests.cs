@@ -80,7 +80,7 @@ public sealed class RaftdbLineTests
     }
 
     [Fact]
-    public void Join_tries_the_bare_port_after_the_derived_host_name()
+    public void Join_offers_its_address_with_the_host_name_first_and_then_as_a_bare_port()
     {
         var (settings, _) = StartLineRun.Of("-raddr :7151 -join h:1,:2 d");
 

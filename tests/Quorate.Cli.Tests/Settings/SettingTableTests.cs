@@ -13,7 +13,7 @@ namespace Quorate.Cli.Tests.Settings;
 /// <summary>Each setting in the reference page has the same effect from every source.</summary>
 public sealed class SettingTableTests : IDisposable
 {
-    // The key of each is the path of a property in ServerOptions or MemberOptions.
+    // The rows of settings.md. Each row's key is the path of a property in ServerOptions or MemberOptions.
     private static readonly Row[] NodeOptions =
     [
         .. from line in File.ReadLines(GeneratedPage.PathOf("settings.md"))
@@ -82,7 +82,7 @@ public sealed class SettingTableTests : IDisposable
         3, StartLineRun.Of("--experimental-max-learners=3", ("ETCD_MAX_LEARNERS", "2")).Settings.Node.Limits.Learners);
 
     [Fact]
-    public void Embedded_node_keeps_the_urls_that_its_cluster_id_depends_on()
+    public void Embedded_node_does_not_normalize_the_peer_urls_that_its_cluster_id_depends_on()
     {
         var node = Bind("InitialCluster=default=http://a:1/", "AdvertisePeerUrls=http://a:1/").Node;
 

@@ -11,7 +11,7 @@ public sealed class SrvStartTests
     private const string Peers = "_etcd-server._tcp.example.test";
 
     [Fact]
-    public void Members_find_the_same_list_whatever_the_order_and_their_names()
+    public void Members_derive_the_same_initial_cluster_regardless_of_record_order_and_name_flags()
     {
         using var one = new NameServer(Peers, ("b.example.test", 2), ("localhost", 1));
         using var other = new NameServer(Peers, ("localhost", 1), ("B.example.test", 2));

@@ -5,7 +5,7 @@ using Shared;
 
 namespace Quorate.Cli.Tests.Stored;
 
-/// <summary>Nodes and commands on the directories, the backup and the dumps that earlier releases wrote.</summary>
+/// <summary>Runs nodes and commands on data directories, backups and dumps that earlier releases wrote.</summary>
 public sealed class StoredDataTests
 {
     private const string Format1 = "4a9c240-cluster";
@@ -109,7 +109,8 @@ public sealed class StoredDataTests
         await using var nodes = new StoredNodes(WithHistory);
         using var expected = JsonDocument.Parse(await File.ReadAllTextAsync(nodes.PathOf("changes.json")));
 
-        // On a machine whose date is before the fixture's, the leader would cap the stamps.
+        // Start at the fixture's time. If the machine's clock were earlier, the leader would lower the stored
+        // timestamps.
         nodes.StartTime = expected.RootElement[0].GetProperty("time").GetDateTimeOffset().AddDays(1);
         if (way == "restore")
         {

@@ -46,7 +46,9 @@ internal sealed class StoredNodes : IAsyncDisposable, ILoggerFactory, ILogger
 
     public string PathOf(string name) => Path.Combine(_root, name);
 
-    /// <summary>Starts members on the directories of their names, and waits until each serves a quorum read.</summary>
+    /// <summary>
+    /// Starts each member on the directory named after it, and waits until each serves a quorum read.
+    /// </summary>
     public async Task StartAsync(params string[] names)
     {
         await ClaimPortsAsync();

@@ -44,7 +44,7 @@ public sealed class LinePainterTests
     }
 
     [Fact]
-    public void A_long_line_is_whole_once_it_is_finished()
+    public void A_long_line_is_shown_in_full_once_it_is_entered()
     {
         var text = new string('x', 30);
         _painter.Paint("> ", text, text.Length);

@@ -14,7 +14,7 @@ internal sealed class CalmNodes : IAsyncDisposable
 
     public static string NewPeerUrl() => $"http://127.0.0.1:{FreePorts.Take(1)[0]}";
 
-    /// <summary>Starts a cluster of one, and waits until it serves.</summary>
+    /// <summary>Starts a single-node cluster, and waits until it serves requests.</summary>
     public async Task<CalmNode> StartFirstAsync()
     {
         var node = await StartAsync("n1", NewPeerUrl());
@@ -39,7 +39,9 @@ internal sealed class CalmNodes : IAsyncDisposable
         return new CalmNode(node.Server, NewClient(node.Endpoint));
     }
 
-    /// <summary>Starts a node, adds it as a voter, and waits until both know that it votes.</summary>
+    /// <summary>
+    /// Starts a node, adds it as a voter, and waits until it and the node that added it both see it as a voter.
+    /// </summary>
     public async Task<CalmNode> GrowAsync(CalmNode asked, string name)
     {
         var url = NewPeerUrl();

@@ -164,7 +164,7 @@ public sealed class CredentialTests(SecureNode node) : IClassFixture<SecureNode>
     }
 
     [Fact]
-    public async Task A_ready_token_works_until_it_is_outdated()
+    public async Task A_token_supplied_by_the_application_works_until_it_is_invalidated()
     {
         var login = await _root.Auth.AuthenticateAsync(_user, Password);
         var options = SecureNode.Patient(node.Plain) with { Credentials = ClientCredentials.FromToken(login.Token) };
@@ -194,7 +194,7 @@ public sealed class CredentialTests(SecureNode node) : IClassFixture<SecureNode>
     }
 
     [Fact]
-    public async Task A_new_watch_gets_a_new_token_without_moving_an_idle_one_to_a_compacted_revision()
+    public async Task Token_refresh_for_a_new_watch_does_not_break_an_idle_watch_after_a_compaction()
     {
         await using var idle = await WatchAsync(_client, _user);
         await _root.Kv.PutAsync("elsewhere", "1");
@@ -237,7 +237,7 @@ public sealed class CredentialTests(SecureNode node) : IClassFixture<SecureNode>
     }
 
     [Fact]
-    public async Task Credentials_work_before_auth_is_enabled_afterwards_and_without_a_leader()
+    public async Task Credentials_work_before_and_after_auth_is_enabled_and_without_a_leader()
     {
         await using var cluster = await TestCluster.StartAsync(2);
         var options = SecureNode.Patient(cluster.Endpoints[0]) with

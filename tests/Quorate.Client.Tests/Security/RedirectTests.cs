@@ -1,6 +1,6 @@
 namespace Quorate.Client.Tests.Security;
 
-/// <summary>Where credentials go, and where they do not.</summary>
+/// <summary>Tests which redirect targets and endpoints receive the client's credentials.</summary>
 public sealed class RedirectTests : IDisposable
 {
     private const string Bearer = "Authorization: Bearer t0ken";
@@ -24,7 +24,7 @@ public sealed class RedirectTests : IDisposable
     [Theory]
     [InlineData(true, "is not the URL of any member")]
     [InlineData(false, "does not use TLS")]
-    public async Task A_redirect_to_a_stranger_or_to_plaintext_is_not_followed(bool isStranger, string expected)
+    public async Task A_redirect_to_a_non_member_or_to_plaintext_is_not_followed(bool isStranger, string expected)
     {
         using var target = new ScriptedServer(isStranger ? _ca.Node() : null);
         using var follower = new ScriptedServer(_ca.Node())
@@ -43,7 +43,7 @@ public sealed class RedirectTests : IDisposable
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task Beside_TLS_a_plaintext_endpoint_gets_the_token_only_if_it_is_configured(bool isConfigured)
+    public async Task TLS_client_sends_its_token_in_plaintext_only_to_a_configured_endpoint(bool isConfigured)
     {
         using var secure = new ScriptedServer(_ca.Node());
         using var plain = new ScriptedServer();

@@ -23,7 +23,7 @@ public sealed class SecureNode : IAsyncLifetime
 
     public string Directory => Certificates.Directory;
 
-    /// <summary>Options that a slow machine cannot make fail. Each endpoint is retried for minutes.</summary>
+    /// <summary>Options that retry each endpoint for minutes, so that tests do not fail on a slow machine.</summary>
     public static QuorateClientOptions Patient(params string[] endpoints) => new()
     {
         Endpoints = endpoints,

@@ -2,7 +2,9 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace Quorate.Client.Tests.Security;
 
-/// <summary>The clients here would retry for minutes, so every failure also shows that it is not waited out.</summary>
+/// <summary>
+/// These clients retry transient errors for minutes, so a prompt TLS failure also proves that it is not retried.
+/// </summary>
 [Collection("real nodes")]
 public sealed class TlsTests(SecureNode node) : IClassFixture<SecureNode>
 {
@@ -31,7 +33,7 @@ public sealed class TlsTests(SecureNode node) : IClassFixture<SecureNode>
     [Theory]
     [InlineData("h,http://h:1,https://h,unix:s,unixs:///s", false, "h:2379 h:1 https://h:2379 unix://s unixs:///s")]
     [InlineData("h,http://h:1,https://h:443,unix:2379", true, "h:2379 http://h:1 https://h:443 unix:2379")]
-    public void Lists_keep_every_scheme_that_matters(string text, bool defaultsToTls, string expected)
+    public void Parsing_endpoints_keeps_non_default_schemes(string text, bool defaultsToTls, string expected)
     {
         Assert.True(EndpointList.TryParse(text, defaultsToTls, out var endpoints, out _));
         Assert.Equal(expected, string.Join(' ', endpoints));

@@ -45,8 +45,9 @@ public sealed class ContentionTests(ContentionTests.ThreeNodes nodes) : IClassFi
     {
         var writers = new List<Task>();
 
-        // Each attempt starts the writers after its read, and lets a later write overtake them. A stall that outlasts
-        // the reservation costs an attempt, as does a leader change.
+        // Each attempt reads, starts the competing writers, and then waits for an unrelated write, which must not be
+        // blocked. Retries are allowed because a leader change, or a stall that outlasts the reservation, fails an
+        // attempt.
         var commit = await nodes[0].Transactions.RunAsync(
             async tx =>
             {

@@ -21,7 +21,7 @@ public sealed class TransactionTests(OneNode node) : IClassFixture<OneNode>, IAs
     public async Task DisposeAsync() => await _client.DisposeAsync();
 
     [Fact]
-    public async Task Random_transactions_read_and_commit_what_a_sorted_dictionary_does()
+    public async Task Random_transactions_match_a_sorted_dictionary_model()
     {
         var random = new Random(1);
         var twin = new SortedDictionary<Bytes, long>();
@@ -148,7 +148,7 @@ public sealed class TransactionTests(OneNode node) : IClassFixture<OneNode>, IAs
     }
 
     [Fact]
-    public async Task Snapshot_outlives_a_rollback_and_written_bytes_are_copied()
+    public async Task Snapshot_stays_readable_after_a_rollback_and_put_copies_its_buffers()
     {
         var (tx, buffer) = (_client.BeginTransaction(Options), "a"u8.ToArray());
         tx.Put(buffer, buffer);

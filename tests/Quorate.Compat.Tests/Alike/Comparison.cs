@@ -52,7 +52,8 @@ internal sealed class Comparison(Side etcd, Side quorate, Findings findings)
                 await CompareHashesAsync(hash);
                 return;
             case CompactionRequest:
-                // etcd cancels watchers that have not caught up, even if they have no pending events.
+                // Let the watchers catch up first. On compaction, etcd cancels those that lag, even if they have no
+                // pending events.
                 await watchers.SettleAsync();
                 await Eng.Cluster.WaitAsync("watcher that is up to date", Patience, etcd.HasNoSlowWatcherAsync);
                 break;

@@ -5,8 +5,8 @@ using AlarmAction = Quorate.Protocol.AlarmRequest.Types.AlarmAction;
 namespace Quorate.Compat.Tests.Alike;
 
 /// <summary>
-/// Random calls of the services Cluster and Maintenance, between those of clients. Only learners are added: a voter
-/// that never starts would cost a lone etcd its quorum.
+/// Makes random Cluster and Maintenance calls between the key/value calls. It adds only learners, because a single etcd
+/// member would lose its quorum to a voter that never starts.
 /// </summary>
 internal sealed class Operators(Side etcd, Side quorate, Findings findings, int seed)
 {

@@ -42,7 +42,8 @@ internal sealed class RandomCalls(int seed, Seen seen)
 
     private long HolderLease() => _random.Next(1, 4);
 
-    // Not in transactions: etcd 3.4 does not reject it there, and would run the other operations.
+    // Occasionally uses an invalid sort order. Ranges in transactions never do, because etcd 3.4 does not reject the
+    // order there and would run the other operations.
     private RangeRequest Range()
     {
         var range = _txns.Range();

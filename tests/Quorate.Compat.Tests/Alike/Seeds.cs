@@ -8,7 +8,7 @@ internal sealed record Seeds(int First, int Last)
     /// <summary>How many calls one seed makes.</summary>
     public const int Calls = 1000;
 
-    // Not QUORATE_SEEDS: an unknown QUORATE_ variable fails node startup.
+    // The name is not QUORATE_SEEDS, because an unknown QUORATE_ variable fails node startup.
     private const string Variable = "COMPAT_SEEDS";
 
     public static readonly Seeds Usual = new(1, 8);

@@ -95,7 +95,7 @@ internal sealed class Side : IDisposable
             await AskAsync(new LeaseRevokeRequest { ID = lease });
         }
 
-        // The put makes the revision one that was not compacted before.
+        // The put creates a new revision, because compacting the same revision twice is an error.
         await AskAsync(new PutRequest { Key = ByteString.CopyFromUtf8("begin") });
         await AskAsync(new DeleteRangeRequest { Key = all, RangeEnd = all });
         await AskAsync(new CompactionRequest { Revision = Revision, Physical = true });
@@ -105,7 +105,7 @@ internal sealed class Side : IDisposable
     public async Task<bool> HasNoSlowWatcherAsync() => (await _http.GetStringAsync("/metrics"))
         .Contains("\netcd_debugging_mvcc_slow_watcher_total 0\n", StringComparison.Ordinal);
 
-    /// <summary>A range as a stream of pieces, put together.</summary>
+    /// <summary>Reads a range as a stream, and combines the pieces into one response.</summary>
     public async Task<string> StreamAsync(RangeRequest request)
     {
         var whole = new RangeResponse();

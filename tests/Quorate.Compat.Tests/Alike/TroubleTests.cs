@@ -32,7 +32,7 @@ public sealed class TroubleTests(ThreeMembers pair) : IClassFixture<ThreeMembers
         // Match only the message, because the status code differs between etcd versions.
         await ExpectAsync(": etcdserver: rpc not supported for learner", Read, learner);
 
-        // The URL is already in use, so no member is added before the loss is detected.
+        // The add request reuses a member's URL, so retries cannot succeed before the killed node is noticed.
         cluster.Nodes[1].Kill();
         add.IsLearner = false;
         await ExpectAsync("Unavailable: etcdserver: unhealthy cluster", add, first);

@@ -8,7 +8,7 @@ using V3Electionpb;
 
 namespace Quorate.Compat.Tests.Clients;
 
-/// <summary>dotnet-etcd, a client that others have written for etcd, at three members one of which is killed.</summary>
+/// <summary>Runs the third-party dotnet-etcd client against three members, and kills one of them.</summary>
 public sealed class DotnetEtcdTests : IAsyncLifetime
 {
     private const int Workers = 20;
@@ -51,7 +51,7 @@ public sealed class DotnetEtcdTests : IAsyncLifetime
         await ElectOneAfterAnotherAsync(first).WaitAsync(Patience);
     }
 
-    // Each of these calls may be repeated.
+    // All of these election calls are safe to retry.
     private static async Task ElectOneAfterAnotherAsync(EtcdClient client)
     {
         var name = Bytes("chair");
@@ -84,7 +84,8 @@ public sealed class DotnetEtcdTests : IAsyncLifetime
         {
             options.Credentials = ChannelCredentials.Insecure;
 
-            // This client often keeps sending every third call to the dead member, and would wait a second each time.
+            // Shorten the one-second backoff, because dotnet-etcd often keeps sending every third call to the dead
+            // member.
             foreach (var method in options.ServiceConfig!.MethodConfigs)
             {
                 method.RetryPolicy!.InitialBackoff = TimeSpan.FromMilliseconds(50);

@@ -117,7 +117,7 @@ internal sealed record EtcdctlCall(string Words, string Input = "", string? Unti
         new("move-leader {self}"),
     ];
 
-    /// <summary>Whether the alarm NOSPACE is raised before it.</summary>
+    /// <summary>Whether the NOSPACE alarm is raised before this call.</summary>
     public bool IsAlarmed { get; init; }
 
     /// <summary>The command name.</summary>

@@ -11,7 +11,7 @@ internal sealed record EtcdctlRun(int ExitCode, string Output, string Errors)
 {
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
 
-    /// <summary>Runs it to its end, or until it has printed a text and is interrupted.</summary>
+    /// <summary>Runs etcdctl until it exits, or interrupts it once it has printed the given text.</summary>
     public static async Task<EtcdctlRun> OfAsync(IEnumerable<string> arguments, string input, string? until)
     {
         using var process = Process.Start(new ProcessStartInfo(EtcdPrograms.Etcdctl, arguments)
@@ -53,7 +53,7 @@ internal sealed record EtcdctlRun(int ExitCode, string Output, string Errors)
             {
                 until = null;
 
-                // Not SIGINT: background processes may ignore it, and their children inherit that.
+                // Use SIGTERM, because background processes may ignore SIGINT and their children inherit that.
                 await Checkout.RunAsync("kill", "-TERM", process.Id.ToString(CultureInfo.InvariantCulture));
             }
         }

@@ -61,7 +61,8 @@ internal sealed class EtcdctlSide(Side side, IReadOnlyList<string> urls, string 
         Directory.Delete(_folder, recursive: true);
     }
 
-    // Leases, client URLs, hashes and serializable reads come from local state, and etcdctl picks any member.
+    // Waits for all members to catch up. etcdctl picks any member, and leases, client URLs, hashes and serializable
+    // reads come from that member's local state.
     private Task CatchUpAsync() => Task.WhenAll(_sides.Select(static member =>
         Eng.Cluster.WaitAsync($"linearizable read at {member.Name}", TimeSpan.FromMinutes(2), async () =>
             await member.AskAsync(new RangeRequest { Key = ByteString.CopyFromUtf8("a") }) is ['{', ..])));

@@ -6,7 +6,7 @@ using Quorate.Protocol;
 namespace Quorate.Compat.Tests.Etcdctl;
 
 /// <summary>
-/// Takes out of etcdctl's output what belongs to one cluster: ids, names, addresses, terms, times, sizes.
+/// Masks the cluster-specific parts of etcdctl's output: ids, names, addresses, terms, times and sizes.
 /// </summary>
 internal sealed partial class Masks
 {
@@ -77,7 +77,7 @@ internal sealed partial class Masks
     [GeneratedRegex("(?<name>\"(key|value)\":\")(?<text>[A-Za-z0-9+/]+=*)\"")]
     private static partial Regex Base64();
 
-    // Fields of a snapshot file. Its revision is still compared.
+    // Matches the hash, key count and size of a snapshot file. Its revision is not masked.
     [GeneratedRegex("""(?<=^|\n\| |[hH]ash" ?: ?)[0-9a-f]+|(?<=(Key|Keys|Size)" ?: ?)\d+|\d+[ ,|]+[\d.]+ [kM]B""")]
     private static partial Regex HashAndSize();
 

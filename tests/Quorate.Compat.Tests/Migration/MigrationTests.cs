@@ -86,7 +86,7 @@ public sealed class MigrationTests(LoneMembers pair) : IClassFixture<LoneMembers
         return (answer.Hash, answer.Header.Revision, answer.CompactRevision);
     }
 
-    // Enough for a tree of three levels, with deletes before, at and after the compacted revision.
+    // Writes enough keys for a three-level bbolt tree, with deletes before, at and after the compacted revision.
     private static async Task<LeaseId> FillWithHistoryAsync(QuorateClient client)
     {
         await FillAsync(client, "page/", hundreds: 10, valueBytesMax: 3000);

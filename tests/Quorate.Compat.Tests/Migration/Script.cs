@@ -6,8 +6,8 @@ using Quorate.Compat.Tests.Servers;
 namespace Quorate.Compat.Tests.Migration;
 
 /// <summary>
-/// Commands in a bash that knows <c>quorate</c>, <c>etcd</c> and <c>etcdctl</c>, in a folder of their own. What they
-/// put into the background runs until this is disposed.
+/// Runs a bash script in its own folder, with <c>quorate</c>, <c>etcd</c> and <c>etcdctl</c> available. The script's
+/// background jobs run until this object is disposed.
 /// </summary>
 internal sealed class Script : IAsyncDisposable
 {
@@ -57,7 +57,7 @@ internal sealed class Script : IAsyncDisposable
     /// <summary>Waits until the last command has succeeded.</summary>
     public Task FinishAsync() => AwaitAsync(() => Task.FromResult(Output.Contains(Done, StringComparison.Ordinal)));
 
-    /// <summary>Waits for something that the commands bring about.</summary>
+    /// <summary>Waits until the running script has made a condition true.</summary>
     public async Task AwaitAsync(Func<Task<bool>> isSo)
     {
         var clock = Stopwatch.StartNew();
@@ -70,7 +70,7 @@ internal sealed class Script : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        // A script that has not finished does not read its input.
+        // Closing standard input stops only a script that has finished its commands, so kill an unfinished one.
         if (!Output.Contains(Done, StringComparison.Ordinal))
         {
             _bash.Kill(entireProcessTree: true);

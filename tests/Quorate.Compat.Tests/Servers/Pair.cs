@@ -6,7 +6,7 @@ using Cluster = Quorate.Eng.Cluster;
 
 namespace Quorate.Compat.Tests.Servers;
 
-/// <summary>Real etcd and Quorate, of the same size, both at the same revision at first.</summary>
+/// <summary>An etcd cluster and a Quorate cluster of the same size, which start at the same revision.</summary>
 public abstract class Pair(int members, params string[] flags) : IAsyncLifetime
 {
     private const int PortsOfNode = 10;
@@ -16,10 +16,10 @@ public abstract class Pair(int members, params string[] flags) : IAsyncLifetime
     private Cluster? _quorate;
     private bool _hasBegun;
 
-    /// <summary>Where the members of real etcd listen to clients.</summary>
+    /// <summary>The client URLs of the etcd members.</summary>
     public IReadOnlyList<string> EtcdUrls => [.. _etcd!.Nodes.Select(static node => node.Url)];
 
-    /// <summary>Where Quorate's members listen to clients.</summary>
+    /// <summary>The client URLs of the Quorate members.</summary>
     public IReadOnlyList<string> QuorateUrls => [.. _quorate!.Nodes.Select(static node => node.Url)];
 
     /// <summary>The processes of real etcd.</summary>

@@ -4,12 +4,14 @@ using Quorate.Protocol;
 
 namespace Quorate.Compat.Tests.Users;
 
-/// <summary>Where Quorate follows current etcd, and 3.4.23 accepts the same requests with another result.</summary>
+/// <summary>
+/// Adapts requests and responses where etcd 3.4.23 behaves differently from current etcd, which Quorate follows.
+/// </summary>
 internal static partial class AuthResponses
 {
     /// <summary>
-    /// The request that has the same effect on 3.4.23. Since 3.5, changing a password to an empty one disables logins,
-    /// as a password that no client knows does.
+    /// Rewrites a request to have the same effect on etcd 3.4.23. Since 3.5, setting an empty password disables logins;
+    /// for 3.4.23, this method sets a password that no client knows instead.
     /// </summary>
     public static IMessage ForOldEtcd(IMessage request) =>
         request is AuthUserChangePasswordRequest { Password: "" } change
@@ -31,7 +33,9 @@ internal static partial class AuthResponses
         }.ToString();
     }
 
-    /// <summary>A watch is rejected in a response; this is its reason in the form of other errors.</summary>
+    /// <summary>
+    /// Extracts the error from a watch rejection, which arrives as a response, and formats it like other errors.
+    /// </summary>
     public static string ErrorOfWatch(string response) => RejectedWatch().Match(response) is { Success: true } match
         ? $"{match.Groups[1]}: {match.Groups[2]}"
         : response;

@@ -9,8 +9,8 @@ namespace Quorate.Compat.Tests.Users;
 internal sealed record Rejection(string Rule, string Error);
 
 /// <summary>
-/// The checks that Quorate has and etcd 3.4.23 lacks. Whether a caller has a permission is still etcd's decision: each
-/// check asks it with a probe that needs the same permission and changes nothing.
+/// Predicts the rejections that Quorate makes and etcd 3.4.23 does not. To learn whether the user has a permission,
+/// each check sends etcd a probe request that needs the same permission and changes nothing.
 /// </summary>
 /// <param name="ask">Sends a request to etcd as the caller.</param>
 /// <param name="keysOf">Reads the keys of a lease from etcd, or of all leases for null.</param>

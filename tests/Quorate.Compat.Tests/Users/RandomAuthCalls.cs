@@ -86,8 +86,8 @@ internal sealed class RandomAuthCalls(Random random)
 
     private ByteString Key() => ByteString.CopyFromUtf8(OneOf(Keys));
 
-    // No request has a range that ends at or before its key. Such a range has no keys; Quorate asks for permission for
-    // its key, and etcd for one permission that spans both ends.
+    // Never generates a range that ends at or before its start, because the servers authorize such empty ranges
+    // differently: Quorate requires permission for the start key, and etcd one permission that spans both ends.
     private ByteString Key(out ByteString end)
     {
         (var key, end) = (Key(), End());

@@ -4,8 +4,8 @@ using System.Runtime.Versioning;
 namespace Quorate.EndToEnd.Tests.Tours;
 
 /// <summary>
-/// Runs a page in namespaces of its own: all ports are free there, addresses may come and go, and /etc/hosts is the
-/// page's. Nothing outside can be reached from there, and nothing reaches in.
+/// Runs a page in its own Linux namespaces, isolated from the host's network. All ports are free there, the page can
+/// add and remove addresses, and it supplies /etc/hosts.
 /// </summary>
 [SupportedOSPlatform("linux")]
 internal sealed class TourRun : IDisposable

@@ -8,7 +8,7 @@ internal static class TourScript
     /// <summary>The marker reported after the last command.</summary>
     public const string Done = "done";
 
-    // Whatever was put into the background ends with the script.
+    // Background jobs are stopped when the script exits.
     private const string Head = """
         set -uo pipefail
         at() { printf '%s\n' "$1" >&3; }

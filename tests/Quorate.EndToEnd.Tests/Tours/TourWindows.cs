@@ -12,7 +12,7 @@ internal static class TourWindows
     /// <summary>The variable that says whether windows are terminals: <c>yes</c> or <c>no</c>.</summary>
     public const string AreTerminals = "TOUR_TERMINALS";
 
-    /// <summary>The variable that names the folder where windows keep what they show.</summary>
+    /// <summary>The variable that names the folder for each window's captured output.</summary>
     public const string Room = "TOUR_WINDOWS";
 
     /// <summary>Functions: <c>open_window NAME PROGRAM</c>, <c>type_at NAME LINE</c>, <c>end_windows</c>.</summary>

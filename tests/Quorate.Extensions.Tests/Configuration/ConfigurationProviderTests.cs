@@ -145,7 +145,7 @@ public sealed class ConfigurationProviderTests(ConfigurationProviderTests.Shared
     }
 
     [Fact]
-    public async Task Optional_settings_arrive_when_the_cluster_does()
+    public async Task Optional_settings_are_loaded_once_the_cluster_is_reachable()
     {
         await using var cluster = await TestCluster.StartAsync();
         await PutAsync(cluster.Client.Kv, "app/A=1");

@@ -143,7 +143,7 @@ public sealed class CacheTests : IClassFixture<OneNode>
         var lease = (await StoredAsync("k")).Lease;
         var later = await leases.GrantAsync((await leases.GetAsync(lease)).Granted);
 
-        // Without a renewal, the entry's lease could never have more time left than one that was granted later.
+        // Detect the renewal: only a renewed lease can have more time left than an equally long lease granted later.
         await Wait.UntilAsync(async () => await ReadAfterAsync(900) == value
             && (await leases.GetAsync(later.Id)).Remaining < (await leases.GetAsync(lease)).Remaining);
         await _cache.SetStringAsync("k", value, Sliding);
@@ -275,7 +275,7 @@ public sealed class CacheTests : IClassFixture<OneNode>
     private IBufferDistributedCache NewCache() =>
         Services(_node.Client).BuildServiceProvider().GetRequiredService<IBufferDistributedCache>();
 
-    // One key without an expiry key, written from the format's description.
+    // Writes an entry as older versions did, without a separate expiry key. The bytes follow the documented format.
     private async Task PutAsOlderVersionAsync(string key, string value)
     {
         var (bytes, window) = (new MemoryStream(), Sliding.SlidingExpiration!.Value);

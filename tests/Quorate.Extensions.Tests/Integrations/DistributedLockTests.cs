@@ -37,7 +37,7 @@ public sealed class DistributedLockTests(OneNode node) : IClassFixture<OneNode>
     }
 
     [Fact]
-    public async Task A_lock_and_the_clients_own_lock_exclude_each_other()
+    public async Task A_provider_lock_and_a_client_lock_exclude_each_other()
     {
         var first = (QuorateDistributedLockHandle)await _locks.AcquireLockAsync(_name);
         Assert.Null(await node.Client.Lock.TryAcquireAsync(_name));
@@ -198,7 +198,7 @@ public sealed class DistributedLockTests(OneNode node) : IClassFixture<OneNode>
     }
 
     [Fact]
-    public async Task Under_contention_a_writer_is_always_alone()
+    public async Task Under_contention_a_writer_never_overlaps_with_another_holder()
     {
         const int writer = 1000;
         var inside = 0;

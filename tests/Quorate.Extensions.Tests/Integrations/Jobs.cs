@@ -4,7 +4,7 @@ using Quorate.Client;
 
 namespace Quorate.Extensions.Tests.Integrations;
 
-/// <summary>Records the terms of a job across the instances of an application.</summary>
+/// <summary>Records each period in which an instance of the application runs a job as the leader.</summary>
 internal sealed class Jobs
 {
     private readonly ConcurrentQueue<Run> _runs = new();

@@ -101,7 +101,7 @@ public sealed class LockLossTests(OneNode node) : IClassFixture<OneNode>
     }
 
     [Fact]
-    public async Task Calls_that_share_a_key_survive_a_failed_try_and_are_released_together()
+    public async Task Lock_calls_on_one_lease_survive_a_failed_TryAcquire_and_are_released_together()
     {
         var other = await node.Client.Lock.AcquireAsync(_name, Long);
         await using var lease = await node.Client.Lease.KeepNewAsync(Long.TimeToLive);
@@ -124,7 +124,7 @@ public sealed class LockLossTests(OneNode node) : IClassFixture<OneNode>
     [InlineData("writer", 1)]
     [InlineData("semaphore", 3)]
     [InlineData("reader", 30)]
-    public async Task Of_concurrent_tries_only_the_winners_write_a_key(string kind, int winners)
+    public async Task Concurrent_TryAcquire_calls_write_a_key_only_if_they_succeed(string kind, int winners)
     {
         var before = await RevisionAsync();
 
@@ -145,7 +145,7 @@ public sealed class LockLossTests(OneNode node) : IClassFixture<OneNode>
     }
 
     [Fact]
-    public async Task A_dropped_handle_is_canceled_and_released()
+    public async Task A_garbage_collected_lock_handle_is_canceled_and_released()
     {
         var lost = await Task.Run(AcquireAndDrop);
 

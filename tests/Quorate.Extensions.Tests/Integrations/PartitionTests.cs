@@ -8,7 +8,8 @@ namespace Quorate.Extensions.Tests.Integrations;
 
 public sealed class PartitionTests(ThreeNodes nodes) : IClassFixture<ThreeNodes>
 {
-    // A follower is the harder case: without an election, nothing delays the expiry of the lease.
+    // The holder uses a follower, which is the harder case: isolating a follower causes no election that would delay
+    // the expiry of the lease.
     [Fact]
     public async Task A_partitioned_holder_is_canceled_before_another_instance_takes_over()
     {

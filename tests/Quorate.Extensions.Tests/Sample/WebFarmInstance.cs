@@ -30,7 +30,8 @@ internal sealed class WebFarmInstance : IDisposable
             RedirectStandardOutput = true,
             RedirectStandardError = true,
 
-            // In their common default folder, the instances would share Data Protection keys even without Quorate.
+            // Give each instance its own folder. In the default one, they would share Data Protection keys without
+            // Quorate.
             Environment = { ["LOCALAPPDATA"] = Path.Combine(dataDirectory, $"{name}-profile") },
         })!;
         _process.OutputDataReceived += (_, line) => Record(line.Data);

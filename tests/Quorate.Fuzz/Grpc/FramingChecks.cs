@@ -15,10 +15,10 @@ internal static class FramingChecks
     // Below the flow-control windows and the size limit of a streamed message.
     private const int BodyBytesMax = 4 << 10;
 
-    /// <summary>A unary call, which has exactly one message.</summary>
+    /// <summary>Checks a unary call, which has exactly one message.</summary>
     public static bool Unary(byte[] input) => Check(input, MemoryConnection.UnaryPath);
 
-    /// <summary>A streaming call, which delivers its messages up to the first malformed one.</summary>
+    /// <summary>Checks a streaming call, which delivers its messages up to the first malformed one.</summary>
     public static bool Stream(byte[] input) => Check(input, MemoryConnection.StreamPath);
 
     private static bool Check(byte[] input, string path)

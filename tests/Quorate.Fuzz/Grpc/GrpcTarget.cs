@@ -27,7 +27,7 @@ internal sealed class GrpcTarget : IFuzzTarget
         new(static input => GrpcTimeout.DeadlineOf(Encoding.Latin1.GetString(input)) is not null, [.. "500m"u8]),
     ];
 
-    // AFL++ spends thousands of runs on one input before it picks the next, so one seed holds all parts.
+    // One seed covers all parts, because AFL++ spends thousands of runs on a seed before it picks the next.
     public IEnumerable<byte[]> Seeds() =>
         [Chunks.Join(Parts.Select(static (part, index) => (byte[])[(byte)index, .. part.Seed]))];
 

@@ -10,19 +10,19 @@ using Quorate.Server.Api.Grpc.Gateway;
 
 namespace Quorate.Fuzz.Grpc;
 
-/// <summary>Decodes requests. One that passes validation must be readable by every member from the log.</summary>
+/// <summary>Decodes requests, and checks that every member could read a validated request back from the log.</summary>
 internal static class RequestChecks
 {
-    /// <summary>A TxnRequest, which also covers the puts, ranges and deletes inside it.</summary>
+    /// <summary>Checks a TxnRequest, which also covers the puts, ranges and deletes inside it.</summary>
     public static bool Txn(byte[] input) =>
         Protobuf.TryParse(TxnRequest.Parser, input) is { } request && Check(KvRequests.ToCommand(request));
 
-    /// <summary>A CommitRequest of the Transactions service.</summary>
+    /// <summary>Checks a CommitRequest of the Transactions service.</summary>
     public static bool Commit(byte[] input) =>
         Protobuf.TryParse(Protocol.V1.CommitRequest.Parser, input) is { } request
         && Check(TransactionMessages.ToCommand(request));
 
-    /// <summary>A stream of TxnRequests in the JSON of the gateway.</summary>
+    /// <summary>Checks a stream of TxnRequests in the gateway's JSON format.</summary>
     public static bool Json(byte[] input)
     {
         var values = new JsonValues(PipeReader.Create(new ReadOnlySequence<byte>(input)), bytesMax: 4 << 10);

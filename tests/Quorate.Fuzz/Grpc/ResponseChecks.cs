@@ -7,10 +7,15 @@ using Quorate.Server.Api.Grpc.Marshalling;
 
 namespace Quorate.Fuzz.Grpc;
 
-/// <summary>Encodes any response with the hand-written marshallers. Google.Protobuf must read the same one.</summary>
+/// <summary>
+/// Encodes responses with the hand-written marshallers, and checks that Google.Protobuf decodes them unchanged.
+/// </summary>
 internal static class ResponseChecks
 {
-    /// <summary>A RangeResponse: unary, streamed, in process, and relayed from the leader.</summary>
+    /// <summary>
+    /// Checks that a RangeResponse arrives unchanged on each path: unary, streamed, in process, and relayed from the
+    /// leader.
+    /// </summary>
     public static bool Range(byte[] input)
     {
         var parser = RangeResponse.Parser.WithDiscardUnknownFields(true);
@@ -31,7 +36,7 @@ internal static class ResponseChecks
         return true;
     }
 
-    /// <summary>A WatchResponse: on the wire, and in process.</summary>
+    /// <summary>Checks that a WatchResponse arrives unchanged both over the wire and in process.</summary>
     public static bool Watch(byte[] input)
     {
         if (Protobuf.TryParse(WatchResponse.Parser.WithDiscardUnknownFields(true), input) is not { } expected)

@@ -6,8 +6,8 @@ using static Quorate.Server.Tests.Grpc.Http2Wire;
 namespace Quorate.Fuzz.Http2;
 
 /// <summary>
-/// HPACK. The first byte selects the rest of the input: one Huffman string, which is compared with the decoder inside
-/// .NET's HTTP client, or the header blocks of one connection.
+/// Fuzzes HPACK. The first byte selects how the rest is decoded: as the header blocks of one connection, or as one
+/// Huffman string, whose result is compared with that of .NET's HTTP client.
 /// </summary>
 internal sealed class HpackTarget : IFuzzTarget
 {
@@ -15,7 +15,7 @@ internal sealed class HpackTarget : IFuzzTarget
 
     public IEnumerable<byte[]> Seeds() =>
     [
-        // RFC 7541, C.4.
+        // These header blocks are the examples of RFC 7541, appendix C.4.
         [Huffman, .. Convert.FromHexString("f1e3c2e5f23a6ba0ab90f4ff")],
         BlocksOf(
             "828684418cf1e3c2e5f23a6ba0ab90f4ff", "828684be5886a8eb10649cbf",
@@ -56,7 +56,8 @@ internal sealed class HpackTarget : IFuzzTarget
             FindingException.ThrowUnless(
                 fields.Sum(static field => field.Size) <= HeaderDecoder.ListBytesMax, "The header list is too large.");
 
-            // The connection relies on this when it skips a repeated block.
+            // A block that did not change the decoder must give the same fields again, because the connection skips
+            // decoding such a block when it is repeated.
             if (!decoder.HasChanged)
             {
                 decoder.Decode(block, again);

@@ -10,7 +10,8 @@ namespace Quorate.Fuzz.Http2;
 /// </summary>
 internal sealed class Http2Target : IFuzzTarget
 {
-    // The flags byte of these frames is a count. RepeatFrame fills windows and budgets with a short input.
+    // Frame types that control the harness. Their flags byte is a count. RepeatFrame lets a short input exhaust
+    // flow-control windows and memory budgets.
     private const byte PassSeconds = 0xf0, Drain = 0xf1, RepeatFrame = 0xf2;
 
     private const int HeadBytes = 9, ReadsMax = 600, BytesMax = 2 << 20;

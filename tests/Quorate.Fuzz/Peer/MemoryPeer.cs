@@ -102,7 +102,7 @@ internal sealed class MemoryPeer : IPeerTransport, IPeerConnection, IRandomSourc
         Members = static () => [Self, Other],
     };
 
-    // A rejection quotes the peer's Hello, and must still be readable.
+    // Checks that the hub sent only valid frames, even where a rejection quotes text from a fuzzed Hello.
     private static bool CheckSent(ReadOnlySpan<byte> bytes)
     {
         while (!bytes.IsEmpty && !bytes.SequenceEqual("HTTP"u8))

@@ -84,7 +84,7 @@ internal sealed class PeerTarget : IFuzzTarget
     {
         foreach (var body in Fixtures("peer-*").Select(BodyOf).Append(AppendWithRoster()))
         {
-            // All other examples come from member 2 already.
+            // Set the sender of the vitals frame to member 2, as it already is in all other examples.
             if (PeerFrame.KindOf(body) == PeerFrameKind.Vitals)
             {
                 BinaryPrimitives.WriteUInt64LittleEndian(

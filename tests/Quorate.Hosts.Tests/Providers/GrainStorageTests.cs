@@ -15,7 +15,8 @@ public sealed class GrainStorageTests(ProviderFixture node) : IClassFixture<Prov
         var (random, network) = (new Random(seed), new DelayedWrites(node.Kv));
         var storage = node.Silo(client: network.Client).GetRequiredService<IGrainStorage>();
 
-        // Every write has a unique text, and null means no record. A change applies only to the text that it has seen.
+        // The model: every write has a unique text, and null means no record. A write succeeds only if the stored text
+        // is still the one that its activation last saw.
         string? stored = null;
         var seen = new string?[2];
         var delayed = new Queue<(string? From, string? To)>();

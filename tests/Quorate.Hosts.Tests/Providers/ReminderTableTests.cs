@@ -41,7 +41,7 @@ public sealed class ReminderTableTests(ProviderFixture node) : IClassFixture<Pro
     }
 
     [Fact]
-    public async Task Ranges_exclude_their_start_wrap_around_and_span_pages()
+    public async Task Range_reads_exclude_their_start_and_can_wrap_around_and_span_pages()
     {
         var table = Table();
         var grains = Enumerable.Range(0, 1010).Select(i => GrainId.Create("cart", $"{i}")).ToArray();

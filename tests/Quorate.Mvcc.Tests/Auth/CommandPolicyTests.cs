@@ -92,7 +92,7 @@ public sealed class CommandPolicyTests : IDisposable
     [Theory]
     [InlineData(UserIds.Level - 1, ApplyError.PermissionDenied)]
     [InlineData(UserIds.Level, ApplyError.None)]
-    public void Foreign_reservation_survives_commands_with_its_id(uint level, ApplyError expected)
+    public void Reusing_a_transaction_id_keeps_the_reservation_of_another_user(uint level, ApplyError expected)
     {
         using var store = NewSecuredStore(level, Allow(KeyAccess.Write, "w", "x"));
         store.Administer(Claim(9, Span("other")));
@@ -107,7 +107,7 @@ public sealed class CommandPolicyTests : IDisposable
     }
 
     [Fact]
-    public void Without_a_principal_only_the_commands_of_nodes_pass()
+    public void Without_a_principal_only_commands_that_nodes_issue_are_accepted()
     {
         Command[] ofClients =
         [

@@ -29,7 +29,7 @@ public sealed class RestrictedViewTests : IDisposable
     [InlineData("a", false)]
     [InlineData("b2", true)]
     [InlineData("c", false)]
-    public void Only_a_readable_key_exists_for_gets_cursors_compares_history_and_leases(string name, bool exists)
+    public void Unreadable_key_is_hidden_from_gets_cursors_compares_history_and_leases(string name, bool exists)
     {
         var key = Bytes(name).ToArray();
         var sorted = new RangeQuery(Bytes("b"), Bytes("c")) { OrderBy = SortTarget.Value, Cursor = key };
@@ -60,7 +60,7 @@ public sealed class RestrictedViewTests : IDisposable
     }
 
     [Fact]
-    public void Uncommitted_entries_see_all_keys_but_their_view_stays_restricted()
+    public void Uncommitted_entries_are_applied_to_all_keys_but_reads_of_the_result_stay_restricted()
     {
         var head = new CommandHead("root", _view.Auth.Revision);
         var txn = new TxnCommand(

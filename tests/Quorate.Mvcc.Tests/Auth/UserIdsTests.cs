@@ -4,7 +4,10 @@ using static Quorate.Mvcc.Tests.TransactionStore;
 
 namespace Quorate.Mvcc.Tests;
 
-/// <summary>Alice and Bob may write all keys, and use the same ids. The store is not upgraded yet.</summary>
+/// <summary>
+/// Alice and Bob may write all keys, and use the same request and transaction ids. The store starts at a feature level
+/// that does not yet scope ids by user.
+/// </summary>
 public sealed class UserIdsTests : IDisposable
 {
     private readonly StoreDriver _store = NewSecuredStore(UserIds.Level - 1, Allow(KeyAccess.ReadWrite, "\0", "\0"));
@@ -76,7 +79,7 @@ public sealed class UserIdsTests : IDisposable
     }
 
     [Fact]
-    public void Transaction_id_is_stored_unchanged_before_the_upgrade()
+    public void Transaction_id_is_not_scoped_by_user_before_the_feature_level_upgrade()
     {
         _store.As("alice", Claim());
 

@@ -6,7 +6,7 @@ namespace Quorate.Mvcc.Tests;
 /// <summary>Range containment, compared with a model that tests every key.</summary>
 public sealed class UserPermissionsTests
 {
-    // With each bound, the key directly after it: every gap between two ranges then contains one of these keys.
+    // The tested keys are the bounds and their immediate successors, so every gap between two ranges contains one.
     private static readonly string[] Bounds = ["\0", "a", "a\0", "ab", "b", "b\0", "c", "d", "\u00ff"];
     private static readonly string[] Keys = [.. Bounds.Concat(Bounds.Select(bound => bound + "\0"))];
 
@@ -54,7 +54,7 @@ public sealed class UserPermissionsTests
     }
 
     [Fact]
-    public void Cached_permissions_follow_each_change_and_older_tables_keep_theirs()
+    public void Permission_change_updates_the_cache_of_the_new_auth_table_but_not_of_older_ones()
     {
         using var store = NewSecuredStore(Allow(KeyAccess.Read, "a"));
         var first = store.Auth();

@@ -24,7 +24,7 @@ public sealed class HistoryTests : IDisposable
     [InlineData("a/new", "v", true)]
     [InlineData("b/1", "v", true)]
     [InlineData("b/unrelated", "v", false)]
-    public void Preview_survives_a_compaction_but_no_change_of_its_keys(string key, string? value, bool fails)
+    public void Preview_is_invalidated_by_key_changes_but_not_by_compaction(string key, string? value, bool fails)
     {
         var preview = Plan(Move).Preview;
 
@@ -62,7 +62,7 @@ public sealed class HistoryTests : IDisposable
     [Theory]
     [InlineData(7u, "07000000000000003C000000000000000200000000000000")]
     [InlineData(8u, "07000000000000003C0000000000000002000000000000000100000000000000")]
-    public void Lease_row_has_the_revision_of_its_grant_from_level_8(uint level, string expected)
+    public void Lease_row_includes_its_grant_revision_since_feature_level_8(uint level, string expected)
     {
         using var store = new StoreDriver();
         store.Apply(new FeatureLevelCommand(level));
@@ -76,7 +76,7 @@ public sealed class HistoryTests : IDisposable
     }
 
     [Fact]
-    public void Large_values_end_a_page_and_exceed_the_limit_of_an_edit()
+    public void Large_values_shorten_a_history_page_and_make_a_move_too_large()
     {
         var value = new byte[1 << 20];
         for (var i = 0; i < 32; i++)

@@ -3,7 +3,10 @@ using static Quorate.Mvcc.Tests.StoreDriver;
 
 namespace Quorate.Mvcc.Tests;
 
-/// <summary>A list of versions and a floor for each key. It deletes versions as soon as a floor passes them.</summary>
+/// <summary>
+/// A reference model of retention: a list of versions, and for each key the revision that it is compacted to (its
+/// floor). Versions are deleted as soon as the floor passes them.
+/// </summary>
 internal sealed class RetentionModel
 {
     public static readonly string[] Prefixes = ["", "\0", "a", "aa", "/registry/", "/registry/pods/b", "p", "\u00ff"];

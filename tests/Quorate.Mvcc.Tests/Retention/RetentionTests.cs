@@ -30,7 +30,7 @@ public sealed class RetentionTests : IDisposable
     private long RetainedBytes => _store.State.Stats.RetainedBytes;
 
     [Fact]
-    public void A_clock_that_jumps_ahead_expires_one_hour_at_a_time()
+    public void After_a_clock_jump_each_command_expires_only_one_hour_of_history()
     {
         var entries = 0;
         for (; RetainedBytes > 0 && entries < 1000; entries++)
@@ -83,7 +83,7 @@ public sealed class RetentionTests : IDisposable
     }
 
     [Fact]
-    public void Separate_purges_are_limited_and_a_wider_one_merges_them()
+    public void Number_of_purged_ranges_is_limited_and_a_wider_purge_merges_them()
     {
         string[] keys = [.. "0123".Select(static digit => "a" + new string(digit, 1 << 20))];
         Array.ForEach([.. keys, .. keys], key => _store.Put(key, ""));
@@ -140,7 +140,7 @@ public sealed class RetentionTests : IDisposable
     }
 
     [Fact]
-    public void Floors_keep_their_format()
+    public void Encoding_of_retention_floors_is_unchanged()
     {
         Run(Purge("b"));
 

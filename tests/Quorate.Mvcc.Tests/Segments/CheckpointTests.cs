@@ -85,7 +85,7 @@ public sealed class CheckpointTests
     }
 
     [Fact]
-    public void A_deleted_key_stays_deleted_when_its_tombstone_is_gone_but_its_segment_is_not()
+    public void A_deleted_key_stays_deleted_when_its_tombstone_is_gone_but_its_old_value_is_still_on_disk()
     {
         using var store = Filled(keys: 50, segmentBytes: 1 << 14);
         store.Delete("key0007");
@@ -169,7 +169,7 @@ public sealed class CheckpointTests
     }
 
     [Fact]
-    public void A_damaged_value_is_never_returned_and_the_others_are()
+    public void A_damaged_value_is_never_returned_and_other_values_stay_readable()
     {
         using var store = Filled(keys: 20);
         var root = Checkpoints.Take(store.State);
@@ -233,7 +233,7 @@ public sealed class CheckpointTests
     }
 
     [Fact]
-    public void A_miss_caches_the_neighbors_and_a_damaged_one_is_still_not_returned()
+    public void A_cache_miss_also_caches_adjacent_values_but_never_returns_a_damaged_one()
     {
         using var store = Filled(keys: 40, segmentBytes: 1 << 16, cacheBytes: 1 << 20);
         using var view = store.State.OpenView();

@@ -24,7 +24,7 @@ public sealed class ResidentGetTests : IDisposable
     [InlineData("empty")]
     [InlineData("deleted")]
     [InlineData("absent")]
-    public void A_get_returns_what_a_range_does(string key)
+    public void A_get_returns_the_same_result_as_a_range_read(string key)
     {
         using var view = _store.State.OpenView();
         foreach (var (noCount, accepts) in new[] { (false, true), (true, true), (false, false) })

@@ -17,7 +17,7 @@ public sealed class CommitTests : IDisposable
     [InlineData("+c", "c", false)]
     [InlineData("+c -c", "c", true)]
     [InlineData("+c +b", "b", false)]
-    public void Any_change_in_what_was_read_is_a_conflict_that_is_named(string changes, string key, bool isDeleted)
+    public void Any_change_to_the_read_set_is_reported_as_a_conflict(string changes, string key, bool isDeleted)
     {
         var read = _store.Put("b", "same").Revision;
         foreach (var change in changes.Split(' '))
@@ -36,7 +36,7 @@ public sealed class CommitTests : IDisposable
     [Theory]
     [InlineData(1)]
     [InlineData(5000)]
-    public void Only_changes_inside_a_range_count_however_many_keys_it_has(int keys)
+    public void Only_changes_inside_a_read_range_conflict_regardless_of_its_size(int keys)
     {
         var read = _store.Apply(
             new CommitCommand { Puts = [.. Enumerable.Range(0, keys).Select(key => Put($"k{key}"))] }).Revision;

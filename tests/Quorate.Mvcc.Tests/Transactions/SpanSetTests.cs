@@ -3,9 +3,9 @@ namespace Quorate.Mvcc.Tests;
 public sealed class SpanSetTests
 {
     [Fact]
-    public void A_set_overlaps_what_one_of_its_spans_overlaps()
+    public void A_set_overlaps_a_span_exactly_if_one_of_its_own_spans_does()
     {
-        // Single keys, ranges, empty ranges, and all from a key on.
+        // The spans include single keys, ranges, empty ranges and open-ended ranges.
         KeySpan[] all =
         [
             .. from key in (byte[])[1, 2, 3, 4]

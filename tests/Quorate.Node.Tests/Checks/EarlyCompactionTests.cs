@@ -8,7 +8,7 @@ namespace Quorate.Node.Tests.Checks;
 public sealed class EarlyCompactionTests
 {
     [Fact]
-    public void Kept_history_raises_the_alarm_without_further_compactions_until_its_policy_is_deleted()
+    public void History_kept_by_a_policy_raises_the_space_alarm_instead_of_repeated_compactions()
     {
         using var cluster = new TestCluster();
         StartMember[] list = [new("n1", [TestCluster.UrlOf(1)])];

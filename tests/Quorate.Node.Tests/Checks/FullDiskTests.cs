@@ -103,7 +103,7 @@ public sealed class FullDiskTests : IDisposable
 
     private void FillDisks() => _disks.ForEach(static disk => disk.UsedBytes = disk.TotalBytes);
 
-    // No segment becomes empty, so all of them must be rewritten.
+    // Deleting every other key empties no segment, so freeing space requires rewriting all of them.
     private void DeleteEveryOtherKeyAndResume(int keys)
     {
         var deletes = Enumerable.Range(0, keys / 2)

@@ -49,7 +49,7 @@ public sealed class SpaceAlarmTests
     }
 
     [Fact]
-    public void Smallest_quota_counts_for_puts_at_any_member_and_its_alarm_waits_for_an_operator()
+    public void Smallest_member_quota_limits_all_puts_and_its_alarm_is_disarmed_manually()
     {
         using var cluster = TestCluster.OfList(3);
         var (leader, small) = (cluster.UntilLed(), cluster.Follower);

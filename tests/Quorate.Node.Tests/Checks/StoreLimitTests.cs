@@ -45,7 +45,7 @@ public sealed class StoreLimitTests
     }
 
     [Fact]
-    public void Each_threshold_is_logged_once_and_clears_ten_percent_lower()
+    public void Each_memory_warning_is_logged_once_and_clears_ten_percent_below_its_threshold()
     {
         var log = new LineLogger();
         var options = new MemberOptions { Name = "n1", DataDirectory = "/data", InitialCluster = [] };

@@ -26,7 +26,7 @@ public sealed class VitalsTests
             Enumerable.Range(0, body.Length), cut => PeerCodec.TryReadVitals(body.AsSpan(0, cut), out _));
     }
 
-    // The previous release ignores trailing bytes and sends none.
+    // A trailing flag is compatible with the previous release, which ignores trailing bytes and sends none.
     [Fact]
     public void Memory_flag_is_a_trailing_byte()
     {

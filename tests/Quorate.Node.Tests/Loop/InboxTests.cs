@@ -120,7 +120,7 @@ public sealed class InboxTests
     }
 
     [Fact]
-    public void Acknowledgements_are_watermarks()
+    public void Acknowledgements_are_merged_by_keeping_the_highest_value()
     {
         _inbox.PostPersisted(new WriteId(4), mayRunLoop: true);
         _inbox.PostPersisted(new WriteId(2), mayRunLoop: true);

@@ -4,7 +4,7 @@ using Quorate.Node.Tests.Members;
 
 namespace Quorate.Node.Tests.Loop;
 
-/// <summary>A lone node whose pumps run only when they are signalled, as threads do, while no tick passes.</summary>
+/// <summary>Runs a single node without ticks. Like real threads, its loops run only when they are signalled.</summary>
 public sealed class LogSegmentsTests : IDisposable
 {
     private readonly TestCluster _cluster = new();

@@ -8,7 +8,7 @@ using Quorate.Storage;
 
 namespace Quorate.Node.Tests.Loop;
 
-/// <summary>Two Raft groups of one process, each of one voter: one directory, one log, one disk, one hub.</summary>
+/// <summary>Two single-voter Raft groups in one process share a directory, a log, a disk and a peer hub.</summary>
 public sealed class RaftGroupTests : IDisposable
 {
     private static readonly GroupId Second = new(1);

@@ -11,7 +11,7 @@ public sealed class AutoCompactorTests
     [InlineData(10 * 60, 60)]
     [InlineData(Hour, Hour / 10)]
     [InlineData(24 * Hour, Hour / 10)]
-    public void Nothing_younger_than_the_period_is_compacted_and_little_that_is_older_stays(int period, int interval)
+    public void Periodic_mode_keeps_recent_history_and_compacts_most_older_history(int period, int interval)
     {
         var compactor = new AutoCompactor(new HistoryKept(TimeSpan.FromSeconds(period)), Ticks);
         var compact = Revision.NeverCompacted;

@@ -64,7 +64,7 @@ public sealed class BootstrapTests : IDisposable
     }
 
     [Fact]
-    public void A_member_that_peers_have_met_is_still_recognized_after_a_start_with_wrong_flags()
+    public void A_member_can_still_bootstrap_with_its_peers_after_one_restart_with_a_wrong_token()
     {
         Start(1);
         Start(2);
@@ -79,7 +79,7 @@ public sealed class BootstrapTests : IDisposable
     }
 
     [Fact]
-    public void A_member_that_took_part_is_never_bootstrapped_again_even_if_it_has_not_met_every_peer()
+    public void A_member_that_has_stored_writes_never_bootstraps_again_even_if_a_peer_never_connected()
     {
         Start(1, bootstrapQuorum: true);
         Start(2, bootstrapQuorum: true);

@@ -54,7 +54,7 @@ public sealed class DamageTests
         Assert.Equal(new DamageReport(1, segment), leader.Member.Status().Damage);
     }
 
-    // Otherwise the next startup would read the whole log and fail at the damage.
+    // If the damaged segment stayed in the log, the next startup would read it and fail.
     [Fact]
     public void Damaged_wal_segment_is_set_aside_once_a_snapshot_covers_its_entries()
     {
@@ -91,7 +91,7 @@ public sealed class DamageTests
     [Theory]
     [InlineData("snapshots", ".snap")]
     [InlineData("wal", ".wal")]
-    public void Member_whose_files_are_damaged_at_its_start_gets_everything_from_its_leader(
+    public void Member_with_damaged_files_at_startup_is_restored_from_the_leader(
         string folder, string extension)
     {
         using var cluster = TestCluster.OfList(3, snapshotCount: 5);

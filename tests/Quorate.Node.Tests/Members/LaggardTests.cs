@@ -5,10 +5,10 @@ namespace Quorate.Node.Tests.Members;
 /// <summary>No node crashes when a member falls behind the log that the others retain.</summary>
 public sealed class LaggardTests
 {
-    // The leader's background loop syncs a snapshot while the node loop requests old entries. It then reads them before
-    // the node loop is notified of either result.
+    // The node loop requests old entries while the leader's background loop syncs a snapshot. The background loop then
+    // reads those entries before the node loop learns that the snapshot is complete.
     [Fact]
-    public void Entries_read_for_a_laggard_are_skipped_when_a_snapshot_took_them_from_the_log_meanwhile()
+    public void Entries_read_for_a_lagging_member_are_skipped_if_a_snapshot_has_trimmed_them_meanwhile()
     {
         using var cluster = TestCluster.OfList(3);
         var laggard = cluster[3];
@@ -151,7 +151,7 @@ public sealed class LaggardTests
         Assert.True(laggard.Holds("fourth9"));
     }
 
-    // The leader retains no log for a member that has been silent this long.
+    // Waits before writing, so that the leader stops retaining log entries for the silent member.
     private static void WriteSome(TestCluster cluster, string prefix)
     {
         cluster.Tick(110);
@@ -161,7 +161,7 @@ public sealed class LaggardTests
         }
     }
 
-    // Runs its node loop and log writer, but not its background loop.
+    // Runs a member's node loop and log writer, but not its background loop.
     private static void RunNode(
         TestCluster cluster, TestNode node, Func<bool>? until = null, int ticks = int.MaxValue)
     {
@@ -175,7 +175,7 @@ public sealed class LaggardTests
         }
     }
 
-    // Runs everything except its apply loop.
+    // Runs everything except the member's apply loop.
     private static void UntilSnapshotIsInstalled(TestCluster cluster, TestNode node)
     {
         var core = node.Member.Core;

@@ -89,7 +89,7 @@ public sealed class LeadershipTests
     }
 
     [Fact]
-    public void Second_transfer_and_a_change_wait_or_are_rejected_while_one_is_in_progress()
+    public void Pending_transfer_rejects_a_second_transfer_and_delays_a_membership_change()
     {
         using var cluster = TestCluster.OfList(3);
         var leader = cluster.UntilLed();

@@ -6,7 +6,7 @@ namespace Quorate.Node.Tests.Members;
 public sealed class LogSizeTests
 {
     [Fact]
-    public void Log_of_large_values_is_bounded_long_before_the_count_of_entries_is_reached()
+    public void Log_with_large_values_is_trimmed_by_size_before_the_entry_count_is_reached()
     {
         using var cluster = TestCluster.OfList(3);
         foreach (var node in cluster.Running.ToArray())

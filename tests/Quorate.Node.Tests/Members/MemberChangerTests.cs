@@ -71,7 +71,7 @@ public sealed class MemberChangerTests
     }
 
     [Fact]
-    public void Member_that_is_found_elsewhere_is_moved_in_one_step()
+    public void Member_found_at_a_new_address_is_updated_in_one_step()
     {
         var found = Found(NodeState.Member, Cluster, member: 3, directory: 300);
 
@@ -304,7 +304,7 @@ public sealed class MemberChangerTests
     }
 
     [Fact]
-    public void New_address_must_answer_with_the_members_own_directory()
+    public void New_address_must_respond_with_the_directory_id_of_the_member()
     {
         var update = new MemberChange.Update(new NodeId(3), [Url4]);
 

@@ -206,7 +206,7 @@ public sealed class MemberScenarioTests
     }
 
     [Fact]
-    public void Two_dead_of_five_are_removed_and_two_new_ones_added_with_no_other_restarted()
+    public void Two_dead_members_of_five_are_replaced_without_restarting_the_others()
     {
         using var cluster = TestCluster.OfList(5);
         cluster.UntilLed();
@@ -290,7 +290,7 @@ public sealed class MemberScenarioTests
     }
 
     [Fact]
-    public void Changes_asked_at_once_at_several_members_are_done_one_after_the_other()
+    public void Concurrent_changes_at_several_members_are_applied_one_at_a_time()
     {
         using var cluster = TestCluster.OfList(3);
         cluster.UntilLed();
@@ -311,7 +311,7 @@ public sealed class MemberScenarioTests
     }
 
     [Fact]
-    public void Leader_that_removes_itself_hands_over_and_is_told_that_it_is_done()
+    public void Leader_that_removes_itself_transfers_leadership_and_reports_success()
     {
         using var cluster = TestCluster.OfList(3);
         var leader = cluster.UntilLed();
@@ -333,7 +333,7 @@ public sealed class MemberScenarioTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void Removed_member_that_is_started_again_disturbs_nobody(bool wasDown)
+    public void Restarting_a_removed_member_does_not_disrupt_the_cluster(bool wasDown)
     {
         using var cluster = TestCluster.OfList(3);
         cluster.UntilLed();
@@ -361,7 +361,7 @@ public sealed class MemberScenarioTests
     }
 
     [Fact]
-    public void Removed_member_comes_back_as_a_new_one_after_a_reset_only()
+    public void Removed_member_can_rejoin_as_a_new_member_only_after_a_reset()
     {
         using var cluster = TestCluster.OfList(3);
         cluster.UntilLed();

@@ -21,8 +21,8 @@ public sealed class MemberStopTests
         var steps = Run.Undisturbed(kind);
         var phases = new SortedSet<string>(StringComparer.Ordinal);
 
-        // Request the change at the leader, whose waiter is lost with it, and at a follower, whose waiter gets a
-        // result.
+        // Send the request once to the leader, where the result is lost when it stops, and once to a follower, which
+        // must still report a result.
         foreach (var asksLeader in new[] { true, false })
         {
             foreach (var step in Picked(steps))

@@ -9,7 +9,7 @@ public sealed class MixedLevelTests
     private static readonly StateMachineOptions Next = new() { FeatureLevel = FeatureLevels.Latest + 1 };
 
     [Fact]
-    public void Level_stays_while_one_member_knows_no_higher_one()
+    public void Level_does_not_rise_while_one_member_supports_no_higher_level()
     {
         using var cluster = Mixed(3);
         var next = cluster[3];
@@ -129,7 +129,7 @@ public sealed class MixedLevelTests
         Assert.All([ours, lone], node => Assert.Equal(FeatureLevels.Latest, node.Member.Machine.FeatureLevel));
     }
 
-    // Three members; those named are of the next build.
+    // Creates three members. Those with the given numbers run the next build.
     private static TestCluster Mixed(params int[] next)
     {
         var cluster = new TestCluster();

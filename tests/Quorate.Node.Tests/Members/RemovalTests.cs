@@ -111,7 +111,7 @@ public sealed class RemovalTests
 
     // The removed leader will never learn the outcome of these writes.
     [Fact]
-    public void Removed_leader_immediately_completes_the_writes_after_its_removal()
+    public void Removed_leader_immediately_reports_an_outcome_for_all_pending_writes()
     {
         using var cluster = TestCluster.OfList(3);
         var leader = cluster.UntilLed();

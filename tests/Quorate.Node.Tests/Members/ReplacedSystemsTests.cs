@@ -1,10 +1,12 @@
 namespace Quorate.Node.Tests.Members;
 
-/// <summary>Faults with members in the systems that Quorate replaces, as far as no other test covers them.</summary>
+/// <summary>
+/// Checks that Quorate avoids membership bugs of the systems that it replaces, where no other test does.
+/// </summary>
 public sealed class ReplacedSystemsTests
 {
-    // EASC raft: servers ran under one name and were added under another; once the leader had died, none of them found
-    // itself among the members, and none was ever elected again.
+    // In EASC raft, servers ran under one name but were added under another. After the leader died, no server found its
+    // own name in the member list, so none was ever elected.
     [Fact]
     public void Nodes_added_under_different_names_elect_a_new_leader_when_theirs_is_gone()
     {
@@ -29,10 +31,10 @@ public sealed class ReplacedSystemsTests
         Assert.Equal(["2", "3", "n1"], heir.Member.Status().Members.Select(member => member.Name).Order());
     }
 
-    // hraftd: two requests to join, which anybody may send, moved a member to a dead port and took the leader's place;
-    // the cluster never had a leader again.
+    // In hraftd, two unauthenticated join requests could move a member to a dead port and evict the leader. The cluster
+    // then never elected a leader again.
     [Fact]
-    public void Two_stray_joins_move_nobody_and_evict_nobody()
+    public void Stray_join_requests_neither_move_nor_evict_a_member()
     {
         using var cluster = TestCluster.OfList(3);
         var leader = cluster.UntilLed();
@@ -53,10 +55,10 @@ public sealed class ReplacedSystemsTests
         cluster.Write(moved, "a");
     }
 
-    // raftdb: a member that joined again was removed first and then added, so that the quorum was smaller in between.
-    // Permazen: a new server counted at once, before it held anything.
+    // In raftdb, a rejoining member was removed and added again, which briefly shrank the quorum. In Permazen, a new
+    // server counted toward the quorum before it had any data.
     [Fact]
-    public void Joining_again_makes_no_entry_and_a_new_server_counts_only_when_it_has_caught_up()
+    public void Rejoining_appends_no_entry_and_a_new_server_votes_only_after_catching_up()
     {
         using var cluster = TestCluster.OfList(3, takesSteps: false);
         var leader = cluster.UntilLed();

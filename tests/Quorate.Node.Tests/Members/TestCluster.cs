@@ -23,10 +23,10 @@ internal sealed class TestCluster : IDisposable
     /// <summary>The clock of all nodes, which each tick advances. Without one each node counts its ticks.</summary>
     public TestClock? Clock { get; init; }
 
-    /// <summary>How much a node does before the next one gets its turn.</summary>
+    /// <summary>The units of work that a node performs before the next node runs.</summary>
     public int PumpUnits { get; set; } = PumpMax;
 
-    /// <summary>Called when a node had its turn: it may stop nodes.</summary>
+    /// <summary>A callback that runs after each node's turn. It may stop nodes.</summary>
     public Action Pumped { get; set; } = static () => { };
 
     /// <summary>Starts the nodes n1, n2, ... with the same initial cluster.</summary>
@@ -55,7 +55,7 @@ internal sealed class TestCluster : IDisposable
     /// <summary>The running nodes.</summary>
     public IEnumerable<TestNode> Running => _nodes.Where(node => node.IsRunning);
 
-    /// <summary>All but one.</summary>
+    /// <summary>All nodes except the given one.</summary>
     public IEnumerable<TestNode> Others(TestNode but) => _nodes.Where(node => node != but);
 
     /// <summary>Adds a node without starting it.</summary>
@@ -120,7 +120,7 @@ internal sealed class TestCluster : IDisposable
         Assert.True(outcome.IsDone, $"{change}: {outcome}; {this}");
     }
 
-    /// <summary>Writes a key, and has it acknowledged.</summary>
+    /// <summary>Writes a key, and waits for the acknowledgement.</summary>
     public void Write(TestNode asked, string key)
     {
         var told = asked.Put(key);

@@ -22,22 +22,22 @@ internal sealed class TestNode(TestCluster cluster, int number, StartMember[] li
 
     public string Name { get; } = $"n{number}";
 
-    /// <summary>Wraps the file system for its next process.</summary>
+    /// <summary>Wraps the file system at the node's next startup.</summary>
     public Func<IFileSystem, IFileSystem> Seen { get; set; } = static files => files;
 
     /// <summary>The free and total space that the disk reports.</summary>
     public DiskRoom? Room { get; set; }
 
-    /// <summary>The quota of its next start.</summary>
+    /// <summary>The quota to use at the next startup.</summary>
     public long? QuotaBytes { get; set; }
 
-    /// <summary>The memory limit of its next start.</summary>
+    /// <summary>The memory limit to use at the next startup.</summary>
     public long? MemoryLimitBytes { get; set; }
 
-    /// <summary>Where it listens from its next start on.</summary>
+    /// <summary>The peer URL to listen on at the next startup.</summary>
     public string Url { get; set; } = TestCluster.UrlOf(number);
 
-    /// <summary>How often a process was started on its disk.</summary>
+    /// <summary>The number of times that the node has started.</summary>
     public int Starts { get; private set; }
 
     /// <summary>The host of the running member.</summary>
@@ -48,7 +48,7 @@ internal sealed class TestNode(TestCluster cluster, int number, StartMember[] li
     /// <summary>Overrides the default settings at the next startup.</summary>
     public MemberOptions? Options { get; set; }
 
-    /// <summary>Where its next process logs to.</summary>
+    /// <summary>The logger factory to use at the next startup.</summary>
     public ILoggerFactory Loggers { get; set; } = NullLoggerFactory.Instance;
 
     /// <summary>The features that its next process supports. The default is the first feature level.</summary>
@@ -75,7 +75,7 @@ internal sealed class TestNode(TestCluster cluster, int number, StartMember[] li
     /// <summary>Whether an identity change is pending.</summary>
     public bool HasStep => IsRunning && Host.HostHasWork;
 
-    /// <summary>Starts a process on what the disk holds.</summary>
+    /// <summary>Starts the node with the data on its disk.</summary>
     public void Start(params string[] advertised)
     {
         Starts++;
@@ -108,7 +108,7 @@ internal sealed class TestNode(TestCluster cluster, int number, StartMember[] li
     /// <summary>Replaces the disk with an empty one. The node must be stopped.</summary>
     public void LoseDisk() => Files = new MemoryFileSystem();
 
-    /// <summary>Its disk as it is now, byte for byte.</summary>
+    /// <summary>Returns an exact copy of the node's disk.</summary>
     public MemoryFileSystem CopyDisk()
     {
         var copy = new MemoryFileSystem();
@@ -119,7 +119,7 @@ internal sealed class TestNode(TestCluster cluster, int number, StartMember[] li
     /// <summary>Replaces the disk with a copy. The node must be stopped.</summary>
     public void PutDisk(MemoryFileSystem copy) => Files = copy;
 
-    /// <summary>Its directory becomes that of a node that belongs to no cluster, as by quorate reset.</summary>
+    /// <summary>Resets the data directory so that the node belongs to no cluster, as quorate reset does.</summary>
     public void Reset()
     {
         using var directory = DataDirectory.Open(Files, Path);
@@ -152,7 +152,7 @@ internal sealed class TestNode(TestCluster cluster, int number, StartMember[] li
         return told;
     }
 
-    /// <summary>Asks it to write a key.</summary>
+    /// <summary>Proposes a put of the key.</summary>
     public ToldPut Put(string key, int deadlineTicks = 1000) => Propose(
         CommandCodec.ToBytes(new PutCommand(Encoding.UTF8.GetBytes(key), "value"u8.ToArray())), deadlineTicks);
 
@@ -225,7 +225,7 @@ internal sealed class TestNode(TestCluster cluster, int number, StartMember[] li
     public override string ToString() =>
         _host is null ? $"{Name} down" : $"{Name} {Member.Status().NodeState} {Member.Raft}";
 
-    /// <summary>A write is done when the node is pumped, not before.</summary>
+    /// <summary>A disk that holds each write until the test runs the node.</summary>
     private sealed class HeldDisk(ILogDiskListener listener) : ILogDisk, IDisposable
     {
         private DiskWrite? _next;

@@ -37,7 +37,7 @@ public sealed class ClusterClockTests
     [Theory]
     [InlineData(Day)]
     [InlineData(-Day)]
-    public void Member_that_starts_with_a_wrong_clock_has_the_time_of_its_first_peer(long errorMs)
+    public void Member_that_starts_with_a_wrong_clock_adopts_the_time_of_its_first_peer(long errorMs)
     {
         Start(0, 0);
         var started = new Machine(this, 3, errorMs);
@@ -62,7 +62,7 @@ public sealed class ClusterClockTests
     }
 
     [Fact]
-    public void Time_follows_a_majority_that_is_corrected()
+    public void Cluster_time_follows_when_a_majority_of_clocks_is_corrected()
     {
         Start(Day, Day, Day);
         Assert.Equal(RealMs + Day, _machines[2].Clock.NowMs);
@@ -114,7 +114,7 @@ public sealed class ClusterClockTests
     }
 
     [Fact]
-    public void Report_is_not_a_probe_and_is_ignored_if_truncated_or_out_of_range()
+    public void Clock_report_is_not_parsed_as_a_probe_and_is_ignored_if_truncated_or_out_of_range()
     {
         static byte[] BodyOf(long wallMs) => new ClockReport(wallMs, 2).ToFrame()[8..].ToArray();
         var body = BodyOf(1);

@@ -83,7 +83,7 @@ public sealed class HandshakeTests
     }
 
     [Fact]
-    public void Member_that_was_removed_is_told_so_and_how_to_come_back()
+    public void Rejection_of_a_removed_member_explains_how_to_rejoin()
     {
         var refusal = HandshakeValidator.Check(Own, Good, Good.DirectoryId, isRemoved: true);
 
@@ -93,7 +93,7 @@ public sealed class HandshakeTests
     }
 
     [Fact]
-    public void Removed_member_is_told_so_whatever_directory_it_has_now()
+    public void Removed_member_learns_of_its_removal_regardless_of_its_directory_id()
     {
         var wiped = Good with { DirectoryId = 0xBAD };
 
@@ -133,7 +133,7 @@ public sealed class HandshakeTests
     }
 
     [Fact]
-    public void Removed_member_is_told_so_also_when_it_is_of_an_older_build()
+    public void Removed_member_learns_of_its_removal_even_if_it_runs_an_older_build()
     {
         var used = Own with { FeatureLevel = 3, LevelInForce = 3 };
 
@@ -242,7 +242,7 @@ public sealed class HandshakeTests
     }
 
     [Fact]
-    public void Lone_node_rejects_a_cluster_that_is_not_adding_it_as_foreign()
+    public void Single_node_rejects_a_hello_without_an_invitation_as_a_foreign_cluster()
     {
         var caller = Invitation() with { IsInvitation = false, ExpectedDirectory = UInt128.Zero };
 

@@ -210,7 +210,7 @@ public sealed class PeerCodecChangesTests
 
     // A later version may send an unknown reason. It is still decoded as a rejection with its message.
     [Fact]
-    public void Reason_of_a_later_version_is_read_as_its_number()
+    public void Unknown_rejection_reason_is_decoded_as_its_number()
     {
         var body = BodyOf(Samples.Answer with { Refused = (ChangeRefusal)200 });
 

@@ -31,7 +31,7 @@ public sealed class PeerFixtureTests
     }
 
     [Fact]
-    public void Hello_of_a_later_version_is_read_as_far_as_it_is_known()
+    public void Known_fields_of_a_hello_from_a_later_version_are_read()
     {
         var said = Samples.LongHello();
         var frame = Samples.Written(buffer =>

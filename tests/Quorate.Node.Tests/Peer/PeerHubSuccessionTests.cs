@@ -2,7 +2,7 @@ using Quorate.Raft;
 
 namespace Quorate.Node.Tests.Peer;
 
-/// <summary>Two processes, each of which says that it is n2: one after the other, or both at once.</summary>
+/// <summary>Two processes claim to be member n2, either one after the other or at the same time.</summary>
 public sealed class PeerHubSuccessionTests
 {
     private readonly MemoryNetwork _network = new();
@@ -27,7 +27,7 @@ public sealed class PeerHubSuccessionTests
     }
 
     [Fact]
-    public void Process_that_began_later_is_rejected_until_the_other_is_gone()
+    public void Newer_process_with_the_same_member_id_is_rejected_until_the_older_one_exits()
     {
         var one = new HubMember(_network, 1);
         var older = Process(boot: 10, one);
@@ -46,7 +46,7 @@ public sealed class PeerHubSuccessionTests
     }
 
     [Fact]
-    public void Older_process_wins_even_if_it_connects_later()
+    public void Older_process_takes_the_link_from_a_newer_duplicate_that_connected_first()
     {
         var one = new HubMember(_network, 1);
         var older = Process(boot: 10, one, dials: false);

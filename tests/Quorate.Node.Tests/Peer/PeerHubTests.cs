@@ -69,7 +69,7 @@ public sealed class PeerHubTests
     }
 
     [Fact]
-    public void Member_that_is_not_dialed_back_is_answered_on_its_own_connection()
+    public void Reply_uses_the_inbound_connection_if_there_is_no_outbound_one()
     {
         var one = new HubMember(_network, 1);
         var two = new HubMember(_network, 2);
@@ -226,7 +226,7 @@ public sealed class PeerHubTests
     }
 
     [Fact]
-    public void Full_inbox_drops_and_counts()
+    public void Frames_are_dropped_and_counted_if_the_inbox_is_full()
     {
         var (one, two) = Pair();
         _network.Tick(3, one, two);
